@@ -9,7 +9,7 @@
 //! | `UI/passkey/…`              | the script that asks for passkeys                  | [`passkey`]    |
 //! | `XUI/…`                     | forwards the bookmarks of AM's pages               | [`xui`]        |
 //! | none, `oauth2c/OAuthProxy.jsp` | where the login leads without `goto`            | `home`         |
-//! | `oauth2/client/form_post/…` | takes what other providers post                    | [`login::elsewhere`] |
+//! | `oauth2/client/form_post/…` | takes what other providers post                    | [`login::social_login`] |
 //! | `account`                   | profile, password, sessions, devices, applications | [`account`]    |
 //! | `account/approvals`         | POST answers a backchannel request                 | [`approvals`]  |
 //! | `console`, `console/…`      | the administration console, or the account page    | `console`      |

@@ -9,7 +9,7 @@ use crate::{
     read, restart,
     settings::Settings,
     sync::lock,
-    tls::{Expiration, SecurityError, Transport},
+    tls::{Expiration, SecurityError},
     types::{ClusterId, Raft},
     volumes,
     wire::health::Health,
@@ -115,17 +115,11 @@ impl<A: ActorSet> Node<A> {
     /// # Errors
     /// See [`SecurityError`].
     pub fn reload_certificates(&self) -> Result<(), SecurityError> {
-        match &self.0.peers.caller.transport {
-            Transport::Tls(credentials) => credentials.reload(),
-            Transport::Plain | Transport::Closed => Ok(()),
-        }
+        self.0.peers.caller.transport.reload()
     }
 
     /// Returns the certificates that the peer port uses.
     pub fn certificates(&self) -> Vec<Expiration> {
-        match &self.0.peers.caller.transport {
-            Transport::Tls(credentials) => credentials.configs().expirations.clone(),
-            Transport::Plain | Transport::Closed => Vec::new(),
-        }
+        self.0.peers.caller.transport.expirations()
     }
 }

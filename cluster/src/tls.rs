@@ -6,7 +6,7 @@
 //! | TLS 1.3 only, one crypto provider, named explicitly   | `TlsConfigs::open`                     |
 //! | every connection is verified: no session is resumed   | `TlsConfigs::open`                     |
 //! | plaintext is allowed only between loopback addresses  | `Transport::listen`, `Transport::dial` |
-//! | new connections use renewed files; open ones continue | [`Node::reload_certificates`]          |
+//! | new connections use renewed files; open ones continue | `Node::reload_certificates`            |
 //!
 //! **A certificate proves membership, not identity.** The CA signs only for cluster members and operators, and every
 //! member can read and write everything. So any holder of a certificate may state any node id in a `Hello`, and the
@@ -215,6 +215,22 @@ impl Credentials {
 }
 
 impl Transport {
+    /// Reads the certificate files again.
+    pub(crate) fn reload(&self) -> Result<(), SecurityError> {
+        match self {
+            Self::Tls(credentials) => credentials.reload(),
+            Self::Plain | Self::Closed => Ok(()),
+        }
+    }
+
+    /// Returns when the certificates in use expire.
+    pub(crate) fn expirations(&self) -> Vec<Expiration> {
+        match self {
+            Self::Tls(credentials) => credentials.configs().expirations.clone(),
+            Self::Plain | Self::Closed => Vec::new(),
+        }
+    }
+
     /// Reads the files of `security`.
     pub fn open(security: &Security) -> Result<Self, SecurityError> {
         Ok(match (TlsConfigs::of(security)?, security) {

@@ -13,14 +13,14 @@
 use crate::{
     attempts::{ClearFailures, NoteFailure},
     blacklist::{BlacklistJti, Spend},
-    documents::{DocumentKey, RemoveRealm, WriteDocuments},
+    documents::{RemoveRealm, WriteDocuments},
     events::Announce,
     formats::FormatLevel,
     grant_sets::{
         IssueAccess, IssueCode, RedeemCode, RedeemWithRefresh, RevokeAccess, RevokeGrant, StartGrant, devices::Device,
         redemption::Redeem, refresh::Refresh,
     },
-    ids::{LogPosition, ProposalId, RealmPath},
+    ids::{ProposalId, RealmPath},
     journeys::{Resume, Suspend},
     limits::PROPOSAL_WINDOW_MS,
     sessions::{CreateSession, DestroySession, DestroySessionsOf, StartSession, TouchSession, UpdateSession},
@@ -55,7 +55,7 @@ pub(crate) fn is_timely(deadline: Timestamp, at: Timestamp) -> bool {
 pub struct Batch {
     /// Log time of the entry, set by the leader.
     pub at: Timestamp,
-    /// Proposals in order. Each gets its own [`Outcome`].
+    /// Proposals in order. Each gets its own [`Outcome`](crate::Outcome).
     pub proposals: Vec<Proposal>,
 }
 

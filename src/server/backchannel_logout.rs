@@ -100,7 +100,7 @@ async fn deliver(app: &AppState, notice: LogoutNotification, sender: &Sender) {
         }
         let until = app.views().now() + MEMORY;
         // If another node makes this attempt, or there is no quorum, check later whether it was delivered.
-        if app.use_up(hash(HandleKind::Notice, &format!("{id} {attempt}")), until).await != Ok(true) {
+        if app.consume(hash(HandleKind::Notice, &format!("{id} {attempt}")), until).await != Ok(true) {
             continue;
         }
         match sender.send(app, &notice).await {

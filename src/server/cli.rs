@@ -9,12 +9,12 @@
 //! | `quorate config …`       | [`ConfigCommand`] | [`config::run`]         |
 //! | `quorate certs …`        | [`Certs`]         | [`certs::run`]          |
 //! | `quorate reset-password` | [`ResetPassword`] | [`reset_password::run`] |
-//! | `quorate import`         | [`Import`]        | [`import::run`]         |
-//! | `quorate export`         | [`Export`]        | [`export::run`]         |
-//! | `quorate plan`           | [`Plan`]          | [`plan::plan`]          |
-//! | `quorate apply`          | [`Plan`]          | [`plan::apply`]         |
-//! | `quorate drift`          | [`Directory`]     | [`plan::drift`]         |
-//! | `quorate esv …`          | [`Esv`]           | [`esv::run`]            |
+//! | `quorate import`         | [`Import`]        | `import::run`           |
+//! | `quorate export`         | [`Export`]        | `export::run`           |
+//! | `quorate plan`           | [`Plan`]          | `plan::plan`            |
+//! | `quorate apply`          | [`Plan`]          | `plan::apply`           |
+//! | `quorate drift`          | [`Directory`]     | `plan::drift`           |
+//! | `quorate esv …`          | [`Esv`]           | `esv::run`              |
 //! | `quorate script …`       | [`Script`]        | [`script::run`]         |
 //! | `quorate completions`    | [`Completions`]   | [`manual`]              |
 //! | `quorate manual`         | [`Manual`]        | [`manual`]              |

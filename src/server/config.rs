@@ -7,7 +7,7 @@
 //! |-----------------------------------------|-----------------|
 //! | names, defaults and help                | [`settings`]    |
 //! | file, variables, flags, and their merge | [`source`]      |
-//! | passwords and keys                      | [`secret`]      |
+//! | passwords and keys                      | `base::secret`  |
 //! | members, peer port, `--dev`             | [`peers`]       |
 //! | members that come and go by themselves  | `members`       |
 //! | certificate files                       | [`tls`]         |

@@ -124,7 +124,7 @@ async fn perform(command: &Cluster) -> Outcome {
                 ),
             })
         }
-        Cluster::Verify { file } => Ok(summary("intact", &backup::verify(file)?)),
+        Cluster::Verify { file } => Ok(summary("whole", &backup::verify(file)?)),
         Cluster::Restore { file, node } => restore(file, node).await,
     }
 }

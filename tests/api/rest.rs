@@ -194,9 +194,9 @@ async fn preconditions_decide_as_in_the_table() {
     assert_eq!(updated.status, 200);
     assert_ne!(tag(&updated), tag(&now));
 
-    let known = server.admin("GET", path).header("If-None-Match", &tag(&updated)).send().await;
+    let known = server.admin("GET", path).header("If-None-Match", tag(&updated)).send().await;
     assert_eq!((known.status, known.text.as_str(), tag(&known)), (304, "", tag(&updated)));
-    assert_eq!(server.admin("GET", path).header("If-None-Match", &tag(&now)).send().await.status, 200);
+    assert_eq!(server.admin("GET", path).header("If-None-Match", tag(&now)).send().await.status, 200);
 
     let delete = |condition: &str| server.admin("DELETE", path).header("If-Match", condition).send();
     assert_eq!(delete(&tag(&now)).await.error(), (412, stale));

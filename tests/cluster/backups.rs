@@ -191,7 +191,7 @@ async fn a_store_that_spoils_copies_costs_no_good_one() {
     store.bucket().spoils = true;
     until("two failures", async || count(FAILED).await >= 2.0).await;
     let listed = backups(node, &settings, &["list", "--check"]).expect("none is damaged");
-    assert!(listed.contains("intact, "), "{listed}");
+    assert!(listed.contains("whole, "), "{listed}");
     assert!(node.log_text().contains("the copy differs from what was written"));
 
     store.bucket().refuses_removal = true;

@@ -1,6 +1,6 @@
 //! What a node reports about its data directory.
 
-use super::health::{Member, Reason};
+use super::health::Reason;
 use crate::types::{LogId, Vote};
 use openraft::storage::{RaftLogReader as _, RaftLogStorage as _};
 use quorate_raft::store::LogStore;

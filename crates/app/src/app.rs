@@ -107,7 +107,7 @@ pub struct Parts {
 pub enum WriteError {
     /// Rejected by the log.
     #[error("refused: {}", .0.label())]
-    Refused(Rejection),
+    Rejected(Rejection),
     /// No decision.
     #[error(transparent)]
     Unavailable(#[from] Unavailable),
@@ -281,7 +281,7 @@ impl AppState {
     ///
     /// # Errors
     /// Without a decision.
-    pub async fn use_up(&self, hash: TokenHash, until: Timestamp) -> Result<bool, Unavailable> {
+    pub async fn consume(&self, hash: TokenHash, until: Timestamp) -> Result<bool, Unavailable> {
         match self.propose(Command::Spend(Spend { hash, until })).await? {
             Outcome::Done => Ok(true),
             Outcome::Rejected(Rejection::Replayed | Rejection::Expired) => Ok(false),
@@ -320,7 +320,7 @@ impl AppState {
     pub async fn write(&self, writes: Vec<Write>) -> Result<Vec<LogPosition>, WriteError> {
         match self.propose(Command::WriteDocuments(WriteDocuments(writes))).await? {
             Outcome::Written(revisions) => Ok(revisions),
-            Outcome::Rejected(rejection) => Err(WriteError::Refused(rejection)),
+            Outcome::Rejected(rejection) => Err(WriteError::Rejected(rejection)),
             Outcome::Done | Outcome::Issued { .. } => unreachable!("documents are written or refused"),
         }
     }

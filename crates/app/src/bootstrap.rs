@@ -87,8 +87,8 @@ pub async fn run(
     }
     match app.write(writes).await {
         Ok(_) => Ok(founding),
-        Err(WriteError::Refused(Rejection::Exists(_))) => Ok(false),
-        Err(WriteError::Refused(_)) => Err(Unavailable::Unknown.into()),
+        Err(WriteError::Rejected(Rejection::Exists(_))) => Ok(false),
+        Err(WriteError::Rejected(_)) => Err(Unavailable::Unknown.into()),
         Err(WriteError::Unavailable(error)) => Err(error.into()),
     }
 }

@@ -185,7 +185,7 @@ fn now() -> i64 {
 pub enum NoDecision {
     /// The request is invalid.
     #[error(transparent)]
-    Refused(#[from] policy::Error),
+    Rejected(#[from] policy::Error),
     /// The decision could not be recorded.
     #[error(transparent)]
     Unrecorded(#[from] Full),

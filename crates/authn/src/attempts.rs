@@ -420,7 +420,7 @@ async fn lock_out(app: &AppState, account: &DocumentKey) -> Result<(), Unavailab
     match lockout::failed(app, &rules, account, sessions::now(app)).await {
         Ok(_) => Ok(()),
         Err(WriteError::Unavailable(unavailable)) => Err(unavailable),
-        Err(WriteError::Refused(_)) => Err(Unavailable::Overloaded),
+        Err(WriteError::Rejected(_)) => Err(Unavailable::Overloaded),
     }
 }
 

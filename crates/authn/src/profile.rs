@@ -77,12 +77,12 @@ pub async fn amend<T>(
         match app.write(vec![write]).await {
             Ok(_) => return Ok(Some(value)),
             // This node has applied the refusal as well, so it sees the newer revision in the next attempt.
-            Err(WriteError::Refused(rejection @ Rejection::Stale { .. })) => refused = Some(rejection),
-            Err(WriteError::Refused(Rejection::Missing(_))) => return Ok(None),
+            Err(WriteError::Rejected(rejection @ Rejection::Stale { .. })) => refused = Some(rejection),
+            Err(WriteError::Rejected(Rejection::Missing(_))) => return Ok(None),
             Err(error) => return Err(error),
         }
     }
-    Err(refused.map_or(quorate_app::state::consensus::Unavailable::Overloaded.into(), WriteError::Refused))
+    Err(refused.map_or(quorate_app::state::consensus::Unavailable::Overloaded.into(), WriteError::Rejected))
 }
 
 /// Whether an account can never be locked. This protects the administrator: locking that account out would disable the

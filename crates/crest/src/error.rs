@@ -231,7 +231,7 @@ impl From<WriteError> for Error {
     fn from(error: WriteError) -> Self {
         match error {
             WriteError::Unavailable(unavailable) => unavailable.into(),
-            WriteError::Refused(rejection) => rejection.into(),
+            WriteError::Rejected(rejection) => rejection.into(),
         }
     }
 }
@@ -288,7 +288,7 @@ impl From<policy::Error> for Error {
 impl From<NoDecision> for Error {
     fn from(error: NoDecision) -> Self {
         match error {
-            NoDecision::Refused(refused) => refused.into(),
+            NoDecision::Rejected(refused) => refused.into(),
             NoDecision::Unrecorded(_) => Unavailable::Overloaded.into(),
             NoDecision::Unavailable(unavailable) => unavailable.into(),
         }
@@ -331,7 +331,7 @@ mod tests {
     fn refusals_have_their_statuses() {
         let key = |kind| DocumentKey::new(&RealmPath::root(), kind, "x");
         let told = |rejection: Rejection| {
-            let error = Error::from(WriteError::Refused(rejection));
+            let error = Error::from(WriteError::Rejected(rejection));
             (error.code(), error.message().to_owned())
         };
         assert_eq!(told(Rejection::Exists(key(Kind::User))).0, 412);

@@ -204,7 +204,7 @@ impl Create<'_> {
     /// Returns the error for a refused write; `taken` is the text for an existing id.
     pub fn refused(&self, call: &Call<'_>, error: WriteError, taken: &str) -> Error {
         match error {
-            WriteError::Refused(Rejection::Exists(_)) => self.taken(call, taken),
+            WriteError::Rejected(Rejection::Exists(_)) => self.taken(call, taken),
             other => other.into(),
         }
     }

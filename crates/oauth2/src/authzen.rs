@@ -222,7 +222,7 @@ impl<'b> Evaluation<'b> {
             purpose: Purpose::AuthZen,
         };
         let decisions = question.decide(&[self.resource.to_owned()]).await.map_err(|error| match error {
-            NoDecision::Refused(refused) => Failure::new(refused.status(), refused.message()),
+            NoDecision::Rejected(refused) => Failure::new(refused.status(), refused.message()),
             NoDecision::Unrecorded(_) => Unavailable::Overloaded.into(),
             NoDecision::Unavailable(unavailable) => unavailable.into(),
         })?;

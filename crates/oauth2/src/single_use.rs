@@ -23,7 +23,7 @@ pub async fn consume(
     if http.extensions().get::<ConsumedHashes>().is_some_and(|used| used.0.contains(&hash)) {
         return Ok(true);
     }
-    let is_first = app.use_up(hash, until).await?;
+    let is_first = app.consume(hash, until).await?;
     if is_first {
         note(http, hash);
     }

@@ -1,4 +1,4 @@
-//! Resources of the policy service: management of the objects in [`policy`], and evaluation.
+//! Resources of the policy service: management of the objects in [`quorate_policy`], and evaluation.
 //!
 //! | source     | resource                                    | code                                    |
 //! |------------|---------------------------------------------|-----------------------------------------|
@@ -13,7 +13,7 @@
 //! | AM         | lists of supported types                    | [`catalogues`], [`subject_attributes`]  |
 //! | AM         | permissions                                 | `Resource::permit` of each              |
 //!
-//! [`policy`] validates the content of objects. This module checks what depends on stored data: whether a name is free,
+//! [`quorate_policy`] validates the content of objects. This module checks what depends on stored data: whether a name is free,
 //! and whether an object is still in use. Objects in use are protected by references between documents, checked within
 //! the log entry.
 

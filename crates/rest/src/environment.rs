@@ -105,7 +105,7 @@ async fn changed<T>(
         let result = change(&mut stored)?;
         match call.write(write(call.realm, name, Precondition::Revision(revision), &stored)).await {
             Ok(_) => return Ok(result),
-            Err(WriteError::Refused(Rejection::Stale { .. } | Rejection::Missing(_))) => {}
+            Err(WriteError::Rejected(Rejection::Stale { .. } | Rejection::Missing(_))) => {}
             Err(error) => return Err(error.into()),
         }
     }

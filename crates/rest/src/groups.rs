@@ -2,10 +2,10 @@
 //!
 //! | behaviour                                                   | code                 |
 //! |-------------------------------------------------------------|----------------------|
-//! | read: `members`, and `privileges` with all 22 names         | [`content::shown`]   |
-//! | query: raw `uniqueMember`, no `members`, no `privileges`    | [`content::Listed`]  |
-//! | create, update: members are replaced, privileges are merged | [`content::Changes`] |
-//! | up to version 3.0: `uniquemember`, LDAP names               | [`content`]          |
+//! | read: `members`, and `privileges` with all 22 names         | `content::shown`     |
+//! | query: raw `uniqueMember`, no `members`, no `privileges`    | `content::Listed`    |
+//! | create, update: members are replaced, privileges are merged | `content::Changes`   |
+//! | up to version 3.0: `uniquemember`, LDAP names               | `content`            |
 //! | `allauthenticatedusers`                                     | `Groups::everybody`  |
 //! | membership                                                  | `join`, `leaving`    |
 //! | nobody grants privileges that they do not have              | `beyond`             |
@@ -67,7 +67,7 @@ async fn store(
     // The log checks this, too, but perhaps only after some entries.
     let mut users = joining.iter().map(|id| DocumentKey::new(call.realm, Kind::User, id));
     if let Some(unknown) = users.find(|user| call.app.views().entry(user).is_none()) {
-        return Err(WriteError::Refused(Rejection::Dangling(unknown)));
+        return Err(WriteError::Rejected(Rejection::Dangling(unknown)));
     }
     let next = kept.adding(&key, &joining, roster::capacity(call.app));
     let mut change = roster.change(&next, &key, when, &body);
@@ -135,8 +135,8 @@ pub(crate) async fn join(call: &Call<'_>, user: &DocumentKey, names: &[&str]) ->
         }
         match roster::store_all(call, writes).await {
             Ok(()) => return Ok(()),
-            Err(WriteError::Refused(Rejection::Stale { .. } | Rejection::Missing(_))) => {}
-            Err(WriteError::Refused(Rejection::Dangling(key))) if key.kind == Kind::User => return Err(not_found()),
+            Err(WriteError::Rejected(Rejection::Stale { .. } | Rejection::Missing(_))) => {}
+            Err(WriteError::Rejected(Rejection::Dangling(key))) if key.kind == Kind::User => return Err(not_found()),
             Err(error) => return Err(error.into()),
         }
     }
@@ -171,7 +171,7 @@ impl Groups {
         let body = json!({"username": EVERYBODY, PRIVILEGES: content::names(given)});
         let result = call.write(put(key(call.realm, EVERYBODY), when, &body, Vec::new(), false)).await;
         let revision = result.map_err(|error| match error {
-            WriteError::Refused(Rejection::Exists(_)) => Error::stale(EVERYBODY), // another write came first
+            WriteError::Rejected(Rejection::Exists(_)) => Error::stale(EVERYBODY), // another write came first
             other => other.into(),
         })?;
         let content = json!({PRIVILEGES: content::privileges(given)});
@@ -263,7 +263,7 @@ impl Resource for Groups {
             beyond(call, stored.privileges)?;
             match call.write_all(stored.roster.deletion(&stored.key, unchanged(when, id, stored.revision)?)).await {
                 Ok(_) => break stored,
-                Err(WriteError::Refused(Rejection::Stale { .. })) => {}
+                Err(WriteError::Rejected(Rejection::Stale { .. })) => {}
                 Err(error) => return Err(error.into()),
             }
         };

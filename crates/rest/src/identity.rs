@@ -48,7 +48,7 @@ pub async fn create_all(
     writes.extend(rivals.iter().map(absent));
     match call.write_all(writes).await {
         Ok(revision) => Ok(revision),
-        Err(WriteError::Refused(Rejection::Exists(key))) if rivals.contains(&key) => Err(NotCreated::Taken),
+        Err(WriteError::Rejected(Rejection::Exists(key))) if rivals.contains(&key) => Err(NotCreated::Taken),
         Err(error) => Err(NotCreated::Other(error)),
     }
 }

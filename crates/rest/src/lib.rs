@@ -33,7 +33,7 @@
 //!
 //! ```
 //! use actix_web::{App, HttpResponse, web};
-//! use quorate::api::rest::{self, Csrf, PlainCall, Scope};
+//! use quorate_rest::{self as rest, Csrf, PlainCall, Scope};
 //!
 //! async fn hello(call: PlainCall) -> HttpResponse {
 //!     HttpResponse::Ok().body(format!("{} bytes for {}", call.body.len(), call.realm))

@@ -292,7 +292,7 @@ fn alias_writes(call: &Call<'_>, own: &RealmPath, former: &[String], wanted: &[S
 
 /// Returns the error for a write that was refused because of an alias.
 fn alias_taken(error: &WriteError) -> Option<Error> {
-    let WriteError::Refused(Rejection::Exists(key) | Rejection::Stale { key, .. } | Rejection::Missing(key)) = error
+    let WriteError::Rejected(Rejection::Exists(key) | Rejection::Stale { key, .. } | Rejection::Missing(key)) = error
     else {
         return None;
     };
@@ -410,8 +410,8 @@ impl Resource for Realms {
         let writes = [writes, alias_writes(call, &path, &[], &fields.aliases)].concat();
         match call.write_all(writes).await {
             Ok(revision) => Ok(Item::new(id_of(path.as_str()), Some(revision), body)),
-            Err(WriteError::Refused(Rejection::Exists(key))) if key.kind != Kind::Settings => Err(taken()),
-            Err(WriteError::Refused(Rejection::Dangling(parent))) => Err(unreadable(&parent.id)),
+            Err(WriteError::Rejected(Rejection::Exists(key))) if key.kind != Kind::Settings => Err(taken()),
+            Err(WriteError::Rejected(Rejection::Dangling(parent))) => Err(unreadable(&parent.id)),
             Err(other) => Err(alias_taken(&other).unwrap_or_else(|| other.into())),
         }
     }

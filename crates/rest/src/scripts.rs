@@ -273,7 +273,7 @@ impl Resource for Scripts {
         compiled(call, id, &script).await;
         match call.write_all(Self::creating(call, id, &script)).await {
             Ok(revision) => Ok(item(call, id, Some(revision), &script).await),
-            Err(WriteError::Refused(Rejection::Exists(key))) if key.kind == Kind::Settings => {
+            Err(WriteError::Rejected(Rejection::Exists(key))) if key.kind == Kind::Settings => {
                 Err(taken(call, &script.name))
             }
             Err(error) => Err(create.refused(call, error, &exists)),
@@ -310,11 +310,11 @@ impl Resource for Scripts {
         };
         match call.write_all(writes).await {
             Ok(_) => Ok(item(call, id, None, &script).await),
-            Err(WriteError::Refused(Rejection::Exists(key))) if key.kind == Kind::Settings => {
+            Err(WriteError::Rejected(Rejection::Exists(key))) if key.kind == Kind::Settings => {
                 Err(taken(call, &script.name))
             }
             // The script was renamed meanwhile: the caller has to try again.
-            Err(WriteError::Refused(Rejection::Missing(key) | Rejection::Stale { key, .. }))
+            Err(WriteError::Rejected(Rejection::Missing(key) | Rejection::Stale { key, .. }))
                 if key.kind == Kind::Settings =>
             {
                 Err(Error::stale(id))
@@ -341,11 +341,11 @@ impl Resource for Scripts {
             match call.write_all(writes).await {
                 Ok(_) => return Ok(Item::new(id, None, Object::new())),
                 // A document started to use the script meanwhile.
-                Err(WriteError::Refused(Rejection::Referenced { by, .. })) if by.kind != Kind::Settings => {
+                Err(WriteError::Rejected(Rejection::Referenced { by, .. })) if by.kind != Kind::Settings => {
                     return Err(in_use(&script.name, 1));
                 }
                 // The script was changed, renamed or deleted meanwhile: try again.
-                Err(WriteError::Refused(
+                Err(WriteError::Rejected(
                     Rejection::Missing(_) | Rejection::Stale { .. } | Rejection::Referenced { .. },
                 )) => {}
                 Err(error) => return Err(error.into()),

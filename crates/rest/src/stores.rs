@@ -5,7 +5,7 @@
 //! |------------------------------------------------------------|-----------------------------------|
 //! | stores by type                                             | [`AllStores`], [`KeyStores`]      |
 //! | `…/{type}/{store}/mappings/{label}`: `secretId`, `aliases` | [`LabelMappings`]                 |
-//! | the first alias is active, all are valid                   | [`mod@crate::crypto::keys::ring`] |
+//! | the first alias is active, all are valid                   | [`quorate_crypto::keys::ring`]    |
 //! | realms have no stores, and none can be created             | [`RealmStores`]                   |
 //!
 //! There is exactly one store, and it always exists. Its aliases name keys that the cluster generated. Keys cannot be

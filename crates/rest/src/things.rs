@@ -145,7 +145,7 @@ impl<'c> Thing<'c> {
         }
         let session = &self.caller.session;
         let used = hash(HandleKind::ForeignJwt, &format!("request {nonce} {}", self.token));
-        match call.app.use_up(used, session.created + session.data.max_life).await? {
+        match call.app.consume(used, session.created + session.data.max_life).await? {
             true => Ok(signed.unverified_claims().clone()),
             false => Err(Error::new(401, "The nonce of the request was used before")),
         }

@@ -148,7 +148,7 @@ fn permit(caller: &Caller, purpose: Purpose) -> Result<(), Error> {
 /// Returns the error for a commit. The copy has accepted each write, so a refusal means that the cluster has changed since.
 fn not_committed(error: WriteError) -> Error {
     match error {
-        WriteError::Refused(
+        WriteError::Rejected(
             Rejection::Exists(key)
             | Rejection::Missing(key)
             | Rejection::Dangling(key)

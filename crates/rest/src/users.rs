@@ -146,8 +146,8 @@ pub(super) async fn change<T>(
         match call.write(write).await {
             Ok(revision) => return Ok((made, revision)),
             // Another write came first: check everything again on the new state.
-            Err(WriteError::Refused(Rejection::Stale { .. })) => {}
-            Err(WriteError::Refused(Rejection::Missing(_))) => return Err(not_found()),
+            Err(WriteError::Rejected(Rejection::Stale { .. })) => {}
+            Err(WriteError::Rejected(Rejection::Missing(_))) => return Err(not_found()),
             Err(error) => return Err(error.into()),
         }
     }
@@ -414,7 +414,7 @@ impl Resource for Users {
                     return Ok(if call.version < Version(4, 0) { success(item) } else { item });
                 }
                 // A group was changed meanwhile, or the user joined one or got a share: try again on the new state.
-                Err(WriteError::Refused(
+                Err(WriteError::Rejected(
                     Rejection::Stale { key: other, .. }
                     | Rejection::Missing(other)
                     | Rejection::Referenced { by: other, .. },

@@ -41,7 +41,7 @@ pub async fn run(
     passed: fn(&str),
 ) -> Result<(), Failure> {
     let (content, documents) = backup::read(file).map(|(content, state)| (content, state.documents))?;
-    passed(&summary("intact", &content));
+    passed(&summary("whole", &content));
 
     let ring = documents.get(&DocumentKey::new(&RealmPath::root(), Kind::Keys, RING));
     let ring = serde_json::from_slice(&ring.ok_or("the backup is from an uninitialized cluster")?.body)?;

@@ -114,7 +114,7 @@ async fn list(place: &BackupTarget, check: bool) -> Outcome {
             (false, _) => "unfinished".to_owned(),
             (true, false) => "checked when written".to_owned(),
             (true, true) => match place.check(name, None).await {
-                Ok(bytes) => format!("intact, {bytes} bytes"),
+                Ok(bytes) => format!("whole, {bytes} bytes"),
                 Err(error) => {
                     damaged += 1;
                     format!("DAMAGED: {error}")

@@ -242,7 +242,7 @@ async fn a_failed_journey_confirms_nothing() {
     assert_eq!(
         server
             .authenticate("")
-            .json(&crate::support::journeys::filled_in(&step, &[json!(PASSWORD)]))
+            .json(crate::support::journeys::filled_in(&step, &[json!(PASSWORD)]))
             .send()
             .await
             .status,

@@ -274,7 +274,7 @@ async fn a_member_exists_as_long_as_it_is_one() {
     server.create_group(ALPHA, "a", &["ann"], &[]).await;
     let user = DocumentKey::new(&"/alpha".into(), Kind::User, "ann");
     let refused = server.app.write(vec![delete(user.clone(), Precondition::Present)]).await;
-    assert!(matches!(refused, Err(WriteError::Refused(Rejection::Referenced { .. }))));
+    assert!(matches!(refused, Err(WriteError::Rejected(Rejection::Referenced { .. }))));
     // Deleting a realm deletes its users and groups.
     assert_eq!(server.admin("DELETE", "/global-config/realms/L2FscGhh").send().await.status, 200);
     assert_eq!(groups_of(&server, "ann"), "");

@@ -50,7 +50,7 @@ async fn login(server: &TestServer, name: &str) -> String {
 }
 
 /// Creates a request for an action in `/alpha` with this version.
-fn act<'r>(server: &'r TestServer, version: &str, action: &str) -> Request {
+fn act(server: &TestServer, version: &str, action: &str) -> Request {
     let path = format!("/realms/root/realms/alpha/sessions{action}");
     server.rest_unversioned("POST", &path).header("Accept-API-Version", format!("resource={version}"))
 }
@@ -60,7 +60,7 @@ async fn on(server: &TestServer, version: &str, action: &str, token: &str) -> Re
     act(server, version, &format!("?_action={action}")).json(json!({"tokenId": token})).send().await
 }
 
-fn find<'r>(server: &'r TestServer, token: &str, filter: &str) -> Request {
+fn find(server: &TestServer, token: &str, filter: &str) -> Request {
     let path =
         format!("/realms/root/realms/alpha/sessions?_queryFilter={}", quorate_base::text::percent::encode(filter));
     server.rest("GET", &path).session(token)
@@ -106,7 +106,7 @@ async fn an_old_cookie_beside_the_new_one_does_no_harm() {
     let cookie = |token: &str| format!("iPlanetDirectoryPro={token}");
     for cookies in [[cookie(&former), cookie(&token)], [cookie(&token), cookie(&former)], [cookie("x"), cookie(&token)]]
     {
-        let asked = act(&server, "4.0", "?_action=getSessionInfo").header("Cookie", &cookies.join("; "));
+        let asked = act(&server, "4.0", "?_action=getSessionInfo").header("Cookie", cookies.join("; "));
         let reply = asked.json(json!({})).send().await;
         assert_eq!((reply.status, &reply.json["username"]), (200, &json!("demo")), "{}", reply.text);
     }
@@ -131,7 +131,7 @@ async fn validate_tells_anyone_who_has_a_token_that_it_lives() {
     let escaped = token.replace('-', "%2D").replace('_', "%5F");
     let raw = token.replace('-', "+").replace('_', "/");
     for value in [&token, &format!("\"{token}\""), &escaped, &raw] {
-        let reply = act(&server, "4.0", "?_action=validate").header("Cookie", &cookie(value)).send().await;
+        let reply = act(&server, "4.0", "?_action=validate").header("Cookie", cookie(value)).send().await;
         assert_eq!(reply.json, valid, "{value}");
         let reply = act(&server, "4.0", "?_action=validate").session(value).send().await;
         assert_eq!(reply.json, valid, "{value}");

@@ -78,7 +78,7 @@ impl AppState {
     /// Writes documents without an audit event.
     async fn unrecorded(&self, writes: Vec<Write>) -> Result<Outcome, WriteError> {
         match self.0.consensus.propose(Command::WriteDocuments(WriteDocuments(writes))).await? {
-            Outcome::Rejected(rejection) => Err(WriteError::Refused(rejection)),
+            Outcome::Rejected(rejection) => Err(WriteError::Rejected(rejection)),
             outcome => Ok(outcome),
         }
     }
@@ -126,7 +126,7 @@ mod tests {
 
         let writes = |last| vec![large("a", Precondition::Absent), large("b", Precondition::Absent), large("c", last)];
         let refused = app.write_large(writes(Precondition::Present)).await;
-        assert_eq!(refused, Err(WriteError::Refused(Rejection::Missing(key("c")))));
+        assert_eq!(refused, Err(WriteError::Rejected(Rejection::Missing(key("c")))));
         assert_eq!(found(), []);
 
         app.write_large(writes(Precondition::Absent)).await.expect("written");

@@ -3,7 +3,7 @@
 //! A copy is an in-memory cluster of one node, with the same handlers, owners and views as other requests. A change
 //! that is rejected or adapted in a trial would be rejected or adapted in production for the same reason. A copy
 //! contains no tokens and only the caller's session, accepts no password
-//! ([`Passwords::blind`](quorate_crypto::passwords::Passwords::blind)), and records nothing.
+//! ([`Passwords::for_dry_run`](quorate_crypto::passwords::Passwords::for_dry_run)), and records nothing.
 //!
 //! A trial of files ([`Purpose`]) also keeps its [`writes`]. So it can tell what they change, and they can be made in the
 //! cluster, all or none (ADR 36).

@@ -78,7 +78,7 @@ impl Question<'_> {
                 _ => None,
             });
             let uses: BTreeMap<String, _> = uses.collect();
-            let used = join_all(uses.iter().map(|(id, what)| transactions::use_up(self.app, id, *what))).await;
+            let used = join_all(uses.iter().map(|(id, what)| transactions::consume(self.app, id, *what))).await;
             let mut holds = true;
             for ((id, what), used) in uses.into_iter().zip(used) {
                 let by_us = used?;

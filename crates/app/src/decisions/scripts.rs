@@ -111,7 +111,7 @@ impl Question<'_> {
     }
 
     /// Returns what all scripts of this question get besides the resource, as JSON: see
-    /// `javascript/library/contexts/policy.js`.
+    /// `crates/js/src/library/contexts/policy.js`.
     pub(super) fn common_input(&self, username: Option<&str>) -> Arc<str> {
         let username = self.who.script_name.as_deref().or(username);
         let mut environment = json!(self.environment);

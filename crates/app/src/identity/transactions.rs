@@ -7,7 +7,7 @@
 //! | 1    | a random UUID, 180 seconds                                 | [`new_id`], [`LIFE`]           |
 //! | 2    | the same session authenticates; else 401                   | [`pending`], [`begin`]         |
 //! | 3    | completed                                                  | [`complete`]                   |
-//! | 4    | realm, resource and subject match: satisfied, and consumed | [`is_completed`], [`use_up`]   |
+//! | 4    | realm, resource and subject match: satisfied, and consumed | [`is_completed`], [`consume`]   |
 //!
 //! Every step is decided by the log (`raft::transactions`), not by the views of a node; the views only show which steps
 //! are worth trying. An id is not a secret: it is useless without the session for which it was created.
@@ -128,6 +128,6 @@ pub async fn complete(app: &AppState, id: &str, caller: &Caller) -> Result<bool,
 ///
 /// # Errors
 /// Without a decision.
-pub async fn use_up(app: &AppState, id: &str, what: TokenHash) -> Result<bool, Unavailable> {
+pub async fn consume(app: &AppState, id: &str, what: TokenHash) -> Result<bool, Unavailable> {
     done(app, id, Step::Use(what)).await
 }

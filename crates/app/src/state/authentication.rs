@@ -54,7 +54,7 @@ settings_group! {
         /// Journey or chain that runs for the service name adminconsoleservice.
         admin_auth_module: ServiceName = "ldapService"
             => "adminAuthModule", "Administrator Authentication Configuration";
-        /// Journey or chain that runs if a request names none; [Empty] for no default.
+        /// Journey or chain that runs if a request names none; `[Empty]` for no default.
         org_config: ServiceName = "ldapService"
             => "orgConfig", "Organization Authentication Configuration";
     }

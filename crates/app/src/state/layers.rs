@@ -81,7 +81,7 @@ impl Layers {
 }
 
 /// Returns attribute `name` of one document, from `group` or from the top level, where some releases of AM write it.
-pub fn said<'b>(body: &'b Value, group: &str, name: &str) -> Option<&'b Value> {
+pub fn lookup<'b>(body: &'b Value, group: &str, name: &str) -> Option<&'b Value> {
     let within = |body: &'b Value| {
         let grouped = body.get(group).and_then(|group| group.get(name));
         grouped.or_else(|| body.get(name)).filter(|value| !value.is_null())

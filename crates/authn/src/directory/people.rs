@@ -125,11 +125,11 @@ pub async fn user(
     match app.write(writes).await {
         Ok(_) => Ok(key),
         // The same person has signed in twice at once, or somebody else was faster with this name.
-        Err(WriteError::Refused(Rejection::Exists(taken))) if taken == key => match may_be(app, &key, person) {
+        Err(WriteError::Rejected(Rejection::Exists(taken))) if taken == key => match may_be(app, &key, person) {
             true => Ok(key),
             false => Err(is_taken()),
         },
-        Err(WriteError::Refused(_)) => Err(wrong("a client or agent has the name of a person of the directory")),
+        Err(WriteError::Rejected(_)) => Err(wrong("a client or agent has the name of a person of the directory")),
         Err(WriteError::Unavailable(unavailable)) => Err(unavailable.into()),
     }
 }

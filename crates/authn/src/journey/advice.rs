@@ -238,7 +238,7 @@ impl RequestedService {
             purpose: Purpose::Advice,
         };
         let decisions = question.try_out(&[resource.to_owned()]).await.map_err(|refused| match refused {
-            NoDecision::Refused(_) => none(),
+            NoDecision::Rejected(_) => none(),
             NoDecision::Unrecorded(_) => Unavailable::Overloaded.into(),
             NoDecision::Unavailable(unavailable) => unavailable.into(),
         })?;

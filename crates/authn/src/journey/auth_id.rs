@@ -153,7 +153,7 @@ impl Opened {
     /// The timeout error if the step was submitted before, or has expired in log time; 503 if no decision was made.
     pub async fn spend(self, app: &AppState) -> Result<Journey, Failure> {
         let until = Timestamp(self.expires.saturating_mul(1000));
-        match app.use_up(hash(HandleKind::Step, &self.otk), until).await? {
+        match app.consume(hash(HandleKind::Step, &self.otk), until).await? {
             true => Ok(self.journey),
             false => Err(Failure::timed_out(self.journey.service.is_chain())),
         }

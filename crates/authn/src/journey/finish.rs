@@ -290,7 +290,7 @@ pub async fn fail(context: &JourneyContext<'_>, journey: &Journey) -> Failure {
             Ok(Counted::Locked) => {}
             // If a failure cannot be counted, its result must not be reported: it would be a free guess.
             Err(quorate_app::app::WriteError::Unavailable(unavailable)) => return unavailable.into(),
-            Err(quorate_app::app::WriteError::Refused(refusal)) => {
+            Err(quorate_app::app::WriteError::Rejected(refusal)) => {
                 tracing::warn!(
                     realm = %context.realm, refusal = refusal.label(),
                     "failed to record a failed login attempt"

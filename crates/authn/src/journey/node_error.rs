@@ -33,7 +33,7 @@ impl From<WriteError> for NodeError {
     fn from(error: WriteError) -> Self {
         match error {
             WriteError::Unavailable(unavailable) => unavailable.into(),
-            WriteError::Refused(refusal) => Self::of(format!("a document was not written: {}", refusal.label())),
+            WriteError::Rejected(refusal) => Self::of(format!("a document was not written: {}", refusal.label())),
         }
     }
 }

@@ -75,7 +75,7 @@ pub async fn can_link(
     user: &DocumentKey,
 ) -> Result<bool, Unavailable> {
     let id = hash(HandleKind::Account, &format!("{realm} {account}"));
-    if !app.use_up(id, app.views().now() + LINKING).await? {
+    if !app.consume(id, app.views().now() + LINKING).await? {
         return Ok(false);
     }
     // An earlier journey has finished its write by now.

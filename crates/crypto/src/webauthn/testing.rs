@@ -56,7 +56,7 @@ pub struct Series {
 }
 
 impl Manufacturer {
-    pub fn new() -> Self {
+    pub fn generate() -> Self {
         let (key, mut params) = (rcgen::KeyPair::generate().expect("a key"), CertificateParams::default());
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         Self { pem: params.self_signed(&key).expect("a certificate").pem(), issuer: Issuer::new(params, key) }

@@ -148,7 +148,7 @@ fn attestations_count_only_if_they_can_be_verified() {
 
 #[test]
 fn security_keys_attest_with_a_certificate_for_their_model() {
-    let (manufacturer, mut authenticator) = (Manufacturer::new(), authenticator());
+    let (manufacturer, mut authenticator) = (Manufacturer::generate(), authenticator());
     let signer = |authenticator: &Authenticator, format| registered(authenticator, format).map(|it| it.attested);
     assert_eq!(signer(&authenticator, "packed"), Ok(Attested::SelfSigned));
     assert_eq!(signer(&authenticator, "tpm"), Ok(Attested::None));

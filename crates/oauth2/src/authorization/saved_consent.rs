@@ -100,7 +100,7 @@ pub async fn save(
     match saved.await {
         Ok(_) => Ok(()),
         Err(WriteError::Unavailable(unavailable)) => Err(unavailable.into()),
-        Err(WriteError::Refused(refusal)) => {
+        Err(WriteError::Rejected(refusal)) => {
             tracing::warn!(refusal = refusal.label(), "consent was not saved");
             Err(Error::of(Code::ServerError))
         }

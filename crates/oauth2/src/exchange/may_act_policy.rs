@@ -32,7 +32,7 @@ pub async fn decide(
     let environment = &who.environment();
     let question = Question { app, http, realm, name, set: &set, who, environment, purpose: Purpose::Token };
     let decisions = question.decide_for_token(&[client.to_owned()]).await.map_err(|error| match error {
-        NoDecision::Refused(_) => failed(),
+        NoDecision::Rejected(_) => failed(),
         NoDecision::Unrecorded(_) => Unavailable::Overloaded.into(),
         NoDecision::Unavailable(unavailable) => unavailable.into(),
     })?;

@@ -94,7 +94,7 @@ async fn granted(
     };
     match question.decide_for_token(&audience.resources()).await {
         Ok(decisions) => Ok(Some(audience.granted(&decisions).into_iter().map(Into::into).collect())),
-        Err(NoDecision::Refused(error)) => {
+        Err(NoDecision::Rejected(error)) => {
             tracing::debug!(provider = audience.provider, %error, "audience scopes cannot be evaluated");
             Ok(None)
         }

@@ -240,8 +240,8 @@ async fn decide(
                 _ => outcome(&set, &decision, &applied, has_seen_session),
             },
             // Too many scripts, or too slow ones: this is no answer, and must not count as one.
-            Err(NoDecision::Refused(policy::Error::TooMuchWork)) => return Err(not_evaluated()),
-            Err(NoDecision::Refused(_)) => None,
+            Err(NoDecision::Rejected(policy::Error::TooMuchWork)) => return Err(not_evaluated()),
+            Err(NoDecision::Rejected(_)) => None,
             Err(NoDecision::Unrecorded(_)) => return Err(quorate_app::state::consensus::Unavailable::Overloaded.into()),
             Err(NoDecision::Unavailable(unavailable)) => return Err(unavailable.into()),
         };
@@ -341,7 +341,7 @@ mod tests {
 
     const SCOPE_TYPE: &str = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b";
 
-    async fn description(app: &AppState, scope: &str, grant: bool, subject: Value) {
+    async fn add_policy(app: &AppState, scope: &str, grant: bool, subject: Value) {
         let name = format!("about {scope}").replace([':', '/'], " ");
         let policy = json!({"name": name, "applicationName": "oauth2Scopes", "resourceTypeUuid": SCOPE_TYPE,
             "resources": [scope], "actionValues": {"GRANT": grant}, "subject": subject});
@@ -371,8 +371,12 @@ mod tests {
     async fn a_client_gets_what_policy_grants() {
         let (app, _) = app().await;
         let root = RealmPath::root();
-        description(&app, "a", true, json!({"type": "JwtClaim", "claimName": "sub", "claimValue": "app"})).await;
-        description(&app, "b", false, json!({"type": "NOT", "subject": {"type": "NONE"}})).await;
+        let set = json!({"name": "oauth2Scopes", "applicationType": "iPlanetAMWebAgentService",
+            "resourceTypeUuids": [SCOPE_TYPE]});
+        let key = DocumentKey::new(&root, Kind::PolicySet, &quorate_app::state::views::set_id("oauth2Scopes"));
+        app.write(vec![document(key, Precondition::Absent, &set, Vec::new(), false)]).await.expect("writes");
+        add_policy(&app, "a", true, json!({"type": "JwtClaim", "claimName": "sub", "claimValue": "app"})).await;
+        add_policy(&app, "b", false, json!({"type": "NOT", "subject": {"type": "NONE"}})).await;
         let http = TestRequest::default().to_http_request();
         let granted = async |(client, settings): (Client, TokenSettings), asked: &str| {
             let granted =

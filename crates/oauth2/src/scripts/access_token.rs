@@ -19,6 +19,7 @@ use crate::{
         modification::{Content, Modification},
     },
 };
+use quorate_policy::protected_claims::is_protected_from_scripts;
 use quorate_raft::DurationMs;
 use serde_json::{Map, Value, json};
 

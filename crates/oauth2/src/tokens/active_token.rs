@@ -70,7 +70,7 @@ impl ActiveToken {
                 let grant = claims.grant()?;
                 Origin {
                     token: Revocable::ClientBased(claims.jti_hash(), grant),
-                    client: Some(((&*claims.client_id).into(), grant_generation(&grant))),
+                    client: Some(((&*claims.client_id).into(), secrets::grant_generation(&grant))),
                     owner: claims.owner_generation().map(|generation| ((&*claims.sub).into(), generation)),
                     session: None,
                     is_of_actor: false,

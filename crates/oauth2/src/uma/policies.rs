@@ -141,7 +141,7 @@ impl<'r> ShareRules<'r> {
         };
         let decided = question.decide_for_token(&[format!("{SCHEME}{}", resource.id)]).await;
         let mut decisions = decided.map_err(|error| match error {
-            NoDecision::Refused(_) => Error::of(Code::ServerError),
+            NoDecision::Rejected(_) => Error::of(Code::ServerError),
             NoDecision::Unrecorded(_) => Unavailable::Overloaded.into(),
             NoDecision::Unavailable(unavailable) => unavailable.into(),
         })?;

@@ -144,11 +144,11 @@ impl<'s> UmaStore<'s> {
     pub async fn commit(self, writes: Vec<Write>) -> Result<bool, Unavailable> {
         match self.app.write(writes).await {
             Ok(_) => Ok(true),
-            Err(WriteError::Refused(Rejection::Stale { .. } | Rejection::Exists(_) | Rejection::Missing(_))) => {
+            Err(WriteError::Rejected(Rejection::Stale { .. } | Rejection::Exists(_) | Rejection::Missing(_))) => {
                 Ok(false)
             }
             // Among these is a user who was just deleted: the repeated request gets the right answer.
-            Err(WriteError::Refused(_)) => Err(Unavailable::Overloaded),
+            Err(WriteError::Rejected(_)) => Err(Unavailable::Overloaded),
             Err(WriteError::Unavailable(unavailable)) => Err(unavailable),
         }
     }

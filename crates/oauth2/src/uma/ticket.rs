@@ -105,6 +105,6 @@ impl Ticket {
 
     /// Consumes the ticket. Returns false if it was used before, on whatever node.
     pub(super) async fn consume(&self, request: &Request<'_>) -> Result<bool> {
-        Ok(request.app.use_up(secrets::hash(HandleKind::Ticket, &self.id.to_string()), self.last_use).await?)
+        Ok(request.app.consume(secrets::hash(HandleKind::Ticket, &self.id.to_string()), self.last_use).await?)
     }
 }

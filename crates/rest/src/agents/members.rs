@@ -300,10 +300,10 @@ impl Agents {
     /// Converts a refusal to this resource's error text, if it has one.
     fn refused(&self, error: WriteError) -> Result<WriteError, Error> {
         match (&error, self.0.unique) {
-            (WriteError::Refused(Rejection::Exists(key)), Some(unique)) if !is_name(&key.id) => {
+            (WriteError::Rejected(Rejection::Exists(key)), Some(unique)) if !is_name(&key.id) => {
                 Err(Error::invalid_value(unique.label))
             }
-            (WriteError::Refused(Rejection::Dangling(key) | Rejection::Missing(key)), _)
+            (WriteError::Rejected(Rejection::Dangling(key) | Rejection::Missing(key)), _)
                 if key.kind == quorate_raft::Kind::AgentGroup =>
             {
                 Err(Error::invalid_value("Group"))

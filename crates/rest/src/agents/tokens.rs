@@ -71,7 +71,7 @@ impl Resource for ClientTokens {
             let when = Precondition::Revision(entry.document.revision);
             match call.write(put(key.clone(), when, entry.json(), entry.document.references.clone(), true)).await {
                 Ok(_) => return Ok(Item::new(self.0.as_str(), None, Object::new())),
-                Err(WriteError::Refused(Rejection::Stale { .. })) => {}
+                Err(WriteError::Rejected(Rejection::Stale { .. })) => {}
                 Err(error) => return Err(error.into()),
             }
         }

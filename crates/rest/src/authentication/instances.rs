@@ -300,7 +300,7 @@ impl Resource for OfType {
     async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
         let Stored { revision, body } = self.stored(call, id).ok_or_else(|| self.missing(id))?;
         match call.write(delete(self.key(call, id), when.precondition())).await {
-            Err(WriteError::Refused(Rejection::Missing(_))) => Err(self.missing(id)),
+            Err(WriteError::Rejected(Rejection::Missing(_))) => Err(self.missing(id)),
             other => other.map(|_| self.to_response(call, id, revision, &body)).map_err(Error::from),
         }
     }

@@ -96,10 +96,10 @@ async fn carry_out(
     let new = arriving.iter().map(|policy| policies::write(realm, policy, Precondition::Absent));
     match call.write_all(gone.chain(new).collect()).await {
         Ok(_) => Ok(()),
-        Err(WriteError::Refused(Rejection::Exists(_))) => {
+        Err(WriteError::Rejected(Rejection::Exists(_))) => {
             Err(Error::bad_request("policy name already exists within the realm"))
         }
-        Err(WriteError::Refused(Rejection::Missing(key))) => Err(unknown(&key.id)),
+        Err(WriteError::Rejected(Rejection::Missing(key))) => Err(unknown(&key.id)),
         Err(error) => Err(raced(error, true)),
     }
 }

@@ -156,14 +156,14 @@ pub(super) fn checked(
 pub(super) fn raced(error: WriteError, creating: bool) -> Error {
     let missing = |error: policy::Error| if creating { error.while_creating() } else { error };
     match error {
-        WriteError::Refused(Rejection::Dangling(key)) if key.kind == Kind::PolicySet => {
+        WriteError::Rejected(Rejection::Dangling(key)) if key.kind == Kind::PolicySet => {
             missing(policy::Error::PolicySetUnknown { realm: key.realm.to_string() }).into()
         }
-        WriteError::Refused(Rejection::Dangling(key)) if key.kind == Kind::ResourceType => {
+        WriteError::Rejected(Rejection::Dangling(key)) if key.kind == Kind::ResourceType => {
             let (uuid, realm) = (key.id.to_string(), key.realm.to_string());
             missing(policy::Error::ResourceTypeUnknown { uuid, realm }).into()
         }
-        WriteError::Refused(Rejection::Exists(_)) => policy::Error::PolicyExists.into(),
+        WriteError::Rejected(Rejection::Exists(_)) => policy::Error::PolicyExists.into(),
         other => other.into(),
     }
 }
@@ -260,7 +260,7 @@ impl Resource for Policies {
         let made = checked(call, call.realm, draft, true, created(call)?)?;
         match call.write(write(call.realm, &made, Precondition::Absent)).await {
             Ok(_) => Ok(item(&made, call.version)),
-            Err(error @ WriteError::Refused(Rejection::Exists(_))) => Err(create.refused(call, error, &taken)),
+            Err(error @ WriteError::Rejected(Rejection::Exists(_))) => Err(create.refused(call, error, &taken)),
             Err(error) => Err(raced(error, true)),
         }
     }
@@ -289,7 +289,7 @@ impl Resource for Policies {
         let when = insists(given, id, &former.audit, revision)?;
         match call.write(delete(key(call.realm, id), when)).await {
             Ok(_) => Ok(Item { id: former.name, revision: Some("0".to_owned()), content: Object::new() }),
-            Err(WriteError::Refused(Rejection::Missing(_))) => Err(unknown(id)),
+            Err(WriteError::Rejected(Rejection::Missing(_))) => Err(unknown(id)),
             Err(error) => Err(error.into()),
         }
     }

@@ -53,7 +53,7 @@ fn write(call: &Call<'_>, set: &PolicySet, when: Precondition) -> Write {
 /// Returns the error for a resource type that was deleted between check and write.
 fn dangling(error: WriteError) -> Error {
     match error {
-        WriteError::Refused(Rejection::Dangling(key)) if key.kind == Kind::ResourceType => {
+        WriteError::Rejected(Rejection::Dangling(key)) if key.kind == Kind::ResourceType => {
             policy::Error::PolicySetResourceType(key.id.to_string()).into()
         }
         other => other.into(),
@@ -112,10 +112,10 @@ impl Resource for PolicySets {
         match call.write_all(writes).await {
             Ok(_) => Ok(item(call, &made)),
             // The name of the generated resource type is taken. A new attempt generates another one.
-            Err(WriteError::Refused(Rejection::Exists(key))) if key.kind != Kind::PolicySet => {
+            Err(WriteError::Rejected(Rejection::Exists(key))) if key.kind != Kind::PolicySet => {
                 Err(policy::Error::ResourceTypeExists(key.id.to_string()).into())
             }
-            Err(error @ WriteError::Refused(Rejection::Exists(_))) => Err(create.refused(call, error, &taken)),
+            Err(error @ WriteError::Rejected(Rejection::Exists(_))) => Err(create.refused(call, error, &taken)),
             Err(error) => Err(dangling(error)),
         }
     }
@@ -154,8 +154,8 @@ impl Resource for PolicySets {
         writes.push(delete(key_in(call.realm, id), when));
         match call.write_all(writes).await {
             Ok(_) => Ok(Item { id: former.name, revision: Some("0".to_owned()), content: Object::new() }),
-            Err(WriteError::Refused(Rejection::Missing(_))) => Err(unknown()),
-            Err(WriteError::Refused(Rejection::Referenced { .. })) => Err(policy::Error::PolicySetNotEmpty.into()),
+            Err(WriteError::Rejected(Rejection::Missing(_))) => Err(unknown()),
+            Err(WriteError::Rejected(Rejection::Referenced { .. })) => Err(policy::Error::PolicySetNotEmpty.into()),
             Err(error) => Err(error.into()),
         }
     }

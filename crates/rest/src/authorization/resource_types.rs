@@ -140,7 +140,7 @@ impl Resource for ResourceTypes {
         }
         match call.write_all(creating(call.realm, &made)).await {
             Ok(_) => Ok(item(&made)),
-            Err(WriteError::Refused(Rejection::Exists(key))) if key.kind == Kind::Settings => {
+            Err(WriteError::Rejected(Rejection::Exists(key))) if key.kind == Kind::Settings => {
                 Err(self::taken(&key, &made))
             }
             Err(error) => Err(create.refused(call, error, &taken(&made.uuid))),
@@ -167,12 +167,12 @@ impl Resource for ResourceTypes {
         }
         match call.write_all(writes).await {
             Ok(_) => Ok(item(&made)),
-            Err(WriteError::Refused(Rejection::Exists(key))) => Err(taken(&key, &made)),
-            Err(WriteError::Refused(Rejection::Missing(key))) if key.kind == Kind::ResourceType => {
+            Err(WriteError::Rejected(Rejection::Exists(key))) => Err(taken(&key, &made)),
+            Err(WriteError::Rejected(Rejection::Missing(key))) if key.kind == Kind::ResourceType => {
                 Err(unknown(call, id))
             }
             // The type was renamed meanwhile: the caller has to try again.
-            Err(WriteError::Refused(Rejection::Missing(_))) => Err(Error::stale(id)),
+            Err(WriteError::Rejected(Rejection::Missing(_))) => Err(Error::stale(id)),
             Err(error) => Err(error.into()),
         }
     }
@@ -190,14 +190,14 @@ impl Resource for ResourceTypes {
             }
             match call.write_all(writes).await {
                 Ok(_) => return Ok(Item { id: id.to_owned(), revision: Some("0".to_owned()), content: Object::new() }),
-                Err(WriteError::Refused(Rejection::Missing(key))) if key.kind == Kind::ResourceType => {
+                Err(WriteError::Rejected(Rejection::Missing(key))) if key.kind == Kind::ResourceType => {
                     return Err(unknown(call, id));
                 }
-                Err(WriteError::Refused(Rejection::Referenced { by, .. })) if by.kind != Kind::Settings => {
+                Err(WriteError::Rejected(Rejection::Referenced { by, .. })) if by.kind != Kind::Settings => {
                     return Err(policy::Error::ResourceTypeInUse(id.to_owned()).into());
                 }
                 // The type was changed or renamed meanwhile: try again.
-                Err(WriteError::Refused(
+                Err(WriteError::Rejected(
                     Rejection::Missing(_) | Rejection::Stale { .. } | Rejection::Referenced { .. },
                 )) => {}
                 Err(error) => return Err(error.into()),

@@ -118,7 +118,7 @@ impl Resource for Secrets {
         let stored = Stored::Secret(secret.clone());
         match call.write(variables::write(call.realm, name, Precondition::Absent, &stored)).await {
             Ok(revision) => Ok(item(name, revision, &secret)),
-            Err(WriteError::Refused(Rejection::Exists(_))) => Err(exists()),
+            Err(WriteError::Rejected(Rejection::Exists(_))) => Err(exists()),
             Err(error) => Err(error.into()),
         }
     }

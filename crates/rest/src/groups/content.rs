@@ -106,7 +106,7 @@ fn no_user(name: &str) -> Error {
 /// The refusal itself, for the framework's error text.
 pub fn refused(error: WriteError) -> Result<Error, WriteError> {
     match error {
-        WriteError::Refused(Rejection::Dangling(key)) if key.kind == Kind::User => Ok(no_user(&key.id)),
+        WriteError::Rejected(Rejection::Dangling(key)) if key.kind == Kind::User => Ok(no_user(&key.id)),
         other => Err(other),
     }
 }

@@ -67,7 +67,7 @@ const SAMPLE_RCS: Effect = Kept(
     "they configure AM's own example of a consent service, which is not meant for production; `docs/guides/remote-consent.md` has a sample",
 );
 
-/// The table, in the order of [`TABLE`](super::TABLE).
+/// The table, in the order of [`TABLE`].
 pub const EFFECTS: &[Row] = &[
     row("oauth-oidc/scriptedJwtIssuers", "", &["script"], Honoured("crates/oauth2/src/scripts/jwt_issuer.rs")),
     row("session", "general", &["latestAccessTimeUpdateFrequency"], OF_SESSIONS),

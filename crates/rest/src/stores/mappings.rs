@@ -95,7 +95,7 @@ async fn remap(
     let when = Precondition::Revision(ring.document.revision);
     match call.write(put(ring_key(), when, &body, Vec::new(), false)).await {
         Ok(_) => Ok(true),
-        Err(WriteError::Refused(Rejection::Stale { .. })) => Ok(false),
+        Err(WriteError::Rejected(Rejection::Stale { .. })) => Ok(false),
         Err(error) => Err(error.into()),
     }
 }
@@ -191,7 +191,7 @@ async fn replace(app: &AppState, ring: &Entry, body: &Value) -> Result<bool, Str
     let when = Precondition::Revision(ring.document.revision);
     match app.write(vec![put(ring_key(), when, body, Vec::new(), false)]).await {
         Ok(_) => Ok(true),
-        Err(WriteError::Refused(Rejection::Stale { .. })) => Ok(false),
+        Err(WriteError::Rejected(Rejection::Stale { .. })) => Ok(false),
         Err(error) => Err(error.to_string()),
     }
 }

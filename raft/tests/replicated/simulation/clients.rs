@@ -91,7 +91,7 @@ impl Clients {
                 10..=12 => self.revoke(&mut rng).await,
                 13..=14 => self.count_up(&mut rng).await,
                 15 => self.confirm(&mut rng).await,
-                16 => self.use_up(&mut rng).await,
+                16 => self.consume(&mut rng).await,
                 17 => drop(self.propose(&mut rng, vec![Command::Tick]).await),
                 _ => {
                     let some = self.some(&mut rng, 12);
@@ -216,7 +216,7 @@ impl Clients {
     }
 
     /// Uses a recently confirmed transaction. Sometimes two clients use the same one.
-    async fn use_up(&self, rng: &mut Rng) {
+    async fn consume(&self, rng: &mut Rng) {
         let me = self.name('u');
         let name = {
             let book = self.book();

@@ -434,7 +434,7 @@ async fn devices_are_stored_later() {
 #[actix_web::test]
 async fn only_keys_of_trusted_manufacturers_register() {
     let server = TestServer::for_journeys().await;
-    let [first, second, stranger] = [(); 3].map(|()| Manufacturer::new());
+    let [first, second, stranger] = [(); 3].map(|()| Manufacturer::generate());
     let trusting = json!({"asScript": false, "trustStoreAlias": format!("{}{}", first.pem, second.pem)});
     let curious = json!({"asScript": false, "attestationPreference": "DIRECT", "trustStoreAlias": "trustalias"});
     let rows = [

@@ -46,10 +46,10 @@ impl Backend for PolicySet {
             // One request per resource: one that is not valid must not affect the others.
             let decisions = match trail.decide(question, resource).await {
                 Ok(decisions) => decisions,
-                Err(NoDecision::Refused(error @ policy::Error::TooMuchWork)) => {
+                Err(NoDecision::Rejected(error @ policy::Error::TooMuchWork)) => {
                     return Err(Error::Undecided(error.to_string()));
                 }
-                Err(NoDecision::Refused(error)) => {
+                Err(NoDecision::Rejected(error)) => {
                     tracing::debug!(%error, "a resource of a token exchange cannot be evaluated");
                     continue;
                 }

@@ -155,7 +155,7 @@ pub(super) async fn end_others(app: &AppState, owner: &Caller) -> Result<(), Una
     let jti = others_of(&life.subject);
     let former = app.views().blacklist.pin().get(&jti).copied().unwrap_or_default();
     if life.has_ended(app, &owner.hash)
-        || !app.use_up(derived("after", &jti, former), app.views().now() + PURGE_DELAY).await?
+        || !app.consume(derived("after", &jti, former), app.views().now() + PURGE_DELAY).await?
     {
         return Err(Unavailable::Unknown);
     }

@@ -63,7 +63,7 @@ pub(super) fn needed(inputs: &[String]) -> Inputs {
     }
 }
 
-/// Result of a script that decides: see `javascript/library/contexts/decision.js`.
+/// Result of a script that decides: see `crates/js/src/library/contexts/decision.js`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct Decision {

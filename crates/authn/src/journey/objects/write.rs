@@ -372,7 +372,7 @@ pub async fn create(context: &JourneyContext<'_>, draft: &ObjectChanges) -> Resu
     match context.app.write(writes).await {
         Ok(_) => Ok(Written::Done { key, ends: false }),
         // Somebody else was faster.
-        Err(WriteError::Refused(Rejection::Exists(_))) => refused(NAME_TAKEN),
+        Err(WriteError::Rejected(Rejection::Exists(_))) => refused(NAME_TAKEN),
         Err(error) => Err(error.into()),
     }
 }

@@ -159,14 +159,14 @@ impl DeviceSigningVerifier {
 
     /// Consumes a JWS that contains no challenge of this journey. The signature may be written in several ways, what is
     /// signed in one only.
-    async fn use_up(visit: &NodeContext<'_, '_>, signed: &UnverifiedJwt<'_>, whole: &str) -> Result<bool, NodeError> {
+    async fn consume(visit: &NodeContext<'_, '_>, signed: &UnverifiedJwt<'_>, whole: &str) -> Result<bool, NodeError> {
         let now = visit.context.now;
         let end = signed.registered_claims().exp.fractional_seconds().unwrap_or(f64::MAX);
         #[expect(clippy::cast_precision_loss, reason = "times are small")]
         let is_short = end <= (now.unix_secs() + MAX_LIFETIME) as f64;
         let message = whole.rsplit_once('.').map_or(whole, |(message, _)| message);
         let used = hash(HandleKind::ForeignJwt, &format!("binding {message}"));
-        Ok(is_short && visit.context.app.use_up(used, now + DurationMs::from_secs(2 * MAX_LIFETIME)).await?)
+        Ok(is_short && visit.context.app.consume(used, now + DurationMs::from_secs(2 * MAX_LIFETIME)).await?)
     }
 
     async fn verify(&self, visit: &mut NodeContext<'_, '_>, whole: &str) -> Result<Step, NodeError> {
@@ -180,7 +180,7 @@ impl DeviceSigningVerifier {
             Ok(Err(outcome)) => return Step::to(outcome),
             Err(refused) => return self.refuse(visit, refused),
         };
-        if !self.challenge && !Self::use_up(visit, &signed, whole).await? {
+        if !self.challenge && !Self::consume(visit, &signed, whole).await? {
             return self.refuse(visit, RejectionReason::Used);
         }
         if !device.used(visit.context.app, &key, visit.context.now).await? {

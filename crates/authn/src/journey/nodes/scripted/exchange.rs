@@ -114,7 +114,7 @@ impl Script<'_> {
         Ok((ended.result, ended.changes))
     }
 
-    /// Returns what the script gets to know: see `javascript/library/contexts/journey.js`.
+    /// Returns what the script gets to know: see `crates/js/src/library/contexts/journey.js`.
     fn input(&self, visit: &NodeContext<'_, '_>) -> Map<String, Value> {
         let (context, journey) = (visit.context, &*visit.journey);
         let mut headers = BTreeMap::<&str, Vec<&str>>::new();

@@ -129,7 +129,7 @@ impl Node for IotAuthentication {
             // may be written in several ways.
             let message = answer.text().rsplit_once('.').map_or("", |(message, _)| message);
             let used = hash(HandleKind::ForeignJwt, &format!("thing {message}"));
-            if !visit.context.app.use_up(used, until).await? {
+            if !visit.context.app.consume(used, until).await? {
                 report(visit, RejectionReason::Used);
                 return Step::to("failure");
             }

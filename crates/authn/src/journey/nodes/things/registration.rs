@@ -285,7 +285,7 @@ impl IotRegistration {
         match app.write(writes).await {
             Ok(_) => Ok(Ok(())),
             // Somebody else was faster.
-            Err(WriteError::Refused(Rejection::Exists(_))) => Ok(Err(RejectionReason::NoThing)),
+            Err(WriteError::Rejected(Rejection::Exists(_))) => Ok(Err(RejectionReason::NoThing)),
             Err(error) => Err(error.into()),
         }
     }
