@@ -69,6 +69,10 @@ pub enum Kind {
     SecretMapping,
     /// Cluster-wide configuration of a service, including defaults for realms. Stored in realm `/`.
     GlobalService,
+    /// A declared API. Its id is that of its policy set.
+    Api,
+    /// A platform whose tokens authenticate clients.
+    WorkloadIssuer,
 }
 
 /// Key of a document.
@@ -99,8 +103,14 @@ pub struct Document {
     /// Log position of the creation, or of the last write with `new_generation`. Everything that was issued in the name
     /// of this document under another generation stays invalid (G3), even if a client is enabled or created again.
     pub generation: LogPosition,
-    /// Documents that must exist as long as this one does.
+    /// Documents that must exist as long as this one does, and [weak references](is_weak_reference).
     pub references: Vec<DocumentKey>,
+}
+
+/// Whether the deletion of `target` removes its reference from `referrer`, instead of being rejected. APIs and workload
+/// issuers grant something to what they reference, and that must not pass to a later document with the same id.
+pub fn is_weak_reference(referrer: &DocumentKey, target: &DocumentKey) -> bool {
+    matches!(referrer.kind, Kind::Api | Kind::WorkloadIssuer) && target.kind != Kind::PolicySet
 }
 
 /// Condition for a write, about the stored document.
@@ -290,9 +300,15 @@ impl Documents {
             match self.decide(log_position, &write) {
                 Ok(_) if write.change == Change::Keep => {}
                 Ok(next) => {
-                    changed.push((write.key.clone(), next.clone()));
-                    undo.push((write.key.clone(), self.get(&write.key).cloned()));
-                    self.set(write.key, next);
+                    let referrers = match next {
+                        Some(_) => Vec::new(),
+                        None => self.without_references_to(&write.key, log_position),
+                    };
+                    for (key, next) in referrers.into_iter().chain([(write.key, next)]) {
+                        changed.push((key.clone(), next.clone()));
+                        undo.push((key.clone(), self.get(&key).cloned()));
+                        self.set(key, next);
+                    }
                 }
                 Err(rejection) => {
                     rejected = Some(rejection);
@@ -315,6 +331,16 @@ impl Documents {
                 Err(rejection)
             }
         }
+    }
+
+    /// Returns the documents that reference `target`, as they are after its deletion.
+    fn without_references_to(&self, target: &DocumentKey, log_position: LogPosition) -> Vec<DocumentChange> {
+        let without = |key: &DocumentKey| {
+            let mut document = Document { revision: log_position, ..Document::clone(self.get(key)?) };
+            document.references.retain(|reference| reference != target);
+            Some((key.clone(), Some(Arc::new(document))))
+        };
+        self.referrers(target).filter_map(without).collect()
     }
 
     /// Returns the new document, or the reason for a rejection. Changes nothing.
@@ -349,7 +375,7 @@ impl Documents {
                 if key.kind == Kind::Realm {
                     return Err(Rejection::Protected(key.clone()));
                 }
-                match self.referrers(key).next() {
+                match self.referrers(key).find(|by| !is_weak_reference(by, key)) {
                     Some(by) => Err(Rejection::Referenced { key: key.clone(), by: by.clone() }),
                     None => Ok(None),
                 }

@@ -56,7 +56,7 @@ pub enum Fact {
     },
     /// A user's password was set, replaced or removed.
     PasswordChanged(OwnerId),
-    /// A policy set, or a policy in it, was written or deleted.
+    /// A policy set, a policy in it, the API of that name, or a group that its rules name was written or deleted.
     PolicyChanged {
         /// Id of the policy set.
         set: Arc<str>,

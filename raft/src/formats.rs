@@ -28,11 +28,13 @@ pub enum FormatLevel {
     L2 = 2,
     /// Release 0.3: numbered levels, state digests, replay detection that also covers ID tokens.
     L3 = 3,
+    /// Release 0.4: APIs and workload issuers.
+    L4 = 4,
 }
 
 impl FormatLevel {
     /// Highest level that this build supports.
-    pub const LATEST: Self = Self::L3;
+    pub const LATEST: Self = Self::L4;
 
     /// Returns the level of a cluster whose document at [`key`] is `document`.
     pub fn of(document: Option<&Document>) -> Self {
@@ -68,6 +70,7 @@ impl TryFrom<u16> for FormatLevel {
             1 => Ok(Self::L1),
             2 => Ok(Self::L2),
             3 => Ok(Self::L3),
+            4 => Ok(Self::L4),
             other => Err(UnsupportedLevel(other)),
         }
     }

@@ -49,7 +49,12 @@ impl Documents {
             Report::of(realm, Fact::PolicyChanged { set: set.id.clone(), policy, revision: log_position })
         };
         match (key.kind, fenced) {
-            (Kind::PolicySet, _) => vec![changed(key, None)],
+            (Kind::PolicySet | Kind::Api, _) => vec![changed(key, None)],
+            (Kind::Group, _) => {
+                // Further members of a large group are in documents whose ids continue after a tab.
+                let group = DocumentKey::new(realm, Kind::Group, key.id.split('\t').next().unwrap_or_default());
+                self.referrers(&group).filter(|by| by.kind == Kind::Api).map(|api| changed(api, None)).collect()
+            }
             (Kind::Policy, _) => {
                 let references = former.into_iter().chain(now).flat_map(|policy| &policy.references);
                 let sets: BTreeSet<_> = references.filter(|target| target.kind == Kind::PolicySet).collect();

@@ -5,7 +5,7 @@
 #![deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
 
 use super::{
-    FormatLevel::{self, L1, L2, L3},
+    FormatLevel::{self, L1, L2, L3, L4},
     Leveled,
 };
 use crate::{
@@ -91,6 +91,7 @@ impl Leveled for Kind {
             | Self::SecretStore
             | Self::SecretMapping
             | Self::GlobalService => L1,
+            Self::Api | Self::WorkloadIssuer => L4,
         }
     }
 }

@@ -204,6 +204,8 @@ fn tags_are_where_they_were() {
             Kind::SecretStore => 18,
             Kind::SecretMapping => 19,
             Kind::GlobalService => 20,
+            Kind::Api => 21,
+            Kind::WorkloadIssuer => 22,
         };
         tagged(&kind, tag, place);
     }
@@ -257,13 +259,13 @@ fn tags_of_device_steps_are_where_they_were() {
 }
 
 /// Returns the level of the first release that knew `tag`. `counts` holds the number of variants in the releases of
-/// levels 1 and 2; a release adds its own here.
-fn level_of(tag: u8, counts: [u8; 2]) -> FormatLevel {
+/// levels 1 to 3; a release adds its own here.
+fn level_of(tag: u8, counts: [u8; 3]) -> FormatLevel {
     let level = 1 + counts.into_iter().filter(|count| tag >= *count).count();
     FormatLevel::try_from(level as u16).expect("a level")
 }
 
-fn assert_levels<T: Leveled + Serialize + Debug>(values: impl IntoIterator<Item = T>, counts: [u8; 2]) {
+fn assert_levels<T: Leveled + Serialize + Debug>(values: impl IntoIterator<Item = T>, counts: [u8; 3]) {
     for value in values {
         let tag = codec::encode(&value).expect("encodes")[1];
         assert_eq!(value.level(), level_of(tag, counts), "{value:?}");
@@ -276,23 +278,23 @@ fn nothing_claims_a_level_whose_release_cannot_read_it() {
     fn values<T>(named: Vec<(&str, T)>) -> impl Iterator<Item = T> {
         named.into_iter().map(|(_, value)| value)
     }
-    assert_levels(commands(), [20, 29]);
-    assert_levels(kinds(), [21, 21]);
-    assert_levels(outcomes(), [4, 4]);
-    assert_levels(rejections(), [19, 19]);
-    assert_levels(exceeded(), [4, 4]);
-    assert_levels(values(new_tokens()), [2, 2]);
-    assert_levels(values(steps()), [4, 4]);
-    assert_levels(values(device_steps()), [0, 3]);
-    assert_levels(values(stream_steps()), [0, 5]);
-    assert_levels(values(facts()), [0, 7]);
+    assert_levels(commands(), [20, 29, 32]);
+    assert_levels(kinds(), [21, 21, 21]);
+    assert_levels(outcomes(), [4, 4, 4]);
+    assert_levels(rejections(), [19, 19, 19]);
+    assert_levels(exceeded(), [4, 4, 4]);
+    assert_levels(values(new_tokens()), [2, 2, 2]);
+    assert_levels(values(steps()), [4, 4, 4]);
+    assert_levels(values(device_steps()), [0, 3, 3]);
+    assert_levels(values(stream_steps()), [0, 5, 5]);
+    assert_levels(values(facts()), [0, 7, 7]);
     for write in values(writes()) {
-        let expected = level_of(codec::encode(&write.change).expect("encodes")[1], [3, 4]);
+        let expected = level_of(codec::encode(&write.change).expect("encodes")[1], [3, 4, 4]);
         assert_eq!(Command::WriteDocuments(WriteDocuments(vec![write])).level(), expected);
     }
     for replica in [populated(), refreshed(), suspended(), streaming(), at_level_3()] {
         for part in replica.snapshot() {
-            assert_eq!(part.level(), Ok(level_of(part.0[1], [15, 20])), "{part:?}");
+            assert_eq!(part.level(), Ok(level_of(part.0[1], [15, 20, 21])), "{part:?}");
         }
     }
 }
@@ -653,6 +655,8 @@ fn kinds() -> Vec<Kind> {
         Kind::SecretStore,
         Kind::SecretMapping,
         Kind::GlobalService,
+        Kind::Api,
+        Kind::WorkloadIssuer,
     ]
 }
 
