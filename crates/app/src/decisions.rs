@@ -17,12 +17,16 @@
 mod effects;
 pub mod exchange;
 pub mod for_scripts;
+pub mod repeat;
 mod scripts;
 mod services;
 pub mod tokens;
 pub mod trail;
 
-use self::services::{RequestServices, Transactions};
+use self::{
+    repeat::ScriptResults,
+    services::{RequestServices, Transactions},
+};
 use crate::{
     app::{AppState, consistent::Consistent},
     audit::{DecisionEvent as Event, Full, Principal, Purpose, context},
@@ -42,8 +46,10 @@ use quorate_base::{
 use quorate_policy::{
     self as policy, PolicySetIndex,
     circumstances::{Circumstances, Environment},
+    condition::identity::PRINCIPAL,
     decide::{self, AttributesByPolicy, Decided, Decision, Request},
     explain::{self, Explanation},
+    fault::Fault,
     model::Policy,
     subject::{Claims, Profile, Qualified, Session, Subject, UniversalId},
     tree,
@@ -140,6 +146,15 @@ fn groups(app: &AppState, user: &DocumentKey) -> Vec<UniversalId> {
     ids.map(|id| UniversalId::new(universal_id(&user.realm, &group(id)))).collect()
 }
 
+/// Returns the groups of the user with this universal id. Other identities have none.
+fn groups_by_id(app: &AppState, id: &UniversalId) -> Result<Vec<UniversalId>, Fault> {
+    match located(app.views(), id.normal()) {
+        Some(user) => Ok(groups(app, &user)),
+        None if id.normal().contains(",ou=user") => Err(Fault::environment(PRINCIPAL, id.as_str())),
+        None => Ok(Vec::new()),
+    }
+}
+
 /// Returns the key of the user with this universal id.
 fn located(views: &Views, id: &str) -> Option<DocumentKey> {
     let id = id.to_lowercase();
@@ -208,6 +223,12 @@ fn decisions(outcome: &'static str) -> Counter {
     counter!(telemetry::POLICY_DECISIONS, label::OUTCOME => outcome)
 }
 
+/// Counts decisions that were read from a cache.
+pub fn count_cached(allowed: usize, others: usize) {
+    ALLOWED.increment(allowed as u64);
+    SILENT.increment(others as u64);
+}
+
 /// Question to a policy set.
 #[derive(Clone, Copy)]
 pub struct Question<'q> {
@@ -264,9 +285,18 @@ impl Question<'_> {
     /// # Errors
     /// Same as [`decide`](Self::decide).
     pub async fn decide_for_token(&self, resources: &[String]) -> Result<Vec<Decision>, NoDecision> {
-        let decisions = self.unsettled(resources, Transactions::Unsupported).await?;
+        Ok(self.decide_repeatably(resources).await?.0)
+    }
+
+    /// Like [`decide_for_token`](Self::decide_for_token). Also returns what [`repeat`] needs of the scripts that ran.
+    ///
+    /// # Errors
+    /// Same as [`decide`](Self::decide).
+    pub async fn decide_repeatably(&self, resources: &[String]) -> Result<(Vec<Decision>, ScriptResults), NoDecision> {
+        let mut services = RequestServices::new(self, Transactions::Unsupported);
+        let decisions = self.unsettled(resources, &mut services).await?;
         self.carry_out(&decisions);
-        Ok(decisions)
+        Ok((decisions, services.script_results()))
     }
 
     /// Like [`decide_for_token`](Self::decide_for_token), but without side effects. Also returns the response attributes
@@ -305,16 +335,20 @@ impl Question<'_> {
     /// # Errors
     /// Same as [`decide`](Self::decide).
     pub async fn try_out(&self, resources: &[String]) -> Result<Vec<Decision>, NoDecision> {
-        self.unsettled(resources, Transactions::DryRun).await
+        self.unsettled(resources, &mut RequestServices::new(self, Transactions::DryRun)).await
     }
 
-    async fn unsettled(&self, resources: &[String], transactions: Transactions) -> Result<Vec<Decision>, NoDecision> {
+    async fn unsettled(
+        &self,
+        resources: &[String],
+        services: &mut RequestServices<'_>,
+    ) -> Result<Vec<Decision>, NoDecision> {
         let decide = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let decided = decide::decide_and_tell(self.set, &self.request(resources, asked))?;
             Ok((decided, self.timed(start)))
         };
-        let (decided, duration) = self.with_scripts(&mut RequestServices::new(self, transactions), decide).await?;
+        let (decided, duration) = self.with_scripts(services, decide).await?;
         self.told(decided, duration)
     }
 

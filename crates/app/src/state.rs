@@ -2,6 +2,7 @@
 //! documents of users, groups, agents and services.
 
 pub mod actors;
+pub mod apis;
 pub mod applied;
 pub mod attributes;
 pub mod authentication;

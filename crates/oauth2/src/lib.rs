@@ -16,6 +16,7 @@
 //! | [`oidc`]          | ID tokens, user claims, logout tokens, signed responses                           |
 //! | [`exchange`]      | token exchange (RFC 8693): who may act for whom, and what a new token inherits    |
 //! | [`scope`]         | turns the requested scope into the granted scope, by client settings and policies |
+//! | [`apis`]          | tokens for declared APIs: requests, decisions, withdrawal                         |
 //! | [`scripts`]       | input and results of the provider's scripts                                       |
 //! | [`settings`]      | typed settings of the provider and of clients; imports none of the modules above  |
 //!
@@ -44,6 +45,7 @@
 //! - Listeners, the command line and the configuration file.
 //! - Replication and storage. It reads views and proposes commands through [`quorate_app::app::AppState`].
 
+pub mod apis;
 pub mod authorization;
 pub mod authzen;
 pub mod bearer;

@@ -6,11 +6,13 @@
 //! | RFC 6749 §3.3      | unknown scope: the request is refused         | [`resolve`]               |
 //! | AM                 | default scope, allowed scope, error texts     | [`resolve`]               |
 //! | extension          | audience scopes are decided by policies later | [`resolve`], [`audience`] |
+//! | extension          | so are the scopes of declared APIs            | [`for_apis`]              |
 
 pub mod audience;
 pub mod scope_policy;
 
 use crate::{
+    apis::target::{self, Targets},
     error::{Code, Error, Result},
     request::Request,
     scripts::{self, scope::Purpose},
@@ -66,6 +68,9 @@ pub async fn requested(
     settings: &TokenSettings,
     purpose: Purpose,
 ) -> Result<Vec<Arc<str>>> {
+    if let Some(scope) = for_apis(request, client, settings, purpose).await? {
+        return Ok(scope);
+    }
     let requested = request.params.get("scope");
     match settings.validate_scope.script(request) {
         Some(script) => {
@@ -76,7 +81,31 @@ pub async fn requested(
     }
 }
 
-/// Lets the client's script, if it has one, narrow a `scope` that does not come from the request.
+/// Like [`requested`], if the request names a declared API; otherwise `None`.
+///
+/// # Errors
+/// As [`requested`], and `invalid_target`.
+pub async fn for_apis(
+    request: &Request<'_>,
+    client: (&str, &Client),
+    settings: &TokenSettings,
+    purpose: Purpose,
+) -> Result<Option<Vec<Arc<str>>>> {
+    if request.app.views().apis.is_empty() {
+        return Ok(None);
+    }
+    let (targets, text) = (Targets::of(request), request.params.get("scope"));
+    let Ok(requested) = text.map(parse).transpose() else { return Ok(None) };
+    let Some(scope) = targets.scope(request, client.1, &requested.unwrap_or_default())? else {
+        let is_valid =
+            || settings.validate_scope.script(request).is_some() || resolve(text, client.1, settings).is_ok();
+        return targets.check_known(request, client, is_valid).map(|()| None);
+    };
+    validated(request, client, settings, purpose, scope, &client.1.scopes).await.map(Some)
+}
+
+/// Lets the client's script, if it has one, narrow a `scope` that does not come from the request. It does not see the
+/// scopes of declared APIs.
 ///
 /// # Errors
 /// As [`requested`].
@@ -89,9 +118,14 @@ pub async fn validated(
     allowed: &[Arc<str>],
 ) -> Result<Vec<Arc<str>>> {
     check_validator(settings)?;
-    let Some(script) = settings.validate_scope.script(request).filter(|_| !scope.is_empty()) else { return Ok(scope) };
-    let wanted: Vec<&str> = scope.iter().map(|scope| &**scope).collect();
-    Box::pin(scripts::scope::validate(request, client, script, purpose, &wanted, allowed)).await
+    let Some(script) = settings.validate_scope.script(request) else { return Ok(scope) };
+    let (mut scope, own): (Vec<_>, Vec<_>) =
+        scope.into_iter().partition(|scope| target::api_of(request.app, &request.realm, scope).is_some());
+    if !own.is_empty() {
+        let wanted: Vec<&str> = own.iter().map(|scope| &**scope).collect();
+        scope.extend(Box::pin(scripts::scope::validate(request, client, script, purpose, &wanted, allowed)).await?);
+    }
+    Ok(scope)
 }
 
 fn check_validator(settings: &TokenSettings) -> Result<()> {

@@ -18,6 +18,7 @@
 //! | JSON as input of conditions        | [`properties`]                                |
 //! | `evaluateTree`                     | [`tree`]                                      |
 //! | explanations (not in AM)           | [`explain`], [`trace`]                        |
+//! | declared APIs and their rules      | [`api`]                                       |
 //! | scopes that name an audience       | [`audience`]                                  |
 //! | policies of a token exchange       | [`exchange`]                                  |
 //!
@@ -32,6 +33,7 @@
 //! | P-7 | readers keep their snapshot of a set while it is changed         | `trie`, `tests/agreement.rs`     |
 //! | P-8 | an error in a policy never removes its denials                   | [`decide`], `tests/undecided.rs` |
 
+pub mod api;
 pub mod audience;
 pub mod budget;
 pub mod catalogue;

@@ -1,7 +1,7 @@
 //! Claims of an access token that scripts and exchange policies cannot set.
 
 /// Claims and introspection fields that define what a token is.
-const ALWAYS: [&str; 29] = [
+const ALWAYS: [&str; 30] = [
     "act",
     "active",
     "auditTrackingId",
@@ -20,6 +20,7 @@ const ALWAYS: [&str; 29] = [
     "jti",
     "nbf",
     "origins",
+    "quorate_api",
     "realm",
     "scope",
     "session",

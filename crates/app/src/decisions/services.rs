@@ -6,14 +6,14 @@
 //! | a matching completed transaction, or else a new one | [`RequestServices::transaction`] |
 //! | the result of a script, if it has run already       | [`RequestServices::script`]      |
 
-use super::{Question, groups, located, scripts::Run};
+use super::{Question, groups_by_id, repeat::ScriptResults, scripts::Run};
 use crate::{
     app::AppState,
     identity::transactions::{self, Ask},
 };
 use quorate_policy::{
     circumstances::{ScriptCall, Services, Transaction, TransactionAsk},
-    condition::{Outcome, identity::PRINCIPAL},
+    condition::Outcome,
     fault::Fault,
     subject::UniversalId,
 };
@@ -48,6 +48,8 @@ struct Planned {
     found: BTreeMap<String, TokenHash>,
     /// Scripts without a result.
     scripts: BTreeSet<Run>,
+    /// Results of the other scripts.
+    results: ScriptResults,
 }
 
 /// Services for one request, with the transactions that its conditions use.
@@ -100,6 +102,11 @@ impl<'q> RequestServices<'q> {
         mem::take(&mut self.planned().scripts)
     }
 
+    /// Takes the results of the scripts that the last evaluation used.
+    pub fn script_results(&self) -> ScriptResults {
+        mem::take(&mut self.planned().results)
+    }
+
     /// Clears the transactions found or requested so far, for another evaluation.
     pub fn again(&mut self) {
         *self.planned() = Planned::default();
@@ -108,20 +115,17 @@ impl<'q> RequestServices<'q> {
 
 impl Services for RequestServices<'_> {
     fn groups(&self, of: &UniversalId) -> Result<Vec<UniversalId>, Fault> {
-        let app = self.app();
-        match located(app.views(), of.normal()) {
-            Some(user) => Ok(groups(app, &user)),
-            None if of.normal().contains(",ou=user") => Err(Fault::environment(PRINCIPAL, of.as_str())),
-            None => Ok(Vec::new()),
-        }
+        groups_by_id(self.app(), of)
     }
 
     fn script(&self, call: &ScriptCall<'_>) -> Result<Outcome, Fault> {
         let input = self.input.get_or_init(|| self.question.common_input(call.username));
-        self.question.script(call, input.clone()).unwrap_or_else(|run| {
+        let outcome = self.question.script(call, input.clone()).unwrap_or_else(|run| {
             self.planned().scripts.insert(run);
             Err(Fault::Unavailable("the script has not run yet".to_owned()))
-        })
+        })?;
+        self.planned().results.record(self.app(), self.question.realm, call, outcome.satisfied);
+        Ok(outcome)
     }
 
     fn transaction(&self, condition: &TransactionAsk<'_>) -> Result<Transaction, Fault> {

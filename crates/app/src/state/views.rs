@@ -2,6 +2,7 @@
 //! an owner.
 
 mod access_tokens;
+mod apis;
 mod devices;
 mod login_names;
 mod members;
@@ -10,6 +11,7 @@ mod realm_names;
 mod remembered;
 
 pub use access_tokens::AccessTokens;
+pub use apis::{Apis, DeclaredApi, OwnScopes};
 pub use devices::Devices;
 pub use login_names::{LOGIN_ATTRIBUTES, LoginNames};
 pub use members::{Members, Scalar, Values};
@@ -185,6 +187,8 @@ pub struct Views {
     pub login_names: LoginNames,
     /// Compiled policy sets, by realm and name.
     pub policy_sets: HashMap<(RealmPath, Arc<str>), Arc<PolicySetIndex>>,
+    /// Declared APIs with their policy sets.
+    pub apis: Apis,
     /// Streams and their events, by realm. Subscribers learn of each change.
     pub feeds: watch::Sender<Feeds>,
     log_time: AtomicU64,

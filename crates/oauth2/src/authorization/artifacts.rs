@@ -148,6 +148,7 @@ fn authorization(
     let known = Details {
         basis: Basis::new(
             asked.request.app,
+            &asked.request.realm,
             (&asked.client, &asked.settings),
             Approval::Consent,
             login,

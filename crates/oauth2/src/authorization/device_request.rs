@@ -19,6 +19,9 @@ use std::sync::Arc;
 pub struct DeviceParameters {
     /// Requested scope.
     pub scope: Vec<Arc<str>>,
+    /// Resource indicators of declared APIs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub resources: Vec<Arc<str>>,
     /// OpenID Connect `nonce`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nonce: Option<String>,

@@ -10,7 +10,7 @@
 use crate::{
     error::{Code, Error, Result},
     exchange::exchanged::Exchanged,
-    params::Params,
+    request::Request,
     settings::{client::Client, provider::TokenSettings},
     tokens::admission::TokenRequest,
 };
@@ -41,19 +41,20 @@ impl Parameter {
     }
 }
 
-/// Returns the audiences that a request names, beside the client itself.
+/// Returns the audiences that a request names, beside the client itself. Any client may name a declared API, whose
+/// policies decide later; its name is left out, because it is the default.
 ///
 /// # Errors
 /// `invalid_target` for a resource, and `invalid_request` for an audience, that the client may not name.
 pub fn named(
-    params: &Params<'_>,
+    request: &Request<'_>,
     client: &Client,
     settings: &TokenSettings,
     by: &[Parameter],
 ) -> Result<Vec<Arc<str>>> {
-    let mut named: Vec<Arc<str>> = Vec::new();
+    let mut named = of_apis(request);
     for parameter in by.iter().filter(|_| !settings.ignores_audience) {
-        for value in params.all(parameter.name()) {
+        for value in request.params.all(parameter.name()).filter(|value| !is_api(request, value)) {
             let known = client.exchange.audiences.iter().find(|known| ***known == *value);
             named.push(known.ok_or_else(|| parameter.refusal())?.clone());
         }
@@ -61,17 +62,31 @@ pub fn named(
     Ok(named)
 }
 
+/// Returns the values of `resource` that name declared APIs.
+pub fn of_apis(request: &Request<'_>) -> Vec<Arc<str>> {
+    request.params.all(Parameter::Resource.name()).filter(|value| is_api(request, value)).map(Arc::from).collect()
+}
+
+fn is_api(request: &Request<'_>, audience: &str) -> bool {
+    request.app.views().apis.for_audience(&request.realm, audience).is_some()
+}
+
 /// Returns the audiences of an access token for a grant that was `authorized` for some, or for any: those that the
-/// token request names, or all that the client may still name.
+/// token request names, or all that the client may still name. A token for a declared API takes its own from among them.
 ///
 /// # Errors
 /// `invalid_target` for a resource that the client may not name, or that the grant is not for.
-pub fn of_token(asked: &TokenRequest<'_>, authorized: Option<&Exchanged>) -> Result<Vec<Arc<str>>> {
+pub fn of_token(asked: &TokenRequest<'_>, authorized: Option<&Exchanged>, is_for_api: bool) -> Result<Vec<Arc<str>>> {
     let client = &asked.client.client;
     let authorized = authorized.map_or(&[][..], |exchanged| &exchanged.audience);
-    let named = named(asked.http.params, client, &asked.settings, &[Parameter::Resource])?;
+    if is_for_api {
+        return Ok([of_apis(asked.http), authorized.to_vec()].concat());
+    }
+    let named = named(asked.http, client, &asked.settings, &[Parameter::Resource])?;
     if named.is_empty() {
-        let may_name = |name: &&Arc<str>| !asked.settings.ignores_audience && client.exchange.audiences.contains(name);
+        let may_name = |name: &&Arc<str>| {
+            !asked.settings.ignores_audience && client.exchange.audiences.contains(name) && !is_api(asked.http, name)
+        };
         return Ok(authorized.iter().filter(may_name).cloned().collect());
     }
     let is_covered = authorized.is_empty() || named.iter().all(|name| authorized.contains(name));

@@ -94,7 +94,7 @@ pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Resu
     };
     claims.limit(|scope| asked.client.scope(scope).is_some());
     let details = authorization_details::requested(params, &asked.provider, &asked.client)?;
-    let audience = resources::named(params, &asked.client, &asked.settings, &[Parameter::Resource])?;
+    let audience = resources::named(asked.request, &asked.client, &asked.settings, &[Parameter::Resource])?;
     let signer = match openid && (types.code || types.id_token) {
         true => {
             Some(Signer::of_id_tokens(asked.request.app, &asked.request.realm, &asked.provider, &asked.client).await?)

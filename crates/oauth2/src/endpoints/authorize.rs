@@ -38,6 +38,7 @@
 //! [`scope::resolve`]: crate::scope::resolve
 
 use crate::{
+    apis::issuance::AccessRequest,
     authorization::{
         artifacts::{self, Granted},
         authorize_request::AuthorizeRequest,
@@ -59,8 +60,10 @@ use crate::{
     request::Request,
     scope::scope_policy,
     scripts::response,
+    tokens::token_subject::TokenSubject,
 };
 use actix_web::HttpResponse;
+use quorate_app::decisions::tokens::Login;
 use quorate_app::identity::{
     caller::{Accept, Caller},
     origin,
@@ -195,8 +198,10 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
     let address = origin::address(app, asked.request.http);
     let client = (asked.client_id, &*asked.client);
     let who = scope_policy::PolicySubject::Owner(&owner, address);
+    let subject = TokenSubject::User(owner.name(), Login::of(&owner, address));
+    let access = AccessRequest { request: asked.request, client, subject };
+    let mut requested = access.allowed(std::mem::take(&mut checked.scope)).await?;
     // Claims that are requested by name need the same decisions as their scope.
-    let mut requested = std::mem::take(&mut checked.scope);
     let has = |scopes: &[Arc<str>], name: &str| scopes.iter().any(|scope| **scope == *name);
     let by_name = checked.claims.scopes().into_iter().filter(|name| !has(&requested, name)).map(Arc::from);
     let by_name: Vec<Arc<str>> = by_name.collect();

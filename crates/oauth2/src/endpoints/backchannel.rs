@@ -118,7 +118,7 @@ async fn contents(request: &Request<'_>, provider: &Provider, asker: &Authentica
             .map(|account_state| account_state.generation),
         scope,
         details: authorization_details::requested(params, provider, client)?,
-        audience: resources::named(params, client, &settings, &[Parameter::Resource])?,
+        audience: resources::named(request, client, &settings, &[Parameter::Resource])?,
         message: binding_message(params)?,
         acr,
         journey: journey.map(|name| (UserChannel::of(app, &request.realm, &name), name)),

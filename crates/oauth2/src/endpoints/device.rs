@@ -12,7 +12,7 @@
 use crate::{
     authorization::{
         device_request::{DeviceParameters, hint},
-        pkce,
+        pkce, resources,
     },
     client_auth::authenticate,
     error::{Code, Error, Result, unexpected},
@@ -72,6 +72,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let (profile, settings) = ((client.id.as_str(), &*client.client), provider.settings(&client.client));
     let wishes = DeviceParameters {
         scope: scope::requested(request, profile, &settings, Purpose::Authorization).await?,
+        resources: resources::of_apis(request),
         nonce: nonce.map(str::to_owned),
         challenge: challenge.map(|challenge| URL_SAFE_NO_PAD.encode(challenge.0)),
         issuer: request.issuer().into(),

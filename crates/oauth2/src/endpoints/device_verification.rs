@@ -9,11 +9,13 @@
 //! | AM          | callers that hold the SSO token may decide without a page     | `is_authentic` |
 
 use crate::{
+    apis::issuance::AccessRequest,
     authorization::{
         consent,
         device_request::{self, DeviceParameters},
     },
     error::{Code, Error, Result},
+    exchange::exchanged::Exchanged,
     grants::basis::{Approval, Basis},
     oidc::logout_token,
     request::{Endpoint, Request},
@@ -24,6 +26,7 @@ use crate::{
         config::{global::GlobalConfig, provider::DeviceConfig},
         provider::Provider,
     },
+    tokens::token_subject::TokenSubject,
     tokens::{details::Details, new_authorization::without_redirect},
 };
 use actix_web::{
@@ -97,7 +100,13 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let address = origin::address(app, request.http);
     let asker = scope_policy::PolicySubject::Owner(&caller, address);
     let settings = provider.settings(&client);
-    let (named, scope) = ((client_id, &*client), wishes.scope.clone());
+    let (named, subject) = ((client_id, &*client), TokenSubject::User(caller.name(), Login::of(&caller, address)));
+    let access = AccessRequest { request, client: named, subject };
+    let scope = match access.allowed(wishes.scope.clone()).await {
+        // The device learns of the denial from the token endpoint.
+        Err(error) if error.code() == Code::InvalidScope => wishes.scope.clone(),
+        allowed => allowed?,
+    };
     let verdict = scope_policy::decide_scope(app, request.http, &request.realm, named, &settings, scope, asker).await?;
 
     let proof = csrf::Decision { form: "device", session: &caller.hash, about: &code };
@@ -122,8 +131,10 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     }
     let allows = decision.eq_ignore_ascii_case("allow");
     let scope = verdict.with_owner();
-    let basis = Basis::new(app, (&client, &settings), Approval::Consent, Login::of(&caller, address), &scope);
-    let details = Details { basis, ..Details::by(&provider, &caller, &scope) }.to_text()?;
+    let basis =
+        Basis::new(app, &request.realm, (&client, &settings), Approval::Consent, Login::of(&caller, address), &scope);
+    let exchanged = Exchanged::addressed(wishes.resources.clone()).map(Box::new);
+    let details = Details { basis, exchanged, ..Details::by(&provider, &caller, &scope) }.to_text()?;
     if allows && scope.iter().any(|scope| **scope == *"openid") {
         logout_token::remember(app, &caller, client_id, client.openid.backchannel.as_ref(), &wishes.issuer).await?;
     }

@@ -7,19 +7,21 @@
 //! | 7662 §2.2 | inactive: only `{"active":false}`                          | `Inactive`       |
 //! | 7662 §4   | allowed: the clients in `aud`, the requesting client,      | `may_introspect` |
 //! |           | clients with a special scope in their profile              |                  |
+//! |           | for a declared API: its client and its `introspectors`     |                  |
 //! | AM        | a JWT in AM's form belongs to its `aud`, which is reported | `in_form_of_am`  |
 //! |           | as `client_id`                                             |                  |
 //! | 7662 §4   | for all others, the token looks inactive                   | [`handle`]       |
 //! | 9701      | the response as a signed or encrypted JWT                  | `respond`        |
 
 use crate::{
+    apis::issuance::AccessRequest,
     client_auth::{authenticate, authenticated::AuthenticatedClient},
-    error::{Error, Result},
+    error::{Code, Error, Result},
     request::Request,
     response, scope,
     settings::{
         algorithms::JwtKind,
-        client::{INTROSPECT_ALL, INTROSPECT_ANY_REALM},
+        client::{Client, INTROSPECT_ALL, INTROSPECT_ANY_REALM},
         protection::Protection,
         provider::Provider,
     },
@@ -30,8 +32,10 @@ use crate::{
         caveats::Caveats,
         client_based::AccessClaims,
         confirmation::Confirmation,
+        details::Details,
         macaroon::{self, Unwrapped},
         refresh,
+        token_subject::TokenSubject,
     },
     uma::rpt,
 };
@@ -105,7 +109,10 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
     let provider = Provider::of(app, &request.realm);
     if let Some((refresh, caveats)) = refresh_token(request, &client, token)? {
-        return respond(request, &provider, &client, &of_refresh_token(&refresh, caveats, &provider)).await;
+        let Some(scope) = Box::pin(refreshable_scope(request, &refresh, &caveats)).await? else {
+            return respond(request, &provider, &client, &Inactive { active: false }).await;
+        };
+        return respond(request, &provider, &client, &of_refresh_token(&refresh, &scope, caveats, &provider)).await;
     }
     let found =
         active::find(app, request.http, token)?.filter(|token| may_introspect(request, &provider, &client, token));
@@ -201,12 +208,38 @@ fn refresh_token(
     Ok(valid.map(|stored| (stored, caveats)))
 }
 
-fn of_refresh_token<'t>(stored: &'t StoredRefresh, caveats: Caveats, provider: &Provider) -> IntrospectionResponse<'t> {
+/// Returns the scope of a refresh token without what declared APIs no longer grant (G11); `None` if they grant nothing.
+async fn refreshable_scope(
+    request: &Request<'_>,
+    stored: &StoredRefresh,
+    caveats: &Caveats,
+) -> Result<Option<Vec<Arc<str>>>> {
+    let authorization = &stored.authorization;
+    let (realm, id) = (&authorization.realm, authorization.client.as_str());
+    let Some((client, _)) = Client::find(request.app, realm, id) else { return Ok(None) };
+    let (mut scope, basis) = (caveats.scope(&authorization.scope), Details::of(authorization).basis);
+    let had_scope = !scope.is_empty();
+    scope.retain(|scope| !basis.is_of_deleted_api(request.app, realm, scope));
+    let request = &Request { realm: realm.clone(), ..*request };
+    let access = AccessRequest { request, client: (id, &client), subject: TokenSubject::of(authorization, &basis) };
+    match access.allowed(scope).await {
+        Ok(scope) => Ok(Some(scope).filter(|scope| !had_scope || !scope.is_empty())),
+        Err(error) if error.code() == Code::InvalidScope => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+fn of_refresh_token<'t>(
+    stored: &'t StoredRefresh,
+    scope: &[Arc<str>],
+    caveats: Caveats,
+    provider: &Provider,
+) -> IntrospectionResponse<'t> {
     let authorization = &stored.authorization;
     let owner = authorization.owner.as_str();
     IntrospectionResponse {
         active: true,
-        scope: scope::joined(&caveats.scope(&authorization.scope)),
+        scope: scope::joined(scope),
         realm: authorization.realm.as_str(),
         client_id: authorization.client.as_str(),
         user_id: owner,
@@ -245,7 +278,14 @@ fn may_introspect(
 ) -> bool {
     let (id, facts) = (client.id.as_str(), token.metadata());
     let is_requester = facts.client == id && (provider.client_id_owns || in_form_of_am(token).is_none());
-    may_see(client, &request.realm, &RealmPath::from(facts.realm), is_requester || token.is_addressed_to(id))
+    let is_audience = || match token.api_record() {
+        None => token.is_addressed_to(id),
+        Some(record) => request.app.views().apis.named(&request.realm, &record.claim.name).is_some_and(|declared| {
+            let stands_for_api = *declared.api.name == *id && !client.client.is_self_registered;
+            stands_for_api || declared.api.introspectors.iter().any(|listed| **listed == *id)
+        }),
+    };
+    may_see(client, &request.realm, &RealmPath::from(facts.realm), is_requester || is_audience())
 }
 
 /// Whether `client`, which asks in the realm `here`, may see a token of the realm `there`.

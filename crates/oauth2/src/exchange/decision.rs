@@ -7,6 +7,7 @@
 //! | 8693 §4.4   | the subject's token says who may act, or a policy does           | `permitted`           |
 //! | 8693 §2.1   | `audience`, `resource`: only those that the client may name      | [`resources::named`]  |
 //! |             | scope: at most the one of the subject's token                    | `scope`               |
+//! | ADR 42      | for a declared API, its access rules say who may act, and for what | `is_left_to_api`   |
 //! | G3          | what comes of a token ends with it                               | [`Exchanged`]         |
 //! | RFC 8705 §3 | a client proves the key of a token of its own                    | [`Presented::key_of`] |
 
@@ -18,6 +19,7 @@ use super::{
     record::ExchangeRecord,
 };
 use crate::{
+    apis::target,
     authorization::resources::{self, Parameter},
     error::{Code, Error, Result},
     grants::basis::Approval,
@@ -85,15 +87,22 @@ impl ExchangeRequest<'_> {
         }
         let actor = self.presented(["actor_token", "actor_token_type"])?.map(|(_, actor)| actor);
         record.parties(&subject, actor.as_ref());
+        let for_api = scopes::for_apis(request, self.client, settings, Purpose::AccessToken).await?;
+        if for_api.is_some() && wanted != TokenType::Access {
+            return Err(record.reject("it requested scopes of an API in a token that is no access token"));
+        }
         let by = Delegation {
             subject: subject.subject().with_level(client.exchange.level_for(subject.auth_level)),
             actor: presented::actor(request.app, &request.realm, actor.as_ref(), id),
-            needs_permission: self.permitted(&subject, actor.as_ref())?,
+            needs_permission: self.permitted(&subject, actor.as_ref(), for_api.is_some())?,
             trail: &record.trail,
         };
         let (name, is_user) = (by.actor.name.into(), by.actor.is_user);
         let approval = Approval::Exchange { actor: name, is_user, needs_permission: by.needs_permission };
-        let scope = self.scope(&subject).await?;
+        let scope = match for_api {
+            Some(scope) => self.scope_for_api(&subject, scope)?,
+            None => self.scope(&subject).await?,
+        };
         // Without any scope, no policy has given its permission.
         let needs_scope = !scope.is_empty() || by.needs_permission;
         let Request { app, http, realm, .. } = request;
@@ -105,7 +114,7 @@ impl ExchangeRequest<'_> {
         let mut exchanged =
             exchanged.ok_or_else(|| record.reject("too many exchanges stand behind the subject's token"))?;
         let by = [Parameter::Audience, Parameter::Resource];
-        exchanged.audience = resources::named(request.params, client, settings, &by)?;
+        exchanged.audience = resources::named(request, client, settings, &by)?;
         if client.exchange.outlives_subject {
             (exchanged.origins, exchanged.until) = (Vec::new(), None);
         }
@@ -138,7 +147,7 @@ impl ExchangeRequest<'_> {
     }
 
     /// Checks that the client may act for the subject. Returns whether a policy still has to say so.
-    fn permitted(&self, subject: &Presented, actor: Option<&Presented>) -> Result<bool> {
+    fn permitted(&self, subject: &Presented, actor: Option<&Presented>, is_for_api: bool) -> Result<bool> {
         let Self { request, client: (id, client), settings, record, .. } = *self;
         if let Some(actor) = actor {
             if actor.act.is_some() {
@@ -157,6 +166,7 @@ impl ExchangeRequest<'_> {
                 let actor = actor.map(|token| presented::actor(request.app, &request.realm, Some(token), id));
                 may_act::allows(claim, id, actor, rules.needs_no_actor)
             }
+            None if is_for_api && self.is_left_to_api(subject, actor) => Ok(Permission::Given),
             None => Ok(Permission::ByPolicy),
         };
         match permission.map_err(|cause| record.reject(cause))? {
@@ -166,6 +176,30 @@ impl ExchangeRequest<'_> {
                 Err(record.reject("neither the subject's token (`may_act`) nor a policy for scopes lets it act"))
             }
         }
+    }
+
+    /// Whether the access rules of an API alone decide if the client may act for the subject. That requires that the
+    /// subject's token was meant for the client, and that the client acts itself.
+    fn is_left_to_api(&self, subject: &Presented, actor: Option<&Presented>) -> bool {
+        let Self { request, client: (id, _), .. } = *self;
+        let stands_for = |audience: &str| match request.app.views().apis.for_audience(&request.realm, audience) {
+            Some(api) => *api.api.name == *id,
+            None => audience == id,
+        };
+        let acts_itself =
+            actor.is_none_or(|actor| matches!(&actor.owner, Owner::OtherClient(name) if name.as_str() == id));
+        acts_itself && (subject.is_issued_to(id) || subject.aud.iter().any(stands_for))
+    }
+
+    /// Returns the requested scopes of an API, which the subject's token need not have, and the others that it has.
+    fn scope_for_api(&self, subject: &Presented, mut scope: Vec<Arc<str>>) -> Result<Vec<Arc<str>>> {
+        let Self { request, client: (_, profile), record, .. } = *self;
+        if profile.is_self_registered {
+            return Err(record.reject("a self-registered client needs the user's consent for the scopes of an API"));
+        }
+        let is_of_api = |scope: &str| target::api_of(request.app, &request.realm, scope).is_some();
+        scope.retain(|scope| is_of_api(scope) || profile.exchange.widens_scope || subject.scope.contains(scope));
+        Ok(scope)
     }
 
     /// Returns the scope that the client may get, before policies decide on it.

@@ -37,7 +37,11 @@ impl Exchanged {
         if let Some(until) = self.until {
             ttl = ttl.min(DurationMs(until.0.saturating_sub(now.0)));
         }
-        if !self.audience.is_empty() {
+        if let Some(api) = &content.api {
+            // One audience per token: the resource indicator of the API if the client sent one, otherwise its name.
+            let resource = self.audience.into_iter().find(|resource| api.is_identified_by(resource));
+            modification.aud = resource.map(Audience::one).or(modification.aud);
+        } else if !self.audience.is_empty() {
             let named = modification.aud.unwrap_or_else(|| Audience::one(client));
             modification.aud = Some(named.and(&self.audience));
         }

@@ -95,10 +95,6 @@ impl Presented {
         let own = Origin { session: modification.session, ..token.origin().ok_or(ENDED)? };
         let mut origins = modification.origins;
         origins.push(own.clone());
-        let auth_time = match token {
-            ActiveToken::Opaque(token) => token.auth_time,
-            ActiveToken::ClientBased(claims) => claims.auth_time,
-        };
         Ok(Self {
             owner: match own.owner {
                 Some((name, generation)) => Owner::User(name, generation),
@@ -108,7 +104,7 @@ impl Presented {
             scope: facts.scope.to_vec(),
             aud: modification.aud.unwrap_or_else(|| Audience::one(facts.client)),
             expires: facts.expires,
-            auth_time,
+            auth_time: token.auth_time(),
             auth_level: modification.auth_level.unwrap_or_default(),
             acr: None,
             may_act: modification.fields.remove(super::may_act::CLAIM),
@@ -205,8 +201,13 @@ impl Presented {
     /// Returns the key to which it is bound, if it was issued to `client`, which then has to prove that it holds it. The
     /// token of another client has come with a request that `client` served: the proof was part of that.
     pub fn key_of(&self, client: &str) -> Option<&Confirmation> {
-        let (issued_to, _) = self.origins.last()?.client.as_ref()?;
-        self.cnf.as_ref().filter(|_| issued_to.as_str() == client)
+        self.cnf.as_ref().filter(|_| self.is_issued_to(client))
+    }
+
+    /// Whether `client` requested the token.
+    pub fn is_issued_to(&self, client: &str) -> bool {
+        let issued_to = self.origins.last().and_then(|origin| origin.client.as_ref());
+        issued_to.is_some_and(|(id, _)| id.as_str() == client)
     }
 
     /// Whether it is an access token, and not a session or an ID token.

@@ -3,9 +3,10 @@
 
 use crate::settings::{client::Client, plugins::Plugin, provider::TokenSettings};
 use quorate_app::{app::AppState, decisions::tokens::Login};
+use quorate_policy::api::split_scope;
 use quorate_raft::{Kind, LogPosition, RealmPath, grant_sets::Authorization};
 use serde::{Deserialize, Serialize};
-use std::{net::IpAddr, sync::Arc};
+use std::{collections::BTreeSet, net::IpAddr, sync::Arc};
 
 /// Way in which scope was approved.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,6 +45,9 @@ pub struct Basis {
     /// Scopes that were not in the client's profile, if a script validated the scope.
     #[serde(skip_serializing_if = "Option::is_none")]
     by_script: Option<Vec<Arc<str>>>,
+    /// Declared APIs whose scopes the authorization has.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    apis: BTreeSet<Box<str>>,
     /// Policy set that decided on the scope with the user's session, and the log position at that time.
     #[serde(skip_serializing_if = "Option::is_none")]
     decided_by: Option<(Box<str>, LogPosition)>,
@@ -53,19 +57,27 @@ impl Basis {
     /// Creates the basis of an authorization of `client` for `scope`. It has only what the client's settings need.
     pub fn new(
         app: &AppState,
+        realm: &RealmPath,
         (client, settings): (&Client, &TokenSettings),
         approval: Approval,
         login: Login<'_>,
         scope: &[Arc<str>],
     ) -> Self {
-        let has_policies = settings.scope_policy_set.is_some()
+        let is_of_api =
+            |scope: &str| split_scope(scope).is_some_and(|(name, _)| app.views().apis.named(realm, name).is_some());
+        let apis = scope.iter().filter(|scope| is_of_api(scope)).filter_map(|scope| split_scope(scope));
+        let apis: BTreeSet<Box<str>> = apis.map(|(name, _)| name.into()).collect();
+        let has_policies = !apis.is_empty()
+            || settings.scope_policy_set.is_some()
             || settings.modify_access == Plugin::Policy
             || client.exchange.may_act_policy_set.is_some();
-        let unlisted = || scope.iter().filter(|scope| client.scope(scope).is_none()).cloned().collect();
+        let unlisted =
+            || scope.iter().filter(|scope| client.scope(scope).is_none() && !is_of_api(scope)).cloned().collect();
         let set = settings.scope_policy_set.as_deref().filter(|_| approval == Approval::Consent);
         Self {
             decided_by: set.map(|set| (set.into(), app.views().applied())),
             approval,
+            apis,
             address: login.address.filter(|_| has_policies),
             journey: login.journey.filter(|_| has_policies).map(Into::into),
             by_script: matches!(settings.validate_scope, Plugin::Script(_)).then(unlisted),
@@ -89,6 +101,12 @@ impl Basis {
             return false;
         };
         app.document(realm, Kind::Policy, name).is_some_and(|policy| policy.document.revision <= *position)
+    }
+
+    /// Whether `scope` was authorized as that of a declared API that no longer exists.
+    pub fn is_of_deleted_api(&self, app: &AppState, realm: &RealmPath, scope: &str) -> bool {
+        let is_deleted = |name: &str| self.apis.contains(name) && app.views().apis.named(realm, name).is_none();
+        split_scope(scope).is_some_and(|(name, _)| is_deleted(name))
     }
 
     /// Whether a script may have granted `scope` although the client's profile did not have it.

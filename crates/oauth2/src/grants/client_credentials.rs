@@ -68,7 +68,7 @@ pub async fn prepare<'g>(
     // Without a user, nobody can consent to what the policies leave open.
     let is_open = settings.scope_policy_set.is_none() || !settings.asks_consent;
     let granted = details.allowed.into_iter().filter(|detail| is_open || !details.to_ask.contains(detail)).collect();
-    let audience = resources::named(request.params, &client.client, settings, &[Parameter::Resource])?;
+    let audience = resources::named(request, &client.client, settings, &[Parameter::Resource])?;
     let id = secrets::new_grant_id(client.generation);
     let draft = AccessTokenDraft {
         request,

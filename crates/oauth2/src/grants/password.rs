@@ -53,7 +53,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let asker = scope_policy::PolicySubject::User(name, login);
     let scope = scope_policy::without_consent(app, request.http, realm, profile, settings, scope, asker).await?;
 
-    let basis = Basis::new(app, (&client.client, settings), Approval::Direct, login, &scope);
+    let basis = Basis::new(app, realm, (&client.client, settings), Approval::Direct, login, &scope);
     let owner = OwnerId::from(name);
     let hint = grant_set_hint(realm, &client.id, &owner);
     let authorization = Arc::new(Authorization {

@@ -9,10 +9,12 @@
 //! | claims that were requested by name, with the scope they belong to     | [`reassess`]                                   |
 //! | authorization details that are denied, or whose type the client lacks | [`reassess`]                                   |
 //! | audience scopes that the audience's policies do not grant             | [`audience`](crate::scope::audience)           |
+//! | scopes that a declared API does not grant                             | [`issuance`](crate::apis::issuance)            |
 //! | resources that the client may no longer name                          | [`resources`](crate::authorization::resources) |
 
 use super::basis::{Approval, Basis};
 use crate::{
+    apis::target::api_of,
     authorization::authorization_details,
     error::{Code, Error, Result},
     exchange::actor::Actor,
@@ -46,8 +48,11 @@ pub async fn reassess(
     let mut allowed = authorization.scope.clone();
     allowed.extend(claims.scopes().into_iter().map(Arc::from).filter(|scope| !authorization.scope.contains(scope)));
     let has_script = settings.validate_scope.script(request).is_some();
+    allowed.retain(|scope| !details.basis.is_of_deleted_api(request.app, &request.realm, scope));
     allowed.retain(|scope| {
-        scope::may_request(&client.client, settings, scope) || (has_script && details.basis.may_be_by_script(scope))
+        scope::may_request(&client.client, settings, scope)
+            || api_of(request.app, &request.realm, scope).is_some()
+            || (has_script && details.basis.may_be_by_script(scope))
     });
     let allowed = by_policy(asked, authorization, &details.basis, allowed).await?;
     claims.limit(|name| allowed.iter().any(|scope| **scope == *name));

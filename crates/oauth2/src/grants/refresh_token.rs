@@ -13,6 +13,7 @@
 //! | RFC 8705 §4      | the key of a public client                                    | [`Binding::refreshed`]      |
 
 use crate::{
+    apis::target::Targets,
     client_auth,
     error::{Code, Error, Result, unexpected},
     grants::redeem,
@@ -101,22 +102,38 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
 /// Returns the scope of the new access token. A script that validates scope sees what would be granted without it.
 async fn scope_of(asked: &TokenRequest<'_>, authorized: &[Arc<str>]) -> Result<Vec<Arc<str>>> {
     let TokenRequest { http: request, client, settings, .. } = asked;
-    let scope = narrowed(request.params.get("scope"), authorized)?;
+    let scope = narrowed(request, authorized)?;
     let profile = (client.id.as_str(), &*client.client);
     scope::validated(request, profile, settings, Purpose::RefreshToken, scope, authorized).await
 }
 
-/// Returns the requested part of the authorized scope, or all of it.
-fn narrowed(requested: Option<&str>, authorized: &[Arc<str>]) -> Result<Vec<Arc<str>>> {
-    let Some(requested) = requested else { return Ok(authorized.to_vec()) };
-    let mut granted = Vec::new();
-    let mut unknown = Vec::new();
+/// Returns the requested part of the authorized scope, or all of it. Scopes of a declared API that were not authorized
+/// are left out like denied ones, unless no scope of an API remains.
+fn narrowed(request: &Request<'_>, authorized: &[Arc<str>]) -> Result<Vec<Arc<str>>> {
+    let Some(requested) = request.params.get("scope") else { return Ok(authorized.to_vec()) };
+    let targets = Targets::of(request);
+    let (mut granted, mut unknown, mut unauthorized) = (Vec::new(), Vec::new(), Vec::new());
+    let mut is_for_api = false;
     for value in scope::parse(requested)? {
-        match authorized.iter().find(|scope| ***scope == *value) {
-            Some(scope) => granted.push(scope.clone()),
-            None => unknown.push(value),
+        let scopes = match targets.refreshed(request, authorized, value) {
+            Some(scopes) => {
+                is_for_api |= !scopes.is_empty();
+                unauthorized.extend(scopes.is_empty().then_some(value));
+                scopes
+            }
+            None => {
+                let found = authorized.iter().find(|scope| ***scope == *value);
+                unknown.extend(found.is_none().then_some(value));
+                found.into_iter().cloned().collect()
+            }
+        };
+        for scope in scopes {
+            if !granted.contains(&scope) {
+                granted.push(scope);
+            }
         }
     }
+    unknown.extend(unauthorized.into_iter().filter(|_| !is_for_api));
     if unknown.is_empty() { Ok(granted) } else { Err(scope::invalid_scope(&unknown)) }
 }
 

@@ -132,6 +132,7 @@ impl Exchange<'_> {
         let details = Details {
             basis: Basis::new(
                 asked.http.app,
+                &request.realm,
                 (&client.client, &asked.settings),
                 self.approval.clone(),
                 subject.login(),

@@ -325,7 +325,7 @@ impl Exchanger<'_> {
     ) -> Content {
         fields.extend(spellings(self.client, &scope));
         let modification = Modification { aud, fields, session: self.subject.token.session, ..Modification::default() };
-        Content { scope, modification, ttl, response: Map::new() }
+        Content { scope, modification, ttl, ..Content::default() }
     }
 }
 

@@ -176,6 +176,8 @@ pub struct Client {
     pub exchange: ExchangeSettings,
     /// Whether the client registered itself without a token, and no administrator has vouched for it since.
     pub is_unknown: bool,
+    /// Whether the client registered itself in any way, instead of being created by an administrator.
+    pub is_self_registered: bool,
     /// Settings for OpenID Connect only.
     pub openid: OpenIdClient,
     /// Encryption of ID tokens.
@@ -188,6 +190,12 @@ pub struct Client {
     pub introspection_algorithm: Option<SignatureAlgorithm>,
     /// Settings that replace the provider's.
     pub overrides: Option<Overrides>,
+}
+
+/// Whether `dynamicRegistration` is set. One of its values, for attested clients, is no [`Registrant`].
+fn has_registered_itself(document: &Value) -> bool {
+    let (section, name) = AdvancedClientConfig::dynamic_registration().place();
+    document[section][name].as_str().is_some_and(|origin| !origin.is_empty())
 }
 
 impl Client {
@@ -274,6 +282,7 @@ impl Client {
             may_act: may_act::claim(&advanced.may_act_clients, &advanced.may_act_subjects),
             exchange: ExchangeSettings::compile(&advanced),
             is_unknown: advanced.dynamic_registration == Some(Registrant::Anyone),
+            is_self_registered: has_registered_itself(document),
             openid: OpenIdClient::compile(&advanced, &oidc),
             overrides: Overrides::compile(OverrideConfig::of_document(document)),
             redirect_uris: core.redirection_uris,

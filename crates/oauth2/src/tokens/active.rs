@@ -7,6 +7,7 @@
 //! | AM            | a JWT: signature, `cts`, `tokenName`, `iss`, time, blacklist   | [`client_based::read`], [`find`] |
 //! | AM            | a macaroon: signature, discharges, caveats                     | [`macaroon::unwrap`], [`find`]   |
 //! | G3            | client and owner still exist, are active and were not replaced | `principals::are_current`        |
+//! | G11           | a declared API still grants the scope                          | [`withdrawal`]                   |
 //! | G2            | the read barrier, or the request's log entry, confirms this    | `request::Reads`                 |
 
 use super::{
@@ -19,6 +20,7 @@ use super::{
     principals::are_current,
 };
 use crate::{
+    apis::withdrawal,
     error::Result,
     exchange::origin::{self, Origin},
     oidc::session_reference::SessionReference,
@@ -28,7 +30,8 @@ use quorate_app::app::AppState;
 use quorate_crypto::secrets::{self, HandleKind, Presented};
 use quorate_raft::{AccessToken, GrantId, RealmPath, grant_sets::Authorization};
 
-/// Returns the token if it is active in the local views, narrowed by its caveats if it is a macaroon.
+/// Returns the token if it is active in the local views, narrowed by its caveats if it is a macaroon, and to the scope
+/// that its API still grants.
 ///
 /// # Errors
 /// `server_error` if this node cannot verify signatures.
@@ -46,7 +49,8 @@ pub fn find_of_uma(app: &AppState, http: &HttpRequest, token: &str) -> Result<Op
 
 fn narrowed(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
     let Some(Unwrapped { token, caveats, .. }) = macaroon::unwrap(app, http, token)? else { return Ok(None) };
-    Ok(as_issued(app, &token)?.and_then(|token| caveats.narrow(token)).map(|token| (token, caveats)))
+    let narrowed = as_issued(app, &token)?.and_then(|token| caveats.narrow(token));
+    Ok(narrowed.and_then(|token| withdrawal::apply(app, token)).map(|token| (token, caveats)))
 }
 
 /// Returns an opaque or client-based token if it is active.

@@ -1,17 +1,20 @@
 //! An active access token, opaque or client-based. [`active`](super::active) finds it.
 
 use super::{
+    audience_claim::Audience,
     client_based::{self, AccessClaims},
     confirmation::Confirmation,
     modification::Modification,
 };
 use crate::{
+    apis::claim::{self, ApiClaim},
     exchange::origin::{Origin, Revocable},
     settings::grant_type::GrantType,
 };
 use quorate_app::app::AppState;
 use quorate_crypto::secrets;
 use quorate_raft::{AccessToken, Timestamp};
+use serde::Deserialize;
 use std::sync::Arc;
 
 /// Access token that is active now.
@@ -107,10 +110,48 @@ impl ActiveToken {
                 userinfo: claims.userinfo.clone(),
                 act: claims.act.clone(),
                 cnf: claims.cnf.clone(),
+                api: claims.api.clone(),
                 fields: claims.fields.clone(),
                 ..Modification::default()
             },
         }
+    }
+
+    /// Returns the record of the decision behind the token, if it is for a declared API.
+    pub fn api_record(&self) -> Option<ApiRecord> {
+        match self {
+            Self::Opaque(token) if !token.template.extra.contains(claim::QUOTED_NAME) => None,
+            Self::Opaque(token) => serde_json::from_str(&token.template.extra).ok(),
+            Self::ClientBased(claims) => Some(ApiRecord {
+                claim: claims.api.clone()?,
+                aud: claims.aud.clone(),
+                auth_level: claims.auth_level.unwrap_or_default(),
+            }),
+        }
+    }
+
+    /// Returns the time of the owner's login, seconds since the epoch.
+    pub fn auth_time(&self) -> u64 {
+        match self {
+            Self::Opaque(token) => token.auth_time,
+            Self::ClientBased(claims) => claims.auth_time,
+        }
+    }
+
+    /// Returns the token as if it had been issued with this scope.
+    #[must_use]
+    pub fn with_scope(mut self, scope: Vec<Arc<str>>) -> Self {
+        match &mut self {
+            Self::Opaque(token) => Arc::make_mut(&mut Arc::make_mut(token).template).scope = scope,
+            Self::ClientBased(claims) => {
+                // Tokens of the identity microservices have a copy.
+                if let Some(copy) = claims.fields.get_mut("scp") {
+                    *copy = serde_json::json!(scope);
+                }
+                claims.scope = scope.into();
+            }
+        }
+        self
     }
 
     /// Whether `aud` names the client `id`.
@@ -135,6 +176,19 @@ impl ActiveToken {
     pub fn expires_in(&self, app: &AppState) -> u64 {
         self.metadata().expires.secs().saturating_sub(app.views().now().secs())
     }
+}
+
+/// The part of a [`Modification`] with which the decision of an API can be repeated.
+#[derive(Deserialize)]
+pub struct ApiRecord {
+    /// Name of the API, and input of the decision.
+    #[serde(rename = "quorate_api")]
+    pub claim: ApiClaim,
+    /// Name or resource indicator of the API.
+    pub aud: Audience,
+    /// Authentication level of the owner's session.
+    #[serde(default)]
+    pub auth_level: i32,
 }
 
 /// Data that both kinds of token have.

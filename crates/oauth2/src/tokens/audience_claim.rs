@@ -38,6 +38,11 @@ impl Audience {
         &self.first
     }
 
+    /// Returns all of them.
+    pub fn iter(&self) -> impl Iterator<Item = &str> {
+        [&self.first].into_iter().chain(&self.others).map(|name| &**name)
+    }
+
     /// Whether there are more than one.
     pub fn are_several(&self) -> bool {
         !self.others.is_empty()

@@ -14,6 +14,7 @@
 
 use super::{audience_claim::Audience, confirmation::Confirmation};
 use crate::{
+    apis::claim::ApiClaim,
     exchange::origin::{self, Origin},
     oidc::{claims::Requested, session_reference::SessionReference},
     settings::provider::TokenSettings,
@@ -120,6 +121,9 @@ pub struct AccessClaims<'a> {
     /// Tokens that were exchanged for this one. Only this cluster can read them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origins: Option<String>,
+    /// Decision of the declared API that the token is for.
+    #[serde(rename = "quorate_api", default, skip_serializing_if = "Option::is_none")]
+    pub api: Option<ApiClaim>,
     /// Fields that a script has added. [`read`] collects them.
     #[serde(flatten, skip_deserializing)]
     pub fields: Map<String, Value>,

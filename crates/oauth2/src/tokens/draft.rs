@@ -3,6 +3,7 @@
 //! | source   | requirement                                                          | implemented in               |
 //! |----------|----------------------------------------------------------------------|------------------------------|
 //! | AM       | `accessTokenModificationPluginType` of provider or client decides    | [`AccessTokenDraft::modify`] |
+//! | ADR 42   | a declared API decides on scope, audience and lifetime               | [`AccessRequest::grant`]     |
 //! | AM       | `POLICY`: the audience's policies decide on scope                    | [`audience`]                 |
 //! | AM       | `SCRIPTED`: a script sets scope, fields, expiry and response members | [`scripts`]                  |
 //! | RFC 8693 | `may_act`: a script says who may act for the token's subject         | [`may_act`]                  |
@@ -13,6 +14,7 @@ use super::{
     token_subject::TokenSubject,
 };
 use crate::{
+    apis::{issuance::AccessRequest, target},
     error::{Code, Error, Result},
     exchange::may_act,
     request::Request,
@@ -20,6 +22,7 @@ use crate::{
     scripts,
     settings::{client::Client, grant_type::GrantType, plugins::Plugin, provider::TokenSettings},
 };
+use quorate_app::state::views::DeclaredApi;
 use quorate_raft::GrantId;
 use serde_json::json;
 use std::sync::Arc;
@@ -50,10 +53,13 @@ impl AccessTokenDraft<'_> {
     /// Returns the content of the token.
     ///
     /// # Errors
-    /// `server_error` if a script fails, or the client is configured with a plugin that is not supported.
+    /// `invalid_scope` if an API grants nothing; `server_error` if a script fails, or the client is configured with a plugin that is not supported.
     pub async fn modify(self) -> Result<Content> {
         let Self { request, client, settings, subject, grant_type, .. } = self;
-        let mut content = self.decide().await?;
+        let mut content = match target::only_api(request.app, &request.realm, &self.scope)? {
+            Some(api) => self.for_api(api).await?,
+            None => self.decide().await?,
+        };
         let token = || {
             json!({
                 "clientId": client.0,
@@ -68,6 +74,22 @@ impl AccessTokenDraft<'_> {
         let may_act = scripts::may_act::decide(request, client, subject, &settings.may_act.access_token, token).await?;
         content.modification.fields.extend(may_act.map(|value| (may_act::CLAIM.to_owned(), value)));
         Ok(content)
+    }
+
+    /// Lets the policies of an API decide. A script can add claims and shorten the lifetime, but not change the scope.
+    async fn for_api(self, api: Arc<DeclaredApi>) -> Result<Content> {
+        let Self { request, client, subject, settings, .. } = self;
+        let grant = AccessRequest { request, client, subject }.grant(api, &self.scope).await?;
+        let content = match settings.modify_access.script(request) {
+            Some(script) => {
+                let settings = &TokenSettings { access_ttl: grant.ttl(), ..settings.clone() };
+                let draft = AccessTokenDraft { settings, scope: grant.scope.clone(), ..self };
+                Box::pin(scripts::access_token::modify(&draft, script)).await?
+            }
+            None if settings.modify_access == Plugin::Unsupported => return Err(failed()),
+            None => Content { ttl: grant.ttl(), ..Content::default() },
+        };
+        Ok(grant.apply_to(content))
     }
 
     /// Lets a plugin decide on scope and fields, if one is configured.

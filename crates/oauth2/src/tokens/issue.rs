@@ -17,6 +17,7 @@ use super::{
     owner::Owner,
 };
 use crate::{
+    apis::issuance::check_other_audiences,
     client_auth::authenticated::AuthenticatedClient,
     error::{Code, Error, Result, unexpected},
     exchange::origin,
@@ -30,6 +31,7 @@ use quorate_crypto::{
     keys::{Algorithm, Purpose, Ring},
     secrets::{self, HandleKind, Minted},
 };
+use quorate_policy::api::TokenFormat;
 use quorate_raft::{
     Command, DurationMs, FormatLevel, GrantId, Outcome, OwnerId, RealmPath, Timestamp,
     blacklist::Spend,
@@ -170,9 +172,16 @@ impl Grant<'_> {
     /// decided.
     ///
     /// # Errors
-    /// `server_error` if no token can be issued in the configured format.
+    /// `server_error` if no token can be issued in the configured format; see also [`check_other_audiences`].
     pub fn prepare(&self) -> Result<Prepared> {
-        match self.settings.format {
+        let format = self.format();
+        if self.content.api.is_none() && !self.app.views().apis.is_empty() {
+            let (id, named) = (self.client.id.as_str(), self.content.modification.aud.as_ref());
+            let default = (named.is_none() && format != Format::Opaque).then_some(id);
+            let audiences = named.into_iter().flat_map(Audience::iter).chain(default);
+            check_other_audiences(self.app, self.realm, (id, &self.client.client), audiences)?;
+        }
+        match format {
             Format::Opaque => {
                 let minted = Minted::new(HandleKind::Access, self.hint());
                 let (audit_process, audit_counter) = self.app.next_audit();
@@ -192,6 +201,21 @@ impl Grant<'_> {
                 Ok(Prepared::ClientBased(Minted::new(HandleKind::Jti, self.hint()), ring, algorithm))
             }
         }
+    }
+
+    /// Returns the format of the token. An API chooses it, and needs a public key to verify a JWT.
+    fn format(&self) -> Format {
+        let asymmetric = self.provider.signing.filter(|algorithm| Algorithm::ASYMMETRIC.contains(algorithm));
+        match self.content.api.as_ref().map(|api| api.token_format) {
+            None => self.settings.format,
+            Some(TokenFormat::Opaque) => Format::Opaque,
+            Some(TokenFormat::Jwt) => Format::ClientBased(Some(asymmetric.unwrap_or(Algorithm::ES256))),
+        }
+    }
+
+    /// Whether a JWT has the form of RFC 9068.
+    fn is_standard(&self) -> bool {
+        self.settings.has_standard_tokens || self.content.api.is_some()
     }
 
     fn template(&self, audit_process: u128) -> Template {
@@ -221,6 +245,9 @@ impl Grant<'_> {
     /// # Errors
     /// `server_error` if signing fails.
     pub fn finish(&self, prepared: Prepared, issued: Timestamp, expires: Timestamp) -> Result<TokenResponse> {
+        let is_for_api = self.content.api.is_some();
+        // An API could not read a macaroon. But the caveats of a refresh token are never dropped.
+        let macaroons = self.settings.macaroons.as_ref().filter(|template| !is_for_api || !template.caveats.is_empty());
         let access_token = match prepared {
             Prepared::Opaque(minted, _) => minted.reveal(),
             Prepared::ClientBased(jti, ring, algorithm) => {
@@ -229,15 +256,15 @@ impl Grant<'_> {
                 claims.session = self.content.modification.session.map(|session| session.seal(&ring)).transpose()?;
                 claims.origins = origin::seal(&ring, &self.content.modification.origins)?;
                 let issuers = RealmIssuers::new(self.app, self.realm);
-                let signed = match self.settings.has_standard_tokens {
+                let signed = match self.is_standard() {
                     true => key.sign_as(&issuers, "at+jwt", algorithm, &claims.standard())?,
                     false => client_based::sign(&issuers, key, algorithm, self.settings, &claims)?,
                 };
-                if self.settings.encrypted { client_based::encrypt(&ring, &signed)? } else { signed }
+                if self.settings.encrypted && !is_for_api { client_based::encrypt(&ring, &signed)? } else { signed }
             }
         };
         Ok(TokenResponse {
-            access_token: macaroon::wrap(self.app, self.settings.macaroons.as_ref(), access_token)?,
+            access_token: macaroon::wrap(self.app, macaroons, access_token)?,
             refresh_token: None,
             scope: scope::joined(&self.content.scope),
             id_token: None,
@@ -266,7 +293,7 @@ impl Grant<'_> {
             auth_grant_id: secrets::grant_text(&self.id),
             aud: self.content.modification.aud.clone().unwrap_or_else(|| Audience::one(self.client.id.0.clone())),
             issued_aud: None,
-            is_standard: self.settings.has_standard_tokens,
+            is_standard: self.is_standard(),
             nbf: iat,
             grant_type: self.admission.grant_type().name().into(),
             scope: Cow::Borrowed(&self.content.scope),
@@ -288,6 +315,7 @@ impl Grant<'_> {
             act: self.content.modification.act.clone(),
             cnf: self.admission.confirmation().cloned(),
             origins: None,
+            api: self.content.modification.api.clone(),
             fields: self.content.modification.fields.clone(),
         }
     }

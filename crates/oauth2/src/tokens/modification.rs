@@ -2,9 +2,11 @@
 
 use super::{audience_claim::Audience, confirmation::Confirmation};
 use crate::{
+    apis::claim::ApiClaim,
     exchange::origin::Origin,
     oidc::{claims::Requested, session_reference::SessionReference},
 };
+use quorate_policy::api::Api;
 use quorate_raft::DurationMs;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -37,6 +39,9 @@ pub struct Modification {
     /// Key to which the token is bound.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cnf: Option<Confirmation>,
+    /// Decision of the declared API that the token is for.
+    #[serde(rename = "quorate_api", default, skip_serializing_if = "Option::is_none")]
+    pub api: Option<ApiClaim>,
     /// Fields that a script has added.
     #[serde(flatten)]
     pub fields: Map<String, Value>,
@@ -65,6 +70,8 @@ pub struct Content {
     pub ttl: DurationMs,
     /// Further members of the token response.
     pub response: Map<String, Value>,
+    /// Declared API that the token is for, and that chooses its format.
+    pub api: Option<Arc<Api>>,
 }
 
 #[cfg(test)]

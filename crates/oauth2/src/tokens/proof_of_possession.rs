@@ -72,7 +72,8 @@ pub async fn authorized_for_any(request: &Request<'_>, scopes: &[&str]) -> Resul
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
     let token = find_in(request, presented).await?.ok_or_else(invalid)?;
     let facts = token.metadata();
-    if facts.realm != request.realm.as_str() {
+    // The scopes of an API mean nothing here, whatever their names.
+    if facts.realm != request.realm.as_str() || token.api_record().is_some() {
         return Err(invalid());
     }
     if !facts.scope.iter().any(|own| scopes.contains(&&**own)) {

@@ -43,6 +43,14 @@ impl<'a> TokenSubject<'a> {
         }
     }
 
+    /// Returns the login of the user; `None` for a client.
+    pub const fn login(self) -> Option<Login<'a>> {
+        match self {
+            Self::Client(_) => None,
+            Self::User(_, login) => Some(login),
+        }
+    }
+
     /// Returns the subject with another authentication level.
     #[must_use]
     pub const fn with_level(self, level: i32) -> Self {

@@ -19,6 +19,7 @@ use super::{
     token_subject::TokenSubject,
 };
 use crate::{
+    apis::target::{Targets, only_api},
     authorization::{authorization_details, resources},
     error::Result,
     grants::reassessment::reassess,
@@ -97,6 +98,8 @@ impl<'t> UserTokens<'t> {
             }
             _ => Box::pin(reassess(asked, &stored, scope)).await?,
         };
+        let scope = Targets::of(request).select(request, scope)?;
+        let is_for_api = only_api(request.app, &request.realm, &scope)?.is_some();
         let id_token = match scope.iter().any(|scope| **scope == *"openid") {
             true => {
                 let signer =
@@ -129,7 +132,7 @@ impl<'t> UserTokens<'t> {
         let audience = match grant_type {
             // The exchange has already named them.
             GrantType::TokenExchange => None,
-            _ => Some(resources::of_token(asked, details.exchanged.as_deref())?),
+            _ => Some(resources::of_token(asked, details.exchanged.as_deref(), is_for_api)?),
         };
         let wanted = authorization_details::narrow(request.params, provider, &client.client, &details.authorized)?;
         details.authorized = wanted;

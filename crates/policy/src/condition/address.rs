@@ -22,7 +22,7 @@ use serde_json::{Map, Value, json};
 use std::net::IpAddr;
 
 /// Key in the environment with the address of the client.
-pub(super) const REQUEST_IP: &str = "requestIp";
+pub const REQUEST_IP: &str = "requestIp";
 /// Key in the environment with the host names of the client.
 const REQUEST_DNS_NAME: &str = "requestDnsName";
 

@@ -1,8 +1,12 @@
 //! Actor of the compiled policy sets: one index per set, used for decisions. A change replaces the whole index, so that
-//! no decision sees a partial change. Indexes share the policies that did not change.
+//! no decision sees a partial change. Indexes share the policies that did not change. The access rules of an API are
+//! policies of the set with its name.
 
 use super::Install;
-use crate::state::views::{Views, set_id};
+use crate::state::{
+    apis::StoredApi,
+    views::{DeclaredApi, Views, set_id},
+};
 use actix::{Actor, Context, Handler, Message};
 use quorate_policy::{
     PolicySetIndex,
@@ -22,7 +26,7 @@ pub struct Changed(pub Vec<DocumentChange>);
 
 /// Whether policy sets are compiled from this kind of document.
 pub fn concerns(key: &DocumentKey) -> bool {
-    matches!(key.kind, Kind::PolicySet | Kind::Policy)
+    matches!(key.kind, Kind::PolicySet | Kind::Policy | Kind::Api)
 }
 
 /// Compiled policy sets, with the views that publish them.
@@ -31,11 +35,12 @@ pub struct PolicySetsActor {
     views: Arc<Views>,
 }
 
-/// Policy sets and policies of one realm, by document id.
+/// Policy sets, policies and APIs of one realm, by document id.
 #[derive(Default)]
 struct Realm {
     sets: BTreeMap<Arc<str>, Arc<PolicySetIndex>>,
     policies: BTreeMap<Arc<str>, Arc<Policy>>,
+    apis: BTreeMap<Arc<str>, StoredApi>,
 }
 
 /// Parses a stored document. All stored documents were written from the model; if one cannot be parsed nevertheless, it
@@ -81,6 +86,12 @@ impl PolicySetsActor {
                 let policy = document.and_then(|document| read(&key, &document, Policy::from_stored));
                 realm.policy(&key.id, policy.map(Arc::new))
             }
+            Kind::Api => {
+                let skip =
+                    |error: &_| tracing::error!(realm = %key.realm, id = %key.id, %error, "skipping a stored API");
+                realm.api(&key.id, document.and_then(|document| StoredApi::read(&document).inspect_err(skip).ok()));
+                vec![key.id]
+            }
             _ => Vec::new(),
         }
     }
@@ -88,10 +99,15 @@ impl PolicySetsActor {
     fn publish(&self, realm: &RealmPath, set: &Arc<str>) {
         let view = self.views.policy_sets.pin();
         let place = (realm.clone(), set.clone());
-        match self.realms.get(realm).and_then(|realm| realm.sets.get(set)) {
+        let objects = self.realms.get(realm);
+        let index = objects.and_then(|realm| realm.sets.get(set));
+        match index {
             Some(index) => drop(view.insert(place, index.clone())),
             None => drop(view.remove(&place)),
         }
+        let api = objects.and_then(|realm| realm.apis.get(set)).zip(index);
+        let api = api.map(|(stored, index)| Arc::new(DeclaredApi::new(stored.api.clone(), index.clone())));
+        self.views.apis.publish(realm, set, api);
     }
 }
 
@@ -102,12 +118,26 @@ impl Realm {
             None => drop(self.sets.remove(id)),
             Some(set) => {
                 let mut index = PolicySetIndex::new(set);
-                for policy in self.policies.values() {
+                let rules = self.apis.get(id).into_iter().flat_map(|api| &api.policies);
+                for policy in self.policies.values().chain(rules) {
                     index.upsert(policy.clone());
                 }
                 self.sets.insert(id.clone(), Arc::new(index));
             }
         }
+    }
+
+    /// Applies a change of an API: replaces its access rules in the index of its set.
+    fn api(&mut self, id: &Arc<str>, api: Option<StoredApi>) {
+        let former = self.apis.remove(id);
+        if let Some(index) = self.sets.get_mut(id) {
+            let index = Arc::make_mut(index);
+            for rule in former.iter().flat_map(|api| &api.policies) {
+                index.remove(&rule.name);
+            }
+            api.iter().flat_map(|api| &api.policies).for_each(|rule| index.upsert(rule.clone()));
+        }
+        self.apis.extend(api.map(|api| (id.clone(), api)));
     }
 
     /// Applies a change of a policy: updates only the indexes of its former and current set. Returns their ids.
@@ -149,10 +179,10 @@ impl Handler<Changed> for PolicySetsActor {
 impl Handler<Install<Vec<DocumentChange>>> for PolicySetsActor {
     type Result = ();
 
-    /// Applies policies before sets, so that each index is built once.
+    /// Applies policies and APIs before sets, so that each index is built once.
     fn handle(&mut self, Install(mut documents): Install<Vec<DocumentChange>>, _: &mut Self::Context) {
         let gone = std::mem::take(&mut self.realms);
-        documents.sort_by_key(|(key, _)| key.kind != Kind::Policy);
+        documents.sort_by_key(|(key, _)| key.kind == Kind::PolicySet);
         self.change_all(documents);
         for (path, realm) in gone {
             for set in realm.sets.keys() {

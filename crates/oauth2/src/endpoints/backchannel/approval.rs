@@ -116,7 +116,7 @@ impl Approver<'_> {
             Some(caller) => Details::by(&provider, caller, &scope),
             None => Details { amr: provider.openid.methods_of(login.journey.as_slice()), ..Details::default() },
         };
-        details.basis = Basis::new(app, (&client, &settings), approval, login, &scope);
+        details.basis = Basis::new(app, realm, (&client, &settings), approval, login, &scope);
         details.authorized =
             scope_policy::decide_details(app, http, realm, id, &settings, actions, asker).await?.allowed;
         details.exchanged = Exchanged::addressed(contents.audience.clone()).map(Box::new);

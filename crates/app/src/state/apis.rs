@@ -1,0 +1,86 @@
+//! Stored APIs (ADR 42).
+//!
+//! The id of an API's document is that of its policy set. The document references the policy set, and each client, user
+//! and group that it names. The log removes such a reference when its target is deleted, and a rule counts only while it
+//! has its references. So a client that is created again under the same id does not inherit rules.
+
+use super::principal::{universal_id, user_id};
+use quorate_policy::{
+    api::{AccessRule, Api, InvalidApi, RuleClient, RuleSubject},
+    model::{Audit, Policy},
+    subject::UniversalId,
+};
+use quorate_raft::{Document, DocumentKey, Kind, RealmPath};
+use serde_json::Value;
+use std::{collections::HashMap, sync::Arc};
+
+/// Returns the key of an API's document. Like those of policy sets, names ignore letter case here.
+pub fn key(realm: &RealmPath, name: &str) -> DocumentKey {
+    DocumentKey::new(realm, Kind::Api, &name.to_lowercase())
+}
+
+/// An API as it is in force: without the rules and introspectors that name something deleted.
+#[derive(Clone, Debug)]
+pub struct StoredApi {
+    /// The declaration.
+    pub api: Arc<Api>,
+    /// One policy for each access rule.
+    pub policies: Vec<Arc<Policy>>,
+}
+
+impl StoredApi {
+    /// Reads a document of kind [`Kind::Api`].
+    ///
+    /// # Errors
+    /// If the body is not the output of [`Api::to_json`].
+    pub fn read(document: &Document) -> Result<Self, InvalidApi> {
+        let json: Value = serde_json::from_slice(&document.body).unwrap_or_default();
+        let mut api = Api::parse(json["name"].as_str().unwrap_or_default(), &json)?;
+        let references = References::of(document);
+        api.access.retain(|rule| references.cover(rule));
+        api.introspectors.retain(|id| references.find(Kind::OAuth2Client, id).is_some());
+        // The date makes the version of the policy set change with each revision.
+        let audit = Audit::created("", document.revision.0.cast_signed());
+        let policy = |(index, rule)| {
+            let identity = references.identity(rule).map(|key| UniversalId::new(universal_id(&key.realm, key)));
+            Arc::new(api.policy(index, rule, identity, audit.clone()))
+        };
+        let policies = api.access.iter().enumerate().map(policy).collect();
+        Ok(Self { api: Arc::new(api), policies })
+    }
+}
+
+/// References of a document, by kind and normalized name.
+struct References<'d>(HashMap<(Kind, String), &'d DocumentKey>);
+
+impl<'d> References<'d> {
+    fn of(document: &'d Document) -> Self {
+        Self(document.references.iter().map(|key| (Self::name(key.kind, &key.id), key)).collect())
+    }
+
+    fn name(kind: Kind, name: &str) -> (Kind, String) {
+        (kind, if kind == Kind::OAuth2Client { name.to_owned() } else { user_id(name) })
+    }
+
+    fn find(&self, kind: Kind, name: &str) -> Option<&'d DocumentKey> {
+        self.0.get(&Self::name(kind, name)).copied()
+    }
+
+    /// Returns the user or group of a rule.
+    fn identity(&self, rule: &AccessRule) -> Option<&'d DocumentKey> {
+        match &rule.subject {
+            RuleSubject::Client | RuleSubject::AnyUser => None,
+            RuleSubject::User(name) => self.find(Kind::User, name),
+            RuleSubject::Group(name) => self.find(Kind::Group, name),
+        }
+    }
+
+    fn cover(&self, rule: &AccessRule) -> bool {
+        let has_client = match &rule.client {
+            RuleClient::Named(id) => self.find(Kind::OAuth2Client, id).is_some(),
+            RuleClient::SelfRegistered => true,
+        };
+        has_client
+            && (matches!(rule.subject, RuleSubject::Client | RuleSubject::AnyUser) || self.identity(rule).is_some())
+    }
+}

@@ -1,0 +1,18 @@
+//! Tokens for declared APIs (ADR 42).
+//!
+//! | step                                                          | file           | called by                    |
+//! |---------------------------------------------------------------|----------------|------------------------------|
+//! | `scope`, `audience` and `resource` become `api://name/scope`  | [`target`]     | `scope::requested`, refresh  |
+//! | the API's policy set decides                                  | [`decision`]   | all below                    |
+//! | scope, audience and lifetime of a token                       | [`issuance`]   | `AccessTokenDraft::modify`   |
+//! | what a token records of its decision                          | [`claim`]      |                              |
+//! | each use of a token repeats the decision (G11)                | [`withdrawal`] | `tokens::active`             |
+//!
+//! Codes, device requests and refresh tokens hold the qualified form of a scope, `api://stock/read`. It grants nothing by
+//! itself: each access token is decided anew, and holds the short form, `read`.
+
+pub mod claim;
+pub mod decision;
+pub mod issuance;
+pub mod target;
+pub mod withdrawal;

@@ -1,0 +1,25 @@
+//! The record of the decision behind an API's token.
+
+use quorate_app::decisions::repeat::ScriptResults;
+use serde::{Deserialize, Serialize};
+use std::{net::IpAddr, sync::Arc};
+
+/// Name of the claim, as it appears in JSON.
+pub(crate) const QUOTED_NAME: &str = "\"quorate_api\"";
+
+/// Marks a token that an API's policies have granted, and holds the input of that decision that cannot be looked up
+/// later. An `aud` alone does not prove such a decision: by default, it is the client's own id.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApiClaim {
+    /// Name of the API.
+    pub name: Arc<str>,
+    /// Address of the user's login if it is known, otherwise that of the token request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ip: Option<IpAddr>,
+    /// Journey of the user's login.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub journey: Option<Box<str>>,
+    /// Results of condition scripts.
+    #[serde(default, skip_serializing_if = "ScriptResults::is_empty")]
+    pub scripts: ScriptResults,
+}

@@ -1,0 +1,127 @@
+//! Decides on the scope of APIs before a user is asked for consent, and when an access token is issued.
+
+use super::{
+    claim::ApiClaim,
+    decision::ApiQuestion,
+    target::{apis_in, denied, short_form},
+};
+use crate::{
+    error::{Code, Error, Result},
+    request::Request,
+    settings::client::Client,
+    tokens::{audience_claim::Audience, modification::Content, token_subject::TokenSubject},
+};
+use quorate_app::{app::AppState, identity::origin, state::views::DeclaredApi};
+use quorate_policy::api::IDENTITY_SCOPES;
+use quorate_raft::{DurationMs, RealmPath};
+use std::sync::Arc;
+
+/// A client that requests access for a subject.
+#[derive(Clone, Copy)]
+pub struct AccessRequest<'a> {
+    /// The HTTP request.
+    pub request: &'a Request<'a>,
+    /// Id and profile of the client.
+    pub client: (&'a str, &'a Client),
+    /// Subject of the token.
+    pub subject: TokenSubject<'a>,
+}
+
+/// Access that an API's policies have granted.
+pub struct ApiGrant {
+    api: Arc<DeclaredApi>,
+    /// Scope of the token: the granted scopes in short form, and those of OpenID Connect.
+    pub scope: Vec<Arc<str>>,
+    claim: ApiClaim,
+}
+
+impl AccessRequest<'_> {
+    /// Decides on the scopes of `api` among `scope`. Other scopes of the client's profile are left out: the API could take
+    /// them for its own.
+    ///
+    /// # Errors
+    /// `invalid_scope` if none is allowed; see also [`ApiQuestion::decide`].
+    pub async fn grant(&self, api: Arc<DeclaredApi>, scope: &[Arc<str>]) -> Result<ApiGrant> {
+        let Request { app, http, realm, .. } = self.request;
+        let (client, profile) = self.client;
+        let login = self.subject.login();
+        let address = login.and_then(|login| login.address).or_else(|| origin::address(app, http));
+        let (is_self_registered, subject) = (profile.is_self_registered, self.subject);
+        let question = ApiQuestion { app, realm, api: &api, client, is_self_registered, subject, address };
+        let requested: Vec<&str> = scope.iter().filter_map(|scope| short_form(&api, scope)).collect();
+        let (allowed, scripts) = question.decide(http, &requested).await?;
+        if allowed.is_empty() {
+            let scopes = scope.iter().map(|scope| &**scope).filter(|scope| short_form(&api, scope).is_some());
+            return Err(denied(&api, "has no access rule or policy that grants this request any of", scopes));
+        }
+        let in_token = |scope: &Arc<str>| match short_form(&api, scope) {
+            Some(short) => allowed.iter().find(|allowed| ***allowed == *short).cloned(),
+            None => IDENTITY_SCOPES.contains(&&**scope).then(|| scope.clone()),
+        };
+        let journey = login.and_then(|login| login.journey).map(Into::into);
+        let claim = ApiClaim { name: api.api.name.clone(), ip: address, journey, scripts };
+        Ok(ApiGrant { scope: scope.iter().filter_map(in_token).collect(), api, claim })
+    }
+
+    /// Returns `scope` without the scopes of APIs that would be denied now.
+    ///
+    /// # Errors
+    /// `invalid_scope` if it has scopes of APIs and none is allowed; see also [`ApiQuestion::decide`].
+    pub async fn allowed(&self, mut scope: Vec<Arc<str>>) -> Result<Vec<Arc<str>>> {
+        let (mut has_any, mut denial) = (false, None);
+        for api in apis_in(self.request.app, &self.request.realm, &scope) {
+            let granted = match Box::pin(self.grant(api.clone(), &scope)).await {
+                Ok(grant) => grant.scope,
+                Err(error) if error.code() == Code::InvalidScope => {
+                    denial = Some(error);
+                    Vec::new()
+                }
+                Err(error) => return Err(error),
+            };
+            has_any |= !granted.is_empty();
+            let is_granted =
+                |short: &str| api.api.scopes.contains_key(short) && granted.iter().any(|it| **it == *short);
+            scope.retain(|scope| short_form(&api, scope).is_none_or(is_granted));
+        }
+        denial.filter(|_| !has_any).map_or(Ok(scope), Err)
+    }
+}
+
+impl ApiGrant {
+    /// Returns the lifetime of the token.
+    pub fn ttl(&self) -> DurationMs {
+        DurationMs::from_secs(self.api.api.token_lifetime)
+    }
+
+    /// Sets scope and audience of a token. A script may have added claims to `content`, and shortened its lifetime.
+    pub fn apply_to(self, mut content: Content) -> Content {
+        content.modification.aud = Some(Audience::one(self.claim.name.clone()));
+        content.modification.policy_result = None;
+        content.modification.api = Some(self.claim);
+        Content { scope: self.scope, api: Some(self.api.api.clone()), ..content }
+    }
+}
+
+/// Checks the audiences of a token that no API's policies have decided. An API that only verifies the signature would
+/// accept it if it named that API, whether by a script, an exchange policy or a client's choice of its id. The exception
+/// is the client that stands for the API, whose tokens have its own id as their audience.
+///
+/// # Errors
+/// `invalid_target`.
+pub fn check_other_audiences<'a>(
+    app: &AppState,
+    realm: &RealmPath,
+    (id, client): (&str, &Client),
+    mut audiences: impl Iterator<Item = &'a str>,
+) -> Result<()> {
+    let apis = &app.views().apis;
+    let is_own = |audience: &str| audience == id && !client.is_self_registered;
+    match audiences.find_map(|audience| (!is_own(audience)).then(|| apis.for_audience(realm, audience)).flatten()) {
+        None => Ok(()),
+        Some(api) => {
+            let name = &api.api.name;
+            let description = format!("The token would be addressed to the API {name}. Request scopes of that API.");
+            Err(Error::new(Code::InvalidTarget, description))
+        }
+    }
+}

@@ -1,0 +1,82 @@
+use super::*;
+
+fn stock() -> Value {
+    json!({
+        "description": "Stock levels",
+        "resources": ["https://stock.example.com"],
+        "scopes": {"read": "Read stock levels", "items:write": null},
+        "access": [
+            {"client": "orders", "scopes": ["read", "items:write"]},
+            {"client": "web", "group": "warehouse", "scopes": ["read"]},
+            {"selfRegistered": true, "user": "*", "scopes": ["read"]},
+        ],
+        "routes": [{"methods": ["get"], "path": "/items/*", "scopes": ["read"]}, {"path": "/health", "scopes": []}],
+        "introspectors": ["edge"],
+    })
+}
+
+#[test]
+fn the_stored_form_has_all_defaults_and_reads_back() {
+    let api = Api::parse("stock", &stock()).unwrap();
+    let stored = api.to_json();
+    assert_eq!((&stored["tokenFormat"], &stored["tokenLifetime"]), (&json!("jwt"), &json!(300)));
+    assert_eq!(stored["access"], stock()["access"]);
+    assert_eq!(stored["routes"][0]["methods"], json!(["GET"]));
+    assert_eq!(Api::parse("stock", &stored), Ok(api));
+}
+
+#[test]
+fn an_error_names_the_field() {
+    let rule = |rule: Value| ("access", json!([rule]));
+    let route = |path: &str| ("routes", json!([{"path": path, "scopes": []}]));
+    for ((member, value), field) in [
+        (("acess", json!([])), "acess"),
+        (("name", json!("other")), "name"),
+        (("scopes", json!(null)), "scopes"),
+        (("scopes", json!({})), "scopes"),
+        (("scopes", json!(["a b"])), "scopes.a b"),
+        (("scopes", json!(["*"])), "scopes.*"),
+        (("scopes", json!(["a/../b"])), "scopes.a/../b"),
+        (("scopes", json!(["openid"])), "scopes.openid"),
+        (("scopes", json!(["Read", "read"])), "scopes.read"),
+        (("resources", json!(["stock.example.com"])), "resources[0]"),
+        (("resources", json!(["https://stock.example.com#x"])), "resources[0]"),
+        (("resources", json!(["api://hr"])), "resources[0]"),
+        (("tokenFormat", json!("saml")), "tokenFormat"),
+        (("tokenLifetime", json!(0)), "tokenLifetime"),
+        (("tokenLifetime", json!("300")), "tokenLifetime"),
+        (rule(json!({"scopes": ["read"]})), "access[0].client"),
+        (rule(json!({"client": "a", "scopes": ["nope"]})), "access[0].scopes[0]"),
+        (rule(json!({"client": "a", "scopes": []})), "access[0].scopes"),
+        (rule(json!({"client": "a", "groups": "g", "scopes": ["read"]})), "access[0].groups"),
+        (rule(json!({"client": "a", "group": null, "scopes": ["read"]})), "access[0].group"),
+        (rule(json!({"client": "a", "user": "u", "group": "g", "scopes": ["read"]})), "access[0].group"),
+        (rule(json!({"selfRegistered": true, "scopes": ["read"]})), "access[0].selfRegistered"),
+        (("routes", json!([{"path": "/a"}])), "routes[0].scopes"),
+        (("routes", json!([{"methods": [], "path": "/a", "scopes": []}])), "routes[0].methods"),
+        (route("items"), "routes[0].path"),
+        (route("/items/*/price"), "routes[0].path"),
+        (route("/items/{id}"), "routes[0].path"),
+        (route("/items/../admin"), "routes[0].path"),
+        (("introspectors", json!(vec!["a"; MAX_INTROSPECTORS + 1])), "introspectors"),
+    ] {
+        let mut declaration = stock();
+        declaration[member] = value;
+        assert_eq!(Api::parse("stock", &declaration).unwrap_err().field, field, "{declaration}");
+    }
+    for name in ["", "a/b", "a:b", "*", ".a", "é"] {
+        assert_eq!(Api::parse(name, &stock()).unwrap_err().field, "name", "{name}");
+    }
+}
+
+#[test]
+fn an_api_is_identified_as_url_parsers_spell_it() {
+    let api = Api::parse("stock", &stock()).unwrap();
+    for own in ["stock", "api://stock", "https://stock.example.com/", "HTTPS://Stock.Example.com"] {
+        assert!(api.is_identified_by(own), "{own}");
+    }
+    for other in ["Stock", "api://stock/read", "http://stock.example.com", "https://stock.example.com/a"] {
+        assert!(!api.is_identified_by(other), "{other}");
+    }
+    assert!(!api.is_identified_by("api://https://stock.example.com"));
+}
