@@ -2,6 +2,7 @@
 //! rules for all endpoints.
 
 mod admission;
+mod apis;
 mod assertions;
 mod audience;
 mod authorization_details;

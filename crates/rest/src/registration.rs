@@ -100,7 +100,7 @@ async fn registrant(request: &Request<'_>, provider: &Provider) -> Result<Regist
     if facts.realm != request.realm.as_str() {
         return Err(invalid());
     }
-    if !facts.scope.contains(&rules.scope) {
+    if !token.has_server_scope(&rules.scope) {
         return Err(Error::lacks_scope(&request.realm, &rules.scope));
     }
     context::client(&request.realm, facts.client);

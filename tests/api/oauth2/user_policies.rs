@@ -102,20 +102,31 @@ impl Realm {
 
     /// Lets `user` approve `scope` for `app`. Returns the parameters of the token request that follows.
     pub async fn approve(&self, grant: GrantType, user: &str, scope: &str) -> Vec<(&'static str, String)> {
+        self.approve_with(grant, user, scope, &[]).await
+    }
+
+    /// Like [`approve`](Self::approve); `more` goes into the request that has the scope.
+    async fn approve_with<'p>(
+        &self,
+        grant: GrantType,
+        user: &str,
+        scope: &str,
+        more: &[(&'p str, &str)],
+    ) -> Vec<(&'p str, String)> {
         let (server, session) = (&self.0, self.0.alpha_session(user).await);
         let mut pairs = match grant {
             GrantType::AuthorizationCode => {
-                vec![("code", server.code(&session, "app", scope, &[]).await), ("redirect_uri", CALLBACK.into())]
+                vec![("code", server.code(&session, "app", scope, more).await), ("redirect_uri", CALLBACK.into())]
             }
             GrantType::Device => {
-                let device = self.send("device/code", &[("scope", scope)]).await;
+                let device = self.send("device/code", &[&[("scope", scope)], more].concat()).await;
                 let decision = [("user_code", &*device.field("user_code")), ("csrf", &session), ("decision", "allow")];
                 server.form_request(&format!("{ALPHA}/device/user"), &decision).session_cookie(&session).send().await;
                 vec![("device_code", device.field("device_code"))]
             }
             GrantType::Backchannel => {
                 let asked = [("scope", &*format!("openid {scope}")), ("login_hint", user)];
-                let id = self.send("bc-authorize", &asked).await.field("auth_req_id");
+                let id = self.send("bc-authorize", &[&asked, more].concat()).await.field("auth_req_id");
                 server.answer_request(&session, "allow").await;
                 vec![("auth_req_id", id)]
             }
@@ -127,12 +138,17 @@ impl Realm {
                 vec![("assertion", signed(server, Algorithm::ES384, &said)), ("scope", scope.into())]
             }
             GrantType::TokenExchange => {
-                let code = server.code(&session, "portal", scope, &[]).await;
+                // A declared API needs none of its scope in the subject's token.
+                let held = if server.app.views().apis.is_empty() { scope } else { "read" };
+                let code = server.code(&session, "portal", held, &[]).await;
                 let token = server.redeem("portal", &code, &[]).await.field("access_token");
                 vec![("subject_token", token), ("subject_token_type", ACCESS.into()), ("scope", scope.into())]
             }
             other => panic!("{other:?} has no approval"),
         };
+        if pairs.iter().any(|(name, _)| *name == "scope") {
+            pairs.extend(more.iter().map(|(name, value)| (*name, (*value).to_owned())));
+        }
         pairs.push(("grant_type", grant.name().into()));
         pairs
     }
@@ -144,12 +160,17 @@ impl Realm {
 
     /// Returns the token response of a grant.
     pub async fn tokens(&self, grant: GrantType, user: &str, scope: &str) -> Value {
+        self.tokens_with(grant, user, scope, &[]).await
+    }
+
+    /// Like [`tokens`](Self::tokens); `more` goes into the request that has the scope.
+    pub async fn tokens_with(&self, grant: GrantType, user: &str, scope: &str, more: &[(&str, &str)]) -> Value {
         if grant == GrantType::Implicit {
-            let reply =
-                self.0.allow(&self.0.alpha_session(user).await, "app", scope, &[("response_type", "token")]).await;
+            let more = [&[("response_type", "token")], more].concat();
+            let reply = self.0.allow(&self.0.alpha_session(user).await, "app", scope, &more).await;
             return json!(reply.redirected(CALLBACK));
         }
-        self.redeem(&self.approve(grant, user, scope).await).await
+        self.redeem(&self.approve_with(grant, user, scope, more).await).await
     }
 
     pub async fn refresh(&self, tokens: &Value, more: &[(&str, &str)]) -> Value {
@@ -160,7 +181,7 @@ impl Realm {
     }
 }
 
-const GRANTS: [GrantType; 7] = [
+pub(super) const GRANTS: [GrantType; 7] = [
     GrantType::AuthorizationCode,
     GrantType::Implicit,
     GrantType::Device,

@@ -130,6 +130,12 @@ impl ActiveToken {
         }
     }
 
+    /// Whether the token has a scope that gives a privilege at this server. The scopes of a declared API never do,
+    /// whatever their names.
+    pub fn has_server_scope(&self, scope: &str) -> bool {
+        self.metadata().scope.iter().any(|own| **own == *scope) && self.api_record().is_none()
+    }
+
     /// Returns the time of the owner's login, seconds since the epoch.
     pub fn auth_time(&self) -> u64 {
         match self {

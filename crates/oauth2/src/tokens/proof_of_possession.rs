@@ -72,11 +72,10 @@ pub async fn authorized_for_any(request: &Request<'_>, scopes: &[&str]) -> Resul
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
     let token = find_in(request, presented).await?.ok_or_else(invalid)?;
     let facts = token.metadata();
-    // The scopes of an API mean nothing here, whatever their names.
-    if facts.realm != request.realm.as_str() || token.api_record().is_some() {
+    if facts.realm != request.realm.as_str() {
         return Err(invalid());
     }
-    if !facts.scope.iter().any(|own| scopes.contains(&&**own)) {
+    if !scopes.iter().any(|scope| token.has_server_scope(scope)) {
         return Err(Error::lacks_scope(&request.realm, scopes.first().copied().unwrap_or_default()));
     }
     context::client(&request.realm, facts.client);

@@ -1,0 +1,52 @@
+//! Token exchange along a call chain: `app` calls `orders`, which calls `stock` for the same user.
+
+use super::*;
+
+async fn exchange(realm: &Realm, client: &str, subject: &Value) -> Value {
+    let pairs = [
+        ("subject_token", access_token(subject)),
+        ("subject_token_type", "urn:ietf:params:oauth:token-type:access_token"),
+        ("audience", "stock"),
+    ];
+    realm.request(client, GrantType::TokenExchange, &pairs).await
+}
+
+#[actix_web::test]
+async fn an_api_exchanges_a_token_that_was_sent_to_it_as_far_as_a_rule_lets_it_act() {
+    let realm = Realm::for_apis().await;
+    realm.client("app", &json!({"advancedOAuth2ClientConfig": {"mayActClients": []}})).await;
+    let callers = [rule("app", &json!({"user": "*"}), &["write"]), own("app", &["write"])];
+    realm.declare("orders", json!({"access": callers})).await;
+    let access = [for_platform("orders", &["read"]), own("orders", &["write"]), for_platform("edge", &["read"])];
+    realm.declare("stock", json!({"access": access})).await;
+    let of = async |user: &str| {
+        realm.tokens_with(GrantType::Password, user, "write", &[("resource", "https://orders.example.com")]).await
+    };
+
+    let of_ada = of("ada").await;
+    let exchanged = exchange(&realm, "orders", &of_ada).await;
+    let told = realm.inspect(&exchanged).await;
+    assert_eq!([&told["sub"], &told["client_id"], &told["aud"], &told["scope"]], ["ada", "orders", "stock", "read"]);
+    assert_eq!(exchange(&realm, "orders", &of("bob").await).await["error"], "invalid_scope");
+    let of_client = realm.own_tokens("app", &[("audience", "orders")]).await;
+    assert_eq!(exchange(&realm, "orders", &of_client).await["error"], "invalid_scope", "not acting for itself");
+    assert_eq!(exchange(&realm, "edge", &of_ada).await["error"], "invalid_request", "the token was not sent to it");
+
+    realm.send("token/revoke", &[("token", access_token(&of_ada))]).await;
+    assert_eq!(realm.active_scope(&exchanged).await, None);
+}
+
+#[actix_web::test]
+async fn may_act_still_restricts_and_a_self_registered_client_cannot_skip_consent() {
+    let realm = Realm::for_apis().await;
+    realm.declare("orders", json!({"access": [for_platform("app", &["read"])]})).await;
+    realm
+        .declare("stock", json!({"access": [for_platform("orders", &["read"]), for_platform("app", &["read"])]}))
+        .await;
+    // The tokens of `app` name only `app` in `may_act`.
+    let subject = realm.tokens(GrantType::Password, "ada", "api://orders/read").await;
+    assert_eq!(exchange(&realm, "orders", &subject).await["error"], "invalid_request");
+    assert_eq!(scope_of(&exchange(&realm, "app", &subject).await), "read");
+    realm.client("app", &json!({"advancedOAuth2ClientConfig": {"dynamicRegistration": "authorized"}})).await;
+    assert_eq!(exchange(&realm, "app", &subject).await["error"], "invalid_request");
+}
