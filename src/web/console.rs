@@ -16,18 +16,30 @@ use std::sync::LazyLock;
 const INDEX: &str = include_str!("console/index.html");
 
 macro_rules! files {
-    ($($name:literal),* $(,)?) => { &[$(($name, include_bytes!(concat!("console/", $name)))),*] };
+    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("console/", $name)))),*] };
 }
 
 /// Files of the console by name.
-const FILES: &[(&str, &[u8])] = files![
+const FILES: &[(&str, &str)] = files![
     "address.js",
     "api.js",
+    "apis/apis.js",
+    "apis/denials.js",
+    "apis/drawing.js",
+    "apis/form.js",
+    "apis/gateways.js",
+    "apis/grants.js",
+    "apis/map.js",
+    "apis/page.js",
+    "apis/rules.js",
+    "apis/snippets.js",
+    "apis/why.js",
     "audit/audit.js",
     "audit/events.js",
     "audit/history.js",
     "base64.js",
     "catalogue.js",
+    "clients/access.js",
     "clients/clients.js",
     "clients/commands.js",
     "clients/detail.js",
@@ -42,6 +54,8 @@ const FILES: &[(&str, &[u8])] = files![
     "delete.js",
     "diff.js",
     "dom.js",
+    "editor.js",
+    "fields.js",
     "form.js",
     "frame.js",
     "generated/collection.js",
@@ -81,12 +95,19 @@ const FILES: &[(&str, &[u8])] = files![
     "secret.js",
     "session.js",
     "start.js",
+    "tabs.js",
     "tokens/token.js",
     "transfer.js",
+    "workloads.js",
 ];
 
 /// Styles that the pages for people use, too.
-const BASE: (&str, &[u8]) = ("base.css", quorate_pages::BASE_CSS.as_bytes());
+const BASE: (&str, &str) = ("base.css", quorate_pages::BASE_CSS);
+
+/// All files as they are served.
+static SERVED: LazyLock<Vec<(&str, String)>> = LazyLock::new(|| {
+    FILES.iter().copied().chain([BASE]).map(|(name, content)| (name, without_jsdoc(content))).collect()
+});
 
 /// Hash over names and contents.
 static HASH: LazyLock<String> = LazyLock::new(|| {
@@ -99,7 +120,21 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; c
                       require-trusted-types-for 'script'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'";
 
 fn files() -> impl Iterator<Item = (&'static str, &'static [u8])> {
-    FILES.iter().copied().chain([BASE])
+    SERVED.iter().map(|(name, content)| (*name, content.as_bytes()))
+}
+
+/// Removes JSDoc comments, which only the type check needs. Line numbers stay the same. The source is not parsed, so no
+/// string in it may contain the start of such a comment.
+fn without_jsdoc(mut source: &str) -> String {
+    let mut code = String::with_capacity(source.len());
+    while let Some((before, opened)) = source.split_once("/**")
+        && let Some((comment, after)) = opened.split_once("*/")
+    {
+        code.push_str(before);
+        code.extend(comment.matches('\n'));
+        source = after;
+    }
+    code + source
 }
 
 /// Returns the page of all screens.
@@ -166,6 +201,12 @@ mod tests {
     fn the_console_is_small() {
         let bytes: usize = files().map(|(_, content)| content.len()).sum();
         assert!(bytes + INDEX.len() < 250_000, "{bytes}");
+    }
+
+    #[test]
+    fn jsdoc_is_removed_and_lines_are_kept() {
+        let source = "/**\n * @param {string} a\n */\nconst f = (a) => /** @type {any} */ (a + '/items/*'); // */\n";
+        assert_eq!(without_jsdoc(source), "\n\n\nconst f = (a) =>  (a + '/items/*'); // */\n");
     }
 
     #[test]

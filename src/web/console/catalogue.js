@@ -21,6 +21,9 @@ import { act, ask, isPaged, noneIf, path, query, quoted, Refused } from './api.j
 
 /** Collections with screens made by hand. @type {Record<string, string>} */
 const SCREENS = {
+  'apis': 'apis',
+  'api-usage': 'service-map',
+  'workload-issuers': 'workload-issuers',
   'realm-config/agents/OAuth2Client': 'clients',
   // The older API for realms lists only their paths.
   'realms': 'list/global-config/realms',

@@ -41,6 +41,19 @@ function set(element, attributes) {
 }
 
 /**
+ * Creates an element of a drawing.
+ * @param {string} tag
+ * @param {Record<string, string | number>} attributes
+ * @param {...(Node | string)} children
+ */
+export function svg(tag, attributes, ...children) {
+  const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value));
+  element.append(...children);
+  return element;
+}
+
+/**
  * @param {string} text
  * @param {(event: MouseEvent) => void} onclick
  * @param {Record<string, any>} [more] attributes
@@ -49,6 +62,12 @@ export const button = (text, onclick, more) => h('button', { type: 'button', onc
 
 /** @param {Child} text @param {string} address @param {string} [classes] */
 export const link = (text, address, classes) => h('a', { href: address, class: classes }, text);
+
+/** The first few of some names. @param {string[]} names */
+export function tags(names) {
+  const shown = names.slice(0, 6).flatMap((name) => [h('span.tag', name), ' ']);
+  return [...shown, names.length > 6 && h('span.hint', `and ${names.length - 6} more`)];
+}
 
 /**
  * A table. The first cell of a row is its name.

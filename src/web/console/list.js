@@ -83,5 +83,16 @@ export function list({ title, columns, load, hint, empty = 'There is nothing her
   const search = hint && h('div.filter', h('label.unseen', { for: filter.id }, 'Filter'), filter);
   const element = h('section.sheet', { 'aria-label': title }, search, body,
     h('div.listfoot', count, h('span.buttons', previous, next)));
-  return { element, ready, reload };
+  return { element, ready, reload, refresh: show };
+}
+
+/**
+ * One page of rows that are already loaded.
+ * @param {any[]} rows @param {import('./api.js').Position} from @param {number} size
+ * @returns {import('./api.js').Page}
+ */
+export function pageOf(rows, from, size) {
+  const start = Number(from?.start ?? 0);
+  const end = start + size;
+  return { result: rows.slice(start, end), next: end < rows.length ? { start: String(end) } : null };
 }

@@ -23,6 +23,11 @@ import { whoAmI } from './session.js';
  * @type {Record<string, () => Promise<Show>>} */
 const SCREENS = {
   '': async () => (await import('./start.js')).start,
+  'apis': async () => (await import('./apis/apis.js')).apis,
+  'new-api': async () => (await import('./apis/form.js')).newApi,
+  'service-map': async () => (await import('./apis/map.js')).serviceMap,
+  'workload-issuers': async () => (await import('./workloads.js')).issuers,
+  'new-workload-issuer': async () => (await import('./workloads.js')).newIssuer,
   'clients': async () => (await import('./clients/clients.js')).clients,
   'new-client': async () => (await import('./clients/new.js')).newClient,
   'ask': async () => (await import('./policies/ask.js')).ask,

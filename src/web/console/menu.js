@@ -6,7 +6,10 @@ import { fill, h } from './dom.js';
 /** @type {Record<string, Record<string, string>>} */
 const MENU = {
   Access: {
+    'APIs': 'apis',
+    'Service map': 'service-map',
     'Clients': 'clients',
+    'Workload issuers': 'workload-issuers',
     'Gateways': 'list/realm-config/agents/IdentityGatewayAgent',
     'Why? Ask a policy': 'ask',
     'Policies': 'list/policies',

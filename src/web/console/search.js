@@ -7,6 +7,7 @@ import { fill, h } from './dom.js';
 /** @type {[string, string][]} */
 const PLACES = [
   ['Client', 'realm-config/agents/OAuth2Client'],
+  ['API', 'apis'],
   ['Person', 'users'],
   ['Group', 'groups'],
   ['Policy', 'policies'],

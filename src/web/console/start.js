@@ -5,6 +5,8 @@ import { h, link } from './dom.js';
 
 /** @type {[string, string, string[]][]} */
 const TASKS = [
+  ['Let one service call another', 'Declare an API with its scopes, and name the clients that may call it.', ['new-api']],
+  ['Who may call whom?', 'The service map shows all grants, and marks those that are unused.', ['service-map']],
   ['Why is this allowed, or refused?',
     'Ask a policy set: who, what, which action. See what decided, and try a change before you save it.', ['ask']],
   ['Register a client', 'Four questions, then a command that gets its first token.', ['new-client']],

@@ -8,12 +8,14 @@ import { list } from '../list.js';
 
 /** Kinds of documents that have earlier versions: name and collection. @type {Record<string, [string, string]>} */
 const KINDS = {
+  Api: ['API', 'apis'],
   OAuth2Client: ['client', 'realm-config/agents/OAuth2Client'],
   Policy: ['policy', 'policies'],
   PolicySet: ['policy set', 'applications'],
   ResourceType: ['resource type', 'resourcetypes'],
   Script: ['script', 'scripts'],
   Tree: ['journey', 'realm-config/authentication/authenticationtrees/trees'],
+  WorkloadIssuer: ['workload issuer', 'workload-issuers'],
 };
 /** @type {Record<string, string>} */
 const VERBS = { CREATE: 'Created', UPDATE: 'Changed', DELETE: 'Deleted' };

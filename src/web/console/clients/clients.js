@@ -2,7 +2,7 @@
 // OAuth 2.0 clients, and beside the list the one that is chosen.
 import { to } from '../address.js';
 import { search } from '../catalogue.js';
-import { h, link } from '../dom.js';
+import { h, link, tags } from '../dom.js';
 import { list } from '../list.js';
 import { detail } from './detail.js';
 import { CLIENTS, GRANTS, state, summary } from './settings.js';
@@ -35,10 +35,4 @@ export async function clients(chosen) {
     actions: [link('New client', to(['new-client']), 'button main')],
     content: [panel ? h('div.split', rows.element, panel) : rows.element],
   };
-}
-
-/** @param {string[]} names */
-function tags(names) {
-  const shown = names.slice(0, 6).flatMap((name) => [h('span.tag', name), ' ']);
-  return [...shown, names.length > 6 && h('span.hint', `and ${names.length - 6} more`)];
 }

@@ -1,7 +1,8 @@
 // @ts-check
 // Tabs with programs that get a token. With the secret at hand, it can be tried at once.
 import { ask } from '../api.js';
-import { attempt, button, copyButton, fill, freshId, h, message, span } from '../dom.js';
+import { attempt, button, fill, h, message, span } from '../dom.js';
+import { sampleTabs } from '../tabs.js';
 import { curl, endpoints, java, node } from './snippets.js';
 
 /** @typedef {import('./settings.js').Client} Client */
@@ -26,36 +27,8 @@ async function tryNow({ id, scopes, method }, secret) {
 export function commands(client, secret) {
   const isService = client.grants.includes('client_credentials') && !client.isPublic;
   const programs = { curl: curl(client), ...(isService && { Node: node(client), Java: java(client) }) };
-  const sample = h('pre', { tabindex: 0, id: freshId(), role: 'tabpanel' });
-
-  const tabs = Object.entries(programs).map(([name, program], at) => {
-    const attributes = { role: 'tab', id: freshId(), 'aria-controls': sample.id, onkeydown: press };
-    const tab = button(name, choose, attributes);
-    /** @param {KeyboardEvent} event */
-    function press({ key }) {
-      const by = { ArrowRight: 1, ArrowLeft: -1 }[key] ?? 0;
-      const next = tabs[(at + by + tabs.length) % tabs.length];
-      if (by) next?.click();
-      if (by) next?.focus();
-    }
-    function choose() {
-      for (const other of tabs) {
-        other.ariaSelected = String(other === tab);
-        other.tabIndex = other === tab ? 0 : -1;
-      }
-      sample.textContent = program;
-      sample.setAttribute('aria-labelledby', tab.id);
-    }
-    return tab;
-  });
-  tabs[0]?.click();
-
   const answer = h('div');
   const now = secret && isService
     && button('Try it now', attempt(answer, async () => fill(answer, await tryNow(client, secret))));
-  return h('div.stack',
-    h('div.tabs', { role: 'tablist', 'aria-label': 'Get a token' }, tabs),
-    sample,
-    h('div.buttons', copyButton('Copy', () => sample.textContent ?? ''), now),
-    answer);
+  return h('div.stack', sampleTabs('Get a token', programs, now), answer);
 }

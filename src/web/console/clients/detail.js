@@ -6,6 +6,7 @@ import { historyLink } from '../audit/history.js';
 import { deleting } from '../delete.js';
 import { attempt, button, facts, fill, h, link, span } from '../dom.js';
 import { newSecret, shownOnce } from '../secret.js';
+import { callableApis, workloadBindings } from './access.js';
 import { commands } from './commands.js';
 import { CLIENTS, state, summary } from './settings.js';
 import { tokens } from './tokens.js';
@@ -54,6 +55,8 @@ export async function detail(id) {
       ['Tokens live', client.lifetime > 0 ? span(client.lifetime) : 'as long as the realm says'],
       ['Consent', signsIn && consent],
     ]),
+    callableApis(id),
+    workloadBindings(id),
     tokens(id),
     h('h3', 'Get a token'),
     example);

@@ -12,7 +12,7 @@ export const endpoints = () => `/oauth2/${realmPath(realm())}`;
 const base = () => location.origin + CONTEXT + endpoints();
 
 /** @param {string} text */
-const inShell = (text) => (/^[\w:/.@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
+export const inShell = (text) => (/^[\w:/.@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
 
 /** How the client proves itself to curl. @param {Client} client */
 function credentials({ id, method, isPublic }) {

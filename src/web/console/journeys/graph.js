@@ -1,21 +1,10 @@
 // @ts-check
 // A journey as a drawing. The list beside it says the same, and is what screen readers get.
+import { svg } from '../dom.js';
 
 /** @typedef {{ id: string, text: string, to: [outcome: string, id: string][], kind?: string }} Box */
 
 const [WIDTH, HEIGHT, GAP, LINE] = [204, 40, 116, 84];
-
-/**
- * @param {string} tag
- * @param {Record<string, string | number>} attributes
- * @param {...(Node | string)} children
- */
-function svg(tag, attributes, ...children) {
-  const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
-  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value));
-  element.append(...children);
-  return element;
-}
 
 /** Each box stands right of all that lead to it, but for ways back; ends stand last. @param {Box[]} boxes */
 function places(boxes) {

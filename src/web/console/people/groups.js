@@ -4,7 +4,7 @@
 /** The first ones are given most often. @type {Record<string, string>} */
 const PRIVILEGES = {
   RealmAdmin: 'Administer everything in the realm',
-  PolicyAdmin: 'Manage policies, policy sets and resource types',
+  PolicyAdmin: 'Manage APIs, policies, policy sets and resource types',
   AgentAdmin: 'Manage clients and agents',
   EntitlementRestAccess: 'Ask for decisions of policies',
   PrivilegeRestAccess: 'Change policies',

@@ -55,6 +55,8 @@ function details(policy, action, trial) {
     h(`span.id.mark.${one.fits ? 'yes' : 'no'}`, one.found === null ? 'nothing' : text(one.found)),
   ]);
   const fits = resource.matched ? h('span.mark.yes', 'fits') : h('span.mark.off', 'another');
+  // An access rule is changed with its API.
+  const api = /^([^/]+)\/access\[\d+\]$/.exec(name)?.[1];
   return h('details',
     h('summary', h('b', name), ' ', h('span.hint.id', resource.matched ?? patterns), h(`span.mark.${kind}`, verdict)),
     h('div.why',
@@ -62,7 +64,7 @@ function details(policy, action, trial) {
       policy.fault && h('p', policy.fault),
       action in (policy.actions ?? {}) && h('p', `It says ${policy.actions[action] ? 'yes' : 'no'} to ${action}.`),
       change && h('p', 'It would apply if ', h('span.id', difference(change)), '.'),
-      h('div.buttons',
+      api ? h('div.buttons', link('Edit the rules', to(['apis', api, 'edit']), 'button')) : h('div.buttons',
         trial?.client && policy.verdict === 'subjectDiffers'
           && button(`What if ${trial.client} were let in?`, () => trial.change(name, true)),
         trial && button('What if I change it?', () => trial.change(name, false)),

@@ -1,0 +1,114 @@
+// @ts-check
+// The form that declares or changes an API.
+import { to } from '../address.js';
+import { ask, path } from '../api.js';
+import { CLIENTS } from '../clients/settings.js';
+import { field, fill, h, link, select, tick } from '../dom.js';
+import { editor } from '../editor.js';
+import { idInput, members, pairs, part, picker, rows, text } from '../fields.js';
+
+/** @typedef {import('./rules.js').Api} Api */
+/** @typedef {import('../fields.js').Part} Part */
+/** @typedef {(chosen?: string[]) => Part} ScopeChoice */
+
+/**
+ * Returns a factory of checkboxes that follow the scopes as they are typed. A ticked scope that is no longer declared
+ * stays, and the server rejects it: dropping it silently would open a route to every token.
+ * @param {HTMLElement} declaration
+ * @returns {ScopeChoice}
+ */
+function scopeChoices(declaration) {
+  const values = (/** @type {Element} */ within, /** @type {string} */ selector) =>
+    [...within.querySelectorAll(selector)].map((input) => /** @type {HTMLInputElement} */ (input).value.trim());
+  return (initial = []) => {
+    const boxes = h('div.ticks');
+    const draw = (/** @type {string[]} */ chosen) => {
+      const names = new Set([...values(declaration, 'input.id'), ...chosen].filter(Boolean));
+      const box = (/** @type {string} */ value) =>
+        h('input', { type: 'checkbox', value, checked: chosen.includes(value) });
+      fill(boxes, [...names].map((name) => tick(name, box(name))));
+    };
+    draw(initial);
+    declaration.addEventListener('input', () => draw(values(boxes, ':checked')));
+    return part(h('fieldset.field', h('legend', 'Scopes'), boxes), () => values(boxes, ':checked'));
+  };
+}
+
+/** @param {ScopeChoice} scopeChoice @param {import('./rules.js').Rule} [rule] */
+function ruleRow(scopeChoice, rule) {
+  const isAnyUser = rule?.user === '*';
+  const caller = select(rule?.selfRegistered ? 'any' : '', [['', 'One client'], ['any', 'Self-registered clients']]);
+  const subject = select(isAnyUser ? 'any' : rule?.user ? 'user' : rule?.group ? 'group' : '',
+    [['', 'Itself'], ['any', 'Any user'], ['user', 'One user'], ['group', 'A group']]);
+  // An empty name is sent as such: without it, the rule would be one for the client itself.
+  const name = (/** @type {string} */ label, /** @type {HTMLInputElement} */ input) =>
+    part(field(label, input), () => input.value.trim());
+  const client = name('Client', picker(CLIENTS, rule?.client));
+  const user = name('User', picker('users', isAnyUser ? '' : rule?.user));
+  const group = name('Group', picker('groups', rule?.group));
+  const row = members('div.cells', {
+    caller: part(field('Caller', caller), () => undefined),
+    client,
+    selfRegistered: part(field('Acts for', subject), () => caller.value === 'any' || undefined),
+    user,
+    group,
+    scopes: scopeChoice(rule?.scopes),
+  });
+  const update = () => {
+    client.element.hidden = caller.value === 'any';
+    user.element.hidden = subject.value !== 'user';
+    group.element.hidden = subject.value !== 'group';
+  };
+  update();
+  row.element.addEventListener('change', update);
+  return part(row.element, (at, places) =>
+    ({ ...row.read(at, places), ...(subject.value === 'any' && { user: '*' }) }));
+}
+
+/** @param {ScopeChoice} scopeChoice @param {import('./rules.js').Route} [route] */
+function routeRow(scopeChoice, route) {
+  const methods = idInput(route?.methods?.join(', '), { placeholder: 'all' });
+  return members('div.cells', {
+    methods: part(field('Methods', methods), () => methods.value.match(/[^\s,]+/g) ?? undefined),
+    path: text('Path', idInput(route?.path, { placeholder: '/items/*' })),
+    scopes: scopeChoice(route?.scopes),
+  });
+}
+
+/** @param {Api | null} api `null` for a new one */
+function form(api) {
+  const scopes = pairs({ title: 'Scopes', noun: 'Scope', valueLabel: 'Text on the consent page',
+    hint: 'What callers can be allowed to do, such as read and write.' }, api?.scopes ?? { '': '' });
+  const scopeChoice = scopeChoices(scopes.element);
+  const resources = h('textarea.id', { value: api?.resources.join('\n') ?? '', spellcheck: 'false' });
+  const lifetime = h('input.number', { inputmode: 'numeric', value: api?.tokenLifetime ?? 300 });
+  // The server explains what is wrong with a text that is not a number.
+  const seconds = (/** @type {string} */ typed) => (/^\d+$/.test(typed) ? Number(typed) : typed || undefined);
+  const format = select(api?.tokenFormat ?? 'jwt', [['jwt', 'JWT (RFC 9068)'], ['opaque', 'Opaque']]);
+  return editor('apis', api, 'The audience of its tokens, such as stock. It cannot be changed later.', {
+    description: text('Description', h('textarea', { rows: 1, value: api?.description ?? '' })),
+    scopes,
+    access: rows({ title: 'Access rules', noun: 'Rule', hint: 'Which clients get which scopes, and for whom.' },
+      api?.access ?? [], (rule) => ruleRow(scopeChoice, rule)),
+    routes: rows({ title: 'Routes', noun: 'Route', isOrdered: true,
+      hint: 'For gateways. The first match decides, and all its scopes are required. A * at the end matches the '
+        + 'rest of the path. Without routes, any token for this API passes.' },
+    api?.routes ?? [], (route) => routeRow(scopeChoice, route)),
+    introspectors: rows({ title: 'Introspectors', noun: 'Introspector',
+      hint: 'Clients that may introspect its tokens, besides the client with the name of the API.' },
+    api?.introspectors ?? [], (id) => text('Client', picker(CLIENTS, id))),
+    resources: part(field('Resources', resources, 'Optional. URLs that identify the API (RFC 8707), one per line.'),
+      () => resources.value.match(/\S+/g) ?? []),
+    tokenFormat: text('Token format', format, 'An API can validate a JWT offline. It must introspect an opaque token.'),
+    tokenLifetime: part(field('Token lifetime', lifetime, 'In seconds'), () => seconds(lifetime.value.trim())),
+  });
+}
+
+/** @returns {import('../main.js').Screen} */
+export const newApi = () => ({ title: 'Declare an API', hint: link('APIs', to(['apis'])), content: [form(null)] });
+
+/** @param {string} name @returns {Promise<import('../main.js').Screen>} */
+export async function editApi(name) {
+  const { data } = await ask(path('apis', name));
+  return { title: `Edit ${data.name}`, hint: link(data.name, to(['apis', data.name])), content: [form(data)] };
+}

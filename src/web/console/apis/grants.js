@@ -1,0 +1,69 @@
+// @ts-check
+// Grants, each one scope for one caller, joined with what the server knows about their use.
+import { to } from '../address.js';
+import { ask } from '../api.js';
+import { h, link, message, moment } from '../dom.js';
+import { actsFor, callerKey, SELF_REGISTERED } from './rules.js';
+
+/** @typedef {{ client: string, user?: string, scope: string, count: number, lastDenied: string }} Denial */
+/** @typedef {{ client: string, scope: string, lastIssued: string }} Use */
+/**
+ * @typedef {object} Grant
+ * @property {string} api
+ * @property {import('./rules.js').Caller} caller
+ * @property {string} scope
+ * @property {boolean} hasRule otherwise the scope was issued by a policy, or by a rule that is gone
+ * @property {number | null} lastIssued in milliseconds; 0 if no use is known, `null` if usage could not be read
+ */
+
+/** Reads usage. A failure is returned as `error`, because rules can be shown without usage. @param {string} place */
+export const readUsage = (place) =>
+  ask(place).then(({ data }) => data, (/** @type {Error} */ error) => ({ error: error.message }));
+
+/** Says why usage may be incomplete. @param {any} usage */
+export function usageWarning({ error, unreachableNodes }) {
+  if (error) return message('warn', `Usage cannot be read: ${error}`);
+  return unreachableNodes.length > 0
+    && message('warn', `Usage is incomplete. Unreachable nodes: ${unreachableNodes.join(', ')}.`);
+}
+
+/**
+ * Usage is recorded by client and scope, so all rules of a client share it. A scope that was issued to a client
+ * without a rule counts for the rules about self-registered clients, if there are any.
+ * @param {import('./rules.js').Api} api
+ * @param {Use[] | undefined} uses
+ * @returns {Grant[]}
+ */
+export function grantsOf({ name: api, access, scopes }, uses) {
+  /** @type {Map<string, Grant[]>} */
+  const byClient = new Map();
+  const keyOf = (/** @type {string} */ scope, client = '') => `${scope} ${client}`;
+  for (const { scopes: granted, ...caller } of access) {
+    for (const scope of granted) {
+      const known = byClient.get(keyOf(scope, caller.client)) ?? [];
+      if (known.some((grant) => callerKey(grant.caller) === callerKey(caller))) continue;
+      known.push({ api, caller, scope, hasRule: true, lastIssued: uses ? 0 : null });
+      byClient.set(keyOf(scope, caller.client), known);
+    }
+  }
+  const grants = [...byClient.values()].flat();
+  for (const { client, scope, lastIssued } of uses ?? []) {
+    const time = Date.parse(lastIssued);
+    const ruled = byClient.get(keyOf(scope, client)) ?? byClient.get(keyOf(scope));
+    for (const grant of ruled ?? []) grant.lastIssued = Math.max(grant.lastIssued ?? 0, time);
+    if (ruled || !Object.hasOwn(scopes, scope)) continue;
+    grants.push({ api, caller: { client }, scope, hasRule: false, lastIssued: time });
+  }
+  return grants;
+}
+
+/** @param {string | undefined} client `undefined` for self-registered clients */
+export const clientLink = (client) => (client ? link(client, to(['clients', client]), 'id') : SELF_REGISTERED);
+
+/** @param {Grant} grant */
+export const subjectOf = ({ caller, hasRule }) =>
+  (hasRule ? actsFor(caller) : h('span.hint', 'no rule: a policy, or a removed rule'));
+
+/** @param {Grant} grant */
+export const lastUse = ({ lastIssued }) =>
+  (lastIssued ? moment(lastIssued) : h('span.hint', lastIssued === null ? 'unknown' : 'none recorded'));

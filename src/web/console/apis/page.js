@@ -1,0 +1,125 @@
+// @ts-check
+// One API: its declaration, who may call it, who was denied, and how to enforce it.
+import { to } from '../address.js';
+import { ask, noneIf, path, query, quoted } from '../api.js';
+import { historyLink } from '../audit/history.js';
+import { endpoints } from '../clients/snippets.js';
+import { deleting } from '../delete.js';
+import { attempt, button, facts, fill, h, link, message, moment, span, table, tags } from '../dom.js';
+import { list, pageOf } from '../list.js';
+import { sampleTabs } from '../tabs.js';
+import { denials } from './denials.js';
+import { clientLink, grantsOf, lastUse, readUsage, subjectOf, usageWarning } from './grants.js';
+import { snippets } from './snippets.js';
+import { why } from './why.js';
+
+/** @typedef {import('./rules.js').Api} Api */
+
+/** @param {Api} api */
+function declaration({ description, resources, scopes, tokenFormat, tokenLifetime, routes, introspectors }) {
+  const routeRows = routes.map((route) => [
+    h('span.id', `${route.methods?.join(', ') ?? 'Any method:'} ${route.path}`),
+    route.scopes.length ? h('span.id', route.scopes.join(' ')) : 'any token for this API',
+  ]);
+  return h('div.two',
+    h('section.sheet.detail', h('h2', 'Scopes'),
+      facts(Object.entries(scopes).map(([scope, text]) => [scope, text || h('span.hint', 'no description')])),
+      routes.length > 0 && Object.assign(table(['Route', 'Requires'], routeRows), { tabIndex: 0 })),
+    h('section.sheet.detail', h('h2', 'Settings'), facts([
+      ['Description', description],
+      ['Resources', resources.map((uri) => h('div.id', uri))],
+      ['Tokens', `${tokenFormat === 'jwt' ? 'JWT' : 'Opaque'}, valid for ${span(tokenLifetime)}`],
+      ['Introspectors', introspectors.flatMap((id) => [clientLink(id), ' '])],
+      ['Routes', !routes.length && 'None: gateways accept any token for this API'],
+    ])));
+}
+
+/** @param {Api} api @param {any} usage */
+function callers(api, usage) {
+  const grants = grantsOf(api, usage.grants);
+  const rows = list({
+    title: 'Who may call it',
+    hint: grants.length > 10 ? 'Filter by client' : undefined,
+    empty: 'No access rule yet. Add one with “Edit”, or allow a denied request below.',
+    load: async (text, from) =>
+      pageOf(grants.filter(({ caller }) => (caller.client ?? '').includes(text.trim())), from, 10),
+    columns: [
+      { title: 'Client', cell: ({ caller }) => clientLink(caller.client) },
+      { title: 'Acts for', cell: subjectOf },
+      { title: 'Scope', cell: ({ scope }) => h('span.id', scope) },
+      { title: 'Last issued to the client', cell: lastUse },
+    ],
+  });
+  const since = usage.since && h('span.hint', ` Usage is known since ${moment(usage.since)}.`);
+  rows.element.prepend(h('div.title', h('h2', 'Who may call it'), since));
+  return rows.element;
+}
+
+/** Hand-written policies of the API's policy set. @param {string} name */
+async function policies(name) {
+  const filter = `applicationName eq ${quoted(name)}`;
+  const first = await query('policies', { filter });
+  if (!first.result.length) return null;
+  const effect = (/** @type {any} */ { active, actionValues, condition }) =>
+    (active ? `${actionValues.GRANT ? 'Grants' : 'Denies'}${condition ? ', under a condition' : ''}` : 'Inactive');
+  const rows = list({
+    title: 'Policies',
+    load: async (_, from) => (from ? query('policies', { filter, from }) : first),
+    columns: [
+      { title: 'Policy', cell: (policy) => link(policy.name, to(['edit', 'policies', policy.name])) },
+      { title: 'Effect', cell: effect },
+      { title: 'Resources', cell: (policy) => tags(policy.resources) },
+    ],
+  });
+  const hint = h('span.hint', 'They apply beside the rules. A denial wins.');
+  rows.element.prepend(h('div.title', h('h2', 'Policies'), hint));
+  return rows.element;
+}
+
+/** @param {Api} api */
+async function usageSamples(api) {
+  const discovery = await ask(`${endpoints()}/.well-known/openid-configuration`).catch(noneIf(404));
+  if (discovery) return sampleTabs('Snippets', snippets(api, discovery.data.issuer));
+  const provider = link('Set it up', to(['settings', 'realm-config', 'services', 'oauth-oidc']));
+  return message('warn', 'This realm has no OAuth 2.0 provider, so it issues no tokens. ', provider);
+}
+
+/** Returns a place that shows the result of `load`, or its error. @param {() => Promise<Node | null>} load */
+async function loaded(load) {
+  const place = h('div');
+  await attempt(place, async () => fill(place, await load()))();
+  return place;
+}
+
+/** @param {string} id @returns {Promise<import('../main.js').Screen>} */
+export async function apiPage(id) {
+  const { data: api } = await ask(path('apis', id));
+  const { name } = api;
+  const [usage, ownPolicies, samples] = await Promise.all([
+    readUsage(`${path('apis', name)}/usage`),
+    loaded(() => policies(name)),
+    loaded(() => usageSamples(api)),
+  ]);
+  const [around, explanation] = [h('div'), why(api)];
+  return {
+    title: name,
+    isName: true,
+    hint: link('APIs', to(['apis'])),
+    actions: [
+      link('Edit', to(['apis', name, 'edit']), 'button main'),
+      link('Service map', to(['service-map'], { service: name }), 'button'),
+      historyLink('apis', name),
+      button('Delete', () => deleting('apis', name, api, { above: to(['apis']), around })),
+    ],
+    content: [
+      around,
+      declaration(api),
+      usageWarning(usage),
+      callers(api, usage),
+      ownPolicies,
+      usage.denials && denials(api, usage.denials, explanation.show),
+      explanation.element,
+      h('section.sheet.detail', h('h2', 'Call it, and protect it'), samples),
+    ],
+  };
+}

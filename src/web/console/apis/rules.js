@@ -1,0 +1,61 @@
+// @ts-check
+// Access rules of an API: their shape, their wording, and changes of a single scope.
+import { ask, path, Refused } from '../api.js';
+
+/** @typedef {{ client?: string, selfRegistered?: boolean, user?: string, group?: string }} Caller */
+/** @typedef {Caller & { scopes: string[] }} Rule */
+/** @typedef {{ methods?: string[], path: string, scopes: string[] }} Route */
+/**
+ * @typedef {object} Api
+ * @property {string} name
+ * @property {string} [description]
+ * @property {string[]} resources
+ * @property {Record<string, string>} scopes with their descriptions
+ * @property {string} tokenFormat
+ * @property {number} tokenLifetime
+ * @property {Rule[]} access
+ * @property {Route[]} routes
+ * @property {string[]} introspectors
+ */
+
+export const SELF_REGISTERED = 'Self-registered clients';
+
+/** @param {Caller} caller */
+export function actsFor({ user, group }) {
+  if (group) return `group ${group}`;
+  if (user === '*') return 'any user';
+  return user ? `user ${user}` : 'itself';
+}
+
+/** Returns a text that is equal for equal callers. @param {Caller} caller */
+export const callerKey = ({ client, user, group }) => JSON.stringify([client, user, group]);
+
+/** Changes the current rules of an API. @param {string} name @param {(rules: Rule[]) => Rule[]} change */
+async function changeRules(name, change) {
+  const place = path('apis', name);
+  const { data } = await ask(place);
+  const body = { ...data, access: change(data.access) };
+  await ask(place, { method: 'PUT', body, revision: data._rev }).catch((error) => {
+    const isStale = error instanceof Refused && error.status === 412;
+    throw isStale ? new Error(`${name} was changed at the same time. Try again.`) : error;
+  });
+}
+
+/**
+ * Adds a scope to the caller's rule, or adds a rule.
+ * @param {string} api @param {Caller} caller @param {string} scope
+ */
+export const allow = (api, caller, scope) => changeRules(api, (rules) => {
+  const own = rules.find((rule) => callerKey(rule) === callerKey(caller));
+  if (!own) return [...rules, { ...caller, scopes: [scope] }];
+  return rules.map((rule) => (rule === own ? { ...rule, scopes: [...new Set([...rule.scopes, scope])] } : rule));
+});
+
+/**
+ * Removes a scope from the caller's rules, and the rules that have no other.
+ * @param {string} api @param {Caller} caller @param {string} scope
+ */
+export const withdraw = (api, caller, scope) => changeRules(api, (rules) => rules.flatMap((rule) => {
+  const scopes = rule.scopes.filter((one) => one !== scope || callerKey(rule) !== callerKey(caller));
+  return scopes.length ? [{ ...rule, scopes }] : [];
+}));
