@@ -3,6 +3,7 @@
 pub(crate) mod absent;
 mod administration;
 pub(crate) mod agents;
+mod apis;
 pub(crate) mod audit;
 pub(crate) mod authenticate;
 pub(crate) mod authentication;

@@ -109,6 +109,13 @@ impl DecisionSubject {
         self
     }
 
+    /// Adds claims to those that the subject has, and replaces those with the same names.
+    #[must_use]
+    pub fn with_more_claims(mut self, claims: Claims) -> Self {
+        self.subject.claims.get_or_insert_default().extend(claims);
+        self
+    }
+
     fn principal(&self) -> Principal {
         let Subject { session, claims, .. } = &self.subject;
         let sub = claims.as_ref().and_then(|claims| claims.get("sub")).and_then(Value::as_str);
@@ -387,12 +394,28 @@ impl Question<'_> {
     /// # Errors
     /// Same as [`decide`](Self::decide).
     pub async fn explain(&self, resources: &[String]) -> Result<Vec<Explanation>, NoDecision> {
+        self.explained(resources, Transactions::DryRun).await
+    }
+
+    /// Explains what [`decide_for_token`](Self::decide_for_token) would decide.
+    ///
+    /// # Errors
+    /// Same as [`decide`](Self::decide).
+    pub async fn explain_for_token(&self, resources: &[String]) -> Result<Vec<Explanation>, NoDecision> {
+        self.explained(resources, Transactions::Unsupported).await
+    }
+
+    async fn explained(
+        &self,
+        resources: &[String],
+        transactions: Transactions,
+    ) -> Result<Vec<Explanation>, NoDecision> {
         let explain = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let explanations = explain::explain(self.set, &self.request(resources, asked))?;
             Ok((explanations, self.timed(start)))
         };
-        let mut asked = RequestServices::new(self, Transactions::DryRun);
+        let mut asked = RequestServices::new(self, transactions);
         let (explanations, duration) = self.with_scripts(&mut asked, explain).await?;
         self.warn(explanations.iter().map(|explanation| &explanation.decision));
         for Explanation { decision, .. } in &explanations {

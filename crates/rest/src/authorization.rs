@@ -10,6 +10,7 @@
 //! | AM         | `policies?_action=copy`, `move`             | `copy`                                  |
 //! | AM         | `policies?_action=evaluate`, `evaluateTree` | [`evaluate`]                            |
 //! | extensions | `policies?_action=explain`, `whatif`        | [`evaluate`]                            |
+//! | extensions | policy sets of declared APIs                | `api_sets`, `api_subjects`              |
 //! | AM         | lists of supported types                    | [`catalogues`], [`subject_attributes`]  |
 //! | AM         | permissions                                 | `Resource::permit` of each              |
 //!
@@ -17,6 +18,8 @@
 //! and whether an object is still in use. Objects in use are protected by references between documents, checked within
 //! the log entry.
 
+pub(crate) mod api_sets;
+pub(crate) mod api_subjects;
 pub mod built_in;
 pub mod catalogues;
 mod copy;
@@ -25,7 +28,7 @@ mod explain_exchange;
 pub mod filter;
 mod legacy;
 mod policies;
-mod policy_sets;
+pub(crate) mod policy_sets;
 mod questions;
 pub mod regex;
 mod resource_types;
@@ -92,7 +95,7 @@ fn insists(given: &Match, id: &str, former: &Audit, revision: LogPosition) -> Re
 }
 
 /// Converts a JSON object to the framework's type.
-fn object(json: Value) -> Object {
+pub(crate) fn object(json: Value) -> Object {
     match json {
         Value::Object(members) => members,
         _ => Object::new(),

@@ -7,6 +7,7 @@
 //! | `{realm}/realms`                                                | realms, AM's legacy API                             | [`realms`]         |
 //! | `{realm}/users`, `users/{user}/groups`, `…/oauth2/applications` | users and their subresources                        | [`users`]          |
 //! | `{realm}/groups`                                                | groups, privileges                                  | [`groups`]         |
+//! | `{realm}/apis`                                                  | declared APIs and their access rules                | [`apis`]           |
 //! | `{realm}/realm-config/agents[/OAuth2Client, …]`                 | OAuth 2.0 clients, agents, groups                   | [`agents`]         |
 //! | `{realm}/realm-config/services[/…]`                             | services of a realm, OAuth 2.0 provider             | [`services`]       |
 //! | `global-config/services[/…]`                                    | services of the cluster                             | [`services`]       |
@@ -48,6 +49,7 @@
 
 pub mod absent;
 pub mod agents;
+pub mod apis;
 pub mod applied;
 pub mod audit;
 pub mod authenticate;
@@ -119,6 +121,7 @@ pub fn routes() -> Routes {
         })
         .below(Scope::Realm, "users/{user}/services", |ids| users::services::UserServices { user: ids.concat() })
         .resource(Scope::Realm, "groups", groups::Groups)
+        .resource(Scope::Realm, "apis", apis::Apis)
         .resource(Scope::Global, "global-config/cluster", cluster::ClusterState)
         .resource(Scope::Realm, quorate_app::state::applied::PATH, applied::Applied)
         .resource(Scope::Realm, "realm-audit/trail", trail::AuditTrail)

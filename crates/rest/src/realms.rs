@@ -48,6 +48,7 @@ const MAX_PATH_BYTES: usize = 512;
 const RESERVED: &[&str] = &[
     "access_token",
     "agents",
+    "apis",
     "applications",
     "applicationtypes",
     "audit",
@@ -183,10 +184,11 @@ fn check_name(name: &str) -> Result<(), Error> {
         return Err(Error::bad_request(format!("Realm names cannot contain: {}", forbidden())));
     }
     // `.` and `..` cannot be path elements.
-    if name == "." || name == ".." || RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(name)) {
-        return Err(Error::bad_request(format!("Organization name {name} is invalid")));
-    }
-    Ok(())
+    if name == "." || name == ".." { Err(invalid_name(name)) } else { Ok(()) }
+}
+
+fn invalid_name(name: &str) -> Error {
+    Error::bad_request(format!("Organization name {name} is invalid"))
 }
 
 fn check_alias(alias: &str) -> Result<(), Error> {
@@ -226,7 +228,7 @@ impl Fields {
         check_name(name)?;
         let parent = from_parameter(parent).ok_or_else(|| unreadable(parent))?;
         if child(&parent, name).as_str().len() > MAX_PATH_BYTES {
-            return Err(Error::bad_request(format!("Organization name {name} is invalid")));
+            return Err(invalid_name(name));
         }
         Ok(Self { name: name.to_owned(), parent, active, aliases })
     }
@@ -394,6 +396,10 @@ impl Resource for Realms {
             return Err(Error::new(501, "Cannot provide ID for Realm resource"));
         }
         let mut fields = Fields::of(create.content)?;
+        // Only for new realms: an existing one may have a name that a later release has reserved.
+        if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(&fields.name)) {
+            return Err(invalid_name(&fields.name));
+        }
         let stored = |path: &RealmPath| call.app.views().realms.path(path.as_str());
         fields.parent = stored(&fields.parent).ok_or_else(|| unreadable(fields.parent.as_str()))?;
         let path = child(&fields.parent, &fields.name);

@@ -36,7 +36,8 @@ use quorate_raft::{RealmPath, Rejection};
 use serde_json::{Value, json};
 
 /// First path elements of the resources that a trial supports. Logins and policy decisions are not supported.
-const CONFIGURED: [&str; 9] = [
+const CONFIGURED: [&str; 10] = [
+    "apis",
     "applications",
     "global-config",
     "groups",

@@ -52,7 +52,8 @@ type Tried<'t> = (&'t str, &'t str, Right);
 async fn every_privilege_opens_its_endpoints_over_http() {
     let server = setup().await;
     let session = ann(&server).await;
-    let endpoints: [(&str, Endpoint, &[Tried<'_>]); 12] = [
+    let endpoints: [(&str, Endpoint, &[Tried<'_>]); 13] = [
+        ("apis", Endpoint::Apis, &[("POST", "/x?_action=explain", Right::Explain)]),
         (
             "policies",
             Endpoint::Policies,

@@ -172,7 +172,7 @@ fn family(element: &str) -> Option<(u8, Component)> {
         "serverinfo" => (7, Component::ServerInfo),
         "dashboard" => (8, Component::Dashboard),
         "policies" | "applications" | "resourcetypes" | "applicationtypes" | "conditiontypes" | "subjecttypes"
-        | "subjectattributes" | "decisioncombiners" => (9, Component::Policy),
+        | "subjectattributes" | "decisioncombiners" | "apis" => (9, Component::Policy),
         _ => return None,
     })
 }

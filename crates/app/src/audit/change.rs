@@ -137,7 +137,9 @@ const fn place(kind: Kind) -> (Topic, &'static str, Component) {
         Kind::User => (Topic::Activity, "AM-IDENTITY-CHANGE", Component::Users),
         Kind::Group => (Topic::Activity, "AM-GROUP-CHANGE", Component::Groups),
         Kind::Realm => (Topic::Config, "AM-CONFIG-CHANGE", Component::Realms),
-        Kind::ResourceType | Kind::PolicySet | Kind::Policy => (Topic::Config, "AM-CONFIG-CHANGE", Component::Policy),
+        Kind::ResourceType | Kind::PolicySet | Kind::Policy | Kind::Api => {
+            (Topic::Config, "AM-CONFIG-CHANGE", Component::Policy)
+        }
         Kind::Script => (Topic::Config, "AM-CONFIG-CHANGE", Component::Script),
         _ => (Topic::Config, "AM-CONFIG-CHANGE", Component::Config),
     }

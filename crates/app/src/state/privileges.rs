@@ -48,7 +48,7 @@ macro_rules! privileges {
 privileges! {
     /// Everything in the realm.
     RealmAdmin,
-    /// Managing policies, policy sets and resource types, but not evaluating policies.
+    /// Managing APIs, policies, policy sets and resource types, but not evaluating policies.
     PolicyAdmin,
     /// Reading realms.
     RealmReadAccess,
@@ -159,6 +159,8 @@ pub enum Endpoint {
     Realms,
     /// Properties of sessions.
     SessionProperties,
+    /// `apis`
+    Apis,
     /// `policies`
     Policies,
     /// `applications`
@@ -179,12 +181,13 @@ pub enum Endpoint {
 
 impl Endpoint {
     /// All endpoints.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Configuration,
         Self::Users,
         Self::Agents,
         Self::Realms,
         Self::SessionProperties,
+        Self::Apis,
         Self::Policies,
         Self::Applications,
         Self::ResourceTypes,
@@ -233,6 +236,7 @@ const WRITE: &[Right] = &[Right::Read, Right::Modify];
 
 /// Rights granted by each privilege. `RealmAdmin` is missing, because it grants everything.
 const GRANTS: &[(Privilege, Endpoint, &[Right])] = &[
+    (Privilege::PolicyAdmin, Endpoint::Apis, &[Right::Read, Right::Modify, Right::Explain]),
     (Privilege::PolicyAdmin, Endpoint::Policies, &[Right::Read, Right::Modify, Right::Explain]),
     (Privilege::PolicyAdmin, Endpoint::Applications, WRITE),
     (Privilege::PolicyAdmin, Endpoint::ResourceTypes, WRITE),
@@ -332,7 +336,10 @@ mod tests {
         let catalogues = "ApplicationTypes:r ConditionTypes:r SubjectTypes:r DecisionCombiners:r SubjectAttributes:r";
         let rows = [
             (Privilege::RealmAdmin, "*"),
-            (Privilege::PolicyAdmin, "Policies:rmx Applications:rm ResourceTypes:rm SessionProperties:rm Realms:r +"),
+            (
+                Privilege::PolicyAdmin,
+                "Apis:rmx Policies:rmx Applications:rm ResourceTypes:rm SessionProperties:rm Realms:r +",
+            ),
             (Privilege::RealmReadAccess, "Realms:r"),
             (Privilege::AgentAdmin, "Agents:rm"),
             (Privilege::FederationAdmin, ""),

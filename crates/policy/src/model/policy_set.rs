@@ -164,6 +164,15 @@ impl PolicySet {
         }
     }
 
+    /// Returns the member because of which the access rules of an API would not match exactly their scopes in this set.
+    pub fn member_unsuitable_for_api(&self) -> Option<&'static str> {
+        match self.comparator() {
+            _ if self.application_type != Self::DEFAULT => Some("applicationType"),
+            Comparator::Url | Comparator::Prefix | Comparator::Exact => None,
+            Comparator::Regex | Comparator::None => Some("resourceComparator"),
+        }
+    }
+
     /// Whether `name` refers to this set; letter case is ignored.
     pub fn is_called(&self, name: &str) -> bool {
         self.name.to_lowercase() == name.to_lowercase()

@@ -11,12 +11,16 @@
 //! | `whatif`: decisions by policies in the body             | [`whatif`]   |
 //! | decide on a state not older than a given revision       | [`at_least`] |
 
-use super::{now, policies, policy_sets, questions, resource_types};
+use super::{api_subjects, now, policies, policy_sets, questions, resource_types};
 use quorate_app::{
     app::rules::TooMany,
     audit::Purpose,
     decisions::{DecisionSubject, Question},
     identity::origin,
+    state::{
+        apis::{self, StoredApi},
+        views::DeclaredApi,
+    },
 };
 use quorate_crest::{Call, Error, Fields, Item, Object, Returned, revision::at_least};
 use quorate_oauth2::uma::{policies as shares, store::UmaStore};
@@ -39,7 +43,7 @@ pub(super) fn invalid(what: &str) -> Error {
 }
 
 /// Limits the rate of `explain` and `whatif` requests per caller.
-pub(super) fn count_dry_run(call: &Call<'_>) -> Result<(), Error> {
+pub(crate) fn count_dry_run(call: &Call<'_>) -> Result<(), Error> {
     let caller = call.signed_in()?;
     let counted = call.app.rules().dry_runs.count(&caller.session.data.universal_id);
     counted.map_err(|TooMany { wait }| {
@@ -51,6 +55,32 @@ pub(super) fn count_dry_run(call: &Call<'_>) -> Result<(), Error> {
 fn policy_set(call: &Call<'_>, name: &str) -> Result<Arc<PolicySetIndex>, Error> {
     let unknown = || policy::Error::PolicySetUnknown { realm: call.realm.to_string() }.into();
     call.app.policy_set(call.realm, name).ok_or_else(unknown)
+}
+
+/// Returns the stored policy set that decides, or the shares of UMA resources.
+fn stored_set(
+    call: &Call<'_>,
+    name: &str,
+    resources: &[String],
+    environment: &Environment,
+) -> Result<Arc<PolicySetIndex>, Error> {
+    match shares::set_for(UmaStore::of(call.app, call.realm), name, resources, environment)? {
+        Some(shares) => Ok(Arc::new(shares)),
+        None => policy_set(call, name),
+    }
+}
+
+/// Returns the API to which a policy set belongs.
+fn api_of(call: &Call<'_>, set: &str) -> Option<Arc<DeclaredApi>> {
+    call.app.views().apis.named(call.realm, &policy_sets::find(call, set)?.0.name)
+}
+
+/// Parses the body of `explain` or `whatif`.
+fn dry_run_request(call: &Call<'_>, content: &Object) -> Result<Evaluate, Error> {
+    Ok(match content.get("application").and_then(Value::as_str).and_then(|set| api_of(call, set)) {
+        Some(_) => Evaluate::of(&api_subjects::with_sub(content))?,
+        None => Evaluate::of(content)?,
+    })
 }
 
 /// Returns the subject in the request, else the caller. For the caller, the address is the client's, unless
@@ -97,11 +127,30 @@ impl<'q> ParsedQuestion<'q> {
         presented: Presented,
         environment: Environment,
     ) -> Result<Self, Error> {
-        let set = match shares::set_for(UmaStore::of(call.app, call.realm), &name, resources, &environment)? {
-            Some(shares) => Arc::new(shares),
-            None => policy_set(call, &name)?,
-        };
+        let set = stored_set(call, &name, resources, &environment)?;
         Ok(Self { call, set, who: who(call, presented)?, name, environment })
+    }
+
+    /// Creates a request of `explain` or `whatif`. For the set of an API, claims that name a client or a user are
+    /// completed as for a token.
+    fn dry_run(
+        call: &'q Call<'q>,
+        name: String,
+        set: Arc<PolicySetIndex>,
+        presented: Presented,
+        environment: Environment,
+    ) -> Result<Self, Error> {
+        let completed = match (&presented, api_of(call, &name)) {
+            (Presented::Principals { sso_token: None, claims: Some(claims) }, Some(api)) => {
+                api_subjects::completed(call, &api, claims, &environment)
+            }
+            _ => None,
+        };
+        let (who, environment) = match completed {
+            Some(completed) => completed,
+            None => (who(call, presented)?, environment),
+        };
+        Ok(Self { call, name, set, who, environment })
     }
 
     fn question(&self, purpose: Purpose) -> Question<'_> {
@@ -144,22 +193,24 @@ pub async fn evaluate_tree(call: &Call<'_>, content: &Object) -> Result<Returned
 pub async fn explain(call: &Call<'_>, content: &Object) -> Result<Returned, Error> {
     count_dry_run(call)?;
     at_least(call.app, call.request).await?;
-    let Evaluate { resources, application, subject, environment } = Evaluate::of(content)?;
-    let asked = ParsedQuestion::stored(call, application, &resources, subject, environment)?;
+    let Evaluate { resources, application, subject, environment } = dry_run_request(call, content)?;
+    let set = stored_set(call, &application, &resources, &environment)?;
+    let asked = ParsedQuestion::dry_run(call, application, set, subject, environment)?;
     let explanations = asked.question(Purpose::Explain).explain(&resources).await?;
     Ok(rows(call, explanations.iter().map(Explanation::to_json)))
 }
 
 /// `whatif`: takes the body of `evaluate` with `policies`, and optionally `policySet` and `resourceTypes`, which
 /// replace the stored ones. Stored policies are ignored unless `keepStored` is true; then policies in the body replace
-/// stored ones of the same name. Writes nothing. `explain: true` adds the reasons.
+/// stored ones of the same name. The access rules of an API always apply. Writes nothing. `explain: true` adds the
+/// reasons.
 ///
 /// # Errors
 /// Same as [`explain`], and the errors of storing what is in the body.
 pub async fn whatif(call: &Call<'_>, content: &Object) -> Result<Returned, Error> {
     count_dry_run(call)?;
     at_least(call.app, call.request).await?;
-    let Evaluate { resources, application, subject, environment } = Evaluate::of(content)?;
+    let Evaluate { resources, application, subject, environment } = dry_run_request(call, content)?;
     let flag = |member: &'static str| match content.get(member) {
         None | Some(Value::Null) => Ok(false),
         Some(Value::Bool(flag)) => Ok(*flag),
@@ -167,7 +218,7 @@ pub async fn whatif(call: &Call<'_>, content: &Object) -> Result<Returned, Error
     };
     let set = Arc::new(tried(call, content, &application, flag("keepStored")?).await?);
     let explains = flag("explain")?;
-    let asked = ParsedQuestion { call, set, who: who(call, subject)?, name: application, environment };
+    let asked = ParsedQuestion::dry_run(call, application, set, subject, environment)?;
     let question = asked.question(Purpose::WhatIf);
     Ok(match explains {
         true => rows(call, question.explain(&resources).await?.iter().map(Explanation::to_json)),
@@ -225,6 +276,9 @@ async fn tried(call: &Call<'_>, content: &Object, name: &str, keep: bool) -> Res
         Some(body) => PolicySet::put(body, name, |uuid| of_uuid(uuid).is_some(), audit())?,
     };
     let mut index = PolicySetIndex::new(&set);
+    let api = call.app.views().entry(&apis::key(call.realm, name));
+    let api = api.and_then(|entry| StoredApi::read(&entry.document).ok());
+    api.into_iter().flat_map(|api| api.policies).for_each(|rule| index.upsert(rule));
     if keep {
         let stored = policies::all(call).await?.filter(|policy| set.is_called(&policy.application_name));
         stored.for_each(|policy| index.upsert(Arc::new(policy)));

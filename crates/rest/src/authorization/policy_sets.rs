@@ -11,18 +11,20 @@
 use super::{created, filter, insists, legacy, modified, object, questions, resource_types};
 use quorate_app::{
     app::{WriteError, delete, put},
-    state::{privileges::Endpoint, views::set_id},
+    state::{apis, privileges::Endpoint, views::set_id},
 };
 use quorate_crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape, Version};
 use quorate_policy::{self as policy, model::PolicySet};
-use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
+use quorate_raft::{
+    DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Rejection, Write, documents::Change,
+};
 use serde_json::Value;
 
 /// The resource `applications`.
 pub struct PolicySets;
 
 /// Returns the key of a policy set's document; names ignore letter case.
-pub(super) fn key_in(realm: &RealmPath, name: &str) -> DocumentKey {
+pub(crate) fn key_in(realm: &RealmPath, name: &str) -> DocumentKey {
     DocumentKey::new(realm, Kind::PolicySet, &set_id(name))
 }
 
@@ -45,7 +47,7 @@ fn item(call: &Call<'_>, set: &PolicySet) -> Item {
 }
 
 /// Returns the write that stores a policy set. It refers to its resource types, so they cannot be deleted before it.
-fn write(call: &Call<'_>, set: &PolicySet, when: Precondition) -> Write {
+pub(super) fn write(call: &Call<'_>, set: &PolicySet, when: Precondition) -> Write {
     let types = set.resource_type_uuids.iter().map(|uuid| DocumentKey::new(call.realm, Kind::ResourceType, uuid));
     put(key_in(call.realm, &set.name), when, &set.to_json(), types.collect(), false)
 }
@@ -58,6 +60,21 @@ fn dangling(error: WriteError) -> Error {
         }
         other => other.into(),
     }
+}
+
+/// Returns the write that keeps a set in which access rules would not work from being that of an API.
+///
+/// # Errors
+/// 400 if it is the set of an API.
+fn without_api(call: &Call<'_>, set: &PolicySet) -> Result<Option<Write>, Error> {
+    let Some(member) = set.member_unsuitable_for_api() else { return Ok(None) };
+    let key = apis::key(call.realm, &set.name);
+    if call.app.views().entry(&key).is_some() {
+        let message = format!("Invalid {member}: the access rules of the API `{}` would not work with it.", set.name);
+        return Err(Error::bad_request(message));
+    }
+    let has_apis = call.app.format_level() >= FormatLevel::L4;
+    Ok(has_apis.then_some(Write { key, when: Precondition::Absent, change: Change::Keep }))
 }
 
 /// Returns the name of the set, from which the name of its generated resource type is derived.
@@ -140,7 +157,8 @@ impl Resource for PolicySets {
         if call.version.0 == 1 {
             made.display_name = former.display_name; // version 1.0 does not have this member, so it must not remove it
         }
-        let writes = first.into_iter().chain([write(call, &made, Precondition::Revision(revision))]).collect();
+        let own = write(call, &made, Precondition::Revision(revision));
+        let writes = first.into_iter().chain([own]).chain(without_api(call, &made)?).collect();
         call.write_all(writes).await.map_err(dangling)?;
         Ok(item(call, &made))
     }
@@ -155,6 +173,12 @@ impl Resource for PolicySets {
         match call.write_all(writes).await {
             Ok(_) => Ok(Item { id: former.name, revision: Some("0".to_owned()), content: Object::new() }),
             Err(WriteError::Rejected(Rejection::Missing(_))) => Err(unknown()),
+            Err(WriteError::Rejected(Rejection::Referenced { .. }))
+                if call.app.views().entry(&apis::key(call.realm, id)).is_some() =>
+            {
+                let name = former.name;
+                Err(Error::new(409, format!("The policy set belongs to the API `{name}`. Delete the API first.")))
+            }
             Err(WriteError::Rejected(Rejection::Referenced { .. })) => Err(policy::Error::PolicySetNotEmpty.into()),
             Err(error) => Err(error.into()),
         }

@@ -1,0 +1,197 @@
+//! `apis`: declared APIs (ADR 42). AM has no such resource.
+//!
+//! | topic                                                        | code                                |
+//! |--------------------------------------------------------------|-------------------------------------|
+//! | syntax and limits of a declaration                           | [`quorate_policy::api`]             |
+//! | clients, users and groups exist; scopes are not reserved     | `validation`                        |
+//! | a resource indicator belongs to one API of the realm         | `reservations`                      |
+//! | the policy set is created or adopted, and removed            | `authorization::api_sets`           |
+//! | `_action=explain`                                            | `explain`                           |
+//! | OpenAPI                                                      | `schema`                            |
+//!
+//! Names are case-sensitive, as they are in tokens. Two APIs cannot differ only in case, because policy sets cannot.
+
+mod explain;
+mod reservations;
+mod schema;
+mod validation;
+
+use crate::authorization::{api_sets, object, policy_sets};
+use quorate_app::{
+    app::{WriteError, delete, put},
+    state::{
+        apis::{StoredApi, key},
+        consensus::Unavailable,
+        privileges::Endpoint,
+    },
+};
+use quorate_crest::{
+    Call, Create, Description, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape, Totals,
+    patch, pointer::Names, scan::aside, unchanged,
+};
+use quorate_policy::{api::Api, error::excerpt};
+use quorate_raft::{Document, DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Rejection};
+use serde_json::Value;
+use std::sync::Arc;
+use validation::{invalid, too_large};
+
+/// The resource `apis`.
+pub struct Apis;
+
+/// An API as it is in force, with the revision of its document.
+struct Current {
+    api: Arc<Api>,
+    revision: LogPosition,
+}
+
+impl Current {
+    fn of(document: &Document) -> Option<Self> {
+        Some(Self { api: StoredApi::read(document).ok()?.api, revision: document.revision })
+    }
+
+    /// Returns the API that has this name in any letter case.
+    fn in_any_case(call: &Call<'_>, name: &str) -> Option<Self> {
+        Self::of(&call.app.views().entry(&key(call.realm, name))?.document)
+    }
+
+    fn named(call: &Call<'_>, name: &str) -> Result<Self, Error> {
+        Self::in_any_case(call, name).filter(|current| *current.api.name == *name).ok_or_else(|| unknown(name))
+    }
+
+    fn item(&self) -> Item {
+        Item::new(&*self.api.name, Some(self.revision), object(self.api.to_json()))
+    }
+}
+
+fn unknown(name: &str) -> Error {
+    Error::new(404, format!("The realm has no API `{}`. Names of APIs are case-sensitive.", excerpt(name)))
+}
+
+/// Returns the name of a new API: that in the path of a PUT, or in the body of a POST.
+fn new_name<'c>(create: &Create<'c>) -> Result<&'c str, Error> {
+    let in_body = || ["name", "_id"].into_iter().find_map(|member| create.content.get(member)?.as_str());
+    create.id.or_else(in_body).ok_or_else(|| invalid("name", "is required, as a string"))
+}
+
+/// Checks and stores a declaration, with its policy set and reservations, in one log entry. Returns `None` if one of
+/// the documents that were read for it has changed meanwhile.
+async fn store(call: &Call<'_>, name: &str, content: &Object, former: Option<&Current>) -> Result<Option<Item>, Error> {
+    if call.app.format_level() < FormatLevel::L4 {
+        return Err(Unavailable::FormatLevel.into());
+    }
+    let api =
+        Api::parse(name, &Value::Object(content.clone())).map_err(|error| Error::bad_request(error.to_string()))?;
+    let (body, former_api) = (api.to_json(), former.map(|former| &*former.api));
+    validation::check_size(&body)?;
+    validation::check_scopes(call, &api, former_api)?;
+    let mut references = validation::references(call, &api)?;
+    references.push(policy_sets::key_in(call.realm, name));
+    let (mut writes, when) = match former {
+        Some(former) => (Vec::new(), Precondition::Revision(former.revision)),
+        None => (vec![api_sets::attach(call, name)?], Precondition::Absent),
+    };
+    writes.push(put(key(call.realm, name), when, &body, references, false));
+    writes.extend(reservations::release(call.realm, former_api, Some(&api)));
+    writes.extend(reservations::reserve(call, former_api, &api)?);
+    match call.write_all(writes).await {
+        Ok(revision) => Ok(Some(Item::new(name, Some(revision), object(body)))),
+        Err(WriteError::Rejected(Rejection::Dangling(realm))) if realm.kind == Kind::Realm => {
+            Err(Error::no_realm(&realm.id))
+        }
+        // The checks of the next attempt see the change, and name the field that it concerns.
+        Err(WriteError::Rejected(
+            Rejection::Exists(_) | Rejection::Missing(_) | Rejection::Stale { .. } | Rejection::Dangling(_),
+        )) => Ok(None),
+        Err(WriteError::Unavailable(Unavailable::TooLarge)) => Err(too_large()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+impl Resource for Apis {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Apis
+    }
+
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(key(realm, id))
+    }
+
+    fn describe(&self) -> Description {
+        schema::description()
+    }
+
+    async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
+        let name = new_name(&create)?;
+        let mut retries = call.app.retries(&key(call.realm, name));
+        loop {
+            retries.next().await?;
+            if let Some(Current { api, .. }) = Current::in_any_case(call, name) {
+                return Err(match *api.name == *name {
+                    true => create.taken(call, format!("The API `{name}` already exists.")),
+                    false => {
+                        invalid("name", format!("differs from that of the API `{}` only in letter case", api.name))
+                    }
+                });
+            }
+            if let Some(item) = store(call, name, create.content, None).await? {
+                return Ok(item);
+            }
+        }
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        Ok(Current::named(call, id)?.item())
+    }
+
+    async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
+        let former = Current::named(call, id)?;
+        unchanged(when, id, former.revision)?;
+        // After a 412, the framework repeats the update if the caller named no revision.
+        store(call, id, content, Some(&former)).await?.ok_or_else(|| Error::stale(id))
+    }
+
+    async fn patch(&self, call: &Call<'_>, id: &str, patch: &Patch, when: &Match) -> Result<Item, Error> {
+        patch::by_update(self, call, id, patch, when).await
+    }
+
+    async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
+        let mut retries = call.app.retries(&key(call.realm, id));
+        let mut is_set_in_use = false;
+        loop {
+            retries.next().await?;
+            let former = Current::named(call, id)?;
+            let mut writes = vec![delete(key(call.realm, id), unchanged(when, id, former.revision)?)];
+            writes.extend(reservations::release(call.realm, Some(&former.api), None));
+            writes.extend(api_sets::detach(call, id).filter(|_| !is_set_in_use));
+            match call.write_all(writes).await {
+                Ok(_) => return Ok(former.item()),
+                Err(WriteError::Rejected(Rejection::Referenced { .. })) if !is_set_in_use => is_set_in_use = true,
+                Err(WriteError::Rejected(Rejection::Missing(_) | Rejection::Stale { .. })) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        let (rows, query) = (call.app.rows(call.realm, Kind::Api), query.clone());
+        aside(move || {
+            let items = rows.iter().filter_map(|row| Some(Current::of(&row.entry.document)?.item()));
+            query.answer(items, Names::Exact, Totals::Unpaged)
+        })
+        .await?
+    }
+
+    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
+        match (id, name) {
+            (Some(id), "explain") => {
+                let api = call.app.views().apis.named(call.realm, id).ok_or_else(|| unknown(id))?;
+                Ok(explain::explain(call, &api, content).await?.into())
+            }
+            _ => Err(Error::no_action(name)),
+        }
+    }
+}

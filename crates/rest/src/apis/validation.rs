@@ -1,0 +1,95 @@
+//! Checks of a declaration that depend on the realm. [`Api::parse`] has made all others.
+
+use quorate_app::state::{
+    groups::{EVERYBODY, group_id},
+    principal::{user_id, user_key},
+};
+use quorate_crest::{Call, Error};
+use quorate_oauth2::{
+    microservices::settings::MicroserviceSettings,
+    settings::{client::RESERVED, provider::Provider},
+    uma::pat,
+};
+use quorate_policy::{
+    api::{Api, InvalidApi, RuleClient, RuleSubject},
+    error::excerpt,
+};
+use quorate_raft::{DocumentKey, Kind};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// Maximum size of a declaration as JSON, in KiB. One version fits into the history, and both into one log entry.
+const MAX_KIB: usize = 500;
+
+/// Returns the 400 for a field.
+pub(super) fn invalid(field: impl Into<String>, problem: impl Into<String>) -> Error {
+    Error::bad_request(InvalidApi { field: field.into(), problem: problem.into() }.to_string())
+}
+
+/// Returns the 400 for a field that names something absent.
+pub(super) fn absent(field: impl Into<String>, kind: &str, name: &str) -> Error {
+    invalid(field, format!("the realm has no {kind} `{}`", excerpt(name)))
+}
+
+/// Returns the 400 for a declaration that cannot be stored in one log entry.
+pub(super) fn too_large() -> Error {
+    let advice = "shorten the descriptions in `scopes`, or use fewer entries in `access` and `routes`";
+    invalid("body", format!("an API has at most {MAX_KIB} KiB as JSON; {advice}"))
+}
+
+/// Checks the size of the JSON that would be stored.
+pub(super) fn check_size(body: &Value) -> Result<(), Error> {
+    if body.to_string().len() <= MAX_KIB << 10 { Ok(()) } else { Err(too_large()) }
+}
+
+/// Rejects new scopes that grant a privilege at this server. A scope that the API already has stays valid when the
+/// realm's settings reserve it later, so that access can always be withdrawn.
+pub(super) fn check_scopes(call: &Call<'_>, api: &Api, former: Option<&Api>) -> Result<(), Error> {
+    let (provider, services) = (Provider::of(call.app, call.realm), MicroserviceSettings::of(call.app, call.realm));
+    let mut reserved = [&RESERVED[..], &[pat::SCOPE, &*provider.registration.scope]].concat();
+    reserved.extend(services.iter().flat_map(|services| [&*services.introspect_scope, &*services.exchange_scope]));
+    let is_new = |scope: &str| former.is_none_or(|former| !former.scopes.contains_key(scope));
+    match reserved.into_iter().find(|scope| api.scopes.contains_key(*scope) && is_new(scope)) {
+        Some(scope) => {
+            let problem = "is reserved, because it grants a privilege at this server; choose another name";
+            Err(invalid(format!("scopes.{scope}"), problem))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Returns the keys of the clients, users and groups that an API names, sorted.
+///
+/// # Errors
+/// 400 for the first one that does not exist.
+pub(super) fn references(call: &Call<'_>, api: &Api) -> Result<Vec<DocumentKey>, Error> {
+    let (views, mut keys) = (call.app.views(), BTreeSet::new());
+    let mut add = |field: String, kind: &str, name: &str, key: DocumentKey| {
+        views.entry(&key).ok_or_else(|| absent(field, kind, name))?;
+        keys.insert(key);
+        Ok::<(), Error>(())
+    };
+    let client = |id: &str| DocumentKey::new(call.realm, Kind::OAuth2Client, id);
+    for (index, rule) in api.access.iter().enumerate() {
+        let field = |member: &str| format!("access[{index}].{member}");
+        if let RuleClient::Named(id) = &rule.client {
+            add(field("client"), "client", id, client(id))?;
+        }
+        match &rule.subject {
+            RuleSubject::Client | RuleSubject::AnyUser => {}
+            RuleSubject::User(name) => add(field("user"), "user", name, user_key(views, call.realm, name))?,
+            RuleSubject::Group(name) => match user_id(name) {
+                id if id == EVERYBODY => {
+                    return Err(invalid(field("group"), r#"this group has no members; use "user": "*" for all users"#));
+                }
+                // The id of a further document of a large group.
+                id if group_id(&id) != id => return Err(absent(field("group"), "group", name)),
+                id => add(field("group"), "group", name, DocumentKey::new(call.realm, Kind::Group, &id))?,
+            },
+        }
+    }
+    for (index, id) in api.introspectors.iter().enumerate() {
+        add(format!("introspectors[{index}]"), "client", id, client(id))?;
+    }
+    Ok(keys.into_iter().collect())
+}

@@ -1,0 +1,106 @@
+//! Explanations of the decisions of an API, and the decision log.
+
+use super::{allowed, assert_invalid, expect, policy_sets::policy, populated, send, setup, stock};
+use crate::support::{TestServer, oauth2::merged};
+use quorate_app::audit::{Audit, AuditSettings};
+use serde_json::{Value, json};
+use std::{sync::mpsc, time::Duration};
+
+const EXPLAIN: &str = "apis/stock?_action=explain";
+
+fn question(claims: Value) -> Value {
+    json!({"application": "stock", "resources": ["api://stock/read"], "subject": {"claims": claims}})
+}
+
+#[actix_web::test]
+async fn explain_names_the_deciding_rule_or_policy() {
+    let server = setup().await;
+    expect(&server, 201, "PUT", "apis/stock", stock()).await;
+    let result = expect(&server, 200, "POST", EXPLAIN, json!({"client": "web", "user": "ADA"})).await;
+    assert_eq!((&result["allowed"], &result["denied"]), (&json!(["read"]), &json!(["write"])));
+    let rows = &result["explanations"];
+    assert_eq!((&rows[0]["resource"], &rows[1]["resource"]), (&json!("api://stock/read"), &json!("api://stock/write")));
+    assert_eq!((&rows[0]["deciding"], &rows[1]["deciding"]), (&json!({"GRANT": ["stock/access[1]"]}), &json!({})));
+    assert_eq!(allowed(&server, json!({"client": "web"})).await, json!([]));
+    assert_eq!(allowed(&server, json!({"client": "orders", "user": "ada"})).await, json!([]));
+
+    let office = json!({"condition": {"type": "IPv4", "startIp": "192.0.2.0", "endIp": "192.0.2.255"}});
+    expect(&server, 201, "POST", "policies?_action=create", merged(policy("orders", "write", false), &office)).await;
+    let from =
+        |address: &str| json!({"client": "orders", "scopes": ["api://stock/write", "write"], "address": address});
+    assert_eq!(allowed(&server, from("198.51.100.1")).await, json!(["write"]));
+    let result = expect(&server, 200, "POST", EXPLAIN, from("192.0.2.7")).await;
+    assert_eq!(result["denied"], json!(["write"]));
+    assert_eq!(result["explanations"][0]["deciding"], json!({"GRANT": ["by-hand"]}));
+
+    for (field, body) in [
+        ("client", json!({})),
+        ("client", json!({"client": "nobody"})),
+        ("user", json!({"client": "web", "user": "nobody"})),
+        ("scopes", json!({"client": "web", "scopes": "read"})),
+        ("scopes[1]", json!({"client": "web", "scopes": ["read", "admin"]})),
+        ("address", json!({"client": "web", "address": "localhost"})),
+        ("group", json!({"client": "web", "group": "warehouse"})),
+    ] {
+        assert_invalid(&send(&server, "POST", EXPLAIN, body).await, field);
+    }
+    expect(&server, 404, "POST", "apis/hr?_action=explain", json!({"client": "web"})).await;
+}
+
+#[actix_web::test]
+async fn the_largest_api_is_explained_in_a_bounded_response() {
+    let server = setup().await;
+    let scopes: Vec<String> = (0..200).map(|n| format!("s{n:03}")).collect();
+    let rules = scopes.iter().cycle().take(999).map(|scope| json!({"client": "web", "scopes": [scope]}));
+    let access: Value = rules.chain([json!({"client": "orders", "scopes": ["s199"]})]).collect();
+    expect(&server, 201, "PUT", "apis/stock", json!({"scopes": scopes, "access": access})).await;
+    let result = expect(&server, 200, "POST", EXPLAIN, json!({"client": "orders"})).await;
+    assert_eq!(result["allowed"], json!(["s199"]));
+    let rows = result["explanations"].as_array().expect("rows");
+    assert_eq!(rows[199]["deciding"], json!({"GRANT": ["stock/access[999]"]}));
+    let listed: usize = rows.iter().map(|row| row["policies"].as_array().expect("policies").len()).sum();
+    assert_eq!((listed, &rows[0]["omitted"]), (1000, &json!(995)));
+}
+
+#[actix_web::test]
+async fn dry_runs_of_policies_complete_the_subject_as_for_a_token() {
+    let server = setup().await;
+    expect(&server, 201, "PUT", "apis/stock", stock()).await;
+    let rule = |index: u8| json!({"GRANT": [format!("stock/access[{index}]")]});
+    for (claims, deciding) in [
+        (json!({"sub": "orders"}), rule(0)),
+        (json!({"subject": "orders"}), rule(0)),
+        (json!({"sub": "orders", "subject": "orders", "client": "orders"}), rule(0)),
+        (json!({"sub": "ada", "client": "web"}), rule(1)),
+        (json!({"sub": "bob", "client": "web"}), json!({})),
+        (json!({"sub": "orders", "subject_type": "user"}), json!({})),
+    ] {
+        let body = merged(question(claims.clone()), &json!({"explain": true}));
+        for action in ["explain", "whatif"] {
+            let rows = expect(&server, 200, "POST", &format!("policies?_action={action}"), body.clone()).await;
+            assert_eq!(rows[0]["deciding"], deciding, "{action} {claims}");
+        }
+    }
+    let orders = question(json!({"sub": "orders"}));
+    let evaluated = expect(&server, 200, "POST", "policies?_action=evaluate", orders.clone()).await;
+    assert_eq!(evaluated[0]["actions"], json!({}), "a real decision sees only the given claims");
+
+    for (client, is_granted) in [("orders", false), ("web", true)] {
+        let changed = merged(orders.clone(), &json!({"keepStored": true, "policies": [policy(client, "read", false)]}));
+        let rows = expect(&server, 200, "POST", "policies?_action=whatif", changed).await;
+        assert_eq!(rows[0]["actions"], json!({"GRANT": is_granted}), "a denial for {client}");
+    }
+}
+
+#[actix_web::test]
+async fn the_decision_log_names_the_rule() {
+    let (sender, events) = mpsc::channel();
+    let audit = Audit::to(AuditSettings::default(), move |event| drop(sender.send(event))).expect("a thread");
+    let server = populated(TestServer::with_audit(audit).await).await;
+    expect(&server, 201, "PUT", "apis/stock", stock()).await;
+    server.token("orders", "api://stock/write").await;
+    let event = events.recv_timeout(Duration::from_secs(10)).expect("an event");
+    assert_eq!((event.set.as_str(), event.resource.as_str()), ("stock", "api://stock/write"));
+    assert_eq!(json!(event.actions), json!({"GRANT": true}));
+    assert!(event.policy_names().contains(&"stock/access[0]"), "{:?}", event.policy_names());
+}
