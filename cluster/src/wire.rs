@@ -604,10 +604,10 @@ mod tests {
     }
 
     /// A message has the level of the first release that knew its tag. The arrays hold the number of variants in the
-    /// releases of levels 1 and 2.
+    /// releases of levels 1 to 3.
     #[test]
     fn no_message_claims_a_level_whose_release_does_not_know_it() {
-        let level = |pinned: &str, byte: usize, [first, second]: [u8; 2]| match u8::from_str_radix(
+        let level = |pinned: &str, byte: usize, [first, second, third]: [u8; 3]| match u8::from_str_radix(
             &pinned[2 * byte..][..2],
             16,
         )
@@ -615,16 +615,17 @@ mod tests {
         {
             tag if tag < first => FormatLevel::L1,
             tag if tag < second => FormatLevel::L2,
-            _ => FormatLevel::L3,
+            tag if tag < third => FormatLevel::L3,
+            _ => FormatLevel::L4,
         };
         for (request, pinned) in requests() {
             let is_admin = matches!(request, Request::Admin(_));
-            let expected = if is_admin { level(pinned, 1, [6, 10]) } else { level(pinned, 0, [13, 19]) };
+            let expected = if is_admin { level(pinned, 1, [6, 10, 11]) } else { level(pinned, 0, [13, 19, 22]) };
             assert_eq!(request.level(), expected, "{request:?}");
         }
         for (response, pinned) in responses() {
             let is_admin = matches!(response, PeerResponse::Admin(Ok(_)));
-            let expected = if is_admin { level(pinned, 2, [2, 4]) } else { level(pinned, 0, [14, 18]) };
+            let expected = if is_admin { level(pinned, 2, [2, 4, 5]) } else { level(pinned, 0, [14, 18, 20]) };
             assert_eq!(response.level(), expected, "{response:?}");
         }
     }

@@ -24,6 +24,7 @@ async fn older_node(addr: &str, supported: FormatLevel) {
                         Request::Hello(hello) => {
                             PeerResponse::Welcome(Hello { from: hello.to, to: hello.from, ..hello })
                         }
+                        Request::SupportedLevel => PeerResponse::SupportedLevel(supported.into()),
                         Request::Clock => PeerResponse::Clock(Timestamp(1)),
                         _ => PeerResponse::Unknown,
                     };
@@ -59,7 +60,7 @@ async fn the_level_waits_for_every_member() {
 
 #[tokio::test]
 async fn an_older_member_keeps_the_level_down_and_cannot_join_after_it_rose() {
-    for supported in [FormatLevel::L1, FormatLevel::L2] {
+    for supported in [FormatLevel::L1, FormatLevel::L2, FormatLevel::L3] {
         let cluster = Cluster::of(1).await;
         let addr = free_addrs(1).remove(0);
         older_node(&addr, supported).await;

@@ -29,6 +29,8 @@ fn the_level_rises_never_falls_and_survives_a_snapshot() {
         (Command::RaiseLevel(FormatLevel::L3), FormatLevel::L3),
         (Command::RaiseLevel(FormatLevel::L1), FormatLevel::L3),
         (level_2(), FormatLevel::L3),
+        (Command::RaiseLevel(FormatLevel::L4), FormatLevel::L4),
+        (Command::RaiseLevel(FormatLevel::L3), FormatLevel::L4),
     ] {
         apply(&mut replica, command);
         replica = replica.through_a_snapshot();

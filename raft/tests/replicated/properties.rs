@@ -203,7 +203,7 @@ fn journey_command() -> impl Strategy<Value = Command> {
 /// Few documents in few realms, which reference each other.
 fn document_key() -> impl Strategy<Value = DocumentKey> {
     let realm = select(vec!["/", "/alpha", "/alpha/beta"]);
-    let plain = (realm, select(vec![Kind::User, Kind::PolicySet, Kind::Policy]), select(vec!["a", "b"]));
+    let plain = (realm, select(vec![Kind::User, Kind::PolicySet, Kind::Policy, Kind::Api]), select(vec!["a", "b"]));
     prop_oneof![
         3 => plain.prop_map(|(realm, kind, id)| DocumentKey::new(&RealmPath::from(realm), kind, id)),
         1 => select(vec!["/alpha", "/alpha/beta", "/Alpha"])
@@ -325,7 +325,7 @@ proptest! {
     #[test]
     fn snapshots_need_no_higher_level_than_the_log(
         log in log(everything(), 30_000),
-        level in select(vec![FormatLevel::L1, FormatLevel::L2]),
+        level in select(vec![FormatLevel::L1, FormatLevel::L2, FormatLevel::L3]),
     ) {
         let mut replica = Replica::default();
         for mut batch in log {

@@ -423,6 +423,7 @@ fn key(realm: &RealmPath, text: &str) -> DocumentKey {
         "Client" => (realm, Kind::OAuth2Client),
         "PolicySet" => (realm, Kind::PolicySet),
         "Policy" => (realm, Kind::Policy),
+        "Api" => (realm, Kind::Api),
         _ => panic!("nobody knows the kind {kind}"),
     };
     DocumentKey::new(realm, kind, id)

@@ -313,10 +313,15 @@ fn put_or_delete(
             if key.kind == Kind::Realm {
                 return Err(Rejection::Protected(key.clone()));
             }
-            if let Some((by, _)) = all.iter().find(|(by, other)| *by != key && other.references.contains(key)) {
+            let holds = |by: &DocumentKey| by != key && (by.kind != Kind::Api || key.kind == Kind::PolicySet);
+            if let Some((by, _)) = all.iter().find(|(by, other)| holds(by) && other.references.contains(key)) {
                 return Err(Rejection::Referenced { key: key.clone(), by: by.clone() });
             }
             all.remove(key);
+            for api in all.values_mut().filter(|other| other.references.contains(key)) {
+                api.references.retain(|target| target != key);
+                api.revision = log_position;
+            }
         }
     }
     Ok(())
