@@ -45,6 +45,18 @@ use clap::{Args, Parser, Subcommand};
 use quorate_base::exit::Exit;
 use std::{fmt::Write as _, path::PathBuf};
 
+const APPLY_HELP: &str = r#"Example of an API file, with the secret in the variable SECRET_ORDERS:
+
+  clients:
+    orders: {secret: "&{secret:orders}"}
+  apis:
+    stock:
+      scopes: {read: Read stock levels, write: Change stock levels}
+      access:
+        - {client: orders, scopes: [read]}
+
+Exit status: 0 all realms match, 1 one was not applied, 2 wrong usage."#;
+
 /// `quorate`
 #[derive(Debug, Parser)]
 #[command(
@@ -99,27 +111,29 @@ pub enum Command {
     ResetPassword(ResetPassword),
     /// Import configuration files into a running node
     ///
-    /// Reads exports of frodo (single objects, one kind, everything) and of Amster: realms, scripts, services, resource types,
-    /// policy sets, policies, agents, OAuth 2.0 clients, journeys, users and groups. Objects that already match are
-    /// skipped; nothing is deleted. Each object is reported as created, updated or unchanged, exact or adapted,
-    /// unsupported or failed.
+    /// Reads API files (see `quorate apply --help`), and exports of frodo (single objects, one kind, everything) and of
+    /// Amster: realms, scripts, services, resource types, policy sets, policies, agents, OAuth 2.0 clients, journeys,
+    /// users and groups. Objects that already match are skipped; nothing is deleted. Each object is reported as created,
+    /// updated or unchanged, exact or adapted, unsupported or failed.
     #[command(
         after_long_help = "Exit status: 0 no object failed, 1 one did (with --strict: or is not exact), 2 wrong usage."
     )]
     Import(Import),
     /// Write the configuration of a running node to files that frodo and `quorate import` read
     Export(Export),
-    /// Show what `apply` would change to make a running cluster match a directory of files
+    /// Show what `apply` would change to make a running cluster match files
     ///
     /// Reads what `import` reads, and tries it on a copy of the configuration. Secrets are named and never shown.
     #[command(after_long_help = "Exit status: 0 nothing to change, 3 changes, 1 `apply` would fail, 2 wrong usage.")]
     Plan(Plan),
-    /// Make a running cluster match a directory of files, each realm completely or not at all
+    /// Make a running cluster match files, each realm completely or not at all
     ///
-    /// Objects that were removed from the directory stay on the server unless --prune is given.
-    #[command(after_long_help = "Exit status: 0 all realms match, 1 one was not applied, 2 wrong usage.")]
+    /// Reads exports, and API files in YAML or JSON with the keys apis, clients, workloadIssuers and realm. An API file
+    /// affects only the objects that it declares. Objects that were removed from the files stay on the server unless
+    /// --prune is given.
+    #[command(after_long_help = APPLY_HELP)]
     Apply(Plan),
-    /// Show how a running cluster differs from a directory of files, and who has changed what since `apply`
+    /// Show how a running cluster differs from files, and who has changed what since `apply`
     #[command(after_long_help = "Exit status: 0 no drift, 3 drift, 1 the comparison failed, 2 wrong usage.")]
     Drift(Directory),
     /// Set variables and secrets for scripts, which read them with `systemEnv`

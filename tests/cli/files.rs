@@ -1,5 +1,7 @@
 //! `quorate plan`, `apply` and `drift` with real nodes.
 
+mod apis;
+
 use crate::{
     harness::{ADMIN_PASSWORD, Cluster, http_client, plain_command},
     import::{fixture, text},

@@ -89,6 +89,12 @@ pub enum Unreachable {
         /// Message of the server.
         message: String,
     },
+    /// The user may not start a trial of files.
+    #[error(
+        "{0} needs the privilege RealmAdmin in the top-level realm for plan, apply and drift. With PolicyAdmin, \
+         `quorate import` writes APIs"
+    )]
+    NotPermitted(String),
     /// The server does not support trials.
     #[error("{url} cannot run a dry run or staged change: {message}. Behind a load balancer, name one node with --url")]
     NoTrial {
@@ -256,7 +262,17 @@ impl Session {
     pub fn try_out(&mut self, purpose: Purpose) -> Result<(), Unreachable> {
         self.end_trial();
         let path = format!("{TRIALS}?_action=create&purpose={}", purpose.name());
-        let reply = self.send("POST", &path, "resource=1.0", Some(&json!({})))?;
+        // A node runs few trials at once, and the pipelines of several teams may start together.
+        let mut timer = RetryTimer::default();
+        let reply = loop {
+            match self.send("POST", &path, "resource=1.0", Some(&json!({}))) {
+                Err(busy @ Unreachable::Busy { .. }) if !self.http.is_local() => timer.wait_after(busy)?,
+                done => break done?,
+            }
+        };
+        if reply.status == 403 && purpose != Purpose::DryRun {
+            return Err(Unreachable::NotPermitted(self.user.clone()));
+        }
         match reply.json.get("_id").and_then(Value::as_str).filter(|_| reply.status == 201) {
             Some(id) => {
                 (self.trial, self.purpose) = (format!("{TRIALS}/{id}"), purpose);

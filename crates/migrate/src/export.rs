@@ -9,7 +9,7 @@ use crate::{
     admin::{Admin, Reply, RetryTimer, Session, Unreachable},
     import::realms_of,
     transfer::{
-        KINDS, Kind, Realm, Shape, Subtype,
+        KINDS, Kind, Realm, Shape,
         frodo::{is_edited, path_of_realm},
         realm_key, realm_named, realm_path, scripts,
     },
@@ -267,10 +267,7 @@ impl Reader<'_> {
     /// Exports a collection. Agents and groups are read individually, because lists return them incomplete or in
     /// another format.
     fn plain(&mut self, kind: &'static Kind) -> Result<(), Stopped> {
-        let subtype = match kind.subtype {
-            Subtype::Fixed(subtype) => Some(subtype),
-            Subtype::None | Subtype::OfBody => None,
-        };
+        let subtype = kind.fixed_subtype();
         let collection = kind.collection(self.realm, subtype);
         let one_by_one = subtype.is_some() || kind.member == "userGroup";
         let asked = if one_by_one { ("_id", PAGE_OF_NAMES) } else { ("", PAGE) };
@@ -309,7 +306,7 @@ impl Reader<'_> {
             _ => self.descendants(kind, &format!("{root}/groups"))?.iter().for_each(note),
         }
         for (of_type, id) in named {
-            let has_member = KINDS.iter().any(|kind| matches!(kind.subtype, Subtype::Fixed(of) if of == of_type));
+            let has_member = KINDS.iter().any(|kind| kind.fixed_subtype() == Some(of_type.as_str()));
             if kind.member == "agent" && has_member {
                 continue;
             }

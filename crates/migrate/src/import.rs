@@ -23,7 +23,7 @@ use crate::{
         Contents, Item, Realm, Shape,
         frodo::path_of_realm,
         realm_named,
-        report::{Entry, Report, Unfinished},
+        report::{Entry, Report, Unfinished, printable},
     },
 };
 use clap::Args;
@@ -40,7 +40,7 @@ use work::Work;
 /// `quorate import`
 #[derive(Clone, Debug, Args)]
 pub struct Import {
-    /// Files, or directories with files: exports of frodo or Amster
+    /// Files, or directories with files: API files in YAML or JSON, or exports of Quorate, frodo or Amster
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<PathBuf>,
     /// How to reach a node, and as whom.
@@ -67,7 +67,7 @@ pub enum Stopped {
     #[error(transparent)]
     Unreachable(#[from] Unreachable),
     /// Files have mistakes.
-    #[error("{}", .0.join("\n"))]
+    #[error("{}", .0.iter().map(|mistake| printable(mistake)).collect::<Vec<_>>().join("\n"))]
     Unreadable(Vec<String>),
     /// `--prune` might delete objects that are still in the files.
     #[error(

@@ -6,6 +6,7 @@
 //! | step                                                        | where       |
 //! |-------------------------------------------------------------|-------------|
 //! | the objects of a realm are tried, removed ones are found    | `realm`     |
+//! | the objects that a set of files has applied are remembered  | `record`    |
 //! | `--prune` deletes nothing unless all files are understood   | `prune`     |
 //! | two versions of an object become lines for a reviewer       | `diff`      |
 //! | results are printed, with the authors of changes by hand    | `report`    |
@@ -13,6 +14,7 @@
 mod diff;
 mod prune;
 mod realm;
+mod record;
 mod report;
 
 use crate::{
@@ -21,12 +23,13 @@ use crate::{
         self, Stopped,
         sources::{self, FileOptions},
     },
-    transfer::{Item, Realm, Shape, SkippedObject, frodo::path_of_realm, realm_named},
+    transfer::{Contents, Realm, Shape, frodo::path_of_realm, realm_named},
 };
-use clap::Args;
+use clap::{Args, builder::NonEmptyStringValueParser};
 use quorate_app::app::trial::Purpose;
 use quorate_base::exit::Exit;
 use realm::{RealmFiles, Removal};
+use record::Scope;
 use report::{RealmReport, RealmResult};
 use serde_json::{Value, json};
 use std::{
@@ -38,15 +41,18 @@ use std::{
 /// `quorate drift`, and what `plan` and `apply` have in common with it.
 #[derive(Clone, Debug, Args)]
 pub struct Directory {
-    /// Directory with files of `quorate export`, frodo or Amster, or one such file
-    #[arg(value_name = "DIR")]
-    pub path: PathBuf,
+    /// Directories or files: API files in YAML or JSON, or exports of Quorate, frodo or Amster
+    #[arg(value_name = "DIR", required = true)]
+    pub paths: Vec<PathBuf>,
     /// How to reach a node, and as whom.
     #[command(flatten)]
     pub admin: Admin,
     /// Values that the files leave open.
     #[command(flatten)]
     pub options: FileOptions,
+    /// Name under which API files are tracked; other sources are never pruned [default: the absolute path]
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    pub source: Option<String>,
     /// Only this realm; may be repeated
     #[arg(long, value_name = "REALM")]
     pub only: Vec<String>,
@@ -61,7 +67,7 @@ pub struct Plan {
     /// The files.
     #[command(flatten)]
     pub directory: Directory,
-    /// Delete objects that were applied before and are no longer in the files
+    /// Delete objects that were applied from these files before and are no longer in them
     #[arg(long)]
     pub prune: bool,
     /// Keep such objects on the server and stop tracking them
@@ -142,16 +148,16 @@ fn run(directory: &Directory, choices: Choices) -> Exit {
 
 /// Works through the realms, parents first, and calls `tell` with the result of each.
 fn perform(directory: &Directory, choices: Choices, tell: &mut dyn FnMut(RealmReport)) -> Result<(), Stopped> {
-    let found = sources::collect(std::slice::from_ref(&directory.path), &directory.options);
+    let found = sources::collect(&directory.paths, &directory.options);
     let found = found.map_err(Stopped::Unreadable)?;
-    let misplaced = (choices.removal == Removal::Prune).then(|| found.misplaced(&directory.path));
+    let misplaced = (choices.removal == Removal::Prune).then(|| found.misplaced(&directory.paths));
     let (mut work, contents) = import::prepare(Session::start(&directory.admin)?, found, &directory.options.realm)?;
     let skipped = misplaced.map(|misplaced| prune::Skipped::in_files(&contents, misplaced, &work)).transpose()?;
-    let realms = by_realm(directory, contents.items, contents.left).map_err(Stopped::Unreadable)?;
+    let realms = by_realm(directory, contents).map_err(Stopped::Unreadable)?;
     if choices.mode != Mode::Apply || skipped.is_some() {
         work.session().try_out(Purpose::Plan)?;
     }
-    let mut run = realm::Run::new(work, choices);
+    let mut run = realm::Run::new(work, choices, Scope::new(&directory.paths, directory.source.as_deref()));
     if let Some(skipped) = skipped {
         let plans = realms.iter().map(|files| run.planned(files)).collect::<Result<Vec<_>, _>>()?;
         skipped.check(&plans)?;
@@ -170,7 +176,11 @@ fn perform(directory: &Directory, choices: Choices, tell: &mut dyn FnMut(RealmRe
 ///
 /// # Errors
 /// Files that cannot be read: nobody knows which realm would be incomplete without them.
-fn by_realm(directory: &Directory, items: Vec<Item>, left: Vec<SkippedObject>) -> Result<Vec<RealmFiles>, Vec<String>> {
+fn by_realm(directory: &Directory, contents: Contents) -> Result<Vec<RealmFiles>, Vec<String>> {
+    let Contents { items, left, declared_realms, .. } = contents;
+    if directory.source.is_some() && items.iter().any(|item| item.origin.is_none()) {
+        return Err(vec!["--source is only for API files: exports describe their whole realm".to_owned()]);
+    }
     let unreadable = left.iter().filter(|left| left.broken && left.what == "file");
     let unreadable: Vec<String> = unreadable.map(|file| format!("{}: {}", file.id, file.why)).collect();
     if !unreadable.is_empty() {
@@ -182,15 +192,18 @@ fn by_realm(directory: &Directory, items: Vec<Item>, left: Vec<SkippedObject>) -
         let realm = own.flatten().unwrap_or_else(|| item.realm.clone());
         realms.entry(realm).or_default().items.push(item);
     }
+    for realm in declared_realms {
+        realms.entry(realm).or_default().is_declared = true;
+    }
     for left in left {
         realms.entry(left.realm.clone()).or_default().left.push(left);
     }
     let only: Vec<Realm> = directory.only.iter().map(|realm| realm_named(realm)).collect();
-    let path = directory.path.display();
+    let path = directory.paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join(", ");
     if let Some(absent) = only.iter().find(|realm| !realms.contains_key(*realm)) {
         return Err(vec![format!("{path} has no objects of realm {absent}")]);
     }
-    if realms.values().all(|files| files.items.is_empty() && files.left.iter().all(|left| !left.broken)) {
+    if realms.values().all(|files| !files.is_described() && files.left.iter().all(|left| !left.broken)) {
         return Err(vec![format!("{path} has no objects: `quorate export --out DIR` writes a first set of files")]);
     }
     let chosen = realms.into_iter().filter(|(realm, _)| only.is_empty() || only.contains(realm));

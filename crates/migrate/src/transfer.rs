@@ -1,10 +1,12 @@
-//! Common code of `import`, `export` and `plan`: the kinds of objects and the two file formats.
+//! Common code of `import`, `export` and `plan`: the kinds of objects and the file formats.
 //!
 //! | format     | example                                                                    | module     |
 //! |------------|----------------------------------------------------------------------------|------------|
 //! | frodo      | `{"meta": …, "application": {id: object}, "script": {…}, "trees": {…}, …}` | [`frodo`]  |
 //! | frodo, all | `{"meta": …, "global": {…}, "realm": {"root-alpha": {…}}}`                 | [`frodo`]  |
 //! | Amster     | `{"metadata": {"realm", "entityType", "entityId"}, "data": object}`        | [`amster`] |
+//!
+//! APIs, workload issuers and clients also have a short hand-written format ([`declarations`]).
 //!
 //! Settings of the identity microservices are read, too ([`microservices`]), and what journeys need of identity management
 //! ([`managed_users`]).
@@ -14,6 +16,7 @@
 
 pub mod amster;
 pub mod compare;
+pub mod declarations;
 pub mod frodo;
 mod groovy;
 pub mod kinds;
@@ -23,13 +26,15 @@ pub mod placeholders;
 pub mod references;
 pub mod report;
 pub mod scripts;
+pub mod yaml;
 
 pub use kinds::{KINDS, Kind, Shape, Subtype};
 
+use declarations::Origin;
 use quorate_base::text::percent;
 use quorate_crest::{Object, body};
 use serde_json::Value;
-use std::fmt;
+use std::{collections::BTreeSet, fmt};
 
 /// Path of a realm, as named in files.
 pub type Realm = String;
@@ -49,6 +54,15 @@ pub struct Item {
     pub body: Object,
     /// Changes made to the object during the transfer.
     pub notes: Vec<String>,
+    /// Place in a declaration; `None` for an object of an export.
+    pub origin: Option<Origin>,
+}
+
+impl Item {
+    /// Creates an object without notes and origin.
+    pub const fn new(kind: &'static Kind, realm: Realm, subtype: Option<String>, id: String, body: Object) -> Self {
+        Self { kind, realm, subtype, id, body, notes: Vec::new(), origin: None }
+    }
 }
 
 /// Object in a file that cannot be imported.
@@ -84,6 +98,8 @@ pub struct Contents {
     pub left: Vec<SkippedObject>,
     /// Descriptions of the parts that are not understood. They may be mistyped objects.
     pub unknown: Vec<String>,
+    /// Realms that declarations describe, even without any object.
+    pub declared_realms: BTreeSet<Realm>,
 }
 
 /// Reason why a file cannot be read.
@@ -96,7 +112,7 @@ pub enum Unreadable {
     #[error("has placeholders in it: {0}")]
     Template(String),
     /// The file has an unknown format.
-    #[error("is neither an export of frodo nor of Amster")]
+    #[error("is neither an export of frodo nor of Amster, and has no apis, workloadIssuers or clients")]
     Unknown,
     /// The file has a known format but invalid content.
     #[error("{0}")]
@@ -195,7 +211,7 @@ pub(crate) mod tests {
     pub fn item(member: &str, subtype: Option<&str>, id: &str, body: Value) -> Item {
         let kind = Kind::of_member(member).expect("a kind");
         let body = body.as_object().cloned().expect("an object");
-        Item { kind, realm: "/".into(), subtype: subtype.map(str::to_owned), id: id.into(), body, notes: Vec::new() }
+        Item::new(kind, "/".into(), subtype.map(str::to_owned), id.into(), body)
     }
 
     #[test]

@@ -9,12 +9,23 @@ use quorate_crest::{Call, Description, Error, Item, Match, Object, Operation, Re
 use quorate_raft::Precondition;
 use serde::Deserialize;
 use serde_json::json;
+use std::collections::{BTreeMap, HashSet};
 
 /// Maximum number of objects that files describe in a realm.
 const MAX_OBJECTS: usize = 20_000;
 
 /// Number of edited documents that one log entry forgets.
 const AT_ONCE: usize = 500;
+
+/// Content of an update.
+#[derive(Deserialize)]
+struct Update {
+    objects: ObjectIds,
+    /// Absent in requests of earlier releases, which leave the sources as they are.
+    sources: Option<BTreeMap<String, ObjectIds>>,
+    /// Documents whose edits are deleted; all if absent.
+    forget: Option<HashSet<String>>,
+}
 
 /// Last apply of a realm.
 pub struct Applied;
@@ -42,16 +53,21 @@ impl Resource for Applied {
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, _: &Match) -> Result<Item, Error> {
-        let objects = content.get("objects").and_then(|objects| ObjectIds::deserialize(objects).ok());
-        let objects = objects.ok_or_else(|| Error::bad_request("Send objects: lists of ids by kind"))?;
-        if objects.values().map(|ids| ids.len()).sum::<usize>() > MAX_OBJECTS {
+        let Update { objects, sources, forget } = Update::deserialize(json!(content))
+            .map_err(|_| Error::bad_request("Send objects: lists of ids by kind"))?;
+        let views = call.app.views();
+        let sources = sources.or_else(|| Some(applied::last(views, call.realm)?.sources.clone())).unwrap_or_default();
+        if sources.values().chain([&objects]).flat_map(ObjectIds::values).map(|ids| ids.len()).sum::<usize>()
+            > MAX_OBJECTS
+        {
             return Err(Error::bad_request(format!("Files describe at most {MAX_OBJECTS} objects of a realm")));
         }
-        let views = call.app.views();
         let (at, by) = (views.now().unix_secs(), call.signed_in()?.session.data.universal_id.to_string());
-        let record = json!(LastApply { at, by, objects });
+        let record = json!(LastApply { at, by, objects, sources });
         call.write(put(applied::record_key(call.realm), Precondition::Any, &record, Vec::new(), false)).await?;
-        for edited in applied::edited(views, call.realm).chunks(AT_ONCE) {
+        let mut edited = applied::edited(views, call.realm);
+        edited.retain(|(_, edits)| forget.as_ref().is_none_or(|names| names.contains(&edits.document)));
+        for edited in edited.chunks(AT_ONCE) {
             call.write_all(edited.iter().map(|(key, _)| delete(key.clone(), Precondition::Any)).collect()).await?;
         }
         self.read(call, id).await

@@ -1,7 +1,8 @@
 //! Record of the last `quorate apply` in a realm, and of who has changed which document since.
 //!
 //! A realm that was never applied has neither. Edits are written in the log entry of their change, one document for each
-//! changed one. The next apply deletes them. So there are never more of them than documents at the last apply and now (G8).
+//! changed one. The next apply that describes the document deletes them. So there are never more of them than documents
+//! at an apply and now (G8).
 
 use super::{
     groups::group_id,
@@ -33,8 +34,11 @@ pub struct LastApply {
     pub at: u64,
     /// Universal id of the administrator.
     pub by: String,
-    /// Objects that the files describe.
+    /// Objects of the files that describe the whole realm.
     pub objects: ObjectIds,
+    /// Objects of the files that describe only a part of it, by the name of their source.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub sources: BTreeMap<String, ObjectIds>,
 }
 
 /// Effect of an edit on its document.

@@ -101,7 +101,6 @@ mod tests {
             "realm L3o".to_owned(),
             "realm L2EvYg".to_owned(),
             "script s".to_owned(),
-            "policy p".to_owned(),
             "OAuth2Client web".to_owned(),
             format!("{inner} n1"),
             format!("{inner} n2"),
@@ -112,6 +111,7 @@ mod tests {
             "journey A".to_owned(),
             "journey Loop".to_owned(),
             "user u".to_owned(),
+            "policy p".to_owned(),
         ];
         assert_eq!(told, expected);
     }

@@ -1,18 +1,21 @@
 //! Reads files and directories before anything is written.
 //!
-//! A file named on the command line must be an export. Directories may contain other files; each of them is listed in
-//! the report.
+//! A file named on the command line must be an export or a declaration. Directories may contain other files: JSON files
+//! are listed in the report, and unrelated YAML files are skipped.
 
 use crate::transfer::{
-    self, Contents, DefaultRealm, Item, Kind, Realm, SkippedObject, Unreadable, amster, microservices, placeholders,
-    realm_of_key, references, scripts,
+    self, Contents, DefaultRealm, Item, Kind, Realm, SkippedObject, Unreadable, amster,
+    declarations::{self, InvalidField, detection},
+    microservices, placeholders, realm_of_key, references, scripts,
+    yaml::{self, Node},
 };
 use clap::Args;
 use quorate_app::scripts::model::MAX_SOURCE_BYTES;
 use quorate_base::text::file;
 use quorate_crest::Object;
+use serde_json::Value;
 use std::{
-    collections::{BTreeMap, HashMap, hash_map::Entry},
+    collections::{BTreeMap, BTreeSet, HashMap, hash_map::Entry},
     fs, io,
     path::{Path, PathBuf},
 };
@@ -37,12 +40,20 @@ pub struct FileOptions {
     pub secrets: Option<PathBuf>,
 }
 
-/// File that was read.
+/// Export, or document of a declaration.
 struct Source {
     path: PathBuf,
     /// Whether the file was named on the command line, not found in a directory.
     named: bool,
     object: Object,
+    format: Format,
+}
+
+enum Format {
+    /// Export, or JSON in an unknown format.
+    Export,
+    /// Declaration, with its lines if they are known.
+    Declaration(Option<Node>),
 }
 
 /// Files that were read, and files in directories that cannot be imported.
@@ -50,7 +61,7 @@ struct Source {
 pub struct Sources {
     files: Vec<Source>,
     left: Vec<SkippedObject>,
-    /// Entries of directories that were not read, because they are hidden or their names do not end with `.json`.
+    /// Entries of directories that were not read, because they are hidden, unrelated, or neither JSON nor YAML.
     unread: Vec<PathBuf>,
     options: FileOptions,
     /// Texts by name, if a caller has sent the files. Then nothing is read from the disk of this machine.
@@ -66,21 +77,53 @@ pub fn collect(named: &[PathBuf], options: &FileOptions) -> Result<Sources, Vec<
     for path in named {
         let collected = match path.is_dir() {
             true => sources.directory(path, 0).map_err(|error| error.to_string()),
-            false => read(path).map(|object| sources.files.push(Source { path: path.clone(), named: true, object })),
+            false => read(path, true).map(|found| sources.files.extend(found)),
         };
         bad.extend(collected.err().map(|error| format!("{}: {error}", path.display())));
     }
     if bad.is_empty() { Ok(sources) } else { Err(bad) }
 }
 
-fn read(path: &Path) -> Result<Object, String> {
-    parsed(&file::read(path, MAX_FILE).map_err(|error| error.to_string())?)
+fn read(path: &Path, named: bool) -> Result<Vec<Source>, String> {
+    parsed(path, named, &file::read(path, MAX_FILE).map_err(|error| error.to_string())?)
 }
 
-fn parsed(text: &str) -> Result<Object, String> {
-    match microservices::read(text) {
-        Some(object) => Ok(object),
-        None => transfer::parse(text).map_err(|error| error.to_string()),
+/// Parses the text of a file.
+fn parsed(path: &Path, named: bool, text: &str) -> Result<Vec<Source>, String> {
+    let source = |object, format| Source { path: path.to_owned(), named, object, format };
+    if let Some(object) = microservices::read(text) {
+        return Ok(vec![source(object, Format::Export)]);
+    }
+    match transfer::parse(text) {
+        Ok(object) if !detection::is_export(&object) && detection::is_declaration(&object) => {
+            // Almost all JSON is also YAML, whose parser reports lines.
+            let node = yaml::documents(text).ok().and_then(|mut nodes| nodes.pop());
+            Ok(vec![source(object, Format::Declaration(node))])
+        }
+        Ok(object) => Ok(vec![source(object, Format::Export)]),
+        Err(_) if is_yaml(path) || (!is_json(path) && detection::has_section(text)) => {
+            let nodes = yaml::documents(text).map_err(|error| error.to_string())?;
+            if nodes.is_empty() {
+                return Err("is empty".to_owned());
+            }
+            let document = |node: Node| match node.to_json() {
+                Value::Object(object) => Ok(source(object, Format::Declaration(Some(node)))),
+                _ => Err(format!("line {}: a document must be a mapping, such as `apis: …`", node.line_of(""))),
+            };
+            nodes.into_iter().map(document).collect()
+        }
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// Whether a YAML file is meant as a declaration, even if it has mistakes.
+fn is_declaration(path: &Path) -> bool {
+    // A file that cannot be opened is reported.
+    let Ok(bytes) = file::read_bytes(path, MAX_FILE) else { return path.exists() };
+    let text = file::decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes));
+    match yaml::documents(&text) {
+        Ok(nodes) => nodes.iter().any(|node| node.to_json().as_object().is_some_and(detection::is_declaration)),
+        Err(_) => detection::has_section(&text),
     }
 }
 
@@ -103,8 +146,7 @@ impl Sources {
     pub fn uploaded(texts: BTreeMap<String, String>) -> Result<Self, String> {
         let mut files = Vec::new();
         for (name, text) in texts.iter().filter(|(name, _)| !name.ends_with(".js")) {
-            let object = parsed(text).map_err(|error| format!("{name}: {error}"))?;
-            files.push(Source { path: PathBuf::from(name), named: true, object });
+            files.extend(parsed(Path::new(name), true, text).map_err(|error| format!("{name}: {error}"))?);
         }
         Ok(Self { files, uploaded: Some(texts), ..Self::default() })
     }
@@ -121,9 +163,9 @@ impl Sources {
                 self.unread.push(path);
             } else if path.is_dir() {
                 self.directory(&path, depth + 1)?;
-            } else if is_json(&path) {
-                match read(&path) {
-                    Ok(object) => self.files.push(Source { path, named: false, object }),
+            } else if is_json(&path) || (is_yaml(&path) && is_declaration(&path)) {
+                match read(&path, false) {
+                    Ok(found) => self.files.extend(found),
                     Err(why) => self.left.push(left(&path, true, why)),
                 }
             } else {
@@ -133,12 +175,13 @@ impl Sources {
         Ok(())
     }
 
-    /// Describes the files below `root` whose objects may be missed or given to the wrong realm because of their path.
-    pub fn misplaced(&self, root: &Path) -> Vec<String> {
+    /// Describes the files below `roots` whose objects may be missed or given to the wrong realm because of their path.
+    pub fn misplaced(&self, roots: &[PathBuf]) -> Vec<String> {
         let unread = self.unread.iter().filter_map(|path| Some((path, why_unread(path)?)));
         let relies_on_path = |source: &&Source| !amster::is_one(&source.object) && !source.object.contains_key("realm");
         let read = self.files.iter().filter(relies_on_path).map(|source| &source.path);
-        let without_realm = read.filter(|path| has_mistyped_realm(path, root));
+        let without_realm =
+            read.filter(|path| roots.iter().any(|root| path.starts_with(root) && has_mistyped_realm(path, root)));
         let without_realm =
             without_realm.map(|path| (path, "its directory looks like a realm, but is not realm/root-NAME"));
         unread.chain(without_realm).map(|(path, why)| format!("{}: {why}", path.display())).collect()
@@ -148,17 +191,30 @@ impl Sources {
     /// the server.
     ///
     /// # Errors
-    /// The mistakes in files named on the command line.
+    /// The mistakes in declarations, and in exports named on the command line.
     pub fn contents(self, realm: &str, known: &[Realm]) -> Result<Contents, Vec<String>> {
         // Realms created by the files will exist when they are needed.
         let created = self.files.iter().flat_map(|source| transfer::realms_in(&source.object));
         let known: Vec<Realm> = known.iter().cloned().chain(created).collect();
         let (mut items, mut left_out, mut bad) = (Vec::new(), self.left, Vec::new());
-        let mut unknown = Vec::new();
-        for Source { path, named, object } in self.files {
-            match transfer::read(&object, &place_of(&path, &object, realm, &known), &known) {
+        let (mut unknown, mut declared_realms) = (Vec::new(), BTreeSet::new());
+        for Source { path, named, object, format } in self.files {
+            let place = place_of(&path, &object, realm, &known);
+            let found = match format {
+                Format::Export => transfer::read(&object, &place, &known),
+                Format::Declaration(node) => {
+                    let realm = if let DefaultRealm::Realm(own) = &place { own } else { realm };
+                    let found = declarations::read(&path, &object, node.as_ref(), realm, &self.options.values);
+                    Ok(found.unwrap_or_else(|error| {
+                        bad.push(error);
+                        Contents::default()
+                    }))
+                }
+            };
+            match found {
                 Ok(contents) => {
                     left_out.extend(contents.left);
+                    declared_realms.extend(contents.declared_realms);
                     unknown.extend(contents.unknown.iter().map(|part| format!("{}: {part}", path.display())));
                     for mut item in contents.items {
                         item.body.values_mut().for_each(|value| placeholders::fill(value, &self.options.values));
@@ -167,9 +223,21 @@ impl Sources {
                             Some(_) => Ok(item),
                             None => with_secrets(item, self.options.secrets.as_deref()),
                         };
-                        match item.and_then(|item| with_text(item, &path, self.uploaded.as_ref())) {
-                            Ok(item) => items.push((item, path.clone())),
-                            Err(missing) => left_out.push(missing),
+                        let mut item = match item.and_then(|item| with_text(item, &path, self.uploaded.as_ref())) {
+                            Ok(item) => item,
+                            Err(missing) => {
+                                left_out.push(missing);
+                                continue;
+                            }
+                        };
+                        match (declarations::normalize(&mut item), &item.origin) {
+                            (Ok(()), _) => items.push((item, path.clone())),
+                            (Err(InvalidField { field, problem }), Some(origin)) => {
+                                bad.push(format!("{}: {item}: {field}: {problem}", origin.of(&field)));
+                            }
+                            (Err(InvalidField { field, problem }), None) => {
+                                left_out.push(broken(item, format!("{field}: {problem}")));
+                            }
                         }
                     }
                 }
@@ -184,7 +252,8 @@ impl Sources {
                 Err(error) => left_out.push(left(&path, true, error)),
             }
         }
-        if bad.is_empty() { Ok(Contents { items: unique(items), left: left_out, unknown }) } else { Err(bad) }
+        let items = unique(items, &mut bad);
+        if bad.is_empty() { Ok(Contents { items, left: left_out, unknown, declared_realms }) } else { Err(bad) }
     }
 }
 
@@ -193,24 +262,31 @@ fn is_hidden(path: &Path) -> bool {
     path.file_name().is_none_or(|name| name.as_encoded_bytes().starts_with(b"."))
 }
 
-/// Whether `path` is an export, or a directory with one. Git's data and the directories behind a mounted Kubernetes volume
-/// (`..data`) do not count: they hold copies of the visible files.
+/// Whether `path` is an export or a declaration, or a directory with one. Git's data and the directories behind a mounted
+/// Kubernetes volume (`..data`) do not count: they hold copies of the visible files.
 fn has_export(path: &Path, depth: usize) -> bool {
     if path.is_file() {
-        let object = file::read(path, MAX_FILE).ok().and_then(|text| parsed(&text).ok());
-        return object.is_some_and(|object| transfer::read(&object, &DefaultRealm::Realm("/".into()), &[]).is_ok());
+        let has_objects = |source: &Source| match source.format {
+            Format::Export => transfer::read(&source.object, &DefaultRealm::Realm("/".into()), &[]).is_ok(),
+            Format::Declaration(_) => detection::is_declaration(&source.object),
+        };
+        return read(path, false).is_ok_and(|found| found.iter().any(has_objects));
     }
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     if depth > MAX_DEPTH || name == ".git" || name.starts_with("..") {
         return false;
     }
     let inside = fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
-    let is_candidate = |path: &PathBuf| (path.is_dir() && !path.is_symlink()) || is_json(path);
+    let is_candidate = |path: &PathBuf| (path.is_dir() && !path.is_symlink()) || is_json(path) || is_yaml(path);
     inside.filter(is_candidate).any(|path| has_export(&path, depth + 1))
 }
 
 fn is_json(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
+}
+
+fn is_yaml(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| ["yaml", "yml"].iter().any(|own| extension.eq_ignore_ascii_case(own)))
 }
 
 /// Returns why a directory entry was not read, if it may contain objects. `None` for documentation, scripts and the like.
@@ -227,10 +303,13 @@ fn why_unread(path: &Path) -> Option<&'static str> {
     let is_kind = |line: &str| line.trim_end().strip_suffix(':').and_then(Kind::of_member).is_some();
     let has_objects = match name.rsplit('.').next()? {
         "md" | "js" | "groovy" => false,
-        "yaml" | "yml" if text.lines().any(is_kind) => true,
+        "yaml" | "yml" if text.trim().is_empty() => return Some("it is empty"),
+        "yaml" | "yml" if is_export || text.lines().any(is_kind) => {
+            return Some("it is not read, because it looks like an export and its name does not end with .json");
+        }
         _ => name.contains(".json") || text.trim_start().starts_with('{'),
     };
-    (is_export || has_objects).then_some("it is not read, because its name does not end with .json")
+    (is_export || has_objects).then_some("it is not read, because its name does not end with .json, .yaml or .yml")
 }
 
 /// Whether the directories between `root` and a file have only one half of `realm/root-alpha`.
@@ -265,7 +344,7 @@ fn broken(item: Item, why: String) -> SkippedObject {
 
 /// Replaces references to secrets by their values.
 fn with_secrets(mut item: Item, directory: Option<&Path>) -> Result<Item, SkippedObject> {
-    match references::resolve(&mut item.body, &|name| references::secret(name, directory)) {
+    match references::resolve(item.kind, &mut item.body, &|name| references::secret(name, directory)) {
         Ok(()) => Ok(item),
         Err(why) => Err(broken(item, why)),
     }
@@ -309,8 +388,9 @@ fn comes_in_parts(item: &Item) -> bool {
             .contains(&item.id.as_str())
 }
 
-/// Removes duplicate objects. If their content differs, the last one is used, with a note.
-fn unique(items: Vec<(Item, PathBuf)>) -> Vec<Item> {
+/// Removes duplicate objects. Of exports with different content, the last one is used, with a note. Declared objects that
+/// are there twice are added to `errors`, except for equal clients, which the files of several APIs may need.
+fn unique(items: Vec<(Item, PathBuf)>, errors: &mut Vec<String>) -> Vec<Item> {
     let mut kept: Vec<(Item, PathBuf)> = Vec::with_capacity(items.len());
     let mut places: HashMap<String, usize> = HashMap::with_capacity(items.len());
     for (mut item, file) in items {
@@ -321,9 +401,18 @@ fn unique(items: Vec<(Item, PathBuf)>) -> Vec<Item> {
                 kept.push((item, file));
             }
             Entry::Occupied(taken) => {
-                let Some(slot) = kept.get_mut(*taken.get()).filter(|(former, _)| former.body != item.body) else {
+                let Some(slot) = kept.get_mut(*taken.get()) else { continue };
+                let is_declared = item.origin.is_some() || slot.0.origin.is_some();
+                if slot.0.body == item.body && !(is_declared && item.kind.exact) {
                     continue;
-                };
+                }
+                if is_declared {
+                    let [first, second] = [(&slot.0, &slot.1), (&item, &file)].map(|(item, file)| {
+                        item.origin.as_ref().map_or_else(|| file.display().to_string(), |origin| origin.of(""))
+                    });
+                    errors.push(format!("{second}: {item} is already declared in {first}; remove one of the two"));
+                    continue;
+                }
                 if comes_in_parts(&item) {
                     slot.0.body.extend(item.body);
                     continue;

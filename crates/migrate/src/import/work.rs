@@ -12,13 +12,14 @@ use crate::{
     transfer::{
         Item, Kind, Realm, Shape, SkippedObject,
         compare::{self, Described, Difference},
+        declarations::{clients, issuers},
         frodo::{SHIPPED, path_of_realm},
-        placeholders,
+        placeholders, references,
         report::{Entry, Verdict},
     },
 };
 use quorate_app::state::user_profile::{self, Status};
-use quorate_base::{secret::sounds_secret, text::percent};
+use quorate_base::text::percent;
 use quorate_crest::Object;
 use quorate_crypto::password_schemes;
 use serde_json::{Value, json};
@@ -123,6 +124,13 @@ impl Work {
             let why = format!("there is no realm {}", item.realm);
             return Ok(Entry::new(&item, Verdict::Failed, [why]));
         }
+        if clients::is_short(&item) {
+            let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;
+            if !reply.is_ok() && reply.status != 404 {
+                return Ok(Entry::new(&item, Verdict::Failed, [reply.message()]));
+            }
+            item.body = clients::completed(&item.body, reply.json.as_object().filter(|_| reply.is_ok()));
+        }
         self.without_scripts(&mut item)?;
         let (plan, mut notes) = self.plan(&item)?;
         let verdict = match plan {
@@ -141,9 +149,10 @@ impl Work {
                 let done = if create { Verdict::Created } else { Verdict::Updated };
                 self.underway.get_or_insert(done);
                 match self.write(&item, create, &mut notes)? {
+                    Ok(()) if !create && self.is_as_before(&item)? => Verdict::Unchanged,
                     Ok(()) => done,
                     Err(why) => {
-                        notes.push(why);
+                        notes.push(item.origin.as_ref().map_or_else(|| why.clone(), |origin| origin.locate(&why)));
                         Verdict::Failed
                     }
                 }
@@ -152,6 +161,10 @@ impl Work {
         let is_there = matches!(verdict, Verdict::Created | Verdict::Updated | Verdict::Unchanged);
         let mut found = Vec::new();
         match item.kind.member {
+            "workloadIssuers" if is_there && issuers::lacks_token(&item.body) => {
+                let has_token = self.stored(&item)?[issuers::HAS_BEARER_TOKEN] == true;
+                found.extend((!has_token).then(|| NO_BEARER_TOKEN.to_owned()));
+            }
             "nodes" => found.extend(self.journeys.node(&item, is_there)),
             "authenticationModules" => found.extend(self.journeys.module(&item, is_there)),
             "authenticationChains" if is_there => found.extend(self.journeys.chain(&item)),
@@ -173,9 +186,24 @@ impl Work {
         Ok(Entry::new(&item, verdict, notes))
     }
 
+    /// Whether a write has changed nothing, because the file only spells its values differently than the server.
+    fn is_as_before(&mut self, item: &Item) -> Result<bool, Unreachable> {
+        let has_secret = item.body.keys().any(|name| references::is_secret(item.kind, name));
+        if !item.kind.exact || has_secret || self.session.compares_secrets() {
+            return Ok(false);
+        }
+        let stored = self.stored(item)?;
+        let is_same = |stored| Difference::of(item.kind, stored, &self.former, &Described::default()).is_none();
+        Ok(stored.as_object().is_some_and(is_same))
+    }
+
     /// Decides what to do with an object, and returns notes for the report.
     fn plan(&mut self, item: &Item) -> Result<(Plan, Vec<String>), Unreachable> {
         let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;
+        if reply.has_no_endpoint() && item.kind.exact && item.origin.is_some() {
+            let why = format!("this server's release has no {}: upgrade it", item.kind.path);
+            return Ok((failed(why), Vec::new()));
+        }
         // The server stores nodes and modules of any type.
         if reply.has_no_endpoint() && !matches!(item.kind.member, "nodes" | "authenticationModules") {
             let name = if item.kind.shape == Shape::Service { &item.id } else { item.kind.name };
@@ -201,6 +229,7 @@ impl Work {
         let is_doubtful = secret(&item.body).is_some() || (found.is_open && !merges(item.kind));
         let mut notes: Vec<String> = found.notes().collect();
         let plan = match is_there {
+            true if item.kind.exact => Plan::Nothing,
             true if self.session.compares_secrets() && !is_doubtful => Plan::Nothing,
             true if self.session.compares_secrets() => placeholders_in(item).map_or(Plan::Update, failed),
             true if signs_in_no_more(item, &current) => {
@@ -311,15 +340,17 @@ impl Work {
                 let kept = reply.json.as_object().cloned().unwrap_or_default();
                 let described = self.described(item)?;
                 let found = Difference::of(item.kind, &body, &kept, &described);
-                let is_compared = |name: &str| self.session.compares_secrets() && sounds_secret(name);
-                notes.extend(found.differs.iter().filter(|name| !is_compared(name)).map(|name| {
-                    match sounds_secret(name) {
-                        true => format!("{name} is a secret that cannot be compared: each import writes it"),
-                        false => format!("{name} is kept in another form"),
-                    }
+                notes.extend(found.differs.iter().filter_map(|name| match references::is_secret(item.kind, name) {
+                    true if self.session.compares_secrets() => None,
+                    true => Some(format!("{name} is a secret that cannot be compared: each import writes it")),
+                    false if item.kind.exact => None,
+                    false => Some(format!("{name} is kept in another form")),
                 }));
                 notes.extend(found.notes());
                 return Ok(Ok(()));
+            }
+            if item.kind.exact {
+                return Ok(Err(reply.message()));
             }
             if create && reply.status == 404 && !by_post && item.kind.shape == Shape::Collection {
                 // Some collections support creation only by POST.
@@ -416,6 +447,10 @@ fn failed(why: String) -> Plan {
 
 /// Note for a user without a password; exports contain none.
 const NO_PASSWORD: &str = "it has no password in the file, and cannot sign in with one until an administrator sets it";
+
+/// Note for a workload issuer that had a bearer token when it was exported.
+const NO_BEARER_TOKEN: &str =
+    r#"its bearerToken is not in the file: add "bearerToken": "&{secret:NAME}" to fetch its keys"#;
 
 /// Note for the password of an inactive user, who cannot log in even with the right one. Writing it each time would
 /// report an update in every import, and trying it would count as a failed login.

@@ -5,10 +5,11 @@
 //! | section or other object        | those of its members                          |
 //! | list whose order means nothing | one for each entry that goes or comes         |
 //! | text of a script               | those that go or come, with their numbers     |
+//! | list of an API or an issuer    | entries that go or come, with their indexes   |
 //! | secret                         | one, which says that it changes               |
 //! | anything else                  | the former value, and the new one             |
 
-use crate::transfer::{Kind, compare, scripts};
+use crate::transfer::{Kind, compare, references, scripts};
 use quorate_app::audit::redact::names_secret;
 use quorate_base::secret::REDACTED;
 use quorate_crest::Object;
@@ -95,11 +96,12 @@ struct Diff<'k> {
 impl Diff<'_> {
     fn members(&mut self, path: &str, before: Option<&Object>, after: Option<&Object>) {
         let names: BTreeSet<&String> = before.into_iter().chain(after).flat_map(Object::keys).collect();
+        let value = if self.kind.exact { compare::exact_value } else { compare::value };
         for name in names {
             if path.is_empty() && (compare::is_meta(name) || self.kind.ignored.contains(&name.as_str())) {
                 continue;
             }
-            let [before, after] = [before, after].map(|object| object?.get(name).and_then(compare::value));
+            let [before, after] = [before, after].map(|object| object?.get(name).and_then(value));
             if before != after {
                 self.attribute(format!("{path}{name}"), name, before, after);
             }
@@ -109,7 +111,9 @@ impl Diff<'_> {
     fn attribute(&mut self, place: String, name: &str, before: Option<&Value>, after: Option<&Value>) {
         let all = |test: fn(&Value) -> bool| before.into_iter().chain(after).all(test);
         let is_encoded = matches!((self.kind.member, name), ("script", "script") | ("variable", "valueBase64"));
-        if before.into_iter().chain(after).any(|value| is_hidden(name, value)) {
+        // In APIs and issuers, names may be those of scopes, and key sets are public.
+        let may_be_secret = !self.kind.exact || references::is_secret(self.kind, &place);
+        if may_be_secret && before.into_iter().chain(after).any(|value| is_hidden(name, value)) {
             self.lines.push(Line::secret(place));
         } else if all(Value::is_object) {
             self.members(&format!("{place}/"), before.and_then(Value::as_object), after.and_then(Value::as_object));
@@ -117,7 +121,14 @@ impl Diff<'_> {
             let text =
                 |value: &Value| if is_encoded { scripts::text(value) } else { value.as_str().map(str::to_owned) };
             let [before, after] = [before, after].map(|value| value.and_then(text).unwrap_or_default());
-            self.text(name.trim_end_matches("Base64"), &before, &after);
+            let [before, after]: [Vec<&str>; 2] = [&before, &after].map(|text| text.lines().collect());
+            self.sequence(&|at| format!("{}:{}", name.trim_end_matches("Base64"), at + 1), &before, &after);
+        } else if all(Value::is_array) && self.kind.exact {
+            let [before, after]: [Vec<String>; 2] = [before, after]
+                .map(|list| list.and_then(Value::as_array).into_iter().flatten().map(Value::to_string).collect());
+            let [before, after]: [Vec<&str>; 2] =
+                [&before, &after].map(|list| list.iter().map(String::as_str).collect());
+            self.sequence(&|at| format!("{place}[{at}]"), &before, &after);
         } else if all(Value::is_array) && !self.kind.ordered {
             let [before, after]: [BTreeSet<String>; 2] = [before, after].map(|list| {
                 list.and_then(Value::as_array).into_iter().flatten().map(|entry| redacted(entry).to_string()).collect()
@@ -137,10 +148,9 @@ impl Diff<'_> {
         }
     }
 
-    /// Adds the lines that are not in the longest common subsequence of two texts.
-    fn text(&mut self, name: &str, before: &str, after: &str) {
-        let (before, after): (Vec<&str>, Vec<&str>) = (before.lines().collect(), after.lines().collect());
-        let start = before.iter().zip(&after).take_while(|(one, other)| one == other).count();
+    /// Adds the entries that are not in the longest common subsequence of two lists. `place` names an index.
+    fn sequence(&mut self, place: &dyn Fn(usize) -> String, before: &[&str], after: &[&str]) {
+        let start = before.iter().zip(after).take_while(|(one, other)| one == other).count();
         let (before, after) = (&before[start..], &after[start..]);
         let end = before.iter().rev().zip(after.iter().rev()).take_while(|(one, other)| one == other).count();
         let (before, after) = (&before[..before.len() - end], &after[..after.len() - end]);
@@ -157,7 +167,7 @@ impl Diff<'_> {
             }
         }
         let mut add = |sign, at: usize, line: &str| {
-            self.lines.push(Line { sign, place: format!("{name}:{}", start + at + 1), value: line.to_owned() });
+            self.lines.push(Line { sign, place: place(start + at), value: line.to_owned() });
         };
         let (mut i, mut j) = (0, 0);
         while i < before.len() || j < after.len() {

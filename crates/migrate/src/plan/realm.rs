@@ -3,6 +3,7 @@
 use super::{
     Choices, Mode,
     diff::{self, Line},
+    record::{Record, Removed, Scope},
     report::{Action, ObjectReport, RealmReport, RealmResult},
 };
 use crate::{
@@ -15,15 +16,13 @@ use crate::{
 };
 use quorate_app::{
     app::trial::Purpose,
-    state::{
-        applied::{EditedDocument, LastApply, ObjectIds, PATH as APPLIED},
-        principal::user_id,
-    },
+    state::applied::{self, EditedDocument, LastApply, PATH as APPLIED},
 };
 use quorate_crest::Object;
+use quorate_raft::{DocumentKey, RealmPath};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::cmp::Reverse;
+use std::collections::HashSet;
 
 /// Maximum number of trials of a realm that others change at the same time.
 const ATTEMPTS: usize = 3;
@@ -38,6 +37,20 @@ pub struct RealmFiles {
     pub items: Vec<Item>,
     /// Objects that cannot be imported.
     pub left: Vec<SkippedObject>,
+    /// Whether a declaration describes the realm, even without any object.
+    pub is_declared: bool,
+}
+
+impl RealmFiles {
+    /// Whether the files describe anything in the realm. Skipped global settings are reported in the top-level realm.
+    pub fn is_described(&self) -> bool {
+        self.is_declared || !self.items.is_empty()
+    }
+
+    /// Whether the files describe the whole realm, and not only their own objects.
+    fn is_whole(&self) -> bool {
+        self.items.iter().any(|item| item.origin.is_none())
+    }
 }
 
 /// Handling of objects that were applied before and are no longer in the files.
@@ -74,32 +87,18 @@ struct ChangedDocument {
 pub struct Run {
     work: Work,
     choices: Choices,
+    scope: Scope,
 }
 
-/// Adds an object to those that the files describe, unless it is of a kind that is never deleted.
-fn note(objects: &mut ObjectIds, item: &Item) {
-    if matches!(item.kind.shape, Shape::Realm | Shape::Singleton) || item.kind.member == "secret" {
-        return;
-    }
-    let kind = item.subtype.iter().fold(item.kind.member.to_owned(), |member, subtype| format!("{member}/{subtype}"));
-    let id = if item.kind.ignores_case { user_id(&item.id) } else { item.id.clone() };
-    objects.entry(kind).or_default().insert(id);
-}
-
-/// Returns the objects of `former` that are not in the files, in the order of deletion.
-fn removed(files: &RealmFiles, former: &ObjectIds, current: &ObjectIds) -> Vec<Item> {
-    let mut removed = Vec::new();
-    for (place, ids) in former {
-        let (member, subtype) = place.split_once('/').map_or((place.as_str(), None), |(one, other)| (one, Some(other)));
-        let Some(kind) = Kind::of_member(member) else { continue };
-        let is_gone = |id: &&String| !current.get(place).is_some_and(|ids| ids.contains(*id));
-        removed.extend(ids.iter().filter(is_gone).map(|id| {
-            let (realm, subtype) = (files.realm.clone(), subtype.map(str::to_owned));
-            Item { kind, realm, subtype, id: id.clone(), body: Object::new(), notes: Vec::new() }
-        }));
-    }
-    removed.sort_by_cached_key(|item| Reverse(item.kind.order()));
-    removed
+/// Returns the name of the document of an object that can be declared, as edits have it, in lower case.
+fn document(item: &Item) -> Option<String> {
+    let kind = match item.kind.member {
+        "apis" => quorate_raft::Kind::Api,
+        "workloadIssuers" => quorate_raft::Kind::WorkloadIssuer,
+        "application" => quorate_raft::Kind::OAuth2Client,
+        _ => return None,
+    };
+    Some(applied::name(&DocumentKey::new(&RealmPath::from(item.realm.as_str()), kind, &item.id)).to_lowercase())
 }
 
 /// Returns the name of an object for people. `body` may have a name beside the id.
@@ -114,8 +113,8 @@ fn title(files: &RealmFiles, item: &Item, body: &Object) -> String {
 
 impl Run {
     /// Creates the state. Unless the mode is [`Mode::Apply`], the session of `work` is in a trial.
-    pub const fn new(work: Work, choices: Choices) -> Self {
-        Self { work, choices }
+    pub const fn new(work: Work, choices: Choices, scope: Scope) -> Self {
+        Self { work, choices, scope }
     }
 
     /// Plans or applies a realm.
@@ -175,21 +174,33 @@ impl Run {
         let Choices { mode, strict, .. } = self.choices;
         let path = format!("{}/{APPLIED}", realm_path(&files.realm));
         let reply = self.work.session().send("GET", &path, VERSION, None)?;
-        // Without objects, the files do not describe the realm. Global settings are reported in the top-level one.
-        let is_described = !files.items.is_empty();
-        let Applied { last, edited } =
+        let (is_described, is_whole) = (files.is_described(), files.is_whole());
+        let Applied { last, mut edited } =
             if is_described && reply.status != 404 { self.parsed(&reply)? } else { Applied::default() };
-        let (mut objects, mut described) = (Vec::new(), ObjectIds::new());
+        let mut record = Record::of(last.as_ref());
+        let gone = record.replace(&files.realm, &files.items, &self.scope, is_whole);
+        if !is_whole {
+            let own = files.items.iter().chain(gone.iter().map(|removed| &removed.item));
+            let own: HashSet<String> = own.filter_map(document).collect();
+            edited.retain(|edits| own.contains(&edits.document.to_lowercase()));
+        }
+        let mut objects = Vec::new();
         for item in &files.items {
             objects.push(self.object(files, item, !edited.is_empty())?);
-            note(&mut described, item);
         }
-        let gone = last.as_ref().map_or_else(Vec::new, |last| removed(files, &last.objects, &described));
-        objects.extend(self.remove(files, gone, &mut described)?);
+        objects.extend(self.remove(files, gone, &mut record)?);
+        self.revisit(files, &mut objects)?;
         objects.extend(files.left.iter().map(Entry::from).map(ObjectReport::from));
 
-        let is_new = last.as_ref().is_none_or(|last| last.objects != described) || !edited.is_empty();
+        let is_new = last.is_none() || Record::of(last.as_ref()) != record || !edited.is_empty();
+        let mut content = record.to_json();
+        if !is_whole {
+            // The edits of other documents stay for the files that describe them.
+            let written = objects.iter().flat_map(|object| &object.documents);
+            content["forget"] = written.chain(edited.iter().map(|edits| &edits.document)).cloned().collect();
+        }
         let mut report = RealmReport::new(files.realm.clone(), last, objects, edited);
+        report.remark = record.remark(&self.scope, is_whole).filter(|_| self.choices.removal == Removal::Prune);
         let has = |actions: &[Action]| report.objects.iter().any(|object| actions.contains(&object.action));
         let differs = has(&[Action::Create, Action::Update, Action::Delete]);
         let (has_failed, has_drifted) = (has(&[Action::Failed]), has(&[Action::Keep, Action::Edited]));
@@ -205,7 +216,7 @@ impl Run {
         if mode == Mode::Drift || !is_described || !(differs || is_new) {
             return Ok((report, false));
         }
-        let recorded = self.work.session().send("PUT", &path, VERSION, Some(&json!({"objects": described})))?;
+        let recorded = self.work.session().send("PUT", &path, VERSION, Some(&content))?;
         if !recorded.is_ok() {
             (report.result, report.why) = (RealmResult::Failed, Some(recorded.message()));
         }
@@ -223,10 +234,14 @@ impl Run {
         }
         let is_new = verdict == Verdict::Created;
         // Of a new object, the server can only add its secrets and who has deleted it.
-        let is_plain = is_new && !has_edits && !diff::has_secrets(&item.body);
+        let is_plain =
+            is_new && !has_edits && item.origin.is_none() && !item.kind.exact && !diff::has_secrets(&item.body);
         let documents = if is_plain { Vec::new() } else { self.changed()? };
         if is_new {
-            report.lines = diff::of_new(item.kind, self.work.described(item)?.template.as_ref(), &item.body);
+            // A declaration leaves out values that the new object gets.
+            let stored = if item.origin.is_some() { self.work.stored(item)? } else { Value::Null };
+            let body = stored.as_object().unwrap_or(&item.body);
+            report.lines = diff::of_new(item.kind, self.work.described(item)?.template.as_ref(), body);
         } else if documents.is_empty() {
             report.action = Action::Nothing;
         } else {
@@ -240,26 +255,59 @@ impl Run {
         Ok(report)
     }
 
-    /// Handles objects that are no longer in the files. Those that stay in the record are added to `described`.
+    /// Tries objects again whose result depends on later steps. `objects` begins with the results for `files`.
+    fn revisit(&mut self, files: &RealmFiles, objects: &mut [ObjectReport]) -> Result<(), Unreachable> {
+        let has_deleted = objects.iter().any(|object| object.action == Action::Delete);
+        for (item, report) in files.items.iter().zip(objects) {
+            if report.action == Action::Failed {
+                // Another object may have released its resource indicator or issuer meanwhile.
+                if item.kind.exact || item.kind.member == "policy" {
+                    *report = self.object(files, item, true)?;
+                }
+            } else if has_deleted && (item.kind.exact || item.kind.member == "policyset") {
+                // A deletion also removes the rules that name a client, and the policy set of an API.
+                let entry = self.work.persist(item)?;
+                if entry.verdict == Verdict::Failed {
+                    (report.action, report.notes) = (Action::Failed, entry.notes);
+                    report
+                        .notes
+                        .push("--prune would delete what it names: remove that here too, or use --forget".into());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether an object, which the server has as `stored`, is the policy set of an API that stays.
+    fn is_set_of_api(&mut self, item: &Item, stored: &Object, gone: &[Removed]) -> Result<bool, Unreachable> {
+        let name = stored.get("name").and_then(Value::as_str).filter(|_| item.kind.member == "policyset");
+        let Some((kind, name)) = Kind::of_member("apis").zip(name) else { return Ok(false) };
+        let is_gone = gone.iter().any(|removed| removed.item.kind == kind && removed.item.id == name);
+        Ok(!is_gone && !self.work.stored(&Item { kind, id: name.to_owned(), ..item.clone() })?.is_null())
+    }
+
+    /// Handles objects that are no longer in the files. Those that are still tracked go back into `record`.
     fn remove(
         &mut self,
         files: &RealmFiles,
-        removed: Vec<Item>,
-        described: &mut ObjectIds,
+        gone: Vec<Removed>,
+        record: &mut Record,
     ) -> Result<Vec<ObjectReport>, Unreachable> {
         let (mut reports, mut waiting) = (Vec::new(), Vec::new());
-        for item in removed {
+        for removed in &gone {
+            let item = &removed.item;
             // An object that cannot be imported is still in the files.
             if files.left.iter().any(|left| left.id.eq_ignore_ascii_case(&item.id)) {
-                note(described, &item);
+                record.keep(removed);
                 continue;
             }
-            let Value::Object(stored) = self.work.stored(&item)? else { continue };
-            let report = |action| ObjectReport::new(title(files, &item, &stored), action);
-            match self.choices.removal {
+            let Value::Object(stored) = self.work.stored(item)? else { continue };
+            let report = |action| ObjectReport::new(title(files, item, &stored), action);
+            let is_needed = removed.is_shared || self.is_set_of_api(item, &stored, &gone)?;
+            match if is_needed { Removal::Forget } else { self.choices.removal } {
                 Removal::Keep => {
                     reports.push(report(Action::Keep));
-                    note(described, &item);
+                    record.keep(removed);
                 }
                 Removal::Forget => reports.push(report(Action::Forget)),
                 Removal::Prune => waiting.push((report(Action::Failed), item)),

@@ -156,6 +156,8 @@ pub struct RealmReport {
     pub result: RealmResult,
     /// Reason for a failure that is not that of an object.
     pub why: Option<String>,
+    /// Advice that is printed after the result.
+    pub remark: Option<String>,
 }
 
 fn time(secs: u64) -> String {
@@ -187,7 +189,7 @@ impl RealmReport {
         let others =
             edited.into_iter().map(|(name, edits)| ObjectReport { edits, ..ObjectReport::new(name, Action::Edited) });
         objects.extend(others);
-        Self { realm, last, objects, result: RealmResult::Matches, why: None }
+        Self { realm, last, objects, result: RealmResult::Matches, why: None, remark: None }
     }
 
     /// Returns the report for people.
@@ -216,8 +218,9 @@ impl RealmReport {
         };
         let counts: Vec<String> =
             counts.iter().map(|(action, count)| format!("{} {count}", action.word(mode))).collect();
-        lines.push(format!("realm {} {result}: {}", self.realm, counts.join(", ")));
-        lines.extend(self.why.iter().map(|why| format!("  {why}")));
+        let counts = if counts.is_empty() { "no objects".to_owned() } else { counts.join(", ") };
+        lines.push(format!("realm {} {result}: {counts}", self.realm));
+        lines.extend(self.why.iter().chain(&self.remark).map(|why| format!("  {why}")));
         lines.iter().map(|line| printable(line) + "\n").collect()
     }
 

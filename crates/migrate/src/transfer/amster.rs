@@ -69,7 +69,7 @@ pub fn read(object: &Object, realm: &str) -> Result<Contents, Unreadable> {
                 Subtype::OfBody => Some(subtype.ok_or_else(|| broken("data._type._id"))?.to_owned()),
             };
             let realm = if kind.shape == Shape::Realm { "/".to_owned() } else { realm };
-            let item = Item { kind, realm, subtype, id, body: data.clone(), notes: Vec::new() };
+            let item = Item::new(kind, realm, subtype, id, data.clone());
             match prepared(item) {
                 Ok(item) => contents.items.push(item),
                 Err(left) => contents.left.push(left),

@@ -12,8 +12,14 @@
 //! | a member that nobody can change            | ignored, but reported                             |
 //! | a member that the file leaves out          | its default or none, if an update resets it       |
 //! | passwords                                  | not readable: checked in another way, or reported |
+//!
+//! APIs and workload issuers ([`Kind::exact`]) are equal only if all members are, apart from `null` and empty lists.
 
-use super::{Kind, scripts};
+use super::{
+    Kind,
+    declarations::issuers::{BEARER_TOKEN, HAS_BEARER_TOKEN},
+    scripts,
+};
 use quorate_crest::Object;
 use serde_json::{Map, Value};
 use std::collections::HashSet;
@@ -41,6 +47,11 @@ pub fn value(of: &Value) -> Option<&Value> {
         Value::Object(members) if members.is_empty() => None,
         some => Some(some),
     }
+}
+
+/// Returns the value of a member of a kind that is compared exactly; `None` if it is null or an empty list.
+pub fn exact_value(of: &Value) -> Option<&Value> {
+    Some(of).filter(|value| !value.is_null() && !value.as_array().is_some_and(Vec::is_empty))
 }
 
 /// Whether `all` has each of `some`. Texts are looked up, because a group may have very many members.
@@ -154,6 +165,12 @@ impl Difference {
                 continue;
             }
             match (wanted.get(name), current.get(name)) {
+                _ if kind.exact && name == HAS_BEARER_TOKEN => {}
+                (own, theirs) if kind.exact => {
+                    if name == BEARER_TOKEN || own.and_then(exact_value) != theirs.and_then(exact_value) {
+                        found.differs.push(name.to_owned());
+                    }
+                }
                 (Some(Value::Object(own)), Some(Value::Object(theirs))) if is_section(own, theirs) => {
                     for inner in names(own, theirs) {
                         found.attribute(kind, Some(name), inner, (own.get(inner), theirs.get(inner)), described);

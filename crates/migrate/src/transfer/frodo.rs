@@ -271,7 +271,7 @@ fn section(contents: &mut Contents, realm: &str, member: &str, objects: &Object)
         section(contents, realm, "scriptedJwtIssuers", &issuers.collect());
         let of_body = body.get(kind.id).and_then(Value::as_str).filter(|own| !own.is_empty());
         let own = if kind.shape == Shape::Service { id.as_str() } else { of_body.unwrap_or(id) }.to_owned();
-        let item = Item { kind, realm: realm.to_owned(), subtype, id: own, body: body.clone(), notes: Vec::new() };
+        let item = Item::new(kind, realm.to_owned(), subtype, own, body.clone());
         match prepared(item) {
             Ok(item) => contents.items.push(item),
             Err(left) => contents.left.push(left),
@@ -326,7 +326,9 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, SkippedObject> {
         item.body.remove(*ignored);
     }
     let mut notes = Vec::new();
-    without_encrypted(&mut item.body, "", &mut notes);
+    if !item.kind.exact {
+        without_encrypted(&mut item.body, "", &mut notes);
+    }
     let left = |why: &str| SkippedObject {
         realm: item.realm.clone(),
         what: item.subtype.clone().unwrap_or_else(|| item.kind.name.to_owned()),

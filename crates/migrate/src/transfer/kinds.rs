@@ -52,6 +52,9 @@ pub struct Kind {
     pub ordered: bool,
     /// Whether an update resets missing attributes to their defaults.
     pub resets: bool,
+    /// Whether an update replaces the whole object, and the server rejects unknown members. Such objects are compared
+    /// without the tolerance that AM's objects need.
+    pub exact: bool,
     /// Whether the server supports `_action=schema` for this kind.
     pub described: bool,
     /// Whether ids are case-insensitive.
@@ -81,6 +84,7 @@ const BASE: Kind = Kind {
     id: "_id",
     ordered: false,
     resets: false,
+    exact: false,
     described: false,
     ignores_case: false,
     ignored: &[],
@@ -226,18 +230,6 @@ pub const KINDS: &[Kind] = &[
         ..BASE
     },
     Kind {
-        name: "policy",
-        member: "policy",
-        file: "policy",
-        entities: &["Policies"],
-        path: "policies",
-        replaced: &["actionValues/", "condition", "resourceAttributes"],
-        version: "protocol=1.0,resource=2.1",
-        id: "name",
-        ignored: STAMPS,
-        ..BASE
-    },
-    Kind {
         name: "agentGroup",
         member: "agentGroup",
         file: "agentGroup",
@@ -344,6 +336,38 @@ pub const KINDS: &[Kind] = &[
         ],
         ..BASE
     },
+    Kind {
+        name: "workloadIssuer",
+        member: "workloadIssuers",
+        file: "workloadIssuer",
+        path: "workload-issuers",
+        version: "protocol=1.0,resource=1.0",
+        exact: true,
+        ..BASE
+    },
+    Kind {
+        name: "api",
+        member: "apis",
+        file: "api",
+        path: "apis",
+        version: "protocol=1.0,resource=1.0",
+        exact: true,
+        ignored: &["name"],
+        ..BASE
+    },
+    // After APIs, which create the policy sets that some policies are in.
+    Kind {
+        name: "policy",
+        member: "policy",
+        file: "policy",
+        entities: &["Policies"],
+        path: "policies",
+        replaced: &["actionValues/", "condition", "resourceAttributes"],
+        version: "protocol=1.0,resource=2.1",
+        id: "name",
+        ignored: STAMPS,
+        ..BASE
+    },
 ];
 
 /// Nodes of journeys. In frodo's exports they are inside their journey.
@@ -384,6 +408,14 @@ impl Kind {
     /// Whether the objects of the top-level realm are those of the cluster. frodo has them beside the realms.
     pub fn is_of_cluster(&self) -> bool {
         matches!(self.member, "variable" | "secret" | "emailTemplate" | "nodeTypes")
+    }
+
+    /// Returns the type of the objects, if all have the same.
+    pub const fn fixed_subtype(&self) -> Option<&'static str> {
+        match self.subtype {
+            Subtype::Fixed(subtype) => Some(subtype),
+            Subtype::None | Subtype::OfBody => None,
+        }
     }
 
     /// Returns the position in the order of import.
@@ -439,6 +471,11 @@ mod tests {
             ("nodeTypes", "nodes"),
             ("script", "nodes"),
             ("user", "userGroup"),
+            ("application", "workloadIssuers"),
+            ("application", "apis"),
+            ("userGroup", "apis"),
+            ("policyset", "apis"),
+            ("apis", "policy"),
         ] {
             assert!(order(first).is_some() && order(first) < order(then), "{first} before {then}");
         }
@@ -449,7 +486,7 @@ mod tests {
         let item = |member: &str, subtype: Option<&str>, id: &str| {
             let kind = Kind::of_member(member).expect("a kind");
             let (subtype, id) = (subtype.map(str::to_owned), id.to_owned());
-            Item { kind, realm: "/alpha".into(), subtype, id, body: Default::default(), notes: Vec::new() }.path()
+            Item::new(kind, "/alpha".into(), subtype, id, Default::default()).path()
         };
         let alpha = "/realms/root/realms/alpha";
         assert_eq!(item("realm", None, "L2FscGhh"), "/global-config/realms/L2FscGhh");

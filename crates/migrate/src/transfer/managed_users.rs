@@ -23,7 +23,7 @@ pub fn take(realm: &str, exported: &mut Object) -> Option<Item> {
         }
     }
     let (realm, id) = (realm.to_owned(), SERVICE.to_owned());
-    (!body.is_empty()).then(|| Item { kind, realm, subtype: None, id, body, notes: Vec::new() })
+    (!body.is_empty()).then(|| Item::new(kind, realm, None, id, body))
 }
 
 /// Returns the settings for the active version of the terms.

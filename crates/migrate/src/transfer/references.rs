@@ -3,6 +3,7 @@
 //! The author of a file must not get at other data of the machine that reads it. So a value comes only from the directory
 //! or the variables that are meant for this, and goes only into an attribute for secrets.
 
+use super::{Kind, declarations::issuers::BEARER_TOKEN};
 use quorate_base::secret::{Secret, sounds_secret};
 use quorate_crest::Object;
 use serde_json::Value;
@@ -25,15 +26,21 @@ pub fn secret(name: &str, directory: Option<&Path>) -> Result<Secret, String> {
     env::var(&variable).map(Secret::new).map_err(|_| format!("set {variable}, or name a directory with --secrets"))
 }
 
+/// Whether an attribute holds a secret that the server stores encrypted or hashed.
+pub fn is_secret(kind: &Kind, attribute: &str) -> bool {
+    // Users choose the other names in these objects: a scope may be called `secret`, and its description is shown.
+    if kind.exact { attribute == BEARER_TOKEN } else { sounds_secret(attribute) }
+}
+
 /// Replaces all references in an object.
 ///
 /// # Errors
 /// The first reference that is misplaced or has no value.
-pub fn resolve(body: &mut Object, lookup: Lookup<'_>) -> Result<(), String> {
-    body.iter_mut().try_for_each(|(name, value)| resolve_in(name, value, lookup))
+pub fn resolve(kind: &Kind, body: &mut Object, lookup: Lookup<'_>) -> Result<(), String> {
+    body.iter_mut().try_for_each(|(name, value)| resolve_in(kind, name, value, lookup))
 }
 
-fn resolve_in(attribute: &str, value: &mut Value, lookup: Lookup<'_>) -> Result<(), String> {
+fn resolve_in(kind: &Kind, attribute: &str, value: &mut Value, lookup: Lookup<'_>) -> Result<(), String> {
     match value {
         Value::String(text) if text.contains(START) => {
             let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
@@ -41,7 +48,7 @@ fn resolve_in(attribute: &str, value: &mut Value, lookup: Lookup<'_>) -> Result<
             let name = name.filter(|name| name.bytes().all(is_plain) && !name.is_empty() && !name.starts_with('.'));
             let name =
                 name.ok_or_else(|| format!("{attribute}: write only {START}NAME}}, with letters, digits, - _ and ."))?;
-            if !sounds_secret(attribute) && attribute != "hashSalt" {
+            if !is_secret(kind, attribute) && attribute != "hashSalt" {
                 return Err(format!("{attribute} is not kept secret, so it cannot refer to the secret {name}"));
             }
             let secret = lookup(name).map_err(|why| format!("the secret {name} is missing: {why}"))?;
@@ -51,11 +58,11 @@ fn resolve_in(attribute: &str, value: &mut Value, lookup: Lookup<'_>) -> Result<
             secret.expose().clone_into(text);
             Ok(())
         }
-        Value::Array(items) => items.iter_mut().try_for_each(|item| resolve_in(attribute, item, lookup)),
-        Value::Object(wrapped) if wrapped.contains_key("inherited") => {
-            wrapped.values_mut().try_for_each(|inner| resolve_in(attribute, inner, lookup))
+        Value::Array(items) => items.iter_mut().try_for_each(|item| resolve_in(kind, attribute, item, lookup)),
+        Value::Object(wrapped) if kind.exact || wrapped.contains_key("inherited") => {
+            wrapped.values_mut().try_for_each(|inner| resolve_in(kind, attribute, inner, lookup))
         }
-        Value::Object(members) => resolve(members, lookup),
+        Value::Object(members) => resolve(kind, members, lookup),
         _ => Ok(()),
     }
 }
@@ -72,7 +79,7 @@ mod tests {
             _ => Err("set it".to_owned()),
         };
         let mut body = body.as_object().cloned().expect("an object");
-        resolve(&mut body, &lookup).map(|()| body.into())
+        resolve(Kind::of_member("application").expect("a kind"), &mut body, &lookup).map(|()| body.into())
     }
 
     #[test]

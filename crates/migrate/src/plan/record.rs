@@ -1,0 +1,144 @@
+//! Record of applied objects. It decides which objects count as removed from the files, and so what `--prune` deletes.
+//!
+//! Exports describe a whole realm. Declarations describe only their own objects, so that teams can share a realm: they
+//! are recorded under their *source*, and a run considers only its own sources. An object belongs to whichever applied it
+//! last, except for a client, which several sources may declare.
+
+use crate::transfer::{Item, Kind, Realm, Shape};
+use quorate_app::state::{
+    applied::{LastApply, ObjectIds},
+    principal::user_id,
+};
+use quorate_crest::Object;
+use serde_json::{Value, json};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    path::{self, Path, PathBuf},
+};
+
+/// Source under which objects are recorded; `None` for files that describe the whole realm.
+type Owner = Option<String>;
+
+/// Paths on the command line, with the names of their sources.
+#[derive(Clone, Debug, Default)]
+pub struct Scope(Vec<(PathBuf, String)>);
+
+impl Scope {
+    /// Creates the scope of `paths`. Without a `name` for all of them, each is named by its absolute path.
+    pub fn new(paths: &[PathBuf], name: Option<&str>) -> Self {
+        Self(paths.iter().map(|path| (path.clone(), name.map_or_else(|| absolute(path), str::to_owned))).collect())
+    }
+
+    fn source_of(&self, item: &Item) -> Option<String> {
+        let file = &item.origin.as_ref()?.file;
+        self.0.iter().find(|(path, _)| file.starts_with(path)).map(|(_, name)| name.clone())
+    }
+}
+
+/// Returns an absolute path. A symbolic link at its end stays, because the target of a mounted file changes.
+fn absolute(path: &Path) -> String {
+    let path = path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    let resolved = match path.parent().zip(path.file_name()) {
+        Some((parent, name)) => parent.canonicalize().map(|parent| parent.join(name)),
+        None => path.canonicalize(),
+    };
+    resolved.unwrap_or(path).display().to_string()
+}
+
+/// Object that was applied before and is no longer in the files.
+pub struct Removed {
+    /// The object, without content.
+    pub item: Item,
+    /// Whether other files still have it.
+    pub is_shared: bool,
+    owners: Vec<Owner>,
+}
+
+/// Objects of a realm by their owner. No entry is empty.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Record(BTreeMap<Owner, ObjectIds>);
+
+/// Returns the kind and the id of an object in the record; `None` for kinds that are never deleted.
+fn entry(item: &Item) -> Option<(String, String)> {
+    if matches!(item.kind.shape, Shape::Realm | Shape::Singleton) || item.kind.member == "secret" {
+        return None;
+    }
+    let kind = item.subtype.iter().fold(item.kind.member.to_owned(), |member, subtype| format!("{member}/{subtype}"));
+    Some((kind, if item.kind.ignores_case { user_id(&item.id) } else { item.id.clone() }))
+}
+
+impl Record {
+    /// Returns the record of the last apply.
+    pub fn of(last: Option<&LastApply>) -> Self {
+        let Some(LastApply { objects, sources, .. }) = last else { return Self::default() };
+        let sources = sources.iter().map(|(name, objects)| (Some(name.clone()), objects.clone()));
+        Self(sources.chain([(None, objects.clone())]).filter(|(_, objects)| !objects.is_empty()).collect())
+    }
+
+    /// Replaces the objects of `scope`, and those of the whole realm if `is_whole`, by `items`. Returns the objects that
+    /// they no longer have, in the order of deletion.
+    pub fn replace(&mut self, realm: &Realm, items: &[Item], scope: &Scope, is_whole: bool) -> Vec<Removed> {
+        let owners = scope.0.iter().map(|(_, name)| Some(name.clone())).chain(is_whole.then_some(None));
+        let mut former: BTreeMap<(String, String), Vec<Owner>> = BTreeMap::new();
+        for owner in owners {
+            for (kind, ids) in self.0.remove(&owner).unwrap_or_default() {
+                ids.into_iter().for_each(|id| former.entry((kind.clone(), id)).or_default().push(owner.clone()));
+            }
+        }
+        for item in items {
+            let Some(entry) = entry(item) else { continue };
+            former.remove(&entry);
+            if item.kind.member != "application" {
+                self.release(&entry);
+            }
+            self.add(scope.source_of(item).filter(|_| !is_whole), entry);
+        }
+        let removed = former.into_iter().filter_map(|((kind, id), owners)| {
+            let is_shared = self.0.values().any(|objects| objects.get(&kind).is_some_and(|ids| ids.contains(&id)));
+            let (member, subtype) =
+                kind.split_once('/').map_or((kind.as_str(), None), |(one, other)| (one, Some(other)));
+            let item =
+                Item::new(Kind::of_member(member)?, realm.clone(), subtype.map(str::to_owned), id, Object::new());
+            Some(Removed { item, is_shared, owners })
+        });
+        let mut removed: Vec<Removed> = removed.collect();
+        removed.sort_by_cached_key(|removed| Reverse(removed.item.kind.order()));
+        removed
+    }
+
+    /// Puts a removed object back.
+    pub fn keep(&mut self, removed: &Removed) {
+        let Some(entry) = entry(&removed.item) else { return };
+        removed.owners.iter().for_each(|owner| self.add(owner.clone(), entry.clone()));
+    }
+
+    fn add(&mut self, owner: Owner, (kind, id): (String, String)) {
+        self.0.entry(owner).or_default().entry(kind).or_default().insert(id);
+    }
+
+    /// Removes an object from all owners.
+    fn release(&mut self, (kind, id): &(String, String)) {
+        self.0.retain(|_, objects| {
+            if objects.get_mut(kind).is_some_and(|ids| ids.remove(id) && ids.is_empty()) {
+                objects.remove(kind);
+            }
+            !objects.is_empty()
+        });
+    }
+
+    /// Returns a remark for `--prune` if there are objects that it does not consider.
+    pub fn remark(&self, scope: &Scope, is_whole: bool) -> Option<String> {
+        let own: BTreeSet<&str> = scope.0.iter().map(|(_, name)| name.as_str()).collect();
+        let is_other = |owner: &Owner| owner.as_deref().map_or(!is_whole, |name| !own.contains(name));
+        let others = self.0.keys().filter(|owner| is_other(owner)).count();
+        (others > 0).then(|| format!("--prune leaves out what was applied from other sources ({others}): see --source"))
+    }
+
+    /// Returns the content of the request that stores the record.
+    pub fn to_json(&self) -> Value {
+        let sources: BTreeMap<&String, &ObjectIds> =
+            self.0.iter().filter_map(|(owner, objects)| Some((owner.as_ref()?, objects))).collect();
+        json!({"objects": self.0.get(&None).cloned().unwrap_or_default(), "sources": sources})
+    }
+}

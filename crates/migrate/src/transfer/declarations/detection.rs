@@ -1,0 +1,90 @@
+//! Tells declarations from exports, and from unrelated files in the same directory, such as those of CI or Compose.
+//!
+//! A document with a misspelled or missing top-level key is recognized by its fields, so that it gets an error instead of
+//! being skipped.
+
+use super::{SECTIONS, clients};
+use crate::transfer::{Kind, amster};
+use quorate_crest::Object;
+use serde_json::Value;
+
+/// Fields of APIs and workload issuers.
+const FIELDS: [&str; 14] = [
+    "access",
+    "bearerToken",
+    "ca",
+    "clients",
+    "description",
+    "introspectors",
+    "issuer",
+    "jwkSet",
+    "jwksUri",
+    "resources",
+    "routes",
+    "scopes",
+    "tokenFormat",
+    "tokenLifetime",
+];
+
+/// Sets of fields that unrelated files are unlikely to have without others.
+const TYPICAL: [&[&str]; 5] = [&["scopes"], &["issuer", "clients"], &["secret"], &["grantTypes"], &["redirectUris"]];
+
+/// Whether a document is meant as a declaration.
+pub fn is_declaration(document: &Object) -> bool {
+    document.iter().any(|(key, value)| match value {
+        // Other tools have lists of clients.
+        Value::Array(_) if key == "clients" => document.len() == 1,
+        _ if is_section(key) => true,
+        Value::Object(members) => is_object(members) || members.values().filter_map(Value::as_object).any(is_object),
+        _ => false,
+    })
+}
+
+/// Whether a JSON file has a member that only exports have. They may contain APIs and workload issuers, too.
+pub fn is_export(document: &Object) -> bool {
+    let is_of_export = |key: &str| matches!(key, "meta" | "global") || Kind::of_member(key).is_some();
+    amster::is_one(document)
+        || document.iter().any(|(key, value)| value.is_object() && is_of_export(key) && !is_section(key))
+}
+
+/// Whether a text that cannot be parsed has a top-level key of a declaration.
+pub fn has_section(text: &str) -> bool {
+    text.lines().filter_map(|line| line.split_once(':')).any(|(key, _)| is_section(key.trim_matches(['"', '\''])))
+}
+
+fn is_section(key: &str) -> bool {
+    SECTIONS.iter().any(|(known, _)| *known == key)
+}
+
+/// Whether these are the fields of an API, a workload issuer or a short client.
+fn is_object(fields: &Object) -> bool {
+    let is_known = |name: &String| FIELDS.contains(&name.as_str()) || clients::FIELDS.contains(&name.as_str());
+    fields.keys().all(is_known) && TYPICAL.iter().any(|names| names.iter().all(|name| fields.contains_key(*name)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::transfer::yaml;
+
+    #[test]
+    fn declarations_are_told_from_other_files() {
+        for (text, expected) in [
+            ("apis:", true),
+            ("{realm: alpha, clients: {orders: }}", true),
+            ("clients: [orders]", true),
+            ("api: {stock: {scopes: [read]}}", true),
+            ("stock: {scopes: [read]}", true),
+            ("client: {orders: {secret: x}}", true),
+            ("workloadIssuer: {k8s: {issuer: x, clients: []}}", true),
+            ("{api: {dashboard: true}, entryPoints: {web: {address: x}}}", false),
+            ("{server: {port: 1}, clients: [{url: x}]}", false),
+            ("services: {web: {image: x}}", false),
+            ("outputs: {version: {description: x}}", false),
+            ("securityDefinitions: {oauth: {type: oauth2, scopes: {}}}", false),
+        ] {
+            let document = yaml::documents(text).expect(text)[0].to_json();
+            assert_eq!(is_declaration(document.as_object().expect(text)), expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,38 @@
+//! Workload issuers in files: the types of their values, and their write-only bearer token.
+
+use super::{InvalidField, invalid, to_number};
+use crate::transfer::yaml::Node;
+use quorate_crest::Object;
+use serde_json::Value;
+
+/// Write-only member.
+pub const BEARER_TOKEN: &str = "bearerToken";
+
+/// Read-only member that is `true` if the server has a bearer token.
+pub const HAS_BEARER_TOKEN: &str = "hasBearerToken";
+
+/// Converts the fields that are numbers. `node` is the issuer in its file.
+///
+/// # Errors
+/// If the type of a claim is ambiguous. Claims match only with their type, and platforms differ: GitHub sends ids and
+/// flags as strings.
+pub(super) fn convert(body: &mut Object, node: Option<&Node>) -> Result<(), InvalidField> {
+    to_number(body, "jwksCacheTimeout");
+    to_number(body, "jwkStoreCacheMissCacheTime");
+    for (index, binding) in body.get("clients").and_then(Value::as_array).into_iter().flatten().enumerate() {
+        let claims = node.and_then(|node| node.get("clients")?.at(index)?.get("claims"));
+        for (name, value) in binding["claims"].as_object().into_iter().flatten() {
+            let is_ambiguous = claims.and_then(|claims| claims.get(name)).is_some_and(Node::is_ambiguous);
+            let Some(text) = value.as_str().filter(|_| is_ambiguous) else { continue };
+            let (kind, tag) = if matches!(text, "true" | "false") { ("boolean", "bool") } else { ("number", "int") };
+            let problem = format!("write \"{text}\" if the token has a string, or !!{tag} {text} if it has a {kind}");
+            return invalid(&format!("clients[{index}].claims.{name}"), problem);
+        }
+    }
+    Ok(())
+}
+
+/// Whether an issuer was exported from a server that had a bearer token, and the token was not added to the file.
+pub fn lacks_token(body: &Object) -> bool {
+    body.get(HAS_BEARER_TOKEN) == Some(&Value::Bool(true)) && !body.contains_key(BEARER_TOKEN)
+}
