@@ -29,11 +29,16 @@ fn default_output_shows_the_main_use_case_on_one_screen() {
 
     let mut rest = lines.iter();
     for step in [
+        "✓ The API stock is declared",
         "✓ orders gets a token from node 1",
-        "✓ stock verifies the token on node 2",
+        "✓ orders requests the scope write, and gets 400",
+        "✓ The gateway endpoint on node 2 accepts the token",
         "✓ The leader, node",
-        "✓ orders revokes that token",
-        "✓ stock rejects the token",
+        "✓ The rule is removed",
+        "✓ orders revokes the token",
+        "✓ The user ada signs in",
+        "✓ By token exchange",
+        "✓ AM's scripts decide too",
         "Every step held",
         "Ctrl-C",
     ] {
@@ -42,17 +47,23 @@ fn default_output_shows_the_main_use_case_on_one_screen() {
 }
 
 #[test]
-fn verbose_output_shows_that_the_called_api_introspects() {
+fn verbose_output_shows_the_requests_of_the_gateway_and_the_api() {
     let _ports = PORTS.lock().unwrap_or_else(PoisonError::into_inner);
     let demo = plain_command().args(["demo", "--exit", "--verbose"]).output().expect("runs");
     let output = stdout(&demo);
     assert!(demo.status.success(), "{output}\n{}", stderr(&demo));
     assert!(!output.contains("am-introspect-all-tokens"), "{output}");
+    assert!(!output.contains("validateScopePluginType"), "{output}");
 
-    let by_stock = |request: &&str| {
-        ["/introspect'", "token=$TOKEN\"", "client_secret=$STOCK_SECRET"].iter().all(|part| request.contains(part))
+    let requests_with = |parts: &[&str]| -> Vec<&str> {
+        output.split("\n  curl ").filter(|request| parts.iter().all(|part| request.contains(part))).collect()
     };
-    let mut introspections = output.split("\n  curl ").filter(by_stock);
-    assert!(introspections.next().is_some_and(|first| first.contains(r#""active": true"#)), "{output}");
-    assert!(introspections.last().is_some_and(|last| last.contains(r#""active": false"#)), "{output}");
+    let introspections = requests_with(&["/introspect'", "token=$TOKEN\"", "client_secret=$STOCK_SECRET"]);
+    assert!(matches!(introspections[..], [only] if only.contains(r#""active": true"#)), "{output}");
+
+    let checks = requests_with(&["/apis/stock/forward-auth'", "Bearer $TOKEN\""]);
+    let statuses: Vec<&str> = checks.iter().filter_map(|check| check.split_once("→ ")?.1.get(..3)).collect();
+    // GET and DELETE; without the leader; without the rule; with the rule again; after the revocation.
+    assert_eq!(statuses.join(" "), "200 403 200 200 401 401 401 200 200 200 401 401 401", "{output}");
+    assert!(checks[0].contains("x-auth-client: orders"), "{output}");
 }

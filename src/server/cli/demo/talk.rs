@@ -6,7 +6,7 @@ use std::io::{IsTerminal, Write};
 use std::time::{Duration, Instant};
 
 use hyper::Method;
-use hyper::header::{CONTENT_TYPE, LOCATION};
+use hyper::header::{CONTENT_TYPE, HeaderMap};
 use serde_json::Value;
 
 use super::Broken;
@@ -25,6 +25,8 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 const TRY_AGAIN: Duration = Duration::from_millis(10);
 /// Maximum length of the line shown for a brief response, in characters.
 const BRIEF: usize = 160;
+/// Response headers that are shown.
+const SHOWN_HEADERS: [&str; 5] = ["location", "www-authenticate", "x-auth-subject", "x-auth-client", "x-auth-scope"];
 
 /// HTTP request.
 #[derive(Clone)]
@@ -92,7 +94,7 @@ pub(super) struct DemoResponse {
     pub(super) status: u16,
     /// `Null` if the body is not JSON.
     pub(super) body: Value,
-    pub(super) location: Option<String>,
+    headers: HeaderMap,
     took: Duration,
 }
 
@@ -106,11 +108,15 @@ impl DemoResponse {
         self.body.get(name).cloned().unwrap_or_default()
     }
 
+    pub(super) fn header(&self, name: &str) -> Option<&str> {
+        self.headers.get(name)?.to_str().ok()
+    }
+
     fn kept(&self, part: Kept) -> Option<String> {
         let found = match part {
             Kept::Member(name) => self.text(name).map(str::to_owned),
             Kept::Query(name) => {
-                let url = url::Url::parse(self.location.as_deref()?).ok()?;
+                let url = url::Url::parse(self.header("location")?).ok()?;
                 url.query_pairs().find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
             }
         };
@@ -206,9 +212,9 @@ impl Talk {
         let began = Instant::now();
         let response = self.client.send(call.method.clone(), &call.url, &call.headers, &call.body, timeout).await;
         let response = response.map_err(|cause| Broken::Request { request: call.url.clone(), cause })?;
-        let location = response.headers().get(LOCATION).and_then(|value| value.to_str().ok()).map(str::to_owned);
         let body = serde_json::from_slice(response.body()).unwrap_or_default();
-        Ok(DemoResponse { status: response.status().as_u16(), body, location, took: began.elapsed() })
+        let (status, headers) = (response.status().as_u16(), response.headers().clone());
+        Ok(DemoResponse { status, body, headers, took: began.elapsed() })
     }
 
     /// Formats a request as a curl command, with line continuations as in AM's documentation.
@@ -266,8 +272,10 @@ impl Talk {
             timing.push_str(&format!(", after {in_vain} tries that found no leader"));
         }
         line!("  {} {timing}", self.paint("2", "→"));
-        if let Some(location) = &answer.location {
-            line!("    location: {}", self.masked(location));
+        for name in SHOWN_HEADERS {
+            if let Some(value) = answer.header(name) {
+                line!("    {name}: {}", self.masked(value));
+            }
         }
         if answer.body.is_null() {
             return;
@@ -370,6 +378,7 @@ fn single_quoted(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use hyper::header::{HeaderValue, LOCATION};
 
     fn talk() -> Talk {
         let mut talk = Talk::new(true);
@@ -410,7 +419,7 @@ mod tests {
         let answer = DemoResponse {
             status: 302,
             body: Value::Null,
-            location: Some("https://rp/cb?code=a%2Bb&iss=x".into()),
+            headers: HeaderMap::from_iter([(LOCATION, HeaderValue::from_static("https://rp/cb?code=a%2Bb&iss=x"))]),
             took: Duration::ZERO,
         };
         assert_eq!(answer.kept(Kept::Query("code")).as_deref(), Some("a+b"));

@@ -1,17 +1,19 @@
 //! Alice lets Bob act for her: a policy says so, and a service exchanges their tokens (RFC 8693).
 
-use super::{Application, POLICIES, REDIRECT_URI, Story, USERS, in_realm, set};
+use super::{CLIENTS, POLICIES, REDIRECT_URI, Story, set};
 use crate::server::cli::demo::{
     Broken,
     nodes::random,
-    talk::{Call, DemoResponse, Kept},
+    talk::{Call, DemoResponse},
 };
 use hyper::Method;
 use quorate_oauth2::settings::grant_type::GrantType;
 use serde_json::{Value, json};
 
-/// Application to which people sign in.
-const PORTAL: Application = Application { client: "portal", secret: "PORTAL_SECRET", scope: "invoices" };
+/// Application to which the users sign in.
+const PORTAL: &str = "portal";
+/// Scope that it requests.
+const SCOPE: &str = "invoices";
 /// Service that works for them.
 const SERVICE: &str = "accounting";
 
@@ -31,70 +33,52 @@ impl Story<'_> {
         }
         let portal = json!({
             "coreOAuth2ClientConfig": {"userpassword": self.talk.kept("PORTAL_SECRET")?,
-                "redirectionUris": set(json!([REDIRECT_URI])), "scopes": set(json!([PORTAL.scope]))},
+                "redirectionUris": set(json!([REDIRECT_URI])), "scopes": set(json!([SCOPE]))},
             "advancedOAuth2ClientConfig": {"tokenEndpointAuthMethod": set("client_secret_post"),
                 "mayActClients": set(json!([SERVICE]))},
         });
         let service = json!({
             "coreOAuth2ClientConfig": {"userpassword": self.talk.kept("SERVICE_SECRET")?,
-                "scopes": set(json!([PORTAL.scope]))},
+                "scopes": set(json!([SCOPE]))},
             "advancedOAuth2ClientConfig": {"tokenEndpointAuthMethod": set("client_secret_post"),
                 "grantTypes": set(json!([EXCHANGE]))},
             "overrideOAuth2ClientConfig": {"providerOverridesEnabled": true, "usePolicyEngineForScope": true},
         });
-        for (node, id, client) in [(1, PORTAL.client, portal), (2, SERVICE, service)] {
-            let path = in_realm(&format!("realm-config/agents/OAuth2Client/{id}"));
-            let put = self.admin(Method::PUT, node, &path, "protocol=2.1,resource=1.0")?.json(client).brief();
-            let answer = self.talk.send(put).await?;
-            self.talk.must(&format!("node {node} knows client {id}"), matches!(answer.status, 200 | 201))?;
-        }
-        for (name, password) in [("alice", "ALICE_PASSWORD"), ("bob", "BOB_PASSWORD")] {
-            let user = json!({"username": name, "userpassword": self.talk.kept(password)?,
-                "mail": format!("{name}@example.com")});
-            self.create(3, &USERS, user).await?;
-        }
+        self.put(1, &CLIENTS, PORTAL, portal).await?;
+        self.put(2, &CLIENTS, SERVICE, service).await?;
+        self.create_user(3, "alice", "ALICE_PASSWORD").await?;
+        self.create_user(3, "bob", "BOB_PASSWORD").await?;
         self.create(1, &POLICIES, acting_for_alice("bob")).await?;
 
-        self.sign_in(&PORTAL, "alice", ["ALICE_PASSWORD", "ALICE_SSO", "ALICE_CODE", "ALICE_TOKEN"]).await?;
-        self.sign_in(&PORTAL, "bob", ["BOB_PASSWORD", "BOB_SSO", "BOB_CODE", "BOB_TOKEN"]).await?;
+        self.sign_in(PORTAL, SCOPE, "alice", ["ALICE_PASSWORD", "ALICE_SSO", "ALICE_CODE", "ALICE_TOKEN"]).await?;
+        self.sign_in(PORTAL, SCOPE, "bob", ["BOB_PASSWORD", "BOB_SSO", "BOB_CODE", "BOB_TOKEN"]).await?;
 
-        let answer = self.exchange(2).await?;
-        self.talk.must("the service got a token", answer.status == 200 && self.talk.kept("ACTING_TOKEN").is_ok())?;
-        let answer = self.acting(3).await?;
-        self.holds(&answer, "sub", json!("alice"));
-        self.holds(&answer, "act", json!({"sub": "bob"}));
-        self.holds(&answer, "client_id", json!(SERVICE));
-        self.holds(&answer, "scope", json!(PORTAL.scope));
+        self.get_token(self.exchange_request(2)?, "ACTING_TOKEN").await?;
+        let response = self.acting(3).await?;
+        self.holds(&response, "sub", json!("alice"));
+        self.holds(&response, "act", json!({"sub": "bob"}));
+        self.holds(&response, "client_id", json!(SERVICE));
+        self.holds(&response, "scope", json!(SCOPE));
 
-        self.talk.note("the policy now names somebody else: no node lets Bob act any more");
-        let path = in_realm("policies/for-alice");
-        let put =
-            self.admin(Method::PUT, 3, &path, "protocol=1.0,resource=2.1")?.json(acting_for_alice("carol")).brief();
-        let answer = self.talk.send(put).await?;
-        self.talk.must("the policy is changed", answer.status == 200)?;
+        self.talk.note("the policy now names another user: no node lets Bob act any more");
+        self.put(3, &POLICIES, "for-alice", acting_for_alice("carol")).await?;
         for node in [1, 2, 3] {
-            let answer = self.exchange(node).await?;
-            self.talk.check(&format!("node {node} refuses"), answer.status == 400);
+            let response = self.talk.send(self.exchange_request(node)?).await?;
+            self.talk.check(&format!("node {node} rejects the exchange"), response.status == 400);
         }
 
-        self.talk.note("Alice's token is revoked, and with it what came of it");
-        let revoke = Call::new(Method::POST, self.oauth2(1, "token/revoke")?).form([
-            ("token", &self.talk.kept("ALICE_TOKEN")?),
-            ("client_id", PORTAL.client),
-            ("client_secret", &self.talk.kept(PORTAL.secret)?),
-        ]);
-        let answer = self.talk.send(revoke).await?;
-        self.talk.must("node 1 revoked Alice's token", answer.status == 200)?;
+        self.talk.note("Alice's token is revoked, and with it the token that it was exchanged for");
+        self.revoke(1, "ALICE_TOKEN", PORTAL).await?;
         for node in [1, 2, 3] {
-            let answer = self.acting(node).await?;
-            self.active_on(node, &answer, "the token with which Bob acted", false);
+            let response = self.acting(node).await?;
+            self.holds(&response, "active", json!(false));
         }
         self.talk.step("By token exchange, bob acts for alice until her token is revoked");
         Ok(())
     }
 
-    async fn exchange(&mut self, node: u64) -> Result<DemoResponse, Broken> {
-        let exchange = Call::new(Method::POST, self.oauth2(node, "access_token")?).form([
+    fn exchange_request(&self, node: u64) -> Result<Call, Broken> {
+        Ok(Call::new(Method::POST, self.oauth2(node, "access_token")?).form([
             ("grant_type", EXCHANGE),
             ("subject_token", &self.talk.kept("ALICE_TOKEN")?),
             ("subject_token_type", ACCESS_TOKEN),
@@ -102,11 +86,10 @@ impl Story<'_> {
             ("actor_token_type", ACCESS_TOKEN),
             ("client_id", SERVICE),
             ("client_secret", &self.talk.kept("SERVICE_SECRET")?),
-        ]);
-        self.talk.send(exchange.keep(Kept::Member("access_token"), "ACTING_TOKEN")).await
+        ]))
     }
 
-    /// Looks at the token with which the service acts.
+    /// Introspects the token with which the service acts.
     async fn acting(&mut self, node: u64) -> Result<DemoResponse, Broken> {
         let introspect = Call::new(Method::POST, self.oauth2(node, "introspect")?).form([
             ("token", &self.talk.kept("ACTING_TOKEN")?),
@@ -121,7 +104,7 @@ impl Story<'_> {
 fn acting_for_alice(actor: &str) -> Value {
     json!({
         "name": "for-alice", "active": true, "applicationName": "oauth2Scopes", "resourceTypeUuid": SCOPES,
-        "resources": [PORTAL.scope], "actionValues": {"GRANT": true},
+        "resources": [SCOPE], "actionValues": {"GRANT": true},
         "subject": {"type": "JwtClaim", "claimName": "sub", "claimValue": "alice"},
         "resourceAttributes": [{"type": "Static", "propertyName": "allowedActors", "propertyValues": [actor]}],
     })
