@@ -77,7 +77,7 @@ fn commands_print_what_their_page_shows() {
     let sections = ["start", "concepts", "guides", "operations"];
     let mut pages: Vec<_> = sections.iter().flat_map(|section| pages(&root().join("docs").join(section))).collect();
     // The two tours start their own clusters, and have their own tests.
-    pages.retain(|page| !page.ends_with("quickstart.md") && !page.ends_with("console-tour.md"));
+    pages.retain(|page| !page.ends_with("rest-tour.md") && !page.ends_with("console-tour.md"));
     pages.retain(|page| page.to_string_lossy().contains(&wanted));
     assert!(!pages.is_empty(), "no page matches MANUAL_PAGE");
     let found: Vec<String> = thread::scope(|scope| {

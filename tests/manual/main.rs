@@ -4,8 +4,8 @@ mod guides;
 mod links;
 #[path = "../harness/ports.rs"]
 mod ports;
-mod quickstart;
 mod reference;
+mod rest_tour;
 
 use std::{
     env, fs,

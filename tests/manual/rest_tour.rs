@@ -14,7 +14,7 @@ curl() {
 
 #[test]
 fn the_quickstart_works_as_it_is_written() {
-    let page = fs::read_to_string(root().join("docs/start/quickstart.md")).expect("the page");
+    let page = fs::read_to_string(root().join("docs/start/rest-tour.md")).expect("the page");
     let blocks: Vec<&str> = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
     let mut script = format!("{CURL}{}", blocks.join("\n"));
     for port in [8080, 8082, 8083, 8091, 8092, 8093] {
