@@ -6,11 +6,14 @@
 #   bench/run.sh --quick                 about a minute, to see that it works
 #   bench/run.sh --quorate PATH …        another binary than target/release/quorate
 #   bench/run.sh --help                  all flags
+#   bench/run.sh apis [BINARY] …         instead: tokens and gateway checks of declared APIs (apis.mjs; needs node and wrk)
 #
 # Debian packages that are missing are installed (as root; their services are not started). Results go to
 # bench/target/results/ as JSON lines and Markdown.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
+
+if [ "${1-}" = apis ]; then exec "$here/apis.mjs" "${@:2}"; fi
 
 missing=()
 command -v etcd >/dev/null || missing+=(etcd-server)
