@@ -23,7 +23,7 @@ const SEPARATOR: &str = "== next block ==";
 const THREADS: usize = 2;
 
 /// Returns the `sh` blocks of a page, each with the output that the page shows for it.
-fn examples(page: &str) -> Vec<(String, &str)> {
+pub fn examples(page: &str) -> Vec<(String, &str)> {
     let pieces: Vec<&str> = page.split("```").collect();
     let example = |at: usize| {
         let commands = pieces[at].strip_prefix("sh\n")?;
@@ -48,6 +48,12 @@ fn is_shown_as(printed: &str, shown: &str) -> bool {
 
 /// Runs the commands of a page, and describes what differs from the page.
 fn differences(page: &Path) -> Vec<String> {
+    let (dir, address) = (TempDir::new().expect("a directory"), format!("127.0.0.1:{}", free_port()));
+    differences_in(dir.path(), page, |script| script.replace("127.0.0.1:8080", &address))
+}
+
+/// Like [`differences`], in `dir`. `with_free_ports` replaces the addresses in the commands.
+pub fn differences_in(dir: &Path, page: &Path, with_free_ports: impl Fn(&str) -> String) -> Vec<String> {
     let text = fs::read_to_string(page).expect("the page");
     let examples = examples(&text);
     if examples.is_empty() {
@@ -55,8 +61,7 @@ fn differences(page: &Path) -> Vec<String> {
     }
     let blocks = examples.iter().map(|(commands, _)| format!("echo '{SEPARATOR}'\n{commands}\n"));
     let script = format!("{START_NODE}{}", blocks.collect::<String>());
-    let (dir, address) = (TempDir::new().expect("a directory"), format!("127.0.0.1:{}", free_port()));
-    let run = bash(&script.replace("127.0.0.1:8080", &address), dir.path()).output().expect("bash");
+    let run = bash(&with_free_ports(&script), dir).output().expect("bash");
     let output = String::from_utf8_lossy(&run.stdout);
     let mut found = Vec::new();
     for ((commands, shown), printed) in examples.iter().zip(output.split(SEPARATOR).skip(1)) {
@@ -76,8 +81,8 @@ fn commands_print_what_their_page_shows() {
     let wanted = env::var("MANUAL_PAGE").unwrap_or_default();
     let sections = ["start", "concepts", "guides", "operations"];
     let mut pages: Vec<_> = sections.iter().flat_map(|section| pages(&root().join("docs").join(section))).collect();
-    // The two tours start their own clusters, and have their own tests.
-    pages.retain(|page| !page.ends_with("rest-tour.md") && !page.ends_with("console-tour.md"));
+    // These have their own tests: the tours start clusters, and the quickstart needs a gateway.
+    pages.retain(|page| !["rest-tour.md", "console-tour.md", "quickstart.md"].iter().any(|name| page.ends_with(name)));
     pages.retain(|page| page.to_string_lossy().contains(&wanted));
     assert!(!pages.is_empty(), "no page matches MANUAL_PAGE");
     let found: Vec<String> = thread::scope(|scope| {

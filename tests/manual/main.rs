@@ -4,6 +4,7 @@ mod guides;
 mod links;
 #[path = "../harness/ports.rs"]
 mod ports;
+mod quickstart;
 mod reference;
 mod rest_tour;
 

@@ -1,4 +1,4 @@
-//! The commands of the quickstart work as they are written.
+//! The commands of the tour of the REST API work as they are written.
 
 use crate::{bash, ports::free_port, root};
 use serde_json::Value;
@@ -13,7 +13,7 @@ curl() {
 "#;
 
 #[test]
-fn the_quickstart_works_as_it_is_written() {
+fn the_tour_works_as_it_is_written() {
     let page = fs::read_to_string(root().join("docs/start/rest-tour.md")).expect("the page");
     let blocks: Vec<&str> = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
     let mut script = format!("{CURL}{}", blocks.join("\n"));
