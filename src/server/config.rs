@@ -17,6 +17,7 @@
 //! | server-side scripts                     | [`scripts`]     |
 //! | outgoing mail                           | [`mail`]        |
 //! | LDAP directories                        | [`directories`] |
+//! | the node's Kubernetes cluster           | `kubernetes`    |
 //! | scheduled backups                       | [`backups`]     |
 //! | traces of requests                      | [`traces`]      |
 
@@ -24,6 +25,7 @@ mod auditing;
 pub mod backups;
 pub mod bounds;
 pub mod directories;
+mod kubernetes;
 pub mod mail;
 mod members;
 pub mod peers;
@@ -37,7 +39,11 @@ pub mod tls;
 pub mod traces;
 
 use quorate_app::{
-    app::{login_limits::AttemptLimits, rules, site::Compat},
+    app::{
+        login_limits::AttemptLimits,
+        rules,
+        site::{Compat, OwnKubernetes},
+    },
     audit,
 };
 use quorate_base::telemetry::log::{Log, LogFormat};
@@ -109,6 +115,8 @@ pub struct Config {
     pub mail: Mail,
     /// Settings for LDAP directories.
     pub directories: Directories,
+    /// The Kubernetes cluster whose keys the node fetches with its service account; `None` if there is none.
+    pub kubernetes: Option<OwnKubernetes>,
     /// Scheduled backups; `None` if there are none.
     pub backups: Option<Backups>,
     /// Traces of requests; `None` if there are none.
@@ -187,6 +195,7 @@ impl Config {
         let scripts = Scripts::read(reader);
         let mail = Mail::read(reader);
         let directories = Directories::read(reader);
+        let kubernetes = kubernetes::read(reader);
         let backups = Backups::read(reader, data_dir.as_deref());
         let traces = Traces::read(reader);
         let decisions = decisions(reader);
@@ -222,6 +231,7 @@ impl Config {
             scripts: scripts?,
             mail: mail?,
             directories: directories?,
+            kubernetes: kubernetes?,
             backups: backups?,
             traces: traces?,
             decisions: decisions?,

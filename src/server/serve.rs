@@ -219,6 +219,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
             base_url_from_request: config.site.base_url_from_request,
             console: config.site.console,
             compat: config.compat,
+            kubernetes: config.kubernetes.clone(),
         },
         audit_process: host::random_id(),
         audit_counter: AtomicU64::new(1),

@@ -52,6 +52,7 @@ mod tokeninfo;
 mod uma;
 mod user_policies;
 mod userinfo;
+mod workloads;
 
 use crate::support::{
     Options, Request, Response, TestServer,

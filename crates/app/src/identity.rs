@@ -14,3 +14,4 @@ pub mod request_filter;
 pub mod sessions;
 pub mod software_statement;
 pub mod transactions;
+pub mod workloads;

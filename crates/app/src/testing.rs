@@ -118,6 +118,7 @@ pub fn site_settings() -> SiteSettings {
         base_url_from_request: false,
         console: true,
         compat: Default::default(),
+        kubernetes: None,
     }
 }
 

@@ -23,6 +23,7 @@ pub const ACTION: &str = "history";
 /// disabled client, or trust a withdrawn key again.
 const ALWAYS_CURRENT: &[&str] = &[
     "agentgroup",
+    "ca",
     "clientJwtPublicKey",
     "clientType",
     "formerSecretLifetime",

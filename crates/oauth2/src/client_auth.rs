@@ -4,6 +4,7 @@
 //! |-----------------|------------------------------------------------------------------|----------------------------|
 //! | 6749 §2.3       | no more than one method in a request                             | [`presented`]              |
 //! | 7523 §3         | assertions that the client has signed                            | [`assertion`]              |
+//! | 7523 §2.2       | tokens that a platform has issued to a workload                  | `workload`                 |
 //! | 8705 §2         | TLS certificates of the client                                   | [`certificate`]            |
 //! | 6749 §3.2.1     | a public client only sends its id                                | [`authenticate`]           |
 //! | 6749 §5.2       | the same error for every reason                                  | [`Error::unauthenticated`] |
@@ -16,6 +17,7 @@ pub mod authenticated;
 pub mod certificate;
 pub mod presented;
 mod rejection;
+mod workload;
 
 use crate::{
     error::{Code, Error, Result},
@@ -123,6 +125,7 @@ fn rejected(
     }
     match doubt {
         RejectionReason::OtherMethod => Error::other_method(realm, is_in_header),
+        RejectionReason::Workload(reason) if reason.is_verified() => Error::new(Code::InvalidClient, reason.text()),
         _ => Error::unauthenticated(realm, is_in_header),
     }
 }
@@ -146,6 +149,11 @@ async fn check(
                 Error::new(Code::InvalidClient, description)
             })?;
             Some((assertion, accepted))
+        }
+        // A signature cannot be guessed, so failures are not counted and wrong secrets do not block a workload.
+        Proof::Workload(token) => {
+            let client = Box::pin(workload::verify(app, realm, token, params.get("client_id"))).await;
+            return Ok((AuthenticatedClient::verified(client.map_err(doubted)?), None));
         }
         _ => None,
     };
@@ -219,6 +227,7 @@ fn is_certified(client: &Client, proof: &Proof<'_>) -> bool {
 fn is_registered(client: &Client, proof: &Proof<'_>) -> bool {
     let used = match proof {
         _ if client.public || is_certified(client, proof) => return true,
+        Proof::Workload(_) => return true,
         Proof::InHeader(_) => AuthMethod::Basic,
         Proof::InBody(_) | Proof::Nothing => AuthMethod::Post,
         Proof::Assertion(assertion) if assertion.is_by_secret() => AuthMethod::SecretJwt,

@@ -109,10 +109,15 @@ impl AssertionSettings {
         const ENDPOINTS: [&str; 6] =
             ["access_token", "introspect", "token/revoke", "par", "device/code", "bc-authorize"];
         let issuer = ENDPOINTS.iter().find_map(|path| url.strip_suffix(path)?.strip_suffix('/')).unwrap_or(url);
-        // Endpoints of the top-level realm have a second path, which its issuer does not have.
-        let issuer = issuer.strip_suffix("/realms/root").filter(|_| *realm == RealmPath::root()).unwrap_or(issuer);
-        self.provider.audiences.iter().any(|audience| **audience == *url) || BaseUrl::has_issued(app, realm, issuer)
+        self.provider.audiences.iter().any(|audience| **audience == *url) || is_own_issuer(app, realm, issuer)
     }
+}
+
+/// Whether `url` is one of the spellings of the realm's issuer.
+pub fn is_own_issuer(app: &AppState, realm: &RealmPath, url: &str) -> bool {
+    // Endpoints of the top-level realm have a second path, which its issuer does not have.
+    let issuer = url.strip_suffix("/realms/root").filter(|_| *realm == RealmPath::root()).unwrap_or(url);
+    BaseUrl::has_issued(app, realm, issuer)
 }
 
 impl AcceptedAssertion {

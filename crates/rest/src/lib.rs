@@ -24,6 +24,7 @@
 //! | `{realm}/scripts`, `libraries`, `contexts`                      | scripts                                             | [`scripts`]        |
 //! | `{realm}/realm-config/environment/…`                            | variables and secrets for scripts                   | [`environment`]    |
 //! | `{realm}/realm-config/saml2`, `global-config/servers`, …        | AM features that do not exist here: always empty    | [`absent`]         |
+//! | `{realm}/workload-issuers`                                      | platforms whose tokens authenticate clients         | [`workload_issuers`] |
 //! | `{realm}/token/macaroon`                                        | inspects and restricts macaroons                    | [`macaroons`]      |
 //! | `{realm}/things/*`                                              | what things do once they have signed in             | [`things`]         |
 //! | `{realm}/policies`, `applications`, `resourcetypes`, …          | policy service, added by [`authorization::routes`]  | [`authorization`]  |
@@ -78,6 +79,7 @@ pub mod trials;
 pub mod typed;
 pub mod users;
 pub mod warnings;
+pub mod workload_issuers;
 
 pub use routes::{Csrf, PlainCall, Routes, Scope};
 
@@ -126,6 +128,7 @@ pub fn routes() -> Routes {
         .resource(Scope::Realm, quorate_app::state::applied::PATH, applied::Applied)
         .resource(Scope::Realm, "realm-audit/trail", trail::AuditTrail)
         .below(Scope::Realm, "applications/{set}/questions", |ids| authorization::SavedQuestions(ids.concat()))
+        .resource(Scope::Realm, "workload-issuers", workload_issuers::WorkloadIssuers)
         .resource(Scope::Realm, "dashboard", dashboard::Dashboard)
         .resource(Scope::Realm, "token/macaroon", macaroons::Macaroons)
         .resource(Scope::Realm, "serverinfo", serverinfo::ServerInfo)

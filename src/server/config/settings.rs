@@ -361,6 +361,20 @@ pub const SETTINGS: &[Setting] = &[
         "send scripts' requests to this server over the network, for proxies that must see them, instead of handling them in the process",
     ),
     setting(
+        "kubernetes.api_server",
+        Text,
+        None,
+        None,
+        "https URL of the API server of this node's cluster; workload issuers fetch its keys with the pod's token and CA",
+    ),
+    setting(
+        "kubernetes.service_account",
+        Text,
+        Some("/var/run/secrets/kubernetes.io/serviceaccount"),
+        None,
+        "directory with the pod's `token` and `ca.crt`; read only if `kubernetes.api_server` is set",
+    ),
+    setting(
         "mail.allowed_hosts",
         List,
         None,

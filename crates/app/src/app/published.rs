@@ -6,12 +6,19 @@
 //! | one that does not serve is fetched again, but not too often  | [`Published::find`] |
 //! | only https, to other machines; size and time are limited     | `Published::fetch`  |
 
+mod credentials;
+
+pub use credentials::Credentials;
+
 use super::AppState;
 use quorate_base::telemetry::log::LogLimiter;
 use quorate_crypto::jose::KeySet;
 use std::{
     fmt,
-    sync::{Arc, LazyLock, PoisonError, RwLock},
+    sync::{
+        Arc, LazyLock, PoisonError, RwLock,
+        atomic::{AtomicBool, Ordering},
+    },
     time::{Duration, Instant},
 };
 use tokio::sync::Mutex;
@@ -51,12 +58,15 @@ pub const KEY_SETS: Format<KeySet> = Format {
 pub struct Published<T: 'static> {
     url: Url,
     format: &'static Format<T>,
+    credentials: Credentials,
     max_age: Duration,
     /// Shortest time between two fetches.
     pause: Duration,
     fetched: RwLock<Option<(Instant, Arc<T>)>>,
     /// Time of the last fetch. The request that fetches holds the lock, and the others wait for the result.
     last_try: Mutex<Option<Instant>>,
+    /// Whether the last fetch failed. Then only the request that tries again waits for the server.
+    is_failing: AtomicBool,
 }
 
 impl<T> fmt::Debug for Published<T> {
@@ -69,7 +79,27 @@ impl<T> Published<T> {
     /// Names a document. It is fetched when somebody needs it.
     pub fn new(url: Url, format: &'static Format<T>, max_age: Duration, pause: Duration) -> Self {
         let pause = pause.max(SHORTEST_PAUSE);
-        Self { url, format, max_age, pause, fetched: RwLock::default(), last_try: Mutex::default() }
+        Self {
+            url,
+            format,
+            credentials: Credentials::NONE,
+            max_age,
+            pause,
+            fetched: RwLock::default(),
+            last_try: Mutex::default(),
+            is_failing: AtomicBool::new(false),
+        }
+    }
+
+    /// Sets the credentials with which the document is fetched.
+    #[must_use]
+    pub fn with_credentials(self, credentials: Credentials) -> Self {
+        Self { credentials, ..self }
+    }
+
+    /// Returns the document that was fetched last, whatever its age.
+    pub fn last_fetched(&self) -> Option<Arc<T>> {
+        self.fetched.read().unwrap_or_else(PoisonError::into_inner).as_ref().map(|(_, document)| document.clone())
     }
 
     /// Returns the document if it serves the purpose.
@@ -83,13 +113,19 @@ impl<T> Published<T> {
         if let Some(document) = known(self.max_age) {
             return Some(document);
         }
-        let mut last_try = self.last_try.lock().await;
+        let mut last_try = match self.last_try.try_lock() {
+            Ok(last_try) => last_try,
+            Err(_) if self.is_failing.load(Ordering::Relaxed) => return known(STALE),
+            Err(_) => self.last_try.lock().await,
+        };
         if let Some(document) = known(self.max_age) {
             return Some(document);
         }
         if last_try.is_none_or(|at| at.elapsed() >= self.pause) {
             *last_try = Some(Instant::now());
-            match Box::pin(self.fetch(app)).await {
+            let result = Box::pin(self.fetch(app)).await;
+            self.is_failing.store(result.is_err(), Ordering::Relaxed);
+            match result {
                 Ok(document) => {
                     let fetched = Some((Instant::now(), Arc::new(document)));
                     *self.fetched.write().unwrap_or_else(PoisonError::into_inner) = fetched;
@@ -104,7 +140,7 @@ impl<T> Published<T> {
         if !app.site().may_call(self.url.as_str()) {
             return Err("only https is allowed".into());
         }
-        let text = app.web_client().fetch(self.url.as_str(), self.format.accept, MAX_BYTES).await?;
+        let text = self.credentials.fetch(app.web_client(), self.url.as_str(), self.format.accept, MAX_BYTES).await?;
         (self.format.parse)(&text).ok_or_else(|| self.format.unreadable.into())
     }
 

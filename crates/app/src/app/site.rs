@@ -1,6 +1,8 @@
 //! External appearance of a deployment: paths, cookies and hosts.
 
 use actix_web::cookie::SameSite;
+use std::path::PathBuf;
+use url::Url;
 
 /// Settings for the external appearance; fixed at startup.
 #[derive(Clone, Debug)]
@@ -23,6 +25,17 @@ pub struct SiteSettings {
     pub console: bool,
     /// Compatibility settings for OAuth 2.0 clients that rely on AM's lenient behaviour.
     pub compat: Compat,
+    /// The Kubernetes cluster in which the node runs, if workload issuers may fetch its keys with the pod's credentials.
+    pub kubernetes: Option<OwnKubernetes>,
+}
+
+/// The Kubernetes cluster in which a node runs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OwnKubernetes {
+    /// Origin of the API server: the only server that gets the pod's token.
+    pub api_server: Url,
+    /// Directory with the pod's `token` and `ca.crt`.
+    pub service_account: PathBuf,
 }
 
 impl SiteSettings {

@@ -121,7 +121,11 @@ pub fn tls_builder(roots: RootCertStore) -> ConfigBuilder<ClientConfig, WantsCli
 
 /// HTTP/1.1 client with its own connection pool. Cheap to clone.
 #[derive(Clone)]
-pub struct WebClient(Client<Connector, Full<Bytes>>);
+pub struct WebClient {
+    client: Client<Connector, Full<Bytes>>,
+    reach: EgressPolicy,
+    blocked_message: &'static str,
+}
 
 impl WebClient {
     /// Creates a client that trusts the CAs in `roots`. Requests to a host that has no address within `reach` fail with
@@ -140,7 +144,13 @@ impl WebClient {
             .http1_max_buf_size(MAX_HEAD)
             .http1_title_case_headers(title_case_headers)
             .build(Connector { tls: Arc::new(tls).into(), reach, blocked_message, connect_timeout });
-        Self(client)
+        Self { client, reach, blocked_message }
+    }
+
+    /// Creates a client that reaches the same addresses, but trusts only the CAs in `roots`. It shares no connections.
+    #[must_use]
+    pub fn trusting_only(&self, roots: RootCertStore) -> Self {
+        Self::new(roots, self.reach, self.blocked_message)
     }
 
     /// Sends a request and returns the response with a body of at most `max_body` bytes. The caller sets the timeout.
@@ -207,8 +217,25 @@ impl WebClient {
     /// # Errors
     /// The cause, for the log only: a caller who chose the URL must not learn what this server can reach.
     pub async fn fetch(&self, url: &str, accept: &str, max_body: usize) -> Result<Bytes, String> {
-        let request = Request::get(url).header("accept", accept).body(Full::default());
-        let request = request.map_err(|error| error.to_string())?;
+        self.fetch_with_token(url, None, accept, max_body).await
+    }
+
+    /// Like [`fetch`](Self::fetch), with an optional bearer token.
+    ///
+    /// # Errors
+    /// As [`fetch`](Self::fetch).
+    pub async fn fetch_with_token(
+        &self,
+        url: &str,
+        bearer_token: Option<&str>,
+        accept: &str,
+        max_body: usize,
+    ) -> Result<Bytes, String> {
+        let mut request = Request::get(url).header("accept", accept);
+        if let Some(token) = bearer_token {
+            request = request.header("authorization", format!("Bearer {token}"));
+        }
+        let request = request.body(Full::default()).map_err(|error| error.to_string())?;
         let response = self.send_within(FETCH_TIMEOUT, request, max_body).await.map_err(|error| error.to_string())?;
         match response.status().as_u16() {
             200 => Ok(response.into_body()),
@@ -237,7 +264,7 @@ impl WebClient {
 
     /// Sends a request and waits for the head of the response.
     async fn response_head(&self, request: Request<Full<Bytes>>) -> Result<Response<Incoming>, NoResponse> {
-        let response = self.0.request(request).await.map_err(|error| NoResponse::of_request(&error))?;
+        let response = self.client.request(request).await.map_err(|error| NoResponse::of_request(&error))?;
         if let Some(reused) = response.extensions().get::<Reused>() {
             reused.set();
         }

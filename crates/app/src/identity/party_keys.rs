@@ -11,7 +11,7 @@
 
 mod config;
 
-pub use config::{KeyLocation, PublicKeyConfig, has_no_private_key};
+pub use config::{KeyLocation, PublicKeyConfig, has_no_private_key, is_public_jwk};
 
 use crate::{
     app::{

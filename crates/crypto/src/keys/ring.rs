@@ -233,6 +233,11 @@ impl Ring {
         self.derived.iter().filter(move |(of, _)| *of == purpose).map(|(_, key)| key)
     }
 
+    /// Whether one of the signing keys has this key id.
+    pub fn has_kid(&self, kid: &str) -> bool {
+        self.keys.iter().chain(self.derived.iter().map(|(_, key)| key)).any(|key| key.has_kid(kid))
+    }
+
     /// Returns the claims of a compact JWS signed by a key that is valid for the purpose.
     pub fn verify(&self, purpose: Purpose, jws: &str) -> Option<Value> {
         let labels = LABELS.iter().filter(|label| label.purpose == purpose);

@@ -20,7 +20,7 @@ use quorate_crypto::jose::UnverifiedJwt;
 use quorate_raft::{RealmPath, blacklist::Spend};
 
 /// Value of `client_assertion_type`.
-const TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
+pub(super) const TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
 
 /// Assertion of a client about itself.
 pub struct Assertion<'p> {

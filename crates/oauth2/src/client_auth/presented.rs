@@ -6,19 +6,24 @@
 //! | 6749 §2.3.1 | `client_id` and `client_secret` in the body, never in the URI | [`Presented::of`] |
 //! | 7523 §2.2   | a signed assertion, which names the client                    | [`Assertion`]     |
 
-use super::assertion::Assertion;
+use super::assertion::{self, Assertion};
 use crate::{
     error::{Code, Error, Result},
     params::{self, Params},
 };
 use actix_web::{HttpRequest, http::header};
 use base64::{Engine, engine::general_purpose::STANDARD};
+use quorate_app::audit::redact;
+use quorate_crypto::jose::UnverifiedJwt;
 use quorate_raft::RealmPath;
 use std::borrow::Cow;
 
+/// `client_assertion_type` of a SPIFFE JWT-SVID.
+const SPIFFE_TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-spiffe";
+
 /// Credentials in a request, not yet verified.
 pub struct Presented<'p> {
-    /// Client that the request claims to come from.
+    /// Client that the request claims to come from; the subject of a workload token if there is no `client_id`.
     pub id: Cow<'p, str>,
     /// Proof of that.
     pub proof: Proof<'p>,
@@ -34,6 +39,8 @@ pub enum Proof<'p> {
     InHeader(Option<Cow<'p, str>>),
     /// Signed assertion.
     Assertion(Assertion<'p>),
+    /// Token that a platform has issued to a workload.
+    Workload(UnverifiedJwt<'p>),
 }
 
 impl<'p> Proof<'p> {
@@ -41,7 +48,7 @@ impl<'p> Proof<'p> {
     pub fn secret(&self) -> Option<&str> {
         match self {
             Self::InBody(secret) | Self::InHeader(Some(secret)) => Some(secret),
-            Self::Nothing | Self::InHeader(None) | Self::Assertion(_) => None,
+            Self::Nothing | Self::InHeader(None) | Self::Assertion(_) | Self::Workload(_) => None,
         }
     }
 
@@ -72,7 +79,11 @@ impl<'p> Presented<'p> {
             if header.is_some() {
                 return Err(Error::unauthenticated(realm, true));
             }
-            let assertion = Assertion::parse(params).ok_or_else(|| Error::unauthenticated(realm, false))?;
+            let Some(assertion) = Assertion::parse(params) else {
+                return workload(params)
+                    .filter(|_| secret.is_none())
+                    .ok_or_else(|| Error::unauthenticated(realm, false));
+            };
             if secret.is_some() || id.is_some_and(|id| id != assertion.client()) {
                 return Err(both());
             }
@@ -90,6 +101,15 @@ impl<'p> Presented<'p> {
         }
         Ok(presented)
     }
+}
+
+/// Reads a client assertion as a workload token. Tokens come from files, which may end with a line break.
+fn workload<'p>(params: &'p Params<'_>) -> Option<Presented<'p>> {
+    let kind = params.get("client_assertion_type")?;
+    [assertion::TYPE, SPIFFE_TYPE].iter().find(|known| known.eq_ignore_ascii_case(kind))?;
+    let token = UnverifiedJwt::parse(params.get("client_assertion")?.trim())?;
+    let id = params.get("client_id").or(token.unverified_claim("sub")).unwrap_or_default();
+    Some(Presented { id: redact::bounded(id).into(), proof: Proof::Workload(token) })
 }
 
 /// Parses `base64( urlencode(id) ":" urlencode(secret) )`. An empty secret counts as none.

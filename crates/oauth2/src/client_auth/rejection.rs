@@ -1,9 +1,9 @@
 //! The reasons for which client authentication fails, for the log and the audit record.
 
-use quorate_app::audit::authentication::FailureReason;
+use quorate_app::{audit::authentication::FailureReason, identity::workloads::WorkloadRejection};
 
-/// Reason why client authentication failed. The client cannot tell the reasons apart, except for `OtherMethod` (RFC
-/// 6749 §5.2). The log and the audit record name the reason.
+/// Reason why client authentication failed. The client cannot tell the reasons apart, except for `OtherMethod` and
+/// verified workload tokens (RFC 6749 §5.2). The log and the audit record name the reason.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum RejectionReason {
     Unknown,
@@ -19,6 +19,7 @@ pub(crate) enum RejectionReason {
     RevokedCertificate,
     UnknownRevocation,
     OtherMethod,
+    Workload(WorkloadRejection),
 }
 
 impl RejectionReason {
@@ -47,6 +48,7 @@ impl RejectionReason {
                 "the client certificate may be revoked: tls.client_crl needs a current list of each CA in its chain"
             }
             Self::OtherMethod => "the client is registered for another authentication method",
+            Self::Workload(rejection) => rejection.text(),
         }
     }
 
@@ -60,9 +62,12 @@ impl RejectionReason {
             | Self::UntrustedCertificate
             | Self::RevokedCertificate
             | Self::UnknownRevocation => FailureReason::InvalidPassword,
-            Self::Used | Self::AgainstProfile | Self::NoSecret | Self::NoCertificate | Self::OtherMethod => {
-                FailureReason::LoginFailed
-            }
+            Self::Used
+            | Self::AgainstProfile
+            | Self::NoSecret
+            | Self::NoCertificate
+            | Self::OtherMethod
+            | Self::Workload(_) => FailureReason::LoginFailed,
         }
     }
 }

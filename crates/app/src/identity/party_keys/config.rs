@@ -49,13 +49,13 @@ fn jwk_set(text: &str) -> bool {
     let Ok(Value::Object(set)) = serde_json::from_str(text) else {
         return false;
     };
+    set.get("keys").and_then(Value::as_array).is_some_and(|keys| keys.iter().all(is_public_jwk))
+}
+
+/// Whether `key` is a JWK without private or symmetric key material.
+pub fn is_public_jwk(key: &Value) -> bool {
     let secret = ["d", "p", "q", "dp", "dq", "qi", "oth", "k", "priv"];
-    let public = |key: &Value| {
-        key.as_object().is_some_and(|key| {
-            key.get("kty").is_some_and(Value::is_string) && !secret.iter().any(|member| key.contains_key(*member))
-        })
-    };
-    set.get("keys").and_then(Value::as_array).is_some_and(|keys| keys.iter().all(public))
+    key.get("kty").is_some_and(Value::is_string) && !secret.iter().any(|member| key.get(member).is_some())
 }
 
 /// Whether `text` has no private key; PEM certificates and public keys are accepted (G5).

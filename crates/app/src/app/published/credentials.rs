@@ -1,0 +1,42 @@
+//! Credentials for a document whose server has a private CA or requires a bearer token.
+
+use crate::app::{tls::roots, web_client::WebClient};
+use bytes::Bytes;
+use rustls::RootCertStore;
+use std::path::PathBuf;
+use zeroize::Zeroizing;
+
+/// CAs and bearer token for one URL.
+pub enum Credentials {
+    /// Values from a stored document.
+    Configured {
+        /// CAs that replace those of the node.
+        ca: Option<RootCertStore>,
+        /// Token for the header `Authorization`.
+        bearer_token: Option<Zeroizing<String>>,
+    },
+    /// Directory with the files `ca.crt` and `token` of a Kubernetes service account. Kubernetes replaces them, so they
+    /// are read for each fetch.
+    ServiceAccount(PathBuf),
+}
+
+impl Credentials {
+    /// No token, and the CAs of the node.
+    pub(super) const NONE: Self = Self::Configured { ca: None, bearer_token: None };
+
+    /// Like [`WebClient::fetch`], with these credentials.
+    pub(super) async fn fetch(&self, client: &WebClient, url: &str, accept: &str, max: usize) -> Result<Bytes, String> {
+        let (ca, token) = match self {
+            Self::Configured { ca, bearer_token } => (ca.clone(), bearer_token.clone()),
+            Self::ServiceAccount(directory) => {
+                let unreadable = |error| format!("the service account in {} is unusable: {error}", directory.display());
+                let mut ca = RootCertStore::empty();
+                roots::add_file(&mut ca, &directory.join("ca.crt")).map_err(unreadable)?;
+                let token = tokio::fs::read_to_string(directory.join("token")).await.map_err(unreadable)?;
+                (Some(ca), Some(Zeroizing::new(token)))
+            }
+        };
+        let client = ca.map_or_else(|| client.clone(), |ca| client.trusting_only(ca));
+        client.fetch_with_token(url, token.as_ref().map(|token| token.trim()), accept, max).await
+    }
+}

@@ -1,0 +1,266 @@
+//! Workload identity: the token that a platform has issued to a workload authenticates a client.
+//!
+//! | requirement                                                            | implemented in             |
+//! |------------------------------------------------------------------------|----------------------------|
+//! | fields of a workload issuer, and their validation                      | [`config`]                 |
+//! | all claims of a binding match exactly                                  | `binding`                  |
+//! | keys from the document, from a URL or by discovery                     | `keys`                     |
+//! | a binding counts only with the keys of its own document                | `Candidate::is_signer`     |
+//! | a client that is created again does not inherit bindings               | `WorkloadIssuer::compile`  |
+//! | tokens of this server are never accepted                               | [`identify`]               |
+//! | `exp` is required, and the lifetime is limited                         | `check_times`              |
+//!
+//! A document is compiled once per revision, and its fetched keys belong to the compiled form. So documents never share
+//! keys, whatever their URLs, CAs and credentials are.
+
+mod binding;
+pub mod config;
+mod fields;
+mod keys;
+
+pub use fields::InvalidField;
+
+use crate::{
+    app::AppState,
+    state::views::{Entry, Object, Row},
+};
+use binding::Binding;
+use config::{BEARER_TOKEN, IssuerConfig, SPIFFE};
+use futures_util::future::join_all;
+use keys::{IssuerKeys, Refetch};
+use quorate_crypto::{
+    encrypted_attribute::{decrypt_attribute, encrypted_name},
+    jose::{RegisteredClaims, UnverifiedJwt, validity::SKEW},
+    keys::Algorithm,
+};
+use quorate_raft::{Document, DocumentKey, Kind, RealmPath};
+use serde_json::Value;
+use std::{
+    collections::{BTreeMap, HashSet},
+    sync::Arc,
+};
+
+/// Maximum number of workload issuers in a realm (G8).
+pub const MAX_ISSUERS: usize = 256;
+
+/// Maximum lifetime of a workload token, in seconds.
+const MAX_LIFETIME: u64 = 24 * 3600;
+
+/// Reason why a workload token authenticates no client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum WorkloadRejection {
+    /// It is signed with a secret, or with an algorithm that the realm does not allow.
+    Algorithm,
+    /// This server has signed it.
+    OwnToken,
+    /// No workload issuer is responsible for it.
+    UnknownIssuer,
+    /// Its claims match no binding.
+    NoBinding,
+    /// The issuer's keys are not available.
+    NoKeys,
+    /// None of the issuer's keys has signed it.
+    NotSigned,
+    /// It matches bindings of several clients.
+    Ambiguous,
+    /// `exp` is missing, or a time is invalid.
+    InvalidTimes,
+    /// `exp` has passed.
+    Expired,
+    /// `nbf` or `iat` is in the future.
+    NotYetValid,
+    /// Its lifetime exceeds the limit.
+    TooLong,
+    /// `aud` is not the realm's issuer.
+    Audience,
+    /// A security profile applies to the client.
+    SecurityProfile,
+}
+
+impl WorkloadRejection {
+    /// Returns the message for the log and the audit record.
+    pub const fn text(self) -> &'static str {
+        match self {
+            Self::Algorithm => "the workload token is not signed with an asymmetric algorithm that the realm supports",
+            Self::OwnToken => "a token of this server is not a workload token",
+            Self::UnknownIssuer => {
+                "the assertion's `iss` differs from its `sub`, and is not the `issuer` of a workload issuer"
+            }
+            Self::NoBinding => "the claims of the workload token match no binding, or none of the requested client",
+            Self::NoKeys => "the keys of the workload issuer cannot be fetched; the log has the cause",
+            Self::NotSigned => "no key of the workload issuer has signed the token",
+            Self::Ambiguous => "the workload token matches bindings of several clients: send `client_id`",
+            Self::InvalidTimes => "the workload token needs `exp`, and its times must be numbers",
+            Self::Expired => "the workload token has expired: read or request a new one",
+            Self::NotYetValid => "the workload token is not valid yet: check the clocks",
+            Self::TooLong => "the workload token is valid for more than 24 hours: request a shorter one",
+            Self::Audience => "the `aud` of the workload token must be the issuer URL of this realm, and nothing else",
+            Self::SecurityProfile => "FAPI clients authenticate with their own key or certificate, not as workloads",
+        }
+    }
+
+    /// Whether the token has a valid signature and matches a binding. Only then may its sender learn the reason.
+    pub const fn is_verified(self) -> bool {
+        !matches!(
+            self,
+            Self::Algorithm | Self::OwnToken | Self::UnknownIssuer | Self::NoBinding | Self::NoKeys | Self::NotSigned
+        )
+    }
+}
+
+/// Returns the fields of a stored workload issuer: without its bearer token, and without bindings of deleted clients.
+pub fn fields_in_force(document: &Document) -> Object {
+    let mut fields: Object = serde_json::from_slice(&document.body).unwrap_or_default();
+    fields.remove(&encrypted_name(BEARER_TOKEN));
+    // The log removes the reference to a client when it deletes the client.
+    let clients: HashSet<&str> = document.references.iter().map(|key| &*key.id).collect();
+    if let Some(Value::Array(bindings)) = fields.get_mut("clients") {
+        bindings.retain(|binding| binding["client"].as_str().is_some_and(|client| clients.contains(client)));
+    }
+    fields
+}
+
+/// Compiled form of a document of kind [`Kind::WorkloadIssuer`].
+struct WorkloadIssuer {
+    key: DocumentKey,
+    issuer: String,
+    bindings: Vec<Binding>,
+    keys: IssuerKeys,
+}
+
+impl WorkloadIssuer {
+    /// Returns the compiled document; `None` if it is invalid, which the REST API prevents.
+    fn of(app: &AppState, realm: &RealmPath, row: &Row) -> Option<Arc<Self>> {
+        let compiled = row.entry.typed(|_| {
+            let key = DocumentKey::new(realm, Kind::WorkloadIssuer, &row.id);
+            let compiled = Self::compile(app, key, &row.entry).map(Arc::new);
+            compiled
+                .inspect_err(|cause| tracing::error!(%realm, name = &*row.id, cause, "invalid workload issuer"))
+                .ok()
+        });
+        Option::clone(&compiled)
+    }
+
+    fn compile(app: &AppState, key: DocumentKey, entry: &Entry) -> Result<Self, String> {
+        let config = IssuerConfig::parse(&fields_in_force(&entry.document)).map_err(|error| error.to_string())?;
+        let stored = entry.json().as_object().ok_or("the document is not an object")?;
+        let token = decrypt_attribute(app.keys(), &key, stored, BEARER_TOKEN).map_err(|error| error.to_string())?;
+        let keys = IssuerKeys::new(app.site(), &config, token);
+        Ok(Self { key, issuer: config.issuer, bindings: config.bindings, keys })
+    }
+
+    /// Whether a token claims to come from this issuer. A JWT-SVID belongs to the trust domain of its subject.
+    fn is_named_by(&self, claims: &RegisteredClaims<'_>) -> bool {
+        if self.issuer.starts_with(SPIFFE) {
+            let path = claims.sub.value().and_then(|sub| sub.strip_prefix(&self.issuer));
+            return path.is_some_and(|path| path.starts_with('/'));
+        }
+        claims.iss.value() == Some(&self.issuer)
+    }
+}
+
+/// Workload issuer with the clients whose bindings match a token that is not verified yet.
+struct Candidate {
+    issuer: Arc<WorkloadIssuer>,
+    clients: Vec<Arc<str>>,
+}
+
+impl Candidate {
+    /// Whether one of the issuer's keys has signed the token; `None` if its keys are not available.
+    async fn is_signer(&self, app: &AppState, token: &UnverifiedJwt<'_>, refetch: Refetch) -> Option<bool> {
+        let keys = self.issuer.keys.find(app, token, refetch).await?;
+        Some(token.verify(&keys, &Algorithm::ASYMMETRIC).is_some())
+    }
+}
+
+/// Verifies a workload token, except for its audience. Returns the id and the document of the client to which it is
+/// bound, which may be inactive. `wanted` is the request's `client_id`.
+///
+/// # Errors
+/// See [`WorkloadRejection`].
+pub async fn identify(
+    app: &AppState,
+    realm: &RealmPath,
+    token: &UnverifiedJwt<'_>,
+    wanted: Option<&str>,
+) -> Result<(Arc<str>, Arc<Entry>), WorkloadRejection> {
+    if token.algorithm.asymmetric().is_none() {
+        return Err(WorkloadRejection::Algorithm);
+    }
+    let candidates = candidates(app, realm, token, wanted)?;
+    if token.kid().is_some_and(|kid| app.ring().ok().is_none_or(|ring| ring.has_kid(kid))) {
+        return Err(WorkloadRejection::OwnToken);
+    }
+    let signers = signers(app, token, &candidates).await?;
+    check_times(&token.registered_claims(), app.views().now().unix_secs())?;
+    let bound = signers.iter().flat_map(|signer| signer.clients.iter().map(|client| (client, &signer.issuer.key)));
+    let mut bound: BTreeMap<&Arc<str>, &DocumentKey> = bound.collect();
+    let (id, issuer) = bound.pop_first().filter(|_| bound.is_empty()).ok_or(WorkloadRejection::Ambiguous)?;
+    // The client may have been deleted and created again while keys were fetched. So read it first, and then check
+    // that the issuer still references it.
+    let key = DocumentKey::new(realm, Kind::OAuth2Client, id);
+    let client = app.views().entry(&key);
+    let is_referenced = app.views().entry(issuer).is_some_and(|issuer| issuer.document.references.contains(&key));
+    Ok((key.id, client.filter(|_| is_referenced).ok_or(WorkloadRejection::NoBinding)?))
+}
+
+/// Returns the issuers that have a matching binding; at least one. Only their keys are ever fetched.
+fn candidates(
+    app: &AppState,
+    realm: &RealmPath,
+    token: &UnverifiedJwt<'_>,
+    wanted: Option<&str>,
+) -> Result<Vec<Candidate>, WorkloadRejection> {
+    let (rows, registered) = (app.rows(realm, Kind::WorkloadIssuer), token.registered_claims());
+    let issuers = rows.iter().filter_map(|row| WorkloadIssuer::of(app, realm, row));
+    let (mut candidates, mut rejection) = (Vec::new(), WorkloadRejection::UnknownIssuer);
+    for issuer in issuers.filter(|issuer| issuer.is_named_by(&registered)) {
+        rejection = WorkloadRejection::NoBinding;
+        let bindings = issuer.bindings.iter().filter(|binding| wanted.is_none_or(|id| *binding.client == *id));
+        let matching = bindings.filter(|binding| binding.matches(token.unverified_claims()));
+        let clients: Vec<_> = matching.map(|binding| binding.client.clone()).collect();
+        if !clients.is_empty() {
+            candidates.push(Candidate { issuer, clients });
+        }
+    }
+    if candidates.is_empty() { Err(rejection) } else { Ok(candidates) }
+}
+
+/// Returns the candidates whose keys have signed the token; at least one. Clusters can share an issuer name, so an
+/// unknown key id causes a fetch only if none of them has the key.
+async fn signers<'c>(
+    app: &AppState,
+    token: &UnverifiedJwt<'_>,
+    candidates: &'c [Candidate],
+) -> Result<Vec<&'c Candidate>, WorkloadRejection> {
+    let mut rejection = WorkloadRejection::NotSigned;
+    for refetch in [Refetch::IfExpired, Refetch::IfKeyIsUnknown] {
+        let results = join_all(candidates.iter().map(|candidate| candidate.is_signer(app, token, refetch))).await;
+        let signers = candidates.iter().zip(&results).filter(|(_, result)| **result == Some(true));
+        let signers: Vec<_> = signers.map(|(candidate, _)| candidate).collect();
+        if !signers.is_empty() {
+            return Ok(signers);
+        }
+        if refetch == Refetch::IfExpired && results.contains(&None) {
+            rejection = WorkloadRejection::NoKeys;
+        }
+    }
+    Err(rejection)
+}
+
+/// Checks the validity period. The token is reusable, so no clock skew is added to `exp`.
+fn check_times(claims: &RegisteredClaims<'_>, now: u64) -> Result<(), WorkloadRejection> {
+    let validity = claims.validity().ok_or(WorkloadRejection::InvalidTimes)?;
+    let expires = validity.end.ok_or(WorkloadRejection::InvalidTimes)?;
+    let issued = claims.iat.seconds().optional().map_err(|_| WorkloadRejection::InvalidTimes)?.unwrap_or(now);
+    if expires <= now {
+        return Err(WorkloadRejection::Expired);
+    }
+    if validity.is_not_yet_valid(now) || issued > now + SKEW {
+        return Err(WorkloadRejection::NotYetValid);
+    }
+    if expires > issued + MAX_LIFETIME + SKEW {
+        return Err(WorkloadRejection::TooLong);
+    }
+    Ok(())
+}

@@ -1,0 +1,113 @@
+//! Bindings: the claims that a workload token needs to authenticate a client.
+
+use super::fields::{Fields, InvalidField};
+use crate::state::views::Object;
+use serde_json::Value;
+use std::sync::Arc;
+
+/// Maximum number of claims in a binding.
+const MAX_CLAIMS: usize = 32;
+
+/// Maximum length of a client id, of a claim's name, and of its value as JSON, in bytes.
+const MAX_BYTES: usize = 2048;
+
+/// Claims that do not distinguish the workloads of an issuer. Each workload chooses its own `aud`.
+const COMMON_CLAIMS: [&str; 5] = ["iss", "aud", "exp", "nbf", "iat"];
+
+/// A client, and the claims of the tokens that authenticate it.
+pub(super) struct Binding {
+    pub(super) client: Arc<str>,
+    claims: Vec<ExpectedClaim>,
+}
+
+struct ExpectedClaim {
+    /// Name of a top-level claim.
+    name: String,
+    /// JSON pointer into its value; empty for the value itself.
+    below: String,
+    value: Value,
+}
+
+impl Binding {
+    /// Parses the binding at `index` of `clients`.
+    pub(super) fn parse(index: usize, binding: &Value) -> Result<Self, InvalidField> {
+        let path = format!("clients[{index}]");
+        let object = binding.as_object();
+        let object = object.ok_or_else(|| InvalidField::new(&path, "must be an object with client and claims"))?;
+        let fields = Fields::new(object, format!("{path}."), &["client", "claims"])?;
+        let client = fields.text("client", MAX_BYTES)?.ok_or_else(|| fields.invalid("client", "is required"))?;
+        let claims = fields.get("claims").and_then(Value::as_object);
+        let claims = claims.filter(|claims| (1..=MAX_CLAIMS).contains(&claims.len())).ok_or_else(|| {
+            fields.invalid("claims", format!("must be an object with 1 to {MAX_CLAIMS} claims, such as sub"))
+        })?;
+        let expected = |(name, value): (&String, &Value)| {
+            ExpectedClaim::parse(name, value).map_err(|problem| fields.invalid(&format!("claims[{name:?}]"), problem))
+        };
+        let claims = claims.iter().map(expected).collect::<Result<Vec<_>, _>>()?;
+        if claims.iter().all(|claim| COMMON_CLAIMS.contains(&claim.name.as_str())) {
+            return Err(fields.invalid("claims", "would match any workload of the issuer; add a claim such as sub"));
+        }
+        Ok(Self { client: client.into(), claims })
+    }
+
+    /// Whether a token has all claims, each with the same type and value.
+    pub(super) fn matches(&self, token: &Object) -> bool {
+        let matches = |claim: &ExpectedClaim| {
+            token.get(&claim.name).and_then(|value| value.pointer(&claim.below)) == Some(&claim.value)
+        };
+        self.claims.iter().all(matches)
+    }
+}
+
+impl ExpectedClaim {
+    fn parse(name: &str, value: &Value) -> Result<Self, String> {
+        if name.is_empty() || name.len() > MAX_BYTES {
+            return Err(format!("the name must have 1 to {MAX_BYTES} bytes"));
+        }
+        if value.is_null() || value.to_string().len() > MAX_BYTES {
+            return Err(format!("needs a value of at most {MAX_BYTES} bytes that is not null"));
+        }
+        let Some(pointer) = name.strip_prefix('/') else {
+            return Ok(Self { name: name.to_owned(), below: String::new(), value: value.clone() });
+        };
+        let has_valid_escapes = pointer.split('~').skip(1).all(|rest| rest.starts_with(['0', '1']));
+        if !has_valid_escapes || pointer.split('/').any(str::is_empty) {
+            return Err("is not a valid JSON pointer: no element may be empty, and ~ is written as ~0".into());
+        }
+        let (first, below) = pointer.split_at(pointer.find('/').unwrap_or(pointer.len()));
+        Ok(Self { name: first.replace("~1", "/").replace("~0", "~"), below: below.to_owned(), value: value.clone() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn claims_match_by_type_and_value() {
+        let token = json!({"sub": "a", "run": 7, "protected": true, "groups": ["x", "y"], "/odd~": {"a/b": "c"},
+            "kubernetes.io": {"namespace": "shop"}, "https://example.org/team": "red"});
+        for (claims, expected) in [
+            (json!({"sub": "a", "run": 7, "protected": true}), true),
+            (json!({"sub": "a", "run": 8}), false),
+            (json!({"sub": "A"}), false),
+            (json!({"sub": "*"}), false),
+            (json!({"run": "7"}), false),
+            (json!({"protected": "true"}), false),
+            (json!({"missing": ""}), false),
+            (json!({"/kubernetes.io/namespace": "shop"}), true),
+            (json!({"kubernetes.io/namespace": "shop"}), false),
+            (json!({"https://example.org/team": "red"}), true),
+            (json!({"/~1odd~0/a~1b": "c"}), true),
+            (json!({"groups": ["x", "y"]}), true),
+            (json!({"groups": ["y", "x"]}), false),
+            (json!({"groups": "x"}), false),
+            (json!({"/groups/1": "y"}), true),
+            (json!({"sub": ["a", "b"]}), false),
+        ] {
+            let binding = Binding::parse(0, &json!({"client": "c", "claims": claims})).expect("a binding");
+            assert_eq!(binding.matches(token.as_object().expect("an object")), expected, "{claims}");
+        }
+    }
+}

@@ -1,0 +1,223 @@
+//! Fields of a workload issuer, and all validation that needs no state.
+
+use super::{
+    binding::Binding,
+    fields::{Fields, InvalidField},
+};
+use crate::{
+    identity::party_keys::{has_no_private_key, is_public_jwk},
+    state::views::Object,
+};
+use quorate_base::text::{json, uri::web_url};
+use quorate_crypto::{
+    jose::{KeySet, PublicKey, jwk::MAX_KEYS},
+    pem,
+};
+use rustls::RootCertStore;
+use serde_json::Value;
+use std::{ops::RangeInclusive, time::Duration};
+use url::Url;
+
+/// Name of the write-only field. It is stored encrypted, and is not part of [`IssuerConfig`].
+pub const BEARER_TOKEN: &str = "bearerToken";
+
+/// Beginning of an `issuer` that is a SPIFFE trust domain.
+pub(super) const SPIFFE: &str = "spiffe://";
+
+const CACHE_TIMEOUT: &str = "jwksCacheTimeout";
+const CACHE_MISS_TIME: &str = "jwkStoreCacheMissCacheTime";
+
+const FIELDS: [&str; 9] =
+    ["description", "issuer", "clients", "jwksUri", "jwkSet", "ca", BEARER_TOKEN, CACHE_TIMEOUT, CACHE_MISS_TIME];
+
+/// Maximum number of bindings of an issuer.
+pub const MAX_BINDINGS: usize = 2000;
+
+/// Allowed cache times, in milliseconds.
+pub const CACHE_TIMES: RangeInclusive<u64> = 1000..=86_400_000;
+
+/// Maximum length of `description`, `issuer` and `jwksUri`, in bytes.
+const MAX_TEXT_BYTES: usize = 2048;
+
+/// Maximum size of `ca`, in bytes.
+const MAX_CA_BYTES: usize = 64 << 10;
+
+/// Maximum size of `jwkSet` as JSON, in bytes.
+const MAX_SET_BYTES: usize = 256 << 10;
+
+/// Maximum length of `bearerToken`, in bytes.
+const MAX_TOKEN_BYTES: usize = 16 << 10;
+
+/// Source of an issuer's keys.
+pub(super) enum KeySource {
+    /// `jwkSet`
+    Stored(KeySet),
+    /// `jwksUri`
+    Url(Url),
+    /// The discovery document at this URL.
+    Discovery(Url),
+}
+
+/// Validated fields of a workload issuer.
+pub struct IssuerConfig {
+    /// `iss` of the tokens, or a SPIFFE trust domain.
+    pub issuer: String,
+    pub(super) bindings: Vec<Binding>,
+    pub(super) source: KeySource,
+    /// CAs that replace those of the node.
+    pub(super) ca: Option<RootCertStore>,
+    /// Time for which fetched documents are cached.
+    pub(super) max_age: Duration,
+    /// Minimum time between two fetches.
+    pub(super) pause: Duration,
+}
+
+impl IssuerConfig {
+    /// Validates the fields, including `bearerToken` if there is one.
+    ///
+    /// # Errors
+    /// The first field that is unknown or invalid.
+    pub fn parse(object: &Object) -> Result<Self, InvalidField> {
+        let fields = Fields::new(object, String::new(), &FIELDS)?;
+        fields.text("description", MAX_TEXT_BYTES)?;
+        let issuer = issuer(&fields)?;
+        let source = key_source(&fields, issuer)?;
+        let is_token = |token: &str| !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_graphic());
+        if fields.text(BEARER_TOKEN, MAX_TOKEN_BYTES)?.is_some_and(|token| !is_token(token.trim())) {
+            return Err(fields.invalid(BEARER_TOKEN, "must be the token alone, in ASCII; send null to remove it"));
+        }
+        let ca = fields.text("ca", MAX_CA_BYTES)?.map(authorities).transpose();
+        Ok(Self {
+            issuer: issuer.to_owned(),
+            source,
+            ca: ca.map_err(|problem| fields.invalid("ca", problem))?,
+            max_age: cache_time(&fields, CACHE_TIMEOUT)?.unwrap_or(Duration::from_secs(3600)),
+            pause: cache_time(&fields, CACHE_MISS_TIME)?.unwrap_or(Duration::from_secs(10)),
+            bindings: bindings(&fields)?,
+        })
+    }
+
+    /// Returns the client of each binding, in order.
+    pub fn clients(&self) -> impl Iterator<Item = &str> {
+        self.bindings.iter().map(|binding| &*binding.client)
+    }
+
+    /// Returns the URL that is fetched first, with the name of the field that determines it.
+    pub const fn url(&self) -> Option<(&'static str, &Url)> {
+        match &self.source {
+            KeySource::Stored(_) => None,
+            KeySource::Url(url) => Some(("jwksUri", url)),
+            KeySource::Discovery(url) => Some(("issuer", url)),
+        }
+    }
+}
+
+fn issuer<'f>(fields: &Fields<'f>) -> Result<&'f str, InvalidField> {
+    let issuer = fields.text("issuer", MAX_TEXT_BYTES)?.unwrap_or_default();
+    if issuer.is_empty() || issuer.chars().any(|c| c.is_whitespace() || c.is_control()) {
+        return Err(fields.invalid("issuer", "must be the iss claim of the platform's tokens, without white space"));
+    }
+    let is_legal = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b".-_".contains(&byte);
+    let is_trust_domain =
+        issuer.strip_prefix(SPIFFE).is_some_and(|name| !name.is_empty() && name.bytes().all(is_legal));
+    if issuer.to_ascii_lowercase().starts_with("spiffe:") && !is_trust_domain {
+        return Err(
+            fields.invalid("issuer", "must be a trust domain in lower case, without a path: spiffe://example.org")
+        );
+    }
+    Ok(issuer)
+}
+
+fn key_source(fields: &Fields<'_>, issuer: &str) -> Result<KeySource, InvalidField> {
+    if let Some(set) = fields.get("jwkSet") {
+        let for_fetching = ["jwksUri", "ca", BEARER_TOKEN, CACHE_TIMEOUT, CACHE_MISS_TIME];
+        return match for_fetching.into_iter().find(|name| fields.get(name).is_some()) {
+            Some(name) => Err(fields.invalid(name, "has no effect together with jwkSet; remove one of them")),
+            None => stored_keys(set).map(KeySource::Stored),
+        };
+    }
+    let url = |text: &str| Url::parse(text).ok().filter(|_| web_url(text));
+    if let Some(text) = fields.text("jwksUri", MAX_TEXT_BYTES)? {
+        let invalid = || fields.invalid("jwksUri", "must be an https URL without user name, password and fragment");
+        return url(text).map(KeySource::Url).ok_or_else(invalid);
+    }
+    let discovery = url(&format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/')));
+    discovery.filter(|url| web_url(issuer) && url.query().is_none()).map(KeySource::Discovery).ok_or_else(|| {
+        fields.invalid("issuer", "is not an https URL with a discovery document; set jwksUri or jwkSet for its keys")
+    })
+}
+
+/// Validates `jwkSet`, which is an object or its JSON text.
+fn stored_keys(set: &Value) -> Result<KeySet, InvalidField> {
+    let text = set.as_str().map_or_else(|| set.to_string(), str::to_owned);
+    let jwks = Some(text.as_bytes()).filter(|text| text.len() <= MAX_SET_BYTES).and_then(jwks).ok_or_else(|| {
+        let limits = format!("at most {MAX_KEYS} keys and {} KiB", MAX_SET_BYTES >> 10);
+        InvalidField::new("jwkSet", format!("must be a JWK set, {{\"keys\": [...]}}, with {limits}"))
+    })?;
+    let mut keys = Vec::new();
+    for (index, jwk) in jwks.into_iter().enumerate() {
+        let invalid = |problem: &str| InvalidField::new(format!("jwkSet.keys[{index}]"), problem);
+        if !is_public_jwk(&jwk) {
+            return Err(invalid("must be a public JWK; private and symmetric keys are not stored"));
+        }
+        if let Some(jwk) = for_signatures(jwk) {
+            let unusable = || invalid("is not a valid key: RSA of 2048 to 8192 bits, P-256, P-384, P-521 or Ed25519");
+            keys.push(PublicKey::parse(&jwk).ok_or_else(unusable)?);
+        }
+    }
+    if keys.is_empty() {
+        return Err(InvalidField::new("jwkSet", "needs a key whose use is sig, jwt-svid or absent"));
+    }
+    Ok(KeySet::of(keys))
+}
+
+/// Parses a fetched JWK set or SPIFFE bundle, and skips keys that cannot verify tokens.
+pub(super) fn fetched_keys(text: &[u8]) -> Option<KeySet> {
+    Some(KeySet::of(jwks(text)?.into_iter().filter_map(for_signatures).filter_map(|jwk| PublicKey::parse(&jwk))))
+}
+
+fn jwks(text: &[u8]) -> Option<Vec<Value>> {
+    match json::object(text, MAX_KEYS * 64)?.remove("keys")? {
+        Value::Array(keys) if keys.len() <= MAX_KEYS => Some(keys),
+        _ => None,
+    }
+}
+
+/// Returns a JWK without its `use`, if that is to sign tokens. A SPIFFE bundle also has keys for `x509-svid`.
+fn for_signatures(mut jwk: Value) -> Option<Value> {
+    let usage = jwk.as_object_mut()?.remove("use");
+    usage.is_none_or(|usage| usage == "sig" || usage == "jwt-svid").then_some(jwk)
+}
+
+/// Parses one or more certificates in PEM.
+fn authorities(text: &str) -> Result<RootCertStore, String> {
+    const BEGIN: &str = "-----BEGIN ";
+    if !has_no_private_key(text) {
+        return Err("contains a private key; send only the CA's certificate".into());
+    }
+    let mut roots = RootCertStore::empty();
+    for (index, section) in text.split(BEGIN).enumerate().skip(1) {
+        let der = pem::decode(&format!("{BEGIN}{section}"));
+        der.and_then(|der| roots.add(der.into()).ok()).ok_or(format!("PEM section {index} is not a certificate"))?;
+    }
+    if roots.is_empty() {
+        return Err("must be certificates in PEM, which begin with -----BEGIN CERTIFICATE-----".into());
+    }
+    Ok(roots)
+}
+
+fn cache_time(fields: &Fields<'_>, name: &str) -> Result<Option<Duration>, InvalidField> {
+    let time = |value: &Value| value.as_u64().filter(|time| CACHE_TIMES.contains(time)).map(Duration::from_millis);
+    let invalid = || fields.invalid(name, format!("must be {} to {} ms", CACHE_TIMES.start(), CACHE_TIMES.end()));
+    fields.get(name).map(|value| time(value).ok_or_else(invalid)).transpose()
+}
+
+fn bindings(fields: &Fields<'_>) -> Result<Vec<Binding>, InvalidField> {
+    match fields.get("clients") {
+        None => Ok(Vec::new()),
+        Some(Value::Array(bindings)) if bindings.len() <= MAX_BINDINGS => {
+            bindings.iter().enumerate().map(|(index, binding)| Binding::parse(index, binding)).collect()
+        }
+        Some(_) => Err(fields.invalid("clients", format!("must be a list of at most {MAX_BINDINGS} bindings"))),
+    }
+}

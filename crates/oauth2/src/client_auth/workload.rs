@@ -1,0 +1,40 @@
+//! Workload tokens as client assertions. Unlike a client's own assertion, such a token can be used until it expires, and
+//! the client's registered method does not matter. [`workloads`] verifies it and finds the client.
+
+use super::{authenticated::ClientData, rejection::RejectionReason};
+use crate::{
+    external_jwt::is_own_issuer,
+    settings::{client::Client, provider::Provider, security_profile::Profile},
+};
+use quorate_app::{
+    app::AppState,
+    identity::workloads::{self, WorkloadRejection},
+};
+use quorate_crypto::jose::UnverifiedJwt;
+use quorate_raft::{ClientId, RealmPath};
+
+/// Returns the active client to which `token` is bound. `wanted` is the request's `client_id`.
+pub(super) async fn verify(
+    app: &AppState,
+    realm: &RealmPath,
+    token: &UnverifiedJwt<'_>,
+    wanted: Option<&str>,
+) -> Result<ClientData, RejectionReason> {
+    let provider = Provider::of(app, realm);
+    if !provider.assertion_algorithms.contains(&token.algorithm) {
+        return Err(RejectionReason::Workload(WorkloadRejection::Algorithm));
+    }
+    let (id, entry) = workloads::identify(app, realm, token, wanted).await.map_err(RejectionReason::Workload)?;
+    // Any other audience could replay the token here.
+    if !token.registered_claims().aud.all(|audience| is_own_issuer(app, realm, audience)) {
+        return Err(RejectionReason::Workload(WorkloadRejection::Audience));
+    }
+    let (client, generation) = Client::of(app.views(), realm, &entry);
+    if !client.active {
+        return Err(RejectionReason::Inactive);
+    }
+    if Profile::of(&provider, &client).is_some() {
+        return Err(RejectionReason::Workload(WorkloadRejection::SecurityProfile));
+    }
+    Ok(ClientData { id: ClientId(id), client, generation })
+}

@@ -1,0 +1,198 @@
+//! `workload-issuers`: platforms whose tokens authenticate clients (see [`workloads`]).
+//!
+//! | behaviour                                                          | code               |
+//! |--------------------------------------------------------------------|--------------------|
+//! | an issuer of this server is rejected                               | `check_issuer`     |
+//! | each binding references its client                                 | `references`       |
+//! | `bearerToken` is write-only, and never moves to another URL        | `encrypted_token`  |
+
+mod schema;
+
+use crate::warnings;
+use quorate_app::{
+    app::{delete, put},
+    identity::{
+        base_url::BaseUrl,
+        issuers::{RealmIssuers, has_custom_issuer},
+        workloads::{
+            self, InvalidField, MAX_ISSUERS,
+            config::{BEARER_TOKEN, IssuerConfig},
+        },
+    },
+    state::{consensus::Unavailable, principal::is_name, views::Entry},
+};
+use quorate_crest::{
+    Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource, Shape, Totals,
+    pointer::Names, unchanged,
+};
+use quorate_crypto::encrypted_attribute::{EncryptedAttribute, encrypted_name};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Write};
+use serde_json::{Value, json};
+use std::{collections::BTreeSet, sync::Arc};
+
+/// The resource `workload-issuers`.
+pub struct WorkloadIssuers;
+
+fn key(realm: &RealmPath, id: &str) -> DocumentKey {
+    DocumentKey::new(realm, Kind::WorkloadIssuer, id)
+}
+
+fn find(call: &Call<'_>, id: &str) -> Result<Arc<Entry>, Error> {
+    call.app.views().entry(&key(call.realm, id)).ok_or_else(Error::not_found)
+}
+
+fn item(id: &str, entry: &Entry) -> Item {
+    Item::new(id, Some(entry.document.revision), workloads::fields_in_force(&entry.document))
+}
+
+fn invalid(error: InvalidField) -> Error {
+    Error::bad_request(error.to_string()).with_detail(json!({"field": error.field}))
+}
+
+/// Checks what depends on this server's configuration.
+fn check_issuer(call: &Call<'_>, config: &IssuerConfig) -> Result<(), InvalidField> {
+    let (app, realm, issuer) = (call.app, call.realm, config.issuer.as_str());
+    if BaseUrl::has_issued(app, realm, issuer)
+        || has_custom_issuer(app, realm, issuer)
+        || RealmIssuers::new(app, realm).other_owner(issuer).is_some()
+    {
+        return Err(InvalidField::new("issuer", "is an issuer of this server; use the iss of the platform's tokens"));
+    }
+    match config.url() {
+        Some((field, url)) if !app.site().may_call(url.as_str()) => {
+            Err(InvalidField::new(field, "must be an https URL, because keys are fetched from it"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Returns the keys of the bound clients, which must exist.
+fn references(call: &Call<'_>, config: &IssuerConfig) -> Result<Vec<DocumentKey>, InvalidField> {
+    let reference = |(index, client): (usize, &str)| {
+        let key = DocumentKey::new(call.realm, Kind::OAuth2Client, client);
+        let problem = || format!("this realm has no client '{client}'; create the client first");
+        match call.app.views().entry(&key) {
+            Some(_) => Ok(key),
+            None => Err(InvalidField::new(format!("clients[{index}].client"), problem())),
+        }
+    };
+    let keys: BTreeSet<DocumentKey> = config.clients().enumerate().map(reference).collect::<Result<_, _>>()?;
+    Ok(keys.into_iter().collect())
+}
+
+/// Returns the bearer token to store. If `sent` is absent, the former token is kept as long as it goes to the same URL.
+fn encrypted_token(
+    call: &Call<'_>,
+    key: &DocumentKey,
+    config: &IssuerConfig,
+    sent: Option<Value>,
+    former: Option<&Entry>,
+) -> Result<Option<Value>, Error> {
+    if let Some(sent) = sent {
+        let attribute = EncryptedAttribute { key, attribute: BEARER_TOKEN };
+        let encrypted = sent.as_str().map(|token| attribute.encrypt(call.app.keys(), token.trim()).map(Value::from));
+        return encrypted.transpose().map_err(|_| Error::plain(500));
+    }
+    let Some(former) = former else { return Ok(None) };
+    let Some(token) = former.json().get(encrypted_name(BEARER_TOKEN)) else { return Ok(None) };
+    let before = IssuerConfig::parse(&workloads::fields_in_force(&former.document));
+    if before.is_ok_and(|before| before.url() == config.url()) {
+        return Ok(Some(token.clone()));
+    }
+    let warning = "bearerToken was removed, because the URL of the keys has changed: send it again if it is needed";
+    warnings::warn(call.request, warning.to_owned());
+    Ok(None)
+}
+
+/// Validates `content`. Returns its write, and its fields as a read will show them.
+fn prepare(
+    call: &Call<'_>,
+    id: &str,
+    content: &Object,
+    when: Precondition,
+    former: Option<&Entry>,
+) -> Result<(Write, Object), Error> {
+    if call.app.format_level() < FormatLevel::L4 {
+        return Err(Unavailable::FormatLevel.into());
+    }
+    let mut fields = content.clone();
+    fields.retain(|name, _| name != "_id" && name != "_rev");
+    let config = IssuerConfig::parse(&fields).map_err(invalid)?;
+    check_issuer(call, &config).map_err(invalid)?;
+    let references = references(call, &config).map_err(invalid)?;
+    let key = key(call.realm, id);
+    let token = encrypted_token(call, &key, &config, fields.remove(BEARER_TOKEN), former)?;
+    fields.retain(|_, value| !value.is_null());
+    fields.entry("clients").or_insert_with(|| json!([]));
+    let mut stored = fields.clone();
+    stored.extend(token.map(|token| (encrypted_name(BEARER_TOKEN), token)));
+    Ok((put(key, when, &Value::Object(stored), references, false), fields))
+}
+
+impl Resource for WorkloadIssuers {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(key(realm, id))
+    }
+
+    fn describe(&self) -> Description {
+        Description::of(self.shape())
+            .titled("Workload issuers", "Platforms whose tokens authenticate clients")
+            .and(Operation::Patch)
+            .written(schema::written())
+            .shown(schema::shown())
+    }
+
+    async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
+        const EXISTS: &str = "A workload issuer with this name exists";
+        let id = create.id.or_else(|| create.content.get("_id")?.as_str()).filter(|id| is_name(id));
+        let problem = "must be a name of 1 to 255 bytes, without control characters and without a space at either end";
+        let id = id.ok_or_else(|| invalid(InvalidField::new("_id", problem)))?;
+        if find(call, id).is_ok() {
+            return Err(create.taken(call, EXISTS));
+        }
+        let (write, fields) = prepare(call, id, create.content, Precondition::Absent, None)?;
+        if call.app.rows(call.realm, Kind::WorkloadIssuer).len() >= MAX_ISSUERS {
+            return Err(Error::bad_request(format!("A realm has at most {MAX_ISSUERS} workload issuers; delete one")));
+        }
+        let revision = call.write(write).await.map_err(|error| create.refused(call, error, EXISTS))?;
+        Ok(Item::new(id, Some(revision), fields))
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        find(call, id).map(|entry| item(id, &entry))
+    }
+
+    async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
+        let former = find(call, id)?;
+        let when = unchanged(when, id, former.document.revision)?;
+        let (write, fields) = prepare(call, id, content, when, Some(&former))?;
+        Ok(Item::new(id, Some(call.write(write).await?), fields))
+    }
+
+    async fn patch(&self, call: &Call<'_>, id: &str, patch: &Patch, when: &Match) -> Result<Item, Error> {
+        let former = find(call, id)?;
+        let when = unchanged(when, id, former.document.revision)?;
+        let mut content = patch.apply(&workloads::fields_in_force(&former.document), |_| false)?;
+        // The token is not among the patched fields, and would be kept if it were merely absent.
+        if patch.operations().iter().any(|operation| operation.field().elements() == [BEARER_TOKEN]) {
+            content.entry(BEARER_TOKEN).or_insert(Value::Null);
+        }
+        let (write, fields) = prepare(call, id, &content, when, Some(&former))?;
+        Ok(Item::new(id, Some(call.write(write).await?), fields))
+    }
+
+    async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
+        let former = find(call, id)?;
+        call.write(delete(key(call.realm, id), when.precondition())).await?;
+        Ok(item(id, &former))
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        let rows = call.app.rows(call.realm, Kind::WorkloadIssuer);
+        query.answer(rows.iter().map(|row| item(&row.id, &row.entry)), Names::Exact, Totals::Exact)
+    }
+}

@@ -1,0 +1,52 @@
+//! JSON schemas of a workload issuer, for API descriptors.
+
+use quorate_app::identity::workloads::config::{BEARER_TOKEN, CACHE_TIMES, MAX_BINDINGS};
+use serde_json::{Value, json};
+
+/// Returns the schema of responses.
+pub(super) fn shown() -> Value {
+    let text = |description: &str| json!({"type": "string", "description": description});
+    let time = |description: &str| json!({"type": "integer", "minimum": CACHE_TIMES.start(), "maximum": CACHE_TIMES.end(), "description": description});
+    let binding = json!({
+        "type": "object",
+        "required": ["client", "claims"],
+        "additionalProperties": false,
+        "properties": {
+            "client": text("Id of the client that matching tokens authenticate"),
+            "claims": {
+                "type": "object",
+                "minProperties": 1,
+                "description": "Claims that must all match exactly; a name that begins with / is a JSON pointer",
+            },
+        },
+    });
+    json!({
+        "type": "object",
+        "properties": {
+            "description": text("Note for administrators"),
+            "issuer": text("The iss claim of the tokens, or a SPIFFE trust domain such as spiffe://example.org"),
+            "clients": {"type": "array", "maxItems": MAX_BINDINGS, "items": binding, "description": "Bindings"},
+            "jwksUri": text("URL of a JWK set or SPIFFE bundle, instead of discovery"),
+            "jwkSet": {
+                "oneOf": [{"type": "object"}, {"type": "string"}],
+                "description": "JWK set or SPIFFE bundle, as an object or as JSON text, instead of discovery",
+            },
+            "ca": text("Certificates in PEM: the only CAs that are trusted when keys are fetched"),
+            "jwksCacheTimeout": time("Time for which fetched keys are cached, in milliseconds"),
+            "jwkStoreCacheMissCacheTime": time("Minimum time between two fetches, in milliseconds"),
+        },
+    })
+}
+
+/// Returns the schema of requests.
+pub(super) fn written() -> Value {
+    let mut schema = shown();
+    schema["required"] = json!(["issuer"]);
+    schema["properties"][BEARER_TOKEN] = json!({
+        "type": "string",
+        "nullable": true,
+        "writeOnly": true,
+        "description": "Token for fetching keys. If omitted, it is kept unless the URL changes; null removes it",
+    });
+    schema
+}
