@@ -73,6 +73,8 @@ pub enum Kind {
     Api,
     /// A platform whose tokens authenticate clients.
     WorkloadIssuer,
+    /// Usage of the API with the same id.
+    ApiUsage,
 }
 
 /// Key of a document.
@@ -108,9 +110,10 @@ pub struct Document {
 }
 
 /// Whether the deletion of `target` removes its reference from `referrer`, instead of being rejected. APIs and workload
-/// issuers grant something to what they reference, and that must not pass to a later document with the same id.
+/// issuers grant something to what they reference, and usage describes it. Neither may pass to a later document with
+/// the same id.
 pub fn is_weak_reference(referrer: &DocumentKey, target: &DocumentKey) -> bool {
-    matches!(referrer.kind, Kind::Api | Kind::WorkloadIssuer) && target.kind != Kind::PolicySet
+    matches!(referrer.kind, Kind::Api | Kind::WorkloadIssuer | Kind::ApiUsage) && target.kind != Kind::PolicySet
 }
 
 /// Condition for a write, about the stored document.

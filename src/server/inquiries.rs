@@ -1,10 +1,12 @@
-//! Data that only one node has, and that administrators read through any node: audit files, version, disk space.
+//! Data that only one node has, and that administrators read through any node: audit files, usage of APIs,
+//! version, disk space.
 
 use super::operate;
 use futures_util::future::join;
 use quorate_app::{
+    app::usage::{self, UsageInquiry},
     audit::{Audit, trail::TrailSearch},
-    state::actors::Actors,
+    state::{actors::Actors, views::Views},
 };
 use quorate_cluster::{
     Node, Operation, Role, Space,
@@ -17,10 +19,14 @@ fn facts(space: Space) -> Value {
 }
 
 /// Answers a question of another node. Blocks.
-pub fn respond(audit: &Audit, question: &[u8], space: Space) -> Option<Vec<u8>> {
+pub fn respond(audit: &Audit, views: &Views, question: &[u8], space: Space) -> Option<Vec<u8>> {
     let question: Value = serde_json::from_slice(question).ok()?;
     if question == "facts" {
         return serde_json::to_vec(&facts(space)).ok();
+    }
+    if let Some(inquiry) = question.get(usage::INQUIRY) {
+        let inquiry: UsageInquiry = serde_json::from_value(inquiry.clone()).ok()?;
+        return serde_json::to_vec(&inquiry.respond(views)).ok();
     }
     let search: TrailSearch = serde_json::from_value(question.get("trail")?.clone()).ok()?;
     serde_json::to_vec(&audit.search(&search)).ok()

@@ -34,6 +34,7 @@ use quorate_app::{
         rules::EvaluationState,
         site::{CookieSecure, SiteSettings},
         tls::roots,
+        usage::{self, Changes},
         web_client::WebClient,
     },
     audit::{self, Audit},
@@ -110,6 +111,9 @@ const USUAL_CONNECTIONS: usize = 10_000;
 
 /// Time for requests to complete before the port is closed.
 const LAST_REQUESTS: Duration = Duration::from_secs(1);
+
+/// Time for saving the usage of APIs at shutdown.
+const SAVE_USAGE: Duration = Duration::from_secs(1);
 
 /// Interval between two checks for slow clients.
 const SWEEP: Duration = Duration::from_millis(500);
@@ -275,8 +279,8 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         let scripts = HttpClient::new(outgoing.clone(), home(service, config.http, config.limits));
         backchannel::worker::run(app.clone(), Some(scripts), Rc::new(leads))
     });
-    let audit = app.audit().clone();
-    node.respond_with(move |question, space| super::inquiries::respond(&audit, question, space));
+    let (audit, views) = (app.audit().clone(), app.views().clone());
+    node.respond_with(move |question, space| super::inquiries::respond(&audit, &views, question, space));
     let servers = listen(config, &certificates, (&app, &node), &status, &metrics, &connections, outgoing)?;
     let sweeping = actix_web::rt::spawn({
         let connections = connections.clone();
@@ -302,6 +306,9 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
                     tracing::debug!(error, "scheduled key rotation postponed");
                 }
                 app.scripts().tidy();
+                if let Err(error) = usage::save(&app, Changes::Significant).await {
+                    tracing::debug!(%error, "saving the usage of APIs postponed");
+                }
             }
         }
     });
@@ -491,6 +498,12 @@ async fn last_requests(connections: &Connections) {
     }
 }
 
+async fn save_usage(app: &AppState) {
+    if !matches!(timeout(SAVE_USAGE, usage::save(app, Changes::All)).await, Ok(Ok(()))) {
+        tracing::info!("the latest usage of APIs could not be saved");
+    }
+}
+
 async fn stop_signal() -> io::Result<()> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
@@ -514,6 +527,8 @@ async fn stop_gracefully(
 ) {
     let whole = async {
         status.stop();
+        // If all nodes are stopping, there is no quorum later.
+        save_usage(app).await;
         connections.wind_down();
         // Until the load balancer knows, a closed port would fail requests. The node continues to serve for at most
         // half of the shutdown time.
@@ -524,6 +539,7 @@ async fn stop_gracefully(
         for server in servers {
             server.stop(true).await;
         }
+        save_usage(app).await;
         // No more decisions are made; writes the recorded ones before the process ends.
         let audit = app.audit().clone();
         drop(actix_web::rt::task::spawn_blocking(move || audit.settle(Duration::from_secs(1))).await);

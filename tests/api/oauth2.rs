@@ -3,6 +3,7 @@
 
 mod admission;
 mod apis;
+mod api_usage;
 mod assertions;
 mod audience;
 mod authorization_details;

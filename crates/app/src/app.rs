@@ -15,6 +15,7 @@ pub mod site;
 pub mod staged;
 pub mod tls;
 pub mod trial;
+pub mod usage;
 pub mod web_client;
 
 use crate::{

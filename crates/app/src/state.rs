@@ -14,5 +14,6 @@ pub mod layers;
 pub mod principal;
 pub mod privileges;
 pub mod settings;
+pub mod usage;
 pub mod user_profile;
 pub mod views;

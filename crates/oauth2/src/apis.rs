@@ -6,6 +6,7 @@
 //! | the API's policy set decides                                  | [`decision`]   | all below                    |
 //! | scope, audience and lifetime of a token                       | [`issuance`]   | `AccessTokenDraft::modify`   |
 //! | what a token records of its decision                          | [`claim`]      |                              |
+//! | denials are recorded for access reviews                       | [`usage`]      | `issuance`, `target`         |
 //! | each use of a token repeats the decision (G11)                | [`withdrawal`] | `tokens::active`             |
 //!
 //! Codes, device requests and refresh tokens hold the qualified form of a scope, `api://stock/read`. It grants nothing by
@@ -15,4 +16,5 @@ pub mod claim;
 pub mod decision;
 pub mod issuance;
 pub mod target;
+pub mod usage;
 pub mod withdrawal;

@@ -96,7 +96,8 @@ pub async fn for_apis(
     }
     let (targets, text) = (Targets::of(request), request.params.get("scope"));
     let Ok(requested) = text.map(parse).transpose() else { return Ok(None) };
-    let Some(scope) = targets.scope(request, client.1, &requested.unwrap_or_default())? else {
+    let requester = (!matches!(purpose, Purpose::Authorization)).then_some(client.0);
+    let Some(scope) = targets.scope(request, client.1, requester, &requested.unwrap_or_default())? else {
         let is_valid =
             || settings.validate_scope.script(request).is_some() || resolve(text, client.1, settings).is_ok();
         return targets.check_known(request, client, is_valid).map(|()| None);

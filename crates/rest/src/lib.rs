@@ -16,6 +16,7 @@
 //! | `{realm}/realm-config/applied`                                  | the last `quorate apply`, and changes since         | [`applied`]        |
 //! | `global-config/cluster`                                         | state of the nodes                                  | [`cluster`]        |
 //! | `{realm}/realm-audit/trail`                                     | search in the audit files of all nodes              | [`trail`]          |
+//! | `{realm}/apis/{name}/usage`, `{realm}/api-usage`                | issued scopes and denials of APIs, from all nodes   | [`api_usage`]      |
 //! | `{realm}/dashboard/…`                                           | applications that a console offers                  | [`dashboard`]      |
 //! | `{realm}/serverinfo/*`, `{realm}/serverinfo/version`            | server information for clients                      | [`serverinfo`]     |
 //! | `global-audit/{topic}`, `{realm}/realm-audit/{topic}`           | audit events reported by agents                     | [`audit`]          |
@@ -51,6 +52,7 @@
 pub mod absent;
 pub mod agents;
 pub mod apis;
+pub mod api_usage;
 pub mod applied;
 pub mod audit;
 pub mod authenticate;
@@ -130,6 +132,8 @@ pub fn routes() -> Routes {
         .below(Scope::Realm, "applications/{set}/questions", |ids| authorization::SavedQuestions(ids.concat()))
         .resource(Scope::Realm, "workload-issuers", workload_issuers::WorkloadIssuers)
         .resource(Scope::Realm, "dashboard", dashboard::Dashboard)
+        .below(Scope::Realm, "apis/{name}/usage", |ids| api_usage::ApiUsage(ids.concat()))
+        .resource(Scope::Realm, "api-usage", api_usage::RealmUsage)
         .resource(Scope::Realm, "token/macaroon", macaroons::Macaroons)
         .resource(Scope::Realm, "serverinfo", serverinfo::ServerInfo)
         .resource(Scope::Realm, "serverinfo/version", serverinfo::ServerVersion)

@@ -91,7 +91,7 @@ impl Leveled for Kind {
             | Self::SecretStore
             | Self::SecretMapping
             | Self::GlobalService => L1,
-            Self::Api | Self::WorkloadIssuer => L4,
+            Self::Api | Self::WorkloadIssuer | Self::ApiUsage => L4,
         }
     }
 }

@@ -206,6 +206,7 @@ fn tags_are_where_they_were() {
             Kind::GlobalService => 20,
             Kind::Api => 21,
             Kind::WorkloadIssuer => 22,
+            Kind::ApiUsage => 23,
         };
         tagged(&kind, tag, place);
     }
@@ -657,6 +658,7 @@ fn kinds() -> Vec<Kind> {
         Kind::GlobalService,
         Kind::Api,
         Kind::WorkloadIssuer,
+        Kind::ApiUsage,
     ]
 }
 

@@ -10,7 +10,7 @@ use quorate_policy::{
     model::{Audit, Policy},
     subject::UniversalId,
 };
-use quorate_raft::{Document, DocumentKey, Kind, RealmPath};
+use quorate_raft::{Document, DocumentKey, Kind, LogPosition, RealmPath};
 use serde_json::Value;
 use std::{collections::HashMap, sync::Arc};
 
@@ -26,6 +26,8 @@ pub struct StoredApi {
     pub api: Arc<Api>,
     /// One policy for each access rule.
     pub policies: Vec<Arc<Policy>>,
+    /// Log position of its creation.
+    pub generation: LogPosition,
 }
 
 impl StoredApi {
@@ -46,7 +48,7 @@ impl StoredApi {
             Arc::new(api.policy(index, rule, identity, audit.clone()))
         };
         let policies = api.access.iter().enumerate().map(policy).collect();
-        Ok(Self { api: Arc::new(api), policies })
+        Ok(Self { api: Arc::new(api), policies, generation: document.generation })
     }
 }
 

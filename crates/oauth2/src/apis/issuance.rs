@@ -4,6 +4,7 @@ use super::{
     claim::ApiClaim,
     decision::ApiQuestion,
     target::{apis_in, denied, short_form},
+    usage::record_denials,
 };
 use crate::{
     error::{Code, Error, Result},
@@ -35,6 +36,13 @@ pub struct ApiGrant {
     claim: ApiClaim,
 }
 
+/// Whether denials appear in the usage of the API.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Denials {
+    Recorded,
+    Ignored,
+}
+
 impl AccessRequest<'_> {
     /// Decides on the scopes of `api` among `scope`. Other scopes of the client's profile are left out: the API could take
     /// them for its own.
@@ -42,6 +50,10 @@ impl AccessRequest<'_> {
     /// # Errors
     /// `invalid_scope` if none is allowed; see also [`ApiQuestion::decide`].
     pub async fn grant(&self, api: Arc<DeclaredApi>, scope: &[Arc<str>]) -> Result<ApiGrant> {
+        self.decide(api, scope, Denials::Recorded).await
+    }
+
+    async fn decide(&self, api: Arc<DeclaredApi>, scope: &[Arc<str>], denials: Denials) -> Result<ApiGrant> {
         let Request { app, http, realm, .. } = self.request;
         let (client, profile) = self.client;
         let login = self.subject.login();
@@ -50,6 +62,9 @@ impl AccessRequest<'_> {
         let question = ApiQuestion { app, realm, api: &api, client, is_self_registered, subject, address };
         let requested: Vec<&str> = scope.iter().filter_map(|scope| short_form(&api, scope)).collect();
         let (allowed, scripts) = question.decide(http, &requested).await?;
+        if denials == Denials::Recorded {
+            record_denials(self.request, &api, (client, subject.user()), &requested, &allowed);
+        }
         if allowed.is_empty() {
             let scopes = scope.iter().map(|scope| &**scope).filter(|scope| short_form(&api, scope).is_some());
             return Err(denied(&api, "has no access rule or policy that grants this request any of", scopes));
@@ -67,10 +82,22 @@ impl AccessRequest<'_> {
     ///
     /// # Errors
     /// `invalid_scope` if it has scopes of APIs and none is allowed; see also [`ApiQuestion::decide`].
-    pub async fn allowed(&self, mut scope: Vec<Arc<str>>) -> Result<Vec<Arc<str>>> {
+    pub async fn allowed(&self, scope: Vec<Arc<str>>) -> Result<Vec<Arc<str>>> {
+        self.narrow(scope, Denials::Recorded).await
+    }
+
+    /// Like [`allowed`](Self::allowed), for a scope that the client is not requesting now: records no denials.
+    ///
+    /// # Errors
+    /// As [`allowed`](Self::allowed).
+    pub async fn still_allowed(&self, scope: Vec<Arc<str>>) -> Result<Vec<Arc<str>>> {
+        self.narrow(scope, Denials::Ignored).await
+    }
+
+    async fn narrow(&self, mut scope: Vec<Arc<str>>, denials: Denials) -> Result<Vec<Arc<str>>> {
         let (mut has_any, mut denial) = (false, None);
         for api in apis_in(self.request.app, &self.request.realm, &scope) {
-            let granted = match Box::pin(self.grant(api.clone(), &scope)).await {
+            let granted = match Box::pin(self.decide(api.clone(), &scope, denials)).await {
                 Ok(grant) => grant.scope,
                 Err(error) if error.code() == Code::InvalidScope => {
                     denial = Some(error);
@@ -98,7 +125,7 @@ impl ApiGrant {
         content.modification.aud = Some(Audience::one(self.claim.name.clone()));
         content.modification.policy_result = None;
         content.modification.api = Some(self.claim);
-        Content { scope: self.scope, api: Some(self.api.api.clone()), ..content }
+        Content { scope: self.scope, api: Some(self.api), ..content }
     }
 }
 

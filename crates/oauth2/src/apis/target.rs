@@ -6,6 +6,7 @@
 //! scope=read&resource=https://stock.example.com
 //! ```
 
+use super::usage::record_denials;
 use crate::{
     error::{Code, Error, Result},
     request::Request,
@@ -70,11 +71,12 @@ impl<'r> Targets<'r> {
 
     /// Returns the scope of a request that names APIs: their scopes in qualified form, and those of the client's profile.
     /// Returns `None` if it names no API. Scopes that an API lacks stay, and are denied later like any other.
+    /// Denials are recorded for `requester`, the client's id, unless anyone could have sent the request in its name.
     ///
     /// # Errors
     /// `invalid_target` for an audience that is no API; `invalid_scope` if an API has none of the scopes, or if the client
     /// may not request another scope.
-    pub fn scope(&self, request: &Request<'_>, client: &Client, requested: &[&str]) -> Result<Option<Vec<Arc<str>>>> {
+    pub fn scope(&self, request: &Request<'_>, client: &Client, requester: Option<&str>, requested: &[&str]) -> Result<Option<Vec<Arc<str>>>> {
         let mut apis = self.apis.clone();
         apis_in(request.app, &request.realm, requested).into_iter().for_each(|api| add(&mut apis, api));
         if apis.is_empty() {
@@ -102,7 +104,11 @@ impl<'r> Targets<'r> {
                 scope.extend(all_scopes(api));
             } else if !scope.iter().any(|scope| short_form(api, scope).is_some()) {
                 let lacking = requested.iter().filter(|value| !IDENTITY_SCOPES.contains(value));
-                return Err(denied(api, "has no such scope", lacking.copied()));
+                let lacking: Vec<&str> = lacking.copied().collect();
+                if let Some(id) = requester {
+                    record_denials(request, api, (id, None), &lacking, &[]);
+                }
+                return Err(denied(api, "has no such scope", lacking.into_iter()));
             }
         }
         // They are kept so that the denial can name them.

@@ -222,7 +222,7 @@ async fn refreshable_scope(
     scope.retain(|scope| !basis.is_of_deleted_api(request.app, realm, scope));
     let request = &Request { realm: realm.clone(), ..*request };
     let access = AccessRequest { request, client: (id, &client), subject: TokenSubject::of(authorization, &basis) };
-    match access.allowed(scope).await {
+    match access.still_allowed(scope).await {
         Ok(scope) => Ok(Some(scope).filter(|scope| !had_scope || !scope.is_empty())),
         Err(error) if error.code() == Code::InvalidScope => Ok(None),
         Err(error) => Err(error),

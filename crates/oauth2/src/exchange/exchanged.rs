@@ -37,7 +37,7 @@ impl Exchanged {
         if let Some(until) = self.until {
             ttl = ttl.min(DurationMs(until.0.saturating_sub(now.0)));
         }
-        if let Some(api) = &content.api {
+        if let Some(api) = content.api.as_ref().map(|declared| &declared.api) {
             // One audience per token: the resource indicator of the API if the client sent one, otherwise its name.
             let resource = self.audience.into_iter().find(|resource| api.is_identified_by(resource));
             modification.aud = resource.map(Audience::one).or(modification.aud);

@@ -206,7 +206,7 @@ impl Grant<'_> {
     /// Returns the format of the token. An API chooses it, and needs a public key to verify a JWT.
     fn format(&self) -> Format {
         let asymmetric = self.provider.signing.filter(|algorithm| Algorithm::ASYMMETRIC.contains(algorithm));
-        match self.content.api.as_ref().map(|api| api.token_format) {
+        match self.content.api.as_ref().map(|declared| declared.api.token_format) {
             None => self.settings.format,
             Some(TokenFormat::Opaque) => Format::Opaque,
             Some(TokenFormat::Jwt) => Format::ClientBased(Some(asymmetric.unwrap_or(Algorithm::ES256))),
@@ -263,6 +263,7 @@ impl Grant<'_> {
                 if self.settings.encrypted && !is_for_api { client_based::encrypt(&ring, &signed)? } else { signed }
             }
         };
+        self.record_usage(issued);
         Ok(TokenResponse {
             access_token: macaroon::wrap(self.app, macaroons, access_token)?,
             refresh_token: None,
@@ -273,6 +274,14 @@ impl Grant<'_> {
             expires_in: expires.secs().saturating_sub(issued.secs()),
             more: self.content.response.clone(),
         })
+    }
+
+    fn record_usage(&self, issued: Timestamp) {
+        let Some(declared) = &self.content.api else { return };
+        let (client, is_self_registered) = (self.client.id.as_str(), self.client.client.is_self_registered);
+        for scope in self.content.scope.iter().filter(|scope| declared.api.scopes.contains_key(*scope)) {
+            declared.usage.issued(client, is_self_registered, scope, issued.unix_millis());
+        }
     }
 
     fn claims(&self, jti: Minted, issued: Timestamp, expires: Timestamp) -> AccessClaims<'_> {

@@ -6,7 +6,7 @@ use crate::{
     exchange::origin::Origin,
     oidc::{claims::Requested, session_reference::SessionReference},
 };
-use quorate_policy::api::Api;
+use quorate_app::state::views::DeclaredApi;
 use quorate_raft::DurationMs;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -60,7 +60,7 @@ impl Modification {
 }
 
 /// Content of an access token, after everything that may change it.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default)]
 pub struct Content {
     /// Granted scope.
     pub scope: Vec<Arc<str>>,
@@ -71,7 +71,7 @@ pub struct Content {
     /// Further members of the token response.
     pub response: Map<String, Value>,
     /// Declared API that the token is for, and that chooses its format.
-    pub api: Option<Arc<Api>>,
+    pub api: Option<Arc<DeclaredApi>>,
 }
 
 #[cfg(test)]

@@ -61,6 +61,9 @@ impl DocumentsActor {
             if key.kind == Kind::User {
                 self.views.login_names.follow(&key, former.as_deref(), now.as_deref());
             }
+            if key.kind == Kind::OAuth2Client && now.is_none() {
+                self.views.apis.forget_client(&key.realm, &key.id);
+            }
             reconfigured |= LoginNames::is_configured_by(&key);
             let place = (key.realm, key.kind);
             let collection = self.collections.entry(place.clone()).or_default();

@@ -5,6 +5,7 @@
 use super::Install;
 use crate::state::{
     apis::StoredApi,
+    usage::recorder::UsageRecorder,
     views::{DeclaredApi, Views, set_id},
 };
 use actix::{Actor, Context, Handler, Message};
@@ -106,7 +107,12 @@ impl PolicySetsActor {
             None => drop(view.remove(&place)),
         }
         let api = objects.and_then(|realm| realm.apis.get(set)).zip(index);
-        let api = api.map(|(stored, index)| Arc::new(DeclaredApi::new(stored.api.clone(), index.clone())));
+        let api = api.map(|(StoredApi { api, generation, .. }, index)| {
+            let usage = self.views.apis.usage(realm, set, *generation);
+            let usage = usage.unwrap_or_else(|| Arc::new(UsageRecorder::new(self.views.now().unix_millis())));
+            usage.retain_scopes(|scope| api.scopes.contains_key(scope));
+            Arc::new(DeclaredApi::new(api.clone(), index.clone(), *generation, usage))
+        });
         self.views.apis.publish(realm, set, api);
     }
 }

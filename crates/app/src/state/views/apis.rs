@@ -1,11 +1,12 @@
 //! View of the declared APIs, each with its compiled policy set.
 
+use crate::state::usage::recorder::UsageRecorder;
 use papaya::{HashMap, Operation};
 use quorate_policy::{
     PolicySetIndex,
     api::{Api, RuleClient, audience_key},
 };
-use quorate_raft::RealmPath;
+use quorate_raft::{LogPosition, RealmPath};
 use std::sync::Arc;
 
 /// Maximum number of clients per API whose scopes are cached (G8).
@@ -21,12 +22,16 @@ pub struct DeclaredApi {
     pub api: Arc<Api>,
     /// Access rules and hand-written policies.
     pub set: Arc<PolicySetIndex>,
+    /// Log position of the API's creation.
+    pub generation: LogPosition,
+    /// Usage on this node, shared by all versions of the API.
+    pub usage: Arc<UsageRecorder>,
     own_scopes: HashMap<Box<str>, OwnScopes>,
 }
 
 impl DeclaredApi {
-    pub(crate) fn new(api: Arc<Api>, set: Arc<PolicySetIndex>) -> Self {
-        Self { api, set, own_scopes: HashMap::new() }
+    pub(crate) fn new(api: Arc<Api>, set: Arc<PolicySetIndex>, generation: LogPosition, usage: Arc<UsageRecorder>) -> Self {
+        Self { api, set, generation, usage, own_scopes: HashMap::new() }
     }
 
     /// Returns the cached result of `decide`, which must depend only on the client's id and the policy set.
@@ -84,6 +89,22 @@ impl Apis {
     /// Whether an access rule of any API names the client.
     pub fn has_rule_for(&self, realm: &RealmPath, client: &str) -> bool {
         self.rules_by_client.pin().contains_key(&(realm.clone(), Arc::from(client)))
+    }
+
+    /// Returns all APIs with their realms, in no particular order.
+    pub fn all(&self) -> Vec<(RealmPath, Arc<DeclaredApi>)> {
+        self.by_id.pin().iter().map(|((realm, _), api)| (realm.clone(), api.clone())).collect()
+    }
+
+    /// Returns the recorder of the API with the document id `id`, unless that API has another generation.
+    pub(crate) fn usage(&self, realm: &RealmPath, id: &Arc<str>, generation: LogPosition) -> Option<Arc<UsageRecorder>> {
+        let by_id = self.by_id.pin();
+        by_id.get(&(realm.clone(), id.clone())).filter(|api| api.generation == generation).map(|api| api.usage.clone())
+    }
+
+    /// Drops the usage of a deleted client.
+    pub(crate) fn forget_client(&self, realm: &RealmPath, client: &str) {
+        self.by_id.pin().iter().filter(|((of, _), _)| of == realm).for_each(|(_, api)| api.usage.forget(client));
     }
 
     fn get(&self, realm: &RealmPath, key: &str) -> Option<Arc<DeclaredApi>> {

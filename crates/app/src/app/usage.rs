@@ -1,0 +1,232 @@
+//! [Usage](crate::state::usage) of APIs in the cluster: collects it from all nodes, and stores it so that it survives
+//! restarts.
+//!
+//! Each API has one document of kind [`Kind::ApiUsage`]. It references the API and each client that it names. The log
+//! removes such a reference when its target is deleted, and usage counts only while it has its references. So an API or
+//! a client that is created again inherits nothing.
+
+use super::{AppState, WriteError, delete, put};
+use crate::state::{
+    apis,
+    usage::{Denial, Usage},
+    views::{DeclaredApi, Views},
+};
+use quorate_raft::{Document, DocumentKey, Kind, LogPosition, Precondition, RealmPath, Write, documents::Change};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::{
+    collections::{BTreeMap, BTreeSet, HashSet},
+    sync::Arc,
+    time::Duration,
+};
+
+/// Name of the member that holds a [`UsageInquiry`] in a message to other nodes.
+pub const INQUIRY: &str = "usage";
+
+/// Step by which the time of a stored entry must advance before it is stored again, in milliseconds.
+const TOLERANCE_MS: u64 = 60 * 60 * 1000;
+
+/// Size of documents, in bytes, from which a further one goes into the next log entry.
+const BATCH_BYTES: usize = 256 << 10;
+
+/// Number of attempts to save while other nodes do the same.
+const ATTEMPTS: usize = 5;
+
+/// A node that lags pauses this often, for this long, before it responds with what it has.
+const CATCH_UP: (usize, Duration) = (50, Duration::from_millis(10));
+
+/// Request for the usage that another node holds in memory.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct UsageInquiry {
+    realm: RealmPath,
+    /// Name of the API; `None` for all of the realm.
+    api: Option<String>,
+    /// Log position of the requesting node. The other one must know of the deletions up to it.
+    applied: LogPosition,
+}
+
+/// Usage on one node, by name of the API, with the generation of the API's document.
+pub type NodeUsage = BTreeMap<Arc<str>, (LogPosition, Usage)>;
+
+impl UsageInquiry {
+    fn apis(&self, views: &Views) -> Vec<Arc<DeclaredApi>> {
+        match &self.api {
+            Some(name) => views.apis.named(&self.realm, name).into_iter().collect(),
+            None => views.apis.all().into_iter().filter(|(realm, _)| *realm == self.realm).map(|it| it.1).collect(),
+        }
+    }
+
+    /// Returns this node's response. Blocks.
+    pub fn respond(&self, views: &Views) -> NodeUsage {
+        for _ in (0..CATCH_UP.0).take_while(|_| views.applied() < self.applied) {
+            std::thread::sleep(CATCH_UP.1);
+        }
+        let of = |declared: Arc<DeclaredApi>| {
+            (declared.api.name.clone(), (declared.generation, declared.usage.snapshot()))
+        };
+        self.apis(views).into_iter().map(of).collect()
+    }
+}
+
+/// Usage in the whole cluster.
+#[derive(Debug)]
+pub struct UsageReport {
+    /// Usage by name of the API.
+    pub apis: BTreeMap<Arc<str>, Usage>,
+    /// Nodes whose unsaved usage is missing.
+    pub unreachable_nodes: Vec<u64>,
+}
+
+/// Returns the usage of the API with this name, or of all APIs of the realm.
+pub async fn report(app: &AppState, realm: &RealmPath, api: Option<&str>) -> UsageReport {
+    let views = app.views();
+    let inquiry = UsageInquiry { realm: realm.clone(), api: api.map(str::to_owned), applied: views.applied() };
+    let (mut nodes, mut unreachable_nodes) = (Vec::new(), Vec::new());
+    for (id, response) in app.ask_others(json!({INQUIRY: inquiry})).await {
+        match serde_json::from_value::<NodeUsage>(response) {
+            Ok(usage) => nodes.push(usage),
+            Err(_) => unreachable_nodes.push(id),
+        }
+    }
+    let merge = |declared: Arc<DeclaredApi>| {
+        let name = declared.api.name.clone();
+        let others = nodes.iter_mut().filter_map(|node| node.remove(&name));
+        let others = others.filter(|(generation, _)| *generation == declared.generation).map(|(_, usage)| usage);
+        let stored = views.entry(&key(realm, &declared)).and_then(|entry| read(&entry.document));
+        let usage = merged(views, realm, &declared, others.chain(stored).chain([declared.usage.snapshot()]));
+        usage.map(|usage| (name, usage))
+    };
+    UsageReport { apis: inquiry.apis(views).into_iter().filter_map(merge).collect(), unreachable_nodes }
+}
+
+fn key(realm: &RealmPath, declared: &DeclaredApi) -> DocumentKey {
+    DocumentKey { kind: Kind::ApiUsage, ..apis::key(realm, &declared.api.name) }
+}
+
+/// Whether the id is the URL of a client ID metadata document. Such a client may have no document to reference.
+fn is_url(client: &str) -> bool {
+    client.starts_with("https://")
+}
+
+fn is_of_deleted_api(document: &Document) -> bool {
+    !document.references.iter().any(|target| target.kind == Kind::Api)
+}
+
+/// Reads stored usage, without that of deleted clients; `None` if its API was deleted.
+fn read(document: &Document) -> Option<Usage> {
+    let mut usage: Usage = serde_json::from_slice(&document.body).ok().filter(|_| !is_of_deleted_api(document))?;
+    let clients = document.references.iter().filter(|target| target.kind == Kind::OAuth2Client);
+    let clients: HashSet<&str> = clients.map(|target| &*target.id).collect();
+    usage.retain_clients(|client| clients.contains(client) || is_url(client));
+    Some(usage)
+}
+
+/// Merges `parts`, without clients that do not exist and without grants of scopes that the API no longer has.
+fn merged(
+    views: &Views,
+    realm: &RealmPath,
+    declared: &DeclaredApi,
+    parts: impl IntoIterator<Item = Usage>,
+) -> Option<Usage> {
+    let mut parts = parts.into_iter().map(|mut part| {
+        part.retain_clients(|client| is_url(client) || views.document(realm, Kind::OAuth2Client, client).is_some());
+        part.grants.retain(|grant| declared.api.scopes.contains_key(&grant.scope));
+        part
+    });
+    Some(parts.next()?.merged(parts, views.now().unix_millis()))
+}
+
+/// Changes of usage that a save stores.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Changes {
+    /// New entries, and those whose time has advanced by more than an hour.
+    Significant,
+    /// All, before the node stops.
+    All,
+}
+
+/// Write of a usage document.
+struct Update {
+    write: Write,
+    /// The API, and the denials of this node that the write includes; `None` for a deletion.
+    includes: Option<(Arc<DeclaredApi>, Vec<Denial>)>,
+}
+
+impl Update {
+    fn bytes(&self) -> usize {
+        match &self.write.change {
+            // References repeat the names of clients.
+            Change::Put { body, .. } => 2 * body.len(),
+            _ => self.write.key.id.len(),
+        }
+    }
+}
+
+/// Adds this node's usage to the stored one, and deletes that of deleted APIs. Writes nothing without such `changes`.
+///
+/// # Errors
+/// If the log did not accept a write. The usage stays in memory for the next call.
+pub async fn save(app: &AppState, changes: Changes) -> Result<(), WriteError> {
+    let mut result = Ok(());
+    for _ in 0..ATTEMPTS {
+        if updates(app.views(), changes).next().is_none() {
+            return Ok(());
+        }
+        app.read_barrier().await?;
+        result = write_all(app, changes).await;
+        if !matches!(result, Err(WriteError::Rejected(_))) {
+            break;
+        }
+    }
+    result
+}
+
+async fn write_all(app: &AppState, changes: Changes) -> Result<(), WriteError> {
+    let mut updates = updates(app.views(), changes).peekable();
+    while updates.peek().is_some() {
+        let (mut writes, mut included, mut bytes) = (Vec::new(), Vec::new(), 0);
+        while let Some(update) = updates.next_if(|_| bytes < BATCH_BYTES) {
+            bytes += update.bytes();
+            writes.push(update.write);
+            included.extend(update.includes);
+        }
+        app.write(writes).await?;
+        included.iter().for_each(|(declared, denials)| declared.usage.subtract(denials));
+    }
+    Ok(())
+}
+
+fn updates(views: &Views, changes: Changes) -> impl Iterator<Item = Update> {
+    let tolerance = if changes == Changes::All { 0 } else { TOLERANCE_MS };
+    let apis = views.apis.all().into_iter();
+    apis.filter_map(move |(realm, declared)| update(views, &realm, declared, tolerance)).chain(deletions(views))
+}
+
+fn update(views: &Views, realm: &RealmPath, declared: Arc<DeclaredApi>, tolerance: u64) -> Option<Update> {
+    let (key, own) = (key(realm, &declared), declared.usage.snapshot());
+    let entry = views.entry(&key);
+    let (stored, denials) = (entry.as_ref().and_then(|entry| read(&entry.document)), own.denials.clone());
+    let usage = merged(views, realm, &declared, stored.iter().cloned().chain([own]))?;
+    if stored.is_some_and(|stored| !usage.is_ahead_of(&stored, tolerance)) {
+        return None;
+    }
+    let clients = usage.grants.iter().map(|it| &it.client).chain(usage.denials.iter().map(|it| &it.client));
+    let clients: BTreeSet<_> = clients.map(|client| DocumentKey::new(realm, Kind::OAuth2Client, client)).collect();
+    let clients = clients.into_iter().filter(|client| views.entry(client).is_some());
+    let references = clients.chain([apis::key(realm, &declared.api.name)]).collect();
+    let when = entry.map_or(Precondition::Absent, |entry| Precondition::Revision(entry.document.revision));
+    Some(Update { write: put(key, when, &json!(usage), references, false), includes: Some((declared, denials)) })
+}
+
+/// Returns the deletions of usage whose API no longer exists.
+fn deletions(views: &Views) -> Vec<Update> {
+    let collections = views.collections.pin();
+    let mut deletions = Vec::new();
+    for ((realm, kind), rows) in collections.iter().filter(|((_, kind), _)| *kind == Kind::ApiUsage) {
+        for row in rows.iter().filter(|row| views.document(realm, Kind::Api, &row.id).is_none()) {
+            let when = Precondition::Revision(row.entry.document.revision);
+            deletions.push(Update { write: delete(DocumentKey::new(realm, *kind, &row.id), when), includes: None });
+        }
+    }
+    deletions
+}

@@ -1,0 +1,40 @@
+//! Decides which denials appear in the usage of an API.
+
+use crate::{request::Request, settings::grant_type::GrantType};
+use quorate_app::state::views::DeclaredApi;
+use quorate_policy::api::split_scope;
+use std::sync::Arc;
+
+/// Maximum number of denials that one request adds.
+const MAX_PER_REQUEST: usize = 10;
+
+/// Records the scopes among `requested`, in short form, that are not `allowed`. A request for every scope that is
+/// allowed has no denials unless it gets nothing.
+pub fn record_denials(
+    request: &Request<'_>,
+    api: &DeclaredApi,
+    (client, user): (&str, Option<&str>),
+    requested: &[&str],
+    allowed: &[Arc<str>],
+) {
+    // A request that is rejected without the read barrier is handled again with it.
+    if allowed.is_empty() && !request.reads.are_confirmed() {
+        return;
+    }
+    let is_denied = |scope: &&str| !allowed.iter().any(|allowed| **allowed == **scope);
+    let counts = |scope: &&str| allowed.is_empty() || is_named(request, api, requested, scope);
+    for scope in requested.iter().copied().filter(is_denied).filter(counts).take(MAX_PER_REQUEST) {
+        api.usage.denied(client, user, scope, request.app.views().now().unix_millis());
+    }
+}
+
+/// Whether `scope` is among `requested` by name, and not as one of all the scopes of the API.
+fn is_named(request: &Request<'_>, api: &DeclaredApi, requested: &[&str], scope: &str) -> bool {
+    let names_it = |value: &str| value == scope || split_scope(value) == Some((&*api.api.name, scope));
+    let grant_type = request.params.get("grant_type").and_then(GrantType::parse);
+    // The consent step has reduced these grants to what was allowed.
+    matches!(grant_type, Some(GrantType::AuthorizationCode | GrantType::Device | GrantType::RefreshToken))
+        || request.params.get("scope").is_some_and(|text| text.split(' ').any(names_it))
+        // The scope may be that of an earlier request, as at the consent page of a device.
+        || !api.api.scopes.keys().all(|declared| requested.contains(&&**declared))
+}

@@ -1,0 +1,121 @@
+//! `{realm}/apis/{name}/usage` and `{realm}/api-usage`: when each client last got each scope of an API, and recent
+//! denials, for the whole cluster. AM has no such API.
+
+use quorate_app::{
+    app::usage::{self, UsageReport},
+    audit::topic::timestamp,
+    state::{
+        apis::{self, StoredApi},
+        privileges::Endpoint,
+        usage::{Denial, Usage, UsedGrant},
+    },
+};
+use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape};
+use serde_json::{Value, json};
+
+/// Usage of the API with this name.
+pub struct ApiUsage(pub String);
+
+/// Usage of all APIs of a realm.
+pub struct RealmUsage;
+
+impl Resource for ApiUsage {
+    fn shape(&self) -> Shape {
+        Shape::Singleton
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Policies
+    }
+
+    fn describe(&self) -> Description {
+        let mut schema = usage_schema();
+        schema["properties"]["unreachableNodes"] = nodes_schema();
+        Description::of(Shape::Singleton)
+            .titled("Usage of an API", "When each client last got each scope, and recent denials, on all nodes")
+            .can([Operation::Read])
+            .shown(schema)
+    }
+
+    async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
+        let entry = call.app.views().entry(&apis::key(call.realm, &self.0));
+        let stored = entry.and_then(|entry| StoredApi::read(&entry.document).ok()).ok_or_else(Error::not_found)?;
+        let UsageReport { apis, unreachable_nodes } = usage::report(call.app, call.realm, Some(&stored.api.name)).await;
+        let mut content = shown(apis.values().next().ok_or_else(Error::not_found)?);
+        content.insert("unreachableNodes".into(), json!(unreachable_nodes));
+        Ok(Item::new("usage", None, content))
+    }
+}
+
+impl Resource for RealmUsage {
+    fn shape(&self) -> Shape {
+        Shape::Singleton
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Policies
+    }
+
+    fn describe(&self) -> Description {
+        let apis = json!({"type": "object", "additionalProperties": usage_schema()});
+        let properties = json!({"since": time_schema(), "apis": apis, "unreachableNodes": nodes_schema()});
+        Description::of(Shape::Singleton)
+            .titled("Usage of all APIs", "The usage of each API of the realm, by name")
+            .can([Operation::Read])
+            .shown(json!({"type": "object", "properties": properties}))
+    }
+
+    async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
+        let UsageReport { apis, unreachable_nodes } = usage::report(call.app, call.realm, None).await;
+        let since = apis.values().map(|usage| usage.since).min();
+        let apis: Object = apis.iter().map(|(name, usage)| (name.to_string(), shown(usage).into())).collect();
+        let content = [
+            ("since", time(since.unwrap_or_else(|| call.app.views().now().unix_millis()))),
+            ("apis", apis.into()),
+            ("unreachableNodes", json!(unreachable_nodes)),
+        ];
+        Ok(Item::new("api-usage", None, object(content)))
+    }
+}
+
+fn object<const N: usize>(members: [(&str, Value); N]) -> Object {
+    members.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+}
+
+fn time(millis: u64) -> Value {
+    timestamp(millis.cast_signed()).into()
+}
+
+fn shown(usage: &Usage) -> Object {
+    let grant = |it: &UsedGrant| json!({"client": it.client, "scope": it.scope, "lastIssued": time(it.last)});
+    let denial = |it: &Denial| {
+        let mut shown = json!({"client": it.client, "scope": it.scope, "count": it.count, "lastDenied": time(it.last)});
+        if let Some(user) = &it.user {
+            shown["user"] = json!(user);
+        }
+        shown
+    };
+    object([
+        ("since", time(usage.since)),
+        ("grants", usage.grants.iter().map(grant).collect()),
+        ("denials", usage.denials.iter().map(denial).collect()),
+    ])
+}
+
+fn time_schema() -> Value {
+    json!({"type": "string", "format": "date-time"})
+}
+
+fn nodes_schema() -> Value {
+    json!({"type": "array", "items": {"type": "integer"}, "description": "Nodes whose unsaved usage is missing"})
+}
+
+fn usage_schema() -> Value {
+    let text = json!({"type": "string"});
+    let list = |properties: Value| json!({"type": "array", "items": {"type": "object", "properties": properties}});
+    let grants = list(json!({"client": text, "scope": text, "lastIssued": time_schema()}));
+    let denials = list(json!({
+        "client": text, "user": text, "scope": text, "count": {"type": "integer"}, "lastDenied": time_schema(),
+    }));
+    json!({"type": "object", "properties": {"since": time_schema(), "grants": grants, "denials": denials}})
+}
