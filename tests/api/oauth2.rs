@@ -29,6 +29,7 @@ mod logout;
 mod macaroons;
 mod metadata;
 mod openid;
+mod overrides;
 mod par;
 mod password;
 mod plugins;

@@ -30,7 +30,6 @@ async fn set_up(cluster: &Cluster, user: &str, client_based: bool) {
         },
         "overrideOAuth2ClientConfig": {
             "providerOverridesEnabled": true,
-            // Client overrides replace the provider's settings, so set this here, too.
             "statelessTokensEnabled": client_based,
             "validateScopePluginType": "POLICY",
             "accessTokenModificationPluginType": "POLICY",

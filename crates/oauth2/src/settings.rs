@@ -16,6 +16,7 @@ pub mod grant_type;
 pub mod macaroon;
 pub mod may_act;
 pub mod openid;
+pub mod overrides;
 pub mod par;
 pub mod persistent_claims;
 pub mod plugins;

@@ -23,6 +23,7 @@ mod groups;
 mod lists;
 mod members;
 pub mod opaque;
+mod overrides;
 mod redirects;
 mod secret;
 mod streams;

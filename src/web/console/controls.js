@@ -23,6 +23,14 @@ function choice(value, known) {
   return { input, read: () => input.value || null };
 }
 
+/** A switch that follows the provider while it is `null`. @param {any} value @returns {Control} */
+function override(value) {
+  const chosen = String(value ?? '');
+  const options = [['', 'As the provider'], ['true', 'Yes'], ['false', 'No']];
+  const input = h('select', options.map(([one, label]) => h('option', { value: one, selected: one === chosen }, label)));
+  return { input, read: () => (input.value ? input.value === 'true' : null) };
+}
+
 /** A stored secret is never shown. @returns {Control} */
 function secret() {
   const input = h('input', { type: 'password', autocomplete: 'new-password', placeholder: 'unchanged' });
@@ -102,7 +110,7 @@ function text(value) {
 
 /** @param {import('./schema.js').Schema} schema @param {any} value @param {string} title @returns {Control} */
 export function control(schema, value, title) {
-  if (schema.type === 'boolean') return tickbox(value);
+  if (schema.type === 'boolean') return schema.inherits ? override(value) : tickbox(value);
   if (schema.enum) return choice(value, schema.enum);
   if (schema.format === 'password') return secret();
   if (schema.type === 'integer' || schema.type === 'number') return amount(value, title);

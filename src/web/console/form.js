@@ -30,7 +30,7 @@ function row({ path, schema, initial, standard, section }) {
   const hint = isInherited ? 'From its group, until you change it' : schema.noEffect ? `No effect: ${schema.noEffect}` : schema.description;
   const more = [hint && h('span.hint', hint), !hint && title !== name && !isEncoded && h('span.hint.id', name)];
   const label = h('label', { for: input.id }, title);
-  const line = schema.type === 'boolean'
+  const line = schema.type === 'boolean' && !schema.inherits
     ? [h('div.tick', input, label), ...more]
     : [label, ...more, h('div.beside', input, beside), ...refer(name, input)];
   return {

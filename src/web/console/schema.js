@@ -7,6 +7,7 @@
  * @property {string} [title]
  * @property {string} [description]
  * @property {string} [noEffect] reason why the server only stores it
+ * @property {boolean} [inherits] whether the provider's value applies while it is `null`
  * @property {any[]} [enum]
  * @property {string} [format]
  * @property {Schema} [items]

@@ -73,7 +73,7 @@ async fn a_client_lives_and_dies() {
     let overrides = &created.json["overrideOAuth2ClientConfig"];
     assert_eq!(
         (&overrides["validateScopePluginType"], &overrides["issueRefreshToken"]),
-        (&json!("POLICY"), &json!(true))
+        (&json!("POLICY"), &Value::Null)
     );
     assert_eq!(overrides["remoteConsentServiceId"], Value::Null);
     assert_eq!(created.json["_type"], json!({"_id": "OAuth2Client", "name": "OAuth2 Clients", "collection": true}));

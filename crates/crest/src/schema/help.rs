@@ -1,11 +1,12 @@
 //! Help texts and effects of attributes, in JSON schemas.
 
-use super::{AttributePath, Schema};
+use super::{AttributePath, Default, Schema};
 use serde_json::{Value, json};
 
 impl Schema {
     /// Returns the JSON schema with help texts. Attributes without effect have the reason in `noEffect`: the one from
-    /// their declaration, else the one that `without_effect` returns.
+    /// their declaration, else the one that `without_effect` returns. Those that inherit from the provider while
+    /// they are `null` have `inherits`.
     pub fn explained(&self, without_effect: impl Fn(AttributePath) -> Option<&'static str>) -> Value {
         let mut schema = self.json_schema();
         for section in self.sections {
@@ -16,6 +17,9 @@ impl Schema {
                 };
                 let Some(shown) = schema.pointer_mut(&pointer) else { continue };
                 shown["description"] = json!(attribute.help);
+                if matches!(attribute.default, Default::Inherited) {
+                    shown["inherits"] = json!(true);
+                }
                 if let Some(reason) =
                     attribute.never_effective().or_else(|| without_effect((section.name, attribute.name)))
                 {

@@ -53,6 +53,7 @@ fn kind(form: Form) -> String {
 fn default(default: Default) -> String {
     match default {
         Default::None | Default::Hidden => "unset".into(),
+        Default::Inherited => "the provider's".into(),
         Default::List([]) | Default::Map => "empty".into(),
         Default::Flag(flag) => format!("`{flag}`"),
         Default::Int(number) => format!("`{number}`"),

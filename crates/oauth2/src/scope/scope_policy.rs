@@ -413,8 +413,9 @@ mod tests {
         );
         let set = |overrides: Value| provider.settings(&client(overrides)).scope_policy_set;
         assert_eq!(set(json!({})).as_deref(), Some("mine"));
-        let on = json!({"providerOverridesEnabled": true, "usePolicyEngineForScope": true});
-        assert_eq!(set(on).as_deref(), Some("oauth2Scopes"));
-        assert_eq!(set(json!({"providerOverridesEnabled": true})), None);
+        assert_eq!(set(json!({"providerOverridesEnabled": true})).as_deref(), Some("mine"));
+        let other = json!({"providerOverridesEnabled": true, "scopesPolicySet": "other"});
+        assert_eq!(set(other).as_deref(), Some("other"));
+        assert_eq!(set(json!({"providerOverridesEnabled": true, "usePolicyEngineForScope": false})), None);
     }
 }

@@ -34,7 +34,7 @@ pub fn is_fixed(claim: &str) -> bool {
 }
 
 /// Claims of the server that a script may set.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OverridableClaims([bool; OVERRIDABLE.len()]);
 
 impl OverridableClaims {

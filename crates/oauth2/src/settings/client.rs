@@ -14,19 +14,18 @@ use super::{
     client_secret::{self, Secrets},
     config::{
         client::{
-            AdvancedClientConfig, CoreClientConfig, OidcClientConfig, OverrideConfig, SigningClientConfig,
+            AdvancedClientConfig, CoreClientConfig, OidcClientConfig, SigningClientConfig,
             UmaClientConfig,
         },
         values::{AccessTokenProfile, ClientType, REGISTRATION_SCOPE, Registrant, Status},
     },
-    exchange::{ExchangeSettings, ignores_audience},
+    exchange::ExchangeSettings,
     grant_type::GrantTypes,
     may_act,
     openid::OpenIdClient,
-    plugins::Plugins,
+    overrides::Overrides,
     protection::Protection,
     provider::{self, Provider},
-    remote_consent,
     security_profile::Profile,
     texts::{Texts, scope_names},
 };
@@ -61,29 +60,6 @@ pub const READ_STREAMS: &str = "ssf.read";
 /// Scopes that grant a privilege. Only the client's profile can grant them.
 pub const RESERVED: [&str; 6] =
     [INTROSPECT_ALL, INTROSPECT_ANY_REALM, REGISTRATION_SCOPE, EVALUATE, MANAGE_STREAMS, READ_STREAMS];
-
-/// Client settings that replace the provider's: `overrideOAuth2ClientConfig` with `providerOverridesEnabled`.
-#[derive(Clone, Debug)]
-pub struct Overrides {
-    /// Whether access tokens are signed JWTs.
-    pub stateless: bool,
-    /// Whether access tokens are encrypted.
-    pub encrypted: bool,
-    /// Whether implied consent skips the consent page.
-    pub can_skip_consent: bool,
-    /// Id of the remote service that asks for consent; `None` for the consent page.
-    pub consent_service: Option<Arc<str>>,
-    /// Whether grants get a refresh token.
-    pub issue_refresh: bool,
-    /// Whether each use replaces the refresh token.
-    pub replace_refresh: bool,
-    /// Whether audiences that the client names in an exchange are ignored.
-    pub ignores_audience: bool,
-    /// Plugins for scope and tokens; absent ones are inherited from the provider.
-    pub plugins: Plugins,
-    /// Policy set that decides on scope; `None` if there is none.
-    pub scope_policy_set: Option<Arc<str>>,
-}
 
 /// A registered client. It proves nothing about the caller: the caller may not be authenticated.
 #[derive(Clone, Debug)]
@@ -284,7 +260,7 @@ impl Client {
             is_unknown: advanced.dynamic_registration == Some(Registrant::Anyone),
             is_self_registered: has_registered_itself(document),
             openid: OpenIdClient::compile(&advanced, &oidc),
-            overrides: Overrides::compile(OverrideConfig::of_document(document)),
+            overrides: Overrides::compile(document),
             redirect_uris: core.redirection_uris,
             request_uris: advanced.request_uris,
             response_modes: Some(advanced.response_modes).filter(|modes| !modes.is_empty()),
@@ -344,25 +320,6 @@ impl Client {
     /// The scope `name` if the profile has it.
     pub fn scope(&self, name: &str) -> Option<&Arc<str>> {
         self.scopes.iter().find(|scope| ***scope == *name)
-    }
-}
-
-impl Overrides {
-    fn compile(config: OverrideConfig) -> Option<Self> {
-        config.provider_overrides_enabled.then(|| Self {
-            stateless: config.stateless_tokens_enabled,
-            encrypted: config.token_encryption_enabled,
-            can_skip_consent: config.clients_can_skip_consent,
-            consent_service: remote_consent::selected(
-                config.enable_remote_consent,
-                config.remote_consent_service_id.as_deref(),
-            ),
-            issue_refresh: config.issue_refresh_token,
-            replace_refresh: config.issue_refresh_token_on_refreshed_token,
-            ignores_audience: ignores_audience(config.accept_audience_parameters_in_token_exchange_requests),
-            plugins: Plugins::of_client(&config),
-            scope_policy_set: config.use_policy_engine_for_scope.then_some(config.scopes_policy_set),
-        })
     }
 }
 

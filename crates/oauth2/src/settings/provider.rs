@@ -16,12 +16,13 @@ use super::{
     backchannel::BackchannelSettings,
     claims::OverridableClaims,
     client::Client,
-    config::{provider::ProviderConfig, values::AccessTokenProfile},
+    config::{client::OverrideConfig, provider::ProviderConfig, values::AccessTokenProfile},
     device::DeviceSettings,
     exchange::{Conversions, ignores_audience},
     grant_type::GrantTypes,
     macaroon::MacaroonTemplate,
     openid::OpenIdProvider,
+    overrides::Overrides,
     par::ParSettings,
     persistent_claims::PersistentClaims,
     plugins::{MayAct, Plugin, Plugins},
@@ -149,8 +150,10 @@ pub struct Provider {
     pub pkce: PkceRule,
     /// Whether clients with implied consent skip the consent page.
     pub can_skip_consent: bool,
-    /// Id of the remote service that asks for consent; `None` for the consent page.
-    pub consent_service: Option<Arc<str>>,
+    /// Whether a remote service asks for consent.
+    uses_remote_consent: bool,
+    /// Id of that service.
+    consent_service: Option<Box<str>>,
     /// Algorithms that remote consent services may use.
     pub consent_algorithms: ConsentAlgorithms,
     /// Scopes that metadata lists.
@@ -165,8 +168,10 @@ pub struct Provider {
     pub openid: OpenIdProvider,
     /// Smallest accepted `max_age`, seconds.
     pub min_max_age: u64,
-    /// Policy set that decides on scope; `None` if there is none.
-    pub scope_policy_set: Option<Arc<str>>,
+    /// Whether policies decide on scope.
+    uses_scope_policies: bool,
+    /// Policy set that does.
+    scope_policy_set: Arc<str>,
     /// Types of authorization details that the realm serves (RFC 9396 §10).
     pub authorization_details_types: Vec<Box<str>>,
     /// Security profile that all its clients have to follow.
@@ -218,10 +223,8 @@ impl Provider {
             client_id_owns: advanced.include_client_id_claim_in_stateless_tokens,
             pkce: advanced.code_verifier_enforced,
             can_skip_consent: consent.clients_can_skip_consent,
-            consent_service: remote_consent::selected(
-                consent.enable_remote_consent,
-                consent.remote_consent_service_id.as_deref(),
-            ),
+            uses_remote_consent: consent.enable_remote_consent,
+            consent_service: consent.remote_consent_service_id.clone(),
             consent_algorithms: ConsentAlgorithms::compile(document),
             supported_scopes: scope_names(&advanced.supported_scopes),
             scope_texts: Texts::of_scopes(&advanced.supported_scopes),
@@ -229,7 +232,8 @@ impl Provider {
             registration: RegistrationSettings::compile(config),
             openid: OpenIdProvider::compile(config),
             min_max_age: advanced_oidc.min_max_age.max(1),
-            scope_policy_set: core.use_policy_engine_for_scope.then(|| core.scopes_policy_set.clone()),
+            uses_scope_policies: core.use_policy_engine_for_scope,
+            scope_policy_set: core.scopes_policy_set.clone(),
             authorization_details_types: advanced.authorization_details_types.clone(),
             security_profile: advanced.security_profile,
             plugins: Plugins::of_provider(config),
@@ -251,16 +255,16 @@ impl Provider {
 
     /// Returns the settings that apply to `client`.
     pub fn settings(&self, client: &Client) -> TokenSettings {
-        let overrides = client.overrides.as_ref();
-        let plugin = |of: fn(&Plugins) -> Option<&Plugin>| {
-            let own = overrides.and_then(|overrides| of(&overrides.plugins));
-            own.or_else(|| of(&self.plugins)).cloned().unwrap_or_default()
-        };
-        let stateless = overrides.map_or(self.stateless, |overrides| overrides.stateless);
+        static NONE: LazyLock<Overrides> = LazyLock::new(Overrides::default);
+        let own = client.overrides.as_ref().unwrap_or(&NONE);
+        let plugin =
+            |of: fn(&Plugins) -> Option<&Plugin>| of(&own.plugins).or_else(|| of(&self.plugins)).cloned().unwrap_or_default();
+        let stateless = own.stateless.unwrap_or(self.stateless);
+        let uses_scope_policies = own.uses_scope_policies.unwrap_or(self.uses_scope_policies);
         let seconds = |own: Option<u64>, inherited| own.unwrap_or(inherited);
         let mut settings = TokenSettings {
             format: if stateless { Format::ClientBased(self.signing) } else { Format::Opaque },
-            encrypted: overrides.map_or(self.encrypted, |overrides| overrides.encrypted),
+            encrypted: own.encrypted.unwrap_or(self.encrypted),
             has_standard_tokens: self.has_standard_tokens || client.has_standard_tokens,
             compressed: self.compressed,
             access_ttl: DurationMs::from_secs(seconds(client.access_lifetime, self.access_lifetime)),
@@ -268,31 +272,53 @@ impl Provider {
             code_ttl: DurationMs::from_secs(seconds(client.code_lifetime, self.code_lifetime).min(MAX_CODE_SECS)),
             id_token_secs: seconds(client.id_token_lifetime, self.id_token_lifetime),
             refresh: RefreshSettings {
-                issued: overrides.map_or(self.refresh.issued, |overrides| overrides.issue_refresh),
-                replaced: overrides.map_or(self.refresh.replaced, |overrides| overrides.replace_refresh),
+                issued: own.issue_refresh.unwrap_or(self.refresh.issued),
+                replaced: own.replace_refresh.unwrap_or(self.refresh.replaced),
                 ttl: client.refresh_lifetime.map_or(self.refresh.ttl, refresh::ttl),
                 grace: client.refresh_grace.map_or(self.refresh.grace, refresh::grace),
             },
             asks_consent: !(client.consent_implied
-                && overrides.map_or(self.can_skip_consent, |overrides| overrides.can_skip_consent)),
-            consent_service: overrides.map_or(&self.consent_service, |overrides| &overrides.consent_service).clone(),
+                && own.can_skip_consent.unwrap_or(self.can_skip_consent)),
+            consent_service: remote_consent::selected(own.uses_remote_consent.unwrap_or(self.uses_remote_consent), own.consent_service.as_deref().or(self.consent_service.as_deref())),
             validate_scope: plugin(|plugins| plugins.validate_scope.as_ref()),
             modify_access: plugin(|plugins| plugins.modify_access.as_ref()),
             claims: plugin(|plugins| plugins.claims.as_ref()),
-            overridable: overrides.map_or(&self.plugins, |overrides| &overrides.plugins).overridable,
+            overridable: own.overridable.unwrap_or(self.plugins.overridable),
             evaluate_scope: plugin(|plugins| plugins.evaluate_scope.as_ref()),
             response_data: plugin(|plugins| plugins.response_data.as_ref()),
-            may_act: overrides.map_or(&self.plugins, |overrides| &overrides.plugins).may_act.clone(),
-            ignores_audience: overrides.map_or(self.ignores_audience, |overrides| overrides.ignores_audience),
-            scope_policy_set: match overrides {
-                Some(overrides) => overrides.scope_policy_set.clone(),
-                None => self.scope_policy_set.clone(),
-            },
+            may_act: MayAct { access_token: own.access_token_may_act.as_ref().unwrap_or(&self.plugins.may_act.access_token).clone(), id_token: own.id_token_may_act.as_ref().unwrap_or(&self.plugins.may_act.id_token).clone() },
+            ignores_audience: own.ignores_audience.unwrap_or(self.ignores_audience),
+            scope_policy_set: uses_scope_policies.then(|| own.scope_policy_set.as_ref().unwrap_or(&self.scope_policy_set).clone()),
         };
         if let Some(profile) = Profile::of(self, client) {
             profile.limit(&mut settings);
         }
         settings
+    }
+
+    /// Returns the names of the inheritable attributes in which `own` differs from the provider.
+    pub fn replaced_by(&self, own: &Overrides) -> Vec<&'static str> {
+        fn differs<T: PartialEq>(own: &Option<T>, inherited: &T) -> bool {
+            own.as_ref().is_some_and(|own| own != inherited)
+        }
+        use OverrideConfig as Config;
+        let (refresh, may_act) = (&self.refresh, &self.plugins.may_act);
+        let accept_audience = Config::accept_audience_parameters_in_token_exchange_requests();
+        let attributes = [
+            (Config::stateless_tokens_enabled().name(), differs(&own.stateless, &self.stateless)),
+            (Config::token_encryption_enabled().name(), differs(&own.encrypted, &self.encrypted)),
+            (Config::issue_refresh_token().name(), differs(&own.issue_refresh, &refresh.issued)),
+            (Config::issue_refresh_token_on_refreshed_token().name(), differs(&own.replace_refresh, &refresh.replaced)),
+            (Config::use_policy_engine_for_scope().name(), differs(&own.uses_scope_policies, &self.uses_scope_policies)),
+            (Config::scopes_policy_set().name(), differs(&own.scope_policy_set, &self.scope_policy_set)),
+            (Config::clients_can_skip_consent().name(), differs(&own.can_skip_consent, &self.can_skip_consent)),
+            (Config::enable_remote_consent().name(), differs(&own.uses_remote_consent, &self.uses_remote_consent)),
+            (Config::overrideable_oidc_claims().name(), differs(&own.overridable, &self.plugins.overridable)),
+            (Config::access_token_may_act_script().name(), differs(&own.access_token_may_act, &may_act.access_token)),
+            (Config::oidc_may_act_script().name(), differs(&own.id_token_may_act, &may_act.id_token)),
+            (accept_audience.name(), differs(&own.ignores_audience, &self.ignores_audience)),
+        ];
+        attributes.into_iter().filter_map(|(name, differs)| differs.then_some(name)).collect()
     }
 }
 
@@ -367,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn overrides_replace_everything_they_list_when_enabled() {
+    fn enabled_overrides_replace_only_what_they_set() {
         let provider = Provider::compile(&json!({
             "coreOAuth2Config": { "statelessTokensEnabled": true, "accessTokenLifetime": 600 },
             "consent": { "clientsCanSkipConsent": true } }));
@@ -381,8 +407,34 @@ mod tests {
         assert_eq!(settings.format, Format::ClientBased(Some(Algorithm::ES256)));
         assert!(!settings.asks_consent);
         assert_eq!(settings.code_ttl, DurationMs::from_secs(MAX_CODE_SECS));
-        let settings = provider.settings(&client(json!({ "providerOverridesEnabled": true })));
+        let enabled = provider.settings(&client(json!({ "providerOverridesEnabled": true })));
+        assert_eq!(format!("{enabled:?}"), format!("{settings:?}"));
+        let settings = provider.settings(&client(
+            json!({ "providerOverridesEnabled": true, "statelessTokensEnabled": false, "clientsCanSkipConsent": false }),
+        ));
         assert_eq!((settings.format, settings.asks_consent), (Format::Opaque, true));
         assert_eq!(settings.access_ttl, DurationMs::from_secs(600));
+    }
+
+    #[test]
+    fn every_override_is_inherited_unless_it_is_set() {
+        let provider = Provider::compile(&json!({
+            "coreOAuth2Config": { "statelessTokensEnabled": true, "issueRefreshToken": false,
+                "issueRefreshTokenOnRefreshedToken": false, "usePolicyEngineForScope": true, "scopesPolicySet": "mine",
+                "accessTokenMayActScript": "a", "oidcMayActScript": "b" },
+            "advancedOAuth2Config": { "tokenEncryptionEnabled": true },
+            "coreOIDCConfig": { "overrideableOIDCClaims": ["acr"] },
+            "consent": { "clientsCanSkipConsent": true, "enableRemoteConsent": true, "remoteConsentServiceId": "rcs" } }));
+        let settings = |document: &Value| format!("{:?}", provider.settings(&Client::compile(document)));
+        let mut document = json!({ "overrideOAuth2ClientConfig": { "providerOverridesEnabled": true } });
+        assert_eq!(settings(&document), settings(&json!({})));
+
+        // As earlier releases stored it.
+        crate::settings::overrides::set_am_defaults(document.as_object_mut().expect("an object"));
+        let client = Client::compile(&document);
+        let mut expected = Provider::compile(&Value::Null).settings(&Client::compile(&json!({})));
+        expected.ignores_audience = true;
+        assert_eq!(settings(&document), format!("{expected:?}"));
+        assert_eq!(provider.replaced_by(&client.overrides.expect("enabled")).len(), 12);
     }
 }

@@ -1,6 +1,6 @@
 //! Resource for the agents of one type.
 
-use super::{AgentType, EXISTS, REGISTRATION, fits, secret, tag};
+use super::{AgentType, EXISTS, REGISTRATION, fits, overrides, secret, tag};
 use crate::identity::{self, NotCreated, is_taken};
 use quorate_app::{
     app::{WriteError, delete, put},
@@ -20,8 +20,8 @@ use quorate_crest::{
     scan::Rows,
     schema::{AttributePath, InheritingContent, Read, Schema},
 };
-use quorate_oauth2::uma::removal;
-use quorate_raft::{DocumentKey, Precondition, RealmPath, Rejection, Write, documents::Change};
+use quorate_oauth2::{settings::overrides::set_am_defaults, uma::removal};
+use quorate_raft::{DocumentKey, FormatLevel, Precondition, RealmPath, Rejection, Write, documents::Change};
 use serde_json::{Map, Value, json};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
@@ -183,6 +183,9 @@ impl Agents {
         if self.0.kind == quorate_raft::Kind::Agent {
             stored.insert(TYPE.to_owned(), self.0.id.into());
         }
+        if self.0.kind == quorate_raft::Kind::OAuth2Client && call.app.format_level() < FormatLevel::L4 {
+            set_am_defaults(&mut stored);
+        }
         Ok(Next { body: Value::Object(stored), group, secret })
     }
 
@@ -258,6 +261,7 @@ impl Agents {
         let former = self.find(call, id)?;
         fits(when, id, &former.tag())?;
         let next = self.next(call, content, Some(&former))?;
+        overrides::warn_of_activated(call, former.entry.json(), &next.body);
         let registration = registration.or_else(|| former.entry.json().get(REGISTRATION).cloned());
         let (next, renewed) = next.with_hidden(call, former.entry.json(), registration).await?;
         let was_active = inheritance::is_active(former.entry.json(), former.group());

@@ -78,6 +78,8 @@ pub enum Default {
     None,
     /// No default, and not shown while unset, so that AM can read what is exported from here.
     Hidden,
+    /// No default: while a client's attribute is unset, that of the provider applies.
+    Inherited,
     /// Boolean.
     Flag(bool),
     /// Integer.
@@ -94,7 +96,7 @@ impl Default {
     /// Returns the default as JSON; `null` if there is none.
     pub fn value(self) -> Value {
         match self {
-            Self::None | Self::Hidden => Value::Null,
+            Self::None | Self::Hidden | Self::Inherited => Value::Null,
             Self::Flag(flag) => flag.into(),
             Self::Int(number) => number.into(),
             Self::Text(text) => text.into(),
@@ -257,6 +259,11 @@ impl Attribute {
     /// Restricts the value to one of `choices`.
     pub const fn one_of(self, choices: &'static [&'static str]) -> Self {
         self.form(Form::Choice(choices))
+    }
+
+    /// Lets the provider's attribute apply while this one is unset.
+    pub const fn inherited(self) -> Self {
+        Self { default: Default::Inherited, ..self }
     }
 
     /// Stores a boolean as the string `true` or `false`.

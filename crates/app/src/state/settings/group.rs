@@ -114,7 +114,7 @@ pub const fn concat<const N: usize>(included: &[Attribute], own: &[Attribute]) -
 ///   zero or empty;
 /// - the wire name and the label;
 /// - any number of calls to the `const` methods of [`Attribute`]: `min`, `check`, `one_of`, `form`, `stored_as_string`,
-///   `no_effect` and `effective_if`.
+///   `inherited`, `no_effect` and `effective_if`.
 ///
 /// A first line `..field: OtherGroup;` includes the attributes of another group.
 ///

@@ -367,50 +367,50 @@ settings_group! {
 settings_group! {
     /// Settings that replace the provider's.
     pub struct OverrideConfig("overrideOAuth2ClientConfig", "OAuth2 Provider Overrides") {
-        /// Uses the settings of this section instead of the provider's. Without it, none of them has an effect.
+        /// Lets the settings of this section replace the provider's. Those that are not set keep the provider's value.
         provider_overrides_enabled: bool = false
             => "providerOverridesEnabled", "Enable OAuth2 Provider Overrides";
         /// Issues client-based tokens: JWTs that APIs can verify themselves. Only introspection shows that one was
         /// revoked.
-        stateless_tokens_enabled: bool = false
-            => "statelessTokensEnabled", "Use Client-Based Access & Refresh Tokens";
+        stateless_tokens_enabled: Option<bool>
+            => "statelessTokensEnabled", "Use Client-Based Access & Refresh Tokens", inherited();
         /// Encrypts client-based tokens, so that APIs must introspect them.
-        token_encryption_enabled: bool = false
-            => "tokenEncryptionEnabled", "Encrypt Client-Based Tokens";
+        token_encryption_enabled: Option<bool>
+            => "tokenEncryptionEnabled", "Encrypt Client-Based Tokens", inherited();
         /// Issues refresh tokens to clients that have the grant type refresh_token.
-        issue_refresh_token: bool = true
-            => "issueRefreshToken", "Issue Refresh Tokens";
+        issue_refresh_token: Option<bool>
+            => "issueRefreshToken", "Issue Refresh Tokens", inherited();
         /// Rotates refresh tokens: each use replaces the token.
-        issue_refresh_token_on_refreshed_token: bool = true
-            => "issueRefreshTokenOnRefreshedToken", "Issue Refresh Tokens on Refreshing Access Tokens";
+        issue_refresh_token_on_refreshed_token: Option<bool>
+            => "issueRefreshTokenOnRefreshedToken", "Issue Refresh Tokens on Refreshing Access Tokens", inherited();
         /// Lets policies grant or deny each requested scope.
-        use_policy_engine_for_scope: bool = false
-            => "usePolicyEngineForScope", "Use Policy Engine for Scope decisions";
+        use_policy_engine_for_scope: Option<bool>
+            => "usePolicyEngineForScope", "Use Policy Engine for Scope decisions", inherited();
         /// Policy set that decides on scopes, if the policy engine is used for them.
-        scopes_policy_set: Arc<str> = "oauth2Scopes"
-            => "scopesPolicySet", "Scopes Policy Set";
+        scopes_policy_set: Option<Arc<str>>
+            => "scopesPolicySet", "Scopes Policy Set", inherited();
         /// Lets clients with implied consent skip the consent page.
-        clients_can_skip_consent: bool = false
-            => "clientsCanSkipConsent", "Allow Clients to Skip Consent";
+        clients_can_skip_consent: Option<bool>
+            => "clientsCanSkipConsent", "Allow Clients to Skip Consent", inherited();
         /// Uses a remote consent service instead of the consent page.
-        enable_remote_consent: bool = false
-            => "enableRemoteConsent", "Enable Remote Consent";
+        enable_remote_consent: Option<bool>
+            => "enableRemoteConsent", "Enable Remote Consent", inherited();
         /// Remote consent agent that represents the service.
         remote_consent_service_id: Option<Box<str>>
-            => "remoteConsentServiceId", "Remote Consent Service ID";
+            => "remoteConsentServiceId", "Remote Consent Service ID", inherited();
         /// In AM, reauthenticates in the existing session for max_age.
         use_force_authn_for_max_age: bool = false
             => "useForceAuthnForMaxAge", "Use Force Authentication for max_age",
             no_effect("`max_age` always asks for a new session");
         /// Standard claims of ID tokens that the claims script may replace.
-        overrideable_oidc_claims: Vec<Box<str>> = &[]
-            => "overrideableOIDCClaims", "Overrideable Id_Token Claims";
+        overrideable_oidc_claims: Vec<Box<str>>
+            => "overrideableOIDCClaims", "Overrideable Id_Token Claims", inherited();
         /// Script that sets the claim may_act of access tokens, which says who may exchange them.
-        access_token_may_act_script: Option<Arc<str>> = EMPTY
-            => "accessTokenMayActScript", "OAuth2 Access Token May Act Script";
+        access_token_may_act_script: Option<Arc<str>>
+            => "accessTokenMayActScript", "OAuth2 Access Token May Act Script", inherited();
         /// Script that sets the claim may_act of ID tokens, which says who may exchange them.
-        oidc_may_act_script: Option<Arc<str>> = EMPTY
-            => "oidcMayActScript", "OIDC ID Token May Act Script";
+        oidc_may_act_script: Option<Arc<str>>
+            => "oidcMayActScript", "OIDC ID Token May Act Script", inherited();
         /// SCRIPTED runs a script on each new access token. POLICY derives its audience from the scopes that policies
         /// grant. PROVIDER uses the provider's plugin.
         access_token_modification_plugin_type: Option<PluginType> = "PROVIDER"
@@ -457,9 +457,9 @@ settings_group! {
         authorize_endpoint_data_provider_script: Option<Arc<str>> = EMPTY
             => "authorizeEndpointDataProviderScript", "Authorize Endpoint Data Provider Script";
         /// Lets a token exchange name the audience of the new token.
-        accept_audience_parameters_in_token_exchange_requests: Option<bool> = false
+        accept_audience_parameters_in_token_exchange_requests: Option<bool>
             => "acceptAudienceParametersInTokenExchangeRequests",
-            "Accept Audience Parameters in Token Exchange Requests";
+            "Accept Audience Parameters in Token Exchange Requests", inherited();
     }
 }
 
