@@ -56,7 +56,8 @@ pub enum Fact {
     },
     /// A user's password was set, replaced or removed.
     PasswordChanged(OwnerId),
-    /// A policy set, a policy in it, the API of that name, or a group that its rules name was written or deleted.
+    /// A policy set, a policy in it, or a group that the rules of its API name was written or deleted; or that API was
+    /// written.
     PolicyChanged {
         /// Id of the policy set.
         set: Arc<str>,
@@ -71,6 +72,15 @@ pub enum Fact {
         stream: StreamId,
         /// Text that the receiver gets back.
         state: Option<Arc<str>>,
+    },
+    /// An API was deleted.
+    ApiDeleted {
+        /// Id of its policy set.
+        set: Arc<str>,
+        /// Its own client and its introspectors, which no document names any more.
+        clients: Vec<ClientId>,
+        /// Log position of the deletion.
+        revision: LogPosition,
     },
 }
 

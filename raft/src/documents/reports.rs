@@ -1,7 +1,8 @@
 //! Events that follow from a change of a document. A new generation ends everything that was issued in the document's
 //! name (ADR 3), and so does its deletion.
 //!
-//! This is the only place in this crate that looks into a document, and it reads only the members of `Members`.
+//! This is the only place in this crate that looks into a document, and it reads only the members of `Members` and
+//! `ApiMembers`.
 
 use super::{Document, DocumentKey, Documents, Kind, PROVIDER_DELETED};
 use crate::{
@@ -35,6 +36,21 @@ impl Members {
     }
 }
 
+/// Members of an API that name the clients which learn of its deletion.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct ApiMembers {
+    name: String,
+    introspectors: Vec<String>,
+}
+
+/// Returns the ids of an API's own client and of its introspectors, without those that were deleted.
+fn clients_of(api: &Document) -> Vec<ClientId> {
+    let ApiMembers { name, mut introspectors } = serde_json::from_slice(&api.body).unwrap_or_default();
+    introspectors.retain(|id| api.references.iter().any(|key| key.kind == Kind::OAuth2Client && *key.id == **id));
+    introspectors.into_iter().chain([name]).map(|id| ClientId(id.into())).collect()
+}
+
 impl Documents {
     /// Returns the reports for the document at `key`, which was `former` before the change at `log_position`.
     pub(super) fn reports_of(
@@ -49,6 +65,10 @@ impl Documents {
             Report::of(realm, Fact::PolicyChanged { set: set.id.clone(), policy, revision: log_position })
         };
         match (key.kind, fenced) {
+            (Kind::Api, Some(former)) if now.is_none() => {
+                let (set, clients) = (key.id.clone(), clients_of(former));
+                vec![Report::of(realm, Fact::ApiDeleted { set, clients, revision: log_position })]
+            }
             (Kind::PolicySet | Kind::Api, _) => vec![changed(key, None)],
             (Kind::Group, _) => {
                 // Further members of a large group are in documents whose ids continue after a tab.

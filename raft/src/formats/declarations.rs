@@ -172,6 +172,7 @@ impl Leveled for Fact {
             | Self::PasswordChanged(_)
             | Self::PolicyChanged { .. }
             | Self::Verification { .. } => L2,
+            Self::ApiDeleted { .. } => L4,
         }
     }
 }

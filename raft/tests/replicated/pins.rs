@@ -548,6 +548,7 @@ fn facts() -> Vec<(&'static str, Fact)> {
         ("password", Fact::PasswordChanged("u".into())),
         ("policy", Fact::PolicyChanged { set: "s".into(), policy: Some("p".into()), revision: LogPosition(66) }),
         ("verification", Fact::Verification { stream: StreamId(67), state: Some("s".into()) }),
+        ("api", Fact::ApiDeleted { set: "s".into(), clients: vec!["c".into()], revision: LogPosition(68) }),
     ]
 }
 

@@ -410,3 +410,49 @@ async fn a_push_is_repeated_until_it_is_taken_and_holds_up_only_its_subject() {
     answer.send((503, "")).expect("waits");
     assert_eq!(parts(&next().await.1).2["events_lost"], true);
 }
+
+#[actix_web::test]
+async fn the_clients_of_an_api_learn_of_withdrawals() {
+    const REALM: &str = "/realms/root/realms/alpha";
+    let server = setup().await;
+    let self_registered = json!({ "advancedOAuth2ClientConfig": { "dynamicRegistration": "anyone" } });
+    for (id, more) in [("stock", json!({})), ("edge", json!({})), ("billing", self_registered)] {
+        server.client("/alpha", id, merged(with_scopes(&["ssf.manage"]), &more)).await;
+    }
+    server.create_group(REALM, "warehouse", &["Demo"], &[]).await;
+    let declare = async |name: &str, access: Value, introspectors: Value| {
+        let api = json!({ "scopes": { "read": "Read" }, "access": access, "introspectors": introspectors });
+        let response = server.admin_send("PUT", &format!("{REALM}/apis/{name}"), api).await;
+        assert!([200, 201].contains(&response.status), "{}", response.text);
+    };
+    let by_group = json!({ "client": "web", "group": "warehouse", "scopes": ["read"] });
+    declare("stock", json!([by_group, { "client": "shop", "scopes": ["read"] }]), json!(["edge"])).await;
+    let listen = async |client: &str| Listener::of(&server, client, json!({})).await;
+    let enforcers = [listen("stock").await, listen("edge").await];
+    let (others, privileged) = ([listen("shop").await, listen("billing").await], listen("api").await);
+    for (listener, expected) in [(&enforcers[1], true), (&others[0], false)] {
+        let stream = listener.ask("GET", "stream?stream_id=ID", json!({})).await.json();
+        assert_eq!(stream["events_delivered"].as_array().expect("types").contains(&json!(POLICY_CHANGED)), expected);
+    }
+    let assert_notified = async |deleted: Value| {
+        for listener in enforcers.iter().chain([&privileged]) {
+            let events = listener.take().await;
+            assert!(events.iter().all(|(kind, subject, _)| kind == "policy-changed" && subject["id"] == "stock"));
+            assert!(events.iter().any(|(.., members)| members["deleted"] == deleted), "{events:?}");
+        }
+    };
+
+    declare("stock", json!([by_group]), json!(["edge"])).await;
+    assert_notified(Value::Null).await;
+    server.create_group(REALM, "warehouse", &[], &[]).await;
+    assert_notified(Value::Null).await;
+    assert_eq!(server.admin("DELETE", &format!("{REALM}/groups/warehouse")).send().await.status, 200);
+    assert_notified(Value::Null).await;
+    assert_eq!(server.admin("DELETE", &format!("{REALM}/apis/stock")).send().await.status, 200);
+    assert_notified(json!(true)).await;
+
+    declare("billing", json!([]), json!([])).await;
+    for listener in enforcers.iter().chain(&others) {
+        assert_eq!(listener.kinds().await, [""; 0], "a caller, a self-registered namesake, or another API");
+    }
+}

@@ -52,7 +52,7 @@ impl UsageInquiry {
     fn apis(&self, views: &Views) -> Vec<Arc<DeclaredApi>> {
         match &self.api {
             Some(name) => views.apis.named(&self.realm, name).into_iter().collect(),
-            None => views.apis.all().into_iter().filter(|(realm, _)| *realm == self.realm).map(|it| it.1).collect(),
+            None => views.apis.in_realm(&self.realm),
         }
     }
 

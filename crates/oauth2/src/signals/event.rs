@@ -42,7 +42,7 @@ impl EventType {
             Fact::TokensRevoked(_) => Self::TokensRevoked,
             Fact::SessionEnded { .. } | Fact::SessionsEnded { .. } => Self::SessionRevoked,
             Fact::PasswordChanged(_) => Self::CredentialChange,
-            Fact::PolicyChanged { .. } => Self::PolicyChanged,
+            Fact::PolicyChanged { .. } | Fact::ApiDeleted { .. } => Self::PolicyChanged,
             Fact::Verification { .. } => Self::Verification,
         }
     }
@@ -139,6 +139,10 @@ impl EventRenderer<'_> {
             Fact::PolicyChanged { set, policy, revision } => {
                 let members = json!({ "policy": policy, "revision": revision.0.to_string() });
                 (opaque(set), "The policy set was changed.", members)
+            }
+            Fact::ApiDeleted { set, revision, .. } => {
+                let members = json!({ "policy": null, "revision": revision.0.to_string(), "deleted": true });
+                (opaque(set), "The API was deleted.", members)
             }
             Fact::Verification { stream, state } => {
                 let members = state.as_ref().map_or_else(|| json!({}), |state| json!({ "state": state }));

@@ -172,7 +172,7 @@ impl<'e> Subject<'e> {
                 return Self::User(user_id(user.as_str()));
             }
             Fact::TokenRevoked { client, .. } => return Self::Application(client.as_str()),
-            Fact::PolicyChanged { set, .. } => return Self::PolicySet(set),
+            Fact::PolicyChanged { set, .. } | Fact::ApiDeleted { set, .. } => return Self::PolicySet(set),
             Fact::Verification { .. } => return Self::Other,
             Fact::TokensRevoked(whose) | Fact::SessionEnded { whose, .. } | Fact::SessionsEnded { whose, .. } => whose,
         };

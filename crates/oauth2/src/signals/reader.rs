@@ -123,7 +123,7 @@ impl Reader {
     fn needs(&self, record: &Record) -> bool {
         let is_meant = match &record.fact {
             Fact::Verification { stream, .. } => *stream == self.id,
-            fact => self.receiver.may_see(fact) && self.settings.wants(EventType::of(fact)),
+            fact => self.receiver.may_see(&self.app, fact) && self.settings.wants(EventType::of(fact)),
         };
         is_meant && !self.stream.acknowledged.contains(&record.number)
     }

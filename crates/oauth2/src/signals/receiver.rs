@@ -7,6 +7,8 @@
 //! | all tokens of the realm | `am-introspect-all-tokens`    | `igTokenIntrospection` |
 //! | sessions and passwords  | `am-introspect-all-tokens`    | nothing more           |
 //! | policies                | `am-evaluate-policies`        | nothing more           |
+//! | the policies of an API  | to be its client or listed    | nothing more           |
+//! |                         | in its `introspectors`        |                        |
 
 use super::event::EventType;
 use crate::{
@@ -18,7 +20,7 @@ use crate::{
 use quorate_app::{
     app::AppState,
     identity::caller::{Accept, Role},
-    state::inheritance,
+    state::{inheritance, views::DeclaredApi},
 };
 use quorate_raft::{
     DocumentKey, Kind,
@@ -123,25 +125,39 @@ impl Receiver {
     }
 
     /// Whether it may see any event of this type.
-    pub fn may_get(&self, event_type: EventType) -> bool {
+    pub fn may_get(&self, app: &AppState, event_type: EventType) -> bool {
         match event_type {
             EventType::TokenRevoked | EventType::TokensRevoked => self.sees_all_tokens || self.client.is_some(),
             EventType::SessionRevoked | EventType::CredentialChange => self.sees_sessions,
-            EventType::PolicyChanged => self.sees_policies,
+            EventType::PolicyChanged => self.sees_policies || app.views().apis.in_realm(&self.key.realm).iter().any(|api| self.enforces(api)),
             EventType::Verification | EventType::StreamUpdated => true,
         }
     }
 
     /// Whether it may see this event of its realm.
-    pub fn may_see(&self, fact: &Fact) -> bool {
-        self.may_get(EventType::of(fact))
-            && match fact {
-                Fact::TokenRevoked { client, .. } | Fact::TokensRevoked(Whose::Application(client)) => {
-                    self.sees_all_tokens || client.as_str() == self.id()
-                }
-                Fact::TokensRevoked(Whose::User(_)) => self.sees_all_tokens,
-                _ => true,
+    pub fn may_see(&self, app: &AppState, fact: &Fact) -> bool {
+        let may_get = || self.may_get(app, EventType::of(fact));
+        match fact {
+            Fact::TokenRevoked { client, .. } | Fact::TokensRevoked(Whose::Application(client)) => {
+                may_get() && (self.sees_all_tokens || client.as_str() == self.id())
             }
+            Fact::TokensRevoked(Whose::User(_)) => self.sees_all_tokens,
+            Fact::PolicyChanged { set, .. } => {
+                self.sees_policies || app.views().apis.with_id(&self.key.realm, set).is_some_and(|api| self.enforces(&api))
+            }
+            Fact::ApiDeleted { clients, .. } => self.sees_policies || self.is_among(clients.iter().map(|id| id.as_str())),
+            _ => may_get(),
+        }
+    }
+
+    /// Whether it is the API's own client, or one of its introspectors.
+    fn enforces(&self, declared: &DeclaredApi) -> bool {
+        self.is_among(declared.api.introspectors.iter().chain([&declared.api.name]).map(|id| &**id))
+    }
+
+    /// Whether it is one of these clients. A self-registered client may have chosen its id, and never counts.
+    fn is_among<'c>(&self, mut clients: impl Iterator<Item = &'c str>) -> bool {
+        self.client.as_ref().is_some_and(|client| !client.is_self_registered) && clients.any(|id| id == self.id())
     }
 }
 

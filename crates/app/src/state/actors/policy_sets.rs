@@ -108,7 +108,8 @@ impl PolicySetsActor {
         }
         let api = objects.and_then(|realm| realm.apis.get(set)).zip(index);
         let api = api.map(|(StoredApi { api, generation, .. }, index)| {
-            let usage = self.views.apis.usage(realm, set, *generation);
+            let former = self.views.apis.with_id(realm, set).filter(|former| former.generation == *generation);
+            let usage = former.map(|former| former.usage.clone());
             let usage = usage.unwrap_or_else(|| Arc::new(UsageRecorder::new(self.views.now().unix_millis())));
             usage.retain_scopes(|scope| api.scopes.contains_key(scope));
             Arc::new(DeclaredApi::new(api.clone(), index.clone(), *generation, usage))

@@ -91,20 +91,24 @@ impl Apis {
         self.rules_by_client.pin().contains_key(&(realm.clone(), Arc::from(client)))
     }
 
+    /// Returns the APIs of a realm, in no particular order.
+    pub fn in_realm(&self, realm: &RealmPath) -> Vec<Arc<DeclaredApi>> {
+        self.by_id.pin().iter().filter(|((of, _), _)| of == realm).map(|(_, api)| api.clone()).collect()
+    }
+
     /// Returns all APIs with their realms, in no particular order.
     pub fn all(&self) -> Vec<(RealmPath, Arc<DeclaredApi>)> {
         self.by_id.pin().iter().map(|((realm, _), api)| (realm.clone(), api.clone())).collect()
     }
 
-    /// Returns the recorder of the API with the document id `id`, unless that API has another generation.
-    pub(crate) fn usage(&self, realm: &RealmPath, id: &Arc<str>, generation: LogPosition) -> Option<Arc<UsageRecorder>> {
-        let by_id = self.by_id.pin();
-        by_id.get(&(realm.clone(), id.clone())).filter(|api| api.generation == generation).map(|api| api.usage.clone())
+    /// Returns the API whose document and policy set have this id.
+    pub fn with_id(&self, realm: &RealmPath, id: &Arc<str>) -> Option<Arc<DeclaredApi>> {
+        self.by_id.pin().get(&(realm.clone(), id.clone())).cloned()
     }
 
     /// Drops the usage of a deleted client.
     pub(crate) fn forget_client(&self, realm: &RealmPath, client: &str) {
-        self.by_id.pin().iter().filter(|((of, _), _)| of == realm).for_each(|(_, api)| api.usage.forget(client));
+        self.in_realm(realm).iter().for_each(|api| api.usage.forget(client));
     }
 
     fn get(&self, realm: &RealmPath, key: &str) -> Option<Arc<DeclaredApi>> {
