@@ -5,6 +5,7 @@
 //! |------------------|-------------------------------------------------------------------------------------|
 //! | `administration` | two administrators at once; nodes lost between their writes                         |
 //! | `alerts`         | each alert fires when its reason is caused                                          |
+//! | `apis`           | withdrawal under concurrent checks while leaders die; usage of all nodes            |
 //! | `assertions`     | a signed assertion that is sent to all nodes at once                                |
 //! | `backchannel`    | a client asks for a user who is elsewhere; the leader dies meanwhile                |
 //! | `backups`        | scheduled backups while leaders die and stores fail; the restore drill              |
@@ -31,6 +32,7 @@ mod harness;
 
 mod administration;
 mod alerts;
+mod apis;
 mod assertions;
 mod backchannel;
 mod backups;
