@@ -1,7 +1,7 @@
 //! Simulation of the replicated core with faults, on one thread and in simulated time. Three real openraft nodes use
 //! the real log store, state machine, order of applying and vote check, over disks that lose power and a network that
 //! loses messages. `oracle` lists what must never happen. `groups` is a model of several such clusters, between which
-//! realms move.
+//! realms move. `deposed_leader` is a fixed schedule that random ones rarely produce.
 //!
 //! ```text
 //! cargo test -p quorate-raft --test replicated simulation              # new seeds each time, and old failures
@@ -13,6 +13,7 @@
 //! same history.
 
 mod clients;
+mod deposed_leader;
 mod groups;
 mod network;
 mod node;

@@ -120,7 +120,7 @@ pub struct Node {
     snapshots: Snapshots,
     clock: Clock,
     clock_estimate: ClockEstimate,
-    vote_check: VoteCheck,
+    pub vote_check: VoteCheck,
     /// Number of reads that have begun.
     reads: AtomicUsize,
     /// Notified after each comparison of clocks.
@@ -207,7 +207,8 @@ impl Node {
         }
     }
 
-    async fn tick(self: Arc<Self>) -> Result<(u64, Vec<Outcome>), Unsettled> {
+    /// Writes an entry without effect, if this node is the leader.
+    pub async fn tick(self: Arc<Self>) -> Result<(u64, Vec<Outcome>), Unsettled> {
         let (id, deadline) = (ProposalId(u128::from(self.life.id)), Timestamp::default());
         self.propose(vec![Proposal { id, deadline, command: Command::Tick }]).await
     }

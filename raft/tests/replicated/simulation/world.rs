@@ -66,9 +66,10 @@ struct Slot {
     stalls: Arc<AtomicU64>,
 }
 
-struct World {
-    network: Arc<Network>,
-    oracle: Arc<Oracle>,
+/// Nodes, network and clients of one run.
+pub struct World {
+    pub network: Arc<Network>,
+    pub oracle: Arc<Oracle>,
     clients: Arc<Clients>,
     config: Arc<Config>,
     slots: Mutex<BTreeMap<u64, Slot>>,
@@ -79,6 +80,11 @@ struct World {
 
 /// Runs the simulation for one seed.
 pub fn run(seed: u64, chaos: Duration) -> Report {
+    simulate(seed, async |world| world.live_through(chaos).await)
+}
+
+/// Runs `schedule` in a new world, in simulated time.
+pub fn simulate(seed: u64, schedule: impl AsyncFnOnce(&Arc<World>)) -> Report {
     Runtime::seed(seed);
     let mut builder = tokio::runtime::Builder::new_current_thread();
     builder.enable_time().start_paused(true);
@@ -87,7 +93,7 @@ pub fn run(seed: u64, chaos: Duration) -> Report {
     let runtime = builder.build().expect("a runtime");
     runtime.block_on(async move {
         let world = World::new(seed);
-        world.live_through(chaos).await;
+        schedule(&world).await;
         Report { violation: world.oracle.violation(), counts: world.oracle.counts(), hash: world.oracle.hash() }
     })
 }
@@ -162,7 +168,8 @@ impl World {
         roll(&mut self.rng.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    async fn live_through(self: &Arc<Self>, chaos: Duration) {
+    /// Starts all nodes as a new cluster.
+    pub async fn start_cluster(self: &Arc<Self>) {
         for id in IDS {
             self.clone().start(id).await;
         }
@@ -170,6 +177,10 @@ impl World {
         if let Some(node) = self.network.node(1) {
             node.note(node.raft.initialize(members).await);
         }
+    }
+
+    async fn live_through(self: &Arc<Self>, chaos: Duration) {
+        self.start_cluster().await;
         let mut clients = Vec::new();
         for _ in 0..CLIENTS {
             clients.push(tokio::spawn(self.clients.clone().run(self.roll(Rng::fork))));
