@@ -415,7 +415,7 @@ async fn a_push_is_repeated_until_it_is_taken_and_holds_up_only_its_subject() {
 async fn the_clients_of_an_api_learn_of_withdrawals() {
     const REALM: &str = "/realms/root/realms/alpha";
     let server = setup().await;
-    let self_registered = json!({ "advancedOAuth2ClientConfig": { "dynamicRegistration": "anyone" } });
+    let self_registered = json!({ "advancedOAuth2ClientConfig": { "dynamicRegistration": "open" } });
     for (id, more) in [("stock", json!({})), ("edge", json!({})), ("billing", self_registered)] {
         server.client("/alpha", id, merged(with_scopes(&["ssf.manage"]), &more)).await;
     }
