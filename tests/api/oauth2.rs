@@ -2,8 +2,8 @@
 //! rules for all endpoints.
 
 mod admission;
-mod apis;
 mod api_usage;
+mod apis;
 mod assertions;
 mod audience;
 mod authorization_details;

@@ -5,7 +5,6 @@ use quorate_app::{
     app::usage::{self, UsageReport},
     audit::topic::timestamp,
     state::{
-        apis::{self, StoredApi},
         privileges::Endpoint,
         usage::{Denial, Usage, UsedGrant},
     },
@@ -25,7 +24,7 @@ impl Resource for ApiUsage {
     }
 
     fn endpoint(&self) -> Endpoint {
-        Endpoint::Policies
+        Endpoint::Apis
     }
 
     fn describe(&self) -> Description {
@@ -38,10 +37,8 @@ impl Resource for ApiUsage {
     }
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
-        let entry = call.app.views().entry(&apis::key(call.realm, &self.0));
-        let stored = entry.and_then(|entry| StoredApi::read(&entry.document).ok()).ok_or_else(Error::not_found)?;
-        let UsageReport { apis, unreachable_nodes } = usage::report(call.app, call.realm, Some(&stored.api.name)).await;
-        let mut content = shown(apis.values().next().ok_or_else(Error::not_found)?);
+        let UsageReport { apis, unreachable_nodes } = usage::report(call.app, call.realm, Some(&self.0)).await;
+        let mut content = shown(apis.values().next().ok_or_else(|| super::apis::unknown(&self.0))?);
         content.insert("unreachableNodes".into(), json!(unreachable_nodes));
         Ok(Item::new("usage", None, content))
     }
@@ -53,7 +50,7 @@ impl Resource for RealmUsage {
     }
 
     fn endpoint(&self) -> Endpoint {
-        Endpoint::Policies
+        Endpoint::Apis
     }
 
     fn describe(&self) -> Description {

@@ -63,7 +63,7 @@ impl Current {
     }
 }
 
-fn unknown(name: &str) -> Error {
+pub(crate) fn unknown(name: &str) -> Error {
     Error::new(404, format!("The realm has no API `{}`. Names of APIs are case-sensitive.", excerpt(name)))
 }
 

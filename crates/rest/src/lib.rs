@@ -51,8 +51,8 @@
 
 pub mod absent;
 pub mod agents;
-pub mod apis;
 pub mod api_usage;
+pub mod apis;
 pub mod applied;
 pub mod audit;
 pub mod authenticate;

@@ -48,6 +48,7 @@ const MAX_PATH_BYTES: usize = 512;
 const RESERVED: &[&str] = &[
     "access_token",
     "agents",
+    "api-usage",
     "apis",
     "applications",
     "applicationtypes",

@@ -84,7 +84,10 @@ async fn issued_scopes_and_named_denials_are_reported() {
     let time = |value: &Value| value.as_str().and_then(|text| text.parse::<jiff::Timestamp>().ok()).expect("a time");
     assert!(time(&one["grants"][0]["lastIssued"]) < time(&one["denials"][0]["lastDenied"]), "{one}");
     assert_eq!((&all["since"], &all["unreachableNodes"]), (&one["since"], &json!([])));
-    assert_eq!(all["apis"]["stock"], json!({"since": one["since"], "grants": one["grants"], "denials": one["denials"]}));
+    assert_eq!(
+        all["apis"]["stock"],
+        json!({"since": one["since"], "grants": one["grants"], "denials": one["denials"]})
+    );
     assert_eq!(server.admin_get("/realms/root/realms/beta/api-usage").await.json()["apis"], json!({}));
     assert_eq!(server.admin_get("/realms/root/realms/beta/apis/stock/usage").await.status, 404);
 }

@@ -29,7 +29,8 @@ async fn setup() -> (TestServer, String) {
     server.client("/alpha", "c", scopes.clone()).await;
     let implied = json!({ "advancedOAuth2ClientConfig": { "isConsentImplied": true } });
     server.client("/alpha", "implied", merged(scopes.clone(), &implied)).await;
-    let off = json!({ "overrideOAuth2ClientConfig": { "providerOverridesEnabled": true, "usePolicyEngineForScope": false } });
+    let off =
+        json!({ "overrideOAuth2ClientConfig": { "providerOverridesEnabled": true, "usePolicyEngineForScope": false } });
     server.client("/alpha", "off", merged(scopes, &off)).await;
     server.alpha_user("demo").await;
     let session = server.alpha_session("demo").await;

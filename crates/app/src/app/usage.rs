@@ -61,9 +61,8 @@ impl UsageInquiry {
         for _ in (0..CATCH_UP.0).take_while(|_| views.applied() < self.applied) {
             std::thread::sleep(CATCH_UP.1);
         }
-        let of = |declared: Arc<DeclaredApi>| {
-            (declared.api.name.clone(), (declared.generation, declared.usage.snapshot()))
-        };
+        let of =
+            |declared: Arc<DeclaredApi>| (declared.api.name.clone(), (declared.generation, declared.usage.snapshot()));
         self.apis(views).into_iter().map(of).collect()
     }
 }

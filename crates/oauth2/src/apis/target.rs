@@ -76,7 +76,13 @@ impl<'r> Targets<'r> {
     /// # Errors
     /// `invalid_target` for an audience that is no API; `invalid_scope` if an API has none of the scopes, or if the client
     /// may not request another scope.
-    pub fn scope(&self, request: &Request<'_>, client: &Client, requester: Option<&str>, requested: &[&str]) -> Result<Option<Vec<Arc<str>>>> {
+    pub fn scope(
+        &self,
+        request: &Request<'_>,
+        client: &Client,
+        requester: Option<&str>,
+        requested: &[&str],
+    ) -> Result<Option<Vec<Arc<str>>>> {
         let mut apis = self.apis.clone();
         apis_in(request.app, &request.realm, requested).into_iter().for_each(|api| add(&mut apis, api));
         if apis.is_empty() {

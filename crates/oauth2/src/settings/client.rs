@@ -13,10 +13,7 @@ use super::{
     checks,
     client_secret::{self, Secrets},
     config::{
-        client::{
-            AdvancedClientConfig, CoreClientConfig, OidcClientConfig, SigningClientConfig,
-            UmaClientConfig,
-        },
+        client::{AdvancedClientConfig, CoreClientConfig, OidcClientConfig, SigningClientConfig, UmaClientConfig},
         values::{AccessTokenProfile, ClientType, REGISTRATION_SCOPE, Registrant, Status},
     },
     exchange::ExchangeSettings,

@@ -257,8 +257,9 @@ impl Provider {
     pub fn settings(&self, client: &Client) -> TokenSettings {
         static NONE: LazyLock<Overrides> = LazyLock::new(Overrides::default);
         let own = client.overrides.as_ref().unwrap_or(&NONE);
-        let plugin =
-            |of: fn(&Plugins) -> Option<&Plugin>| of(&own.plugins).or_else(|| of(&self.plugins)).cloned().unwrap_or_default();
+        let plugin = |of: fn(&Plugins) -> Option<&Plugin>| {
+            of(&own.plugins).or_else(|| of(&self.plugins)).cloned().unwrap_or_default()
+        };
         let stateless = own.stateless.unwrap_or(self.stateless);
         let uses_scope_policies = own.uses_scope_policies.unwrap_or(self.uses_scope_policies);
         let seconds = |own: Option<u64>, inherited| own.unwrap_or(inherited);
@@ -277,18 +278,24 @@ impl Provider {
                 ttl: client.refresh_lifetime.map_or(self.refresh.ttl, refresh::ttl),
                 grace: client.refresh_grace.map_or(self.refresh.grace, refresh::grace),
             },
-            asks_consent: !(client.consent_implied
-                && own.can_skip_consent.unwrap_or(self.can_skip_consent)),
-            consent_service: remote_consent::selected(own.uses_remote_consent.unwrap_or(self.uses_remote_consent), own.consent_service.as_deref().or(self.consent_service.as_deref())),
+            asks_consent: !(client.consent_implied && own.can_skip_consent.unwrap_or(self.can_skip_consent)),
+            consent_service: remote_consent::selected(
+                own.uses_remote_consent.unwrap_or(self.uses_remote_consent),
+                own.consent_service.as_deref().or(self.consent_service.as_deref()),
+            ),
             validate_scope: plugin(|plugins| plugins.validate_scope.as_ref()),
             modify_access: plugin(|plugins| plugins.modify_access.as_ref()),
             claims: plugin(|plugins| plugins.claims.as_ref()),
             overridable: own.overridable.unwrap_or(self.plugins.overridable),
             evaluate_scope: plugin(|plugins| plugins.evaluate_scope.as_ref()),
             response_data: plugin(|plugins| plugins.response_data.as_ref()),
-            may_act: MayAct { access_token: own.access_token_may_act.as_ref().unwrap_or(&self.plugins.may_act.access_token).clone(), id_token: own.id_token_may_act.as_ref().unwrap_or(&self.plugins.may_act.id_token).clone() },
+            may_act: MayAct {
+                access_token: own.access_token_may_act.as_ref().unwrap_or(&self.plugins.may_act.access_token).clone(),
+                id_token: own.id_token_may_act.as_ref().unwrap_or(&self.plugins.may_act.id_token).clone(),
+            },
             ignores_audience: own.ignores_audience.unwrap_or(self.ignores_audience),
-            scope_policy_set: uses_scope_policies.then(|| own.scope_policy_set.as_ref().unwrap_or(&self.scope_policy_set).clone()),
+            scope_policy_set: uses_scope_policies
+                .then(|| own.scope_policy_set.as_ref().unwrap_or(&self.scope_policy_set).clone()),
         };
         if let Some(profile) = Profile::of(self, client) {
             profile.limit(&mut settings);
@@ -309,7 +316,10 @@ impl Provider {
             (Config::token_encryption_enabled().name(), differs(&own.encrypted, &self.encrypted)),
             (Config::issue_refresh_token().name(), differs(&own.issue_refresh, &refresh.issued)),
             (Config::issue_refresh_token_on_refreshed_token().name(), differs(&own.replace_refresh, &refresh.replaced)),
-            (Config::use_policy_engine_for_scope().name(), differs(&own.uses_scope_policies, &self.uses_scope_policies)),
+            (
+                Config::use_policy_engine_for_scope().name(),
+                differs(&own.uses_scope_policies, &self.uses_scope_policies),
+            ),
             (Config::scopes_policy_set().name(), differs(&own.scope_policy_set, &self.scope_policy_set)),
             (Config::clients_can_skip_consent().name(), differs(&own.can_skip_consent, &self.can_skip_consent)),
             (Config::enable_remote_consent().name(), differs(&own.uses_remote_consent, &self.uses_remote_consent)),

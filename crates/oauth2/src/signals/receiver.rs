@@ -129,7 +129,9 @@ impl Receiver {
         match event_type {
             EventType::TokenRevoked | EventType::TokensRevoked => self.sees_all_tokens || self.client.is_some(),
             EventType::SessionRevoked | EventType::CredentialChange => self.sees_sessions,
-            EventType::PolicyChanged => self.sees_policies || app.views().apis.in_realm(&self.key.realm).iter().any(|api| self.enforces(api)),
+            EventType::PolicyChanged => {
+                self.sees_policies || app.views().apis.in_realm(&self.key.realm).iter().any(|api| self.enforces(api))
+            }
             EventType::Verification | EventType::StreamUpdated => true,
         }
     }
@@ -143,9 +145,12 @@ impl Receiver {
             }
             Fact::TokensRevoked(Whose::User(_)) => self.sees_all_tokens,
             Fact::PolicyChanged { set, .. } => {
-                self.sees_policies || app.views().apis.with_id(&self.key.realm, set).is_some_and(|api| self.enforces(&api))
+                self.sees_policies
+                    || app.views().apis.with_id(&self.key.realm, set).is_some_and(|api| self.enforces(&api))
             }
-            Fact::ApiDeleted { clients, .. } => self.sees_policies || self.is_among(clients.iter().map(|id| id.as_str())),
+            Fact::ApiDeleted { clients, .. } => {
+                self.sees_policies || self.is_among(clients.iter().map(|id| id.as_str()))
+            }
             _ => may_get(),
         }
     }

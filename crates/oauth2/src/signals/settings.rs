@@ -148,7 +148,8 @@ impl StreamSettings {
 
     /// Returns the stream's configuration, as its receiver reads it.
     pub fn to_response(&self, request: &Request<'_>, receiver: &Receiver, id: StreamId) -> Value {
-        let supported = || EventType::OFFERED.into_iter().filter(|event_type| receiver.may_get(request.app, *event_type));
+        let supported =
+            || EventType::OFFERED.into_iter().filter(|event_type| receiver.may_get(request.app, *event_type));
         let (method, url) = match &self.push {
             Some(destination) => (PUSH, destination.url.clone()),
             None => (POLL, format!("{}?stream_id={id}", request.url_at(SERVICE, POLL_ENDPOINT))),

@@ -17,7 +17,10 @@ pub(super) fn warn_of_activated(call: &Call<'_>, former: &Value, next: &Value) {
     let mut names = Provider::of(call.app, call.realm).replaced_by(&overrides);
     names.retain(|name| former[section][name] == next[section][name]);
     if !names.is_empty() {
-        let text = format!("stored overrides now replace the provider's values (set them to null to inherit): {}", names.join(", "));
+        let text = format!(
+            "stored overrides now replace the provider's values (set them to null to inherit): {}",
+            names.join(", ")
+        );
         warnings::warn(call.request, text);
     }
 }

@@ -30,7 +30,12 @@ pub struct DeclaredApi {
 }
 
 impl DeclaredApi {
-    pub(crate) fn new(api: Arc<Api>, set: Arc<PolicySetIndex>, generation: LogPosition, usage: Arc<UsageRecorder>) -> Self {
+    pub(crate) fn new(
+        api: Arc<Api>,
+        set: Arc<PolicySetIndex>,
+        generation: LogPosition,
+        usage: Arc<UsageRecorder>,
+    ) -> Self {
         Self { api, set, generation, usage, own_scopes: HashMap::new() }
     }
 
