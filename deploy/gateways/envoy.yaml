@@ -1,0 +1,116 @@
+# Envoy in front of the API `stock`. Quorate checks every request: see docs/guides/gateways.md.
+#
+# Change the addresses and the URL of the check, then run:  envoy -c envoy.yaml
+
+static_resources:
+  listeners:
+    - name: stock
+      address:
+        socket_address: {address: 127.0.0.1, port_value: 8000}
+      filter_chains:
+        - filters:
+            - name: envoy.filters.network.http_connection_manager
+              typed_config:
+                "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
+                stat_prefix: stock
+                # Envoy is the first proxy, so it replaces the caller's X-Forwarded-Proto.
+                use_remote_address: true
+                common_http_protocol_options:
+                  # Many frameworks read X_Auth_Subject as X-Auth-Subject.
+                  headers_with_underscores_action: DROP_HEADER
+                upgrade_configs:
+                  - upgrade_type: websocket
+                route_config:
+                  virtual_hosts:
+                    - name: stock
+                      domains: ["*"]
+                      routes:
+                        - match: {prefix: /}
+                          route: {cluster: stock}
+                      request_headers_to_add:
+                        - header: {key: x-forwarded-for, value: "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%"}
+                          append_action: OVERWRITE_IF_EXISTS_OR_ADD
+                        - header: {key: x-forwarded-host, value: "%REQ(:AUTHORITY)%"}
+                          append_action: OVERWRITE_IF_EXISTS_OR_ADD
+                local_reply_config:
+                  mappers:
+                    - filter:
+                        status_code_filter:
+                          comparison: {op: EQ, value: {default_value: 503, runtime_key: quorate.unavailable}}
+                      headers_to_add:
+                        - header: {key: retry-after, value: "1"}
+                          append_action: ADD_IF_ABSENT
+                http_filters:
+                  - name: envoy.filters.http.header_mutation
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
+                      mutations:
+                        request_mutations:
+                          - remove_on_match:
+                              key_matcher: {prefix: x-auth-}
+                          - remove: x-forwarded-method
+                          - remove: x-forwarded-uri
+                          - remove: x-forwarded-port
+                          - remove: x-forwarded-prefix
+                          - remove: forwarded
+                          - remove: x-real-ip
+                          - remove: x-original-url
+                          - remove: x-rewrite-url
+                  - name: envoy.filters.http.ext_authz
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.filters.http.ext_authz.v3.ExtAuthz
+                      failure_mode_allow: false
+                      status_on_error: {code: ServiceUnavailable}
+                      # Quorate gets only these headers and Authorization, so a caller cannot forge others, such as
+                      # that of a certificate.
+                      allowed_headers:
+                        patterns:
+                          - exact: dpop
+                          - exact: x-forwarded-proto
+                          - exact: x-http-method-override
+                          - exact: x-http-method
+                          - exact: x-method-override
+                      http_service:
+                        server_uri: {uri: quorate, cluster: quorate, timeout: 5s}
+                        # No slash at the end: Envoy appends the path.
+                        path_prefix: /am/oauth2/apis/stock/ext-authz
+                        retry_policy: {retry_on: "connect-failure,reset,gateway-error", num_retries: 3}
+                        authorization_response:
+                          allowed_upstream_headers:
+                            patterns:
+                              - exact: x-auth-subject
+                              - exact: x-auth-client
+                              - exact: x-auth-scope
+                  - name: envoy.filters.http.router
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
+
+  clusters:
+    - name: stock
+      type: STRICT_DNS
+      load_assignment:
+        cluster_name: stock
+        endpoints:
+          - lb_endpoints:
+              - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 9000}}}
+    - name: quorate
+      type: STRICT_DNS
+      connect_timeout: 1s
+      load_assignment:
+        cluster_name: quorate
+        endpoints:
+          - lb_endpoints:
+              - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 8080}}}
+              - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 8081}}}
+              - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 8082}}}
+      # When a node dies, all checks that it had are retried at once. The default allows only three.
+      circuit_breakers:
+        thresholds:
+          - max_retries: 1024
+      health_checks:
+        - http_health_check: {path: /readyz}
+          interval: 1s
+          no_traffic_interval: 1s
+          timeout: 1s
+          healthy_threshold: 1
+          unhealthy_threshold: 1

@@ -1,0 +1,59 @@
+# The dynamic configuration for traefik.yml.
+
+http:
+  routers:
+    stock:
+      entryPoints: [web]
+      # After an upgrade to HTTP/2, requests would reach the API unchecked.
+      rule: PathPrefix(`/`) && !HeaderRegexp(`Upgrade`, `(?i)h2`)
+      middlewares: [remove-overrides, check-stock]
+      service: stock
+    quorate:
+      entryPoints: [quorate]
+      rule: PathPrefix(`/am/oauth2/`)
+      middlewares: [next-node]
+      service: quorate
+
+  middlewares:
+    remove-overrides:
+      headers:
+        customRequestHeaders:
+          Forwarded: ""
+          X-Original-URL: ""
+          X-Rewrite-URL: ""
+    check-stock:
+      forwardAuth:
+        address: http://127.0.0.1:8001/am/oauth2/apis/stock/forward-auth
+        trustForwardHeader: false
+        maxResponseBodySize: 65536
+        # Quorate gets only these headers, so a caller cannot forge others, such as that of a certificate.
+        authRequestHeaders: [Authorization, DPoP, X-HTTP-Method-Override, X-HTTP-Method, X-Method-Override]
+        # Removes the caller's headers that match, and then copies those of the check. Many frameworks read
+        # X_Auth_Subject as X-Auth-Subject.
+        authResponseHeadersRegex: (?i)^X[-_]Auth[-_]|_
+    next-node:
+      retry:
+        attempts: 3
+
+  services:
+    stock:
+      loadBalancer:
+        servers:
+          - url: http://127.0.0.1:9000
+    quorate:
+      loadBalancer:
+        servers:
+          - url: http://127.0.0.1:8080
+          - url: http://127.0.0.1:8081
+          - url: http://127.0.0.1:8082
+        serversTransport: quorate
+        healthCheck:
+          path: /readyz
+          interval: 1s
+          timeout: 900ms
+
+  serversTransports:
+    quorate:
+      forwardingTimeouts:
+        dialTimeout: 1s
+        responseHeaderTimeout: 4s
