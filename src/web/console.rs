@@ -101,12 +101,21 @@ const FILES: &[(&str, &str)] = files![
     "workloads.js",
 ];
 
-/// Styles that the pages for people use, too.
-const BASE: (&str, &str) = ("base.css", quorate_pages::BASE_CSS);
+/// Files from outside the console's directory: the styles of all pages, and the tested gateway configurations, which an
+/// API's page adapts.
+const SHARED: &[(&str, &str)] = &[
+    ("base.css", quorate_pages::BASE_CSS),
+    ("gateways/Caddyfile", include_str!("../../deploy/gateways/Caddyfile")),
+    ("gateways/envoy.yaml", include_str!("../../deploy/gateways/envoy.yaml")),
+    ("gateways/nginx.conf", include_str!("../../deploy/gateways/nginx.conf")),
+    ("gateways/routes.yml", include_str!("../../deploy/gateways/traefik/routes.yml")),
+    ("gateways/traefik.yml", include_str!("../../deploy/gateways/traefik/traefik.yml")),
+];
 
 /// All files as they are served.
 static SERVED: LazyLock<Vec<(&str, String)>> = LazyLock::new(|| {
-    FILES.iter().copied().chain([BASE]).map(|(name, content)| (name, without_jsdoc(content))).collect()
+    let own = FILES.iter().map(|&(name, content)| (name, without_jsdoc(content)));
+    own.chain(SHARED.iter().map(|&(name, content)| (name, content.to_owned()))).collect()
 });
 
 /// Hash over names and contents.
@@ -154,7 +163,8 @@ pub fn file(hash: &str, name: &str) -> Option<HttpResponse> {
     let media_type = match name.rsplit('.').next() {
         Some("css") => "text/css;charset=UTF-8",
         Some("svg") => "image/svg+xml",
-        _ => "text/javascript;charset=UTF-8",
+        Some("js") => "text/javascript;charset=UTF-8",
+        _ => "text/plain;charset=UTF-8",
     };
     Some(response(media_type, "public, max-age=31536000, immutable").body(content))
 }

@@ -4,7 +4,7 @@ import { CONTEXT } from './address.js';
 import { headersOf, lastRequest } from './api.js';
 
 /** Names of members that hold secrets. */
-const SECRET = /password|secret|token|^valueBase64$/i;
+const SECRET = /password|secret|token(?!Format)|^valueBase64$/i;
 
 /** @param {string} text */
 const inShell = (text) => `'${text.replaceAll("'", `'\\''`)}'`;

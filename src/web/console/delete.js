@@ -11,6 +11,7 @@ import { notice } from './notice.js';
  * @property {string} above address of the list
  * @property {HTMLElement} around where questions and errors are shown
  * @property {boolean} [hasSecret]
+ * @property {string} [warning] about the secret, instead of the usual one
  * @property {string} [name]
  * @property {string} [version] of the resource
  */
@@ -48,7 +49,7 @@ export function deleting(collection, id, object, options) {
   const typed = h('input', { 'aria-label': 'Name of the realm', autocomplete: 'off', oninput: check });
   const why = isRealm
     ? `Everything in ${name} is deleted with it, and nobody can bring it back. If you mean it, type its name.`
-    : `${name} has a secret, which nobody can bring back. `;
+    : options.warning ?? `${name} has a secret, which nobody can bring back. `;
   const buttons = h('span.buttons', sure, button('Keep it', () => around.replaceChildren()));
   fill(around, h('div.message.warn', { role: 'alert' }, why, isRealm && typed, buttons));
   (isRealm ? typed : sure).focus();

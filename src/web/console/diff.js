@@ -47,7 +47,7 @@ function row({ path, mine, theirs }, base) {
   // Wrapped values are shown like others.
   const names = path.filter((name) => name !== 'value');
   const [label, name = ''] = [names.join(' '), names.at(-1)];
-  const isSecret = /password|secret/i.test(name);
+  const isSecret = /password|secret|^bearerToken$/i.test(name);
   const isChanged = text(mine) !== text(path.reduce((value, member) => value?.[member], base));
   const option = (/** @type {string} */ whose, /** @type {boolean} */ checked, /** @type {any} */ value) => {
     const input = h('input', { type: 'radio', name: label, checked, 'aria-label': `${label}: ${whose}` });

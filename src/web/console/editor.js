@@ -8,14 +8,14 @@ import { idInput, members, text } from './fields.js';
 import { warnings } from './generated/shape.js';
 import { notice } from './notice.js';
 import { saver } from './save.js';
-import { isSame } from './schema.js';
 
 /**
  * Returns the innermost field that an error names.
  * @param {string} error @param {import('./fields.js').Places} places
  */
 function placeOf(error, places) {
-  const isNamed = (/** @type {string} */ name) => [...':.['].some((end) => error.includes(`Invalid ${name}${end}`));
+  const start = error.replace(/^Invalid /, '').replace(/^_id:/, 'name:');
+  const isNamed = (/** @type {string} */ name) => name && [...':.['].some((end) => start.startsWith(name + end));
   const [innermost] = [...places].filter(([name]) => isNamed(name)).sort(([a], [b]) => b.length - a.length);
   return innermost?.[1];
 }
@@ -60,7 +60,7 @@ export function editor(collection, stored, nameHint, parts) {
   /** @param {string | undefined} id @param {unknown} body */
   async function create(id, body) {
     // Browsers remove dot segments from a URL.
-    if (!id || /^\.+$/.test(id)) throw new Error('Invalid name: enter a name such as stock.');
+    if (!id || /^\.+$/.test(id)) throw new Error('Invalid name: enter a name with letters or digits.');
     await write(id, { body, isNew: true }).catch((error) => {
       throw error instanceof Refused && error.status === 412 ? new Error(`Invalid name: ${id} exists already.`) : error;
     });
@@ -74,7 +74,8 @@ export function editor(collection, stored, nameHint, parts) {
       const typed = fields.read('', places);
       if (!stored) return await create(name.read('name', places), typed);
       // Unchanged members stay exactly as stored, so that a conflict does not count them as this user's changes.
-      const changes = Object.entries(typed).filter(([member, value]) => !isSame(value, initial[member]));
+      const changes = Object.entries(typed).filter(([member, value]) =>
+        JSON.stringify(value) !== JSON.stringify(initial[member]));
       await update({ ...stored, ...Object.fromEntries(changes) }, stored);
     } catch (error) {
       const reason = /** @type {Error} */ (error).message;

@@ -16,6 +16,9 @@ export const part = (element, value) => ({
   },
 });
 
+/** @param {unknown} value */
+export const asText = (value) => (typeof value === 'string' ? value : JSON.stringify(value));
+
 /** An input for an identifier. @param {string} [value] @param {Record<string, unknown>} [attributes] */
 export const idInput = (value = '', attributes = {}) =>
   h('input.id', { value, autocomplete: 'off', spellcheck: 'false', ...attributes });
@@ -118,10 +121,11 @@ export function rows({ title, noun, hint, isOrdered }, values, create) {
 export function pairs(section, object) {
   const list = rows(section, Object.entries(object), (entry) => {
     const [name, value] = entry ?? ['', ''];
-    const [key, input] = [idInput(name), h('input', { value: String(value) })];
+    const input = h('input', { value: asText(value) });
+    const [key, initial] = [idInput(name), input.value];
     const element = h('div.cells', field(section.noun, key), field(section.valueLabel, input));
-    // An unchanged value keeps its JSON type.
-    return part(element, () => [key.value.trim(), input.value === String(value) ? value : input.value.trim(), element]);
+    // An unchanged value keeps its JSON type and its line breaks.
+    return part(element, () => [key.value.trim(), input.value === initial ? value : input.value.trim(), element]);
   });
   return part(list.element, (path, places) => {
     const entries = new Map();
@@ -129,7 +133,7 @@ export function pairs(section, object) {
       if (entries.has(name)) throw new Error(`Invalid ${path}[${at}]: ${name} is listed twice.`);
       if (!name && value) throw new Error(`Invalid ${path}[${at}]: enter a name, or remove the row.`);
       if (name) entries.set(name, value);
-      places.set(`${path}.${name}`, element);
+      places.set(`${path}.${name}`, element).set(`${path}[${JSON.stringify(name)}]`, element);
     }
     return Object.fromEntries(entries);
   });

@@ -6,9 +6,9 @@ import { historyLink } from './audit/history.js';
 import { search } from './catalogue.js';
 import { CLIENTS } from './clients/settings.js';
 import { deleting } from './delete.js';
-import { button, h, link, tags } from './dom.js';
+import { button, field, h, link, tags, tick } from './dom.js';
 import { editor } from './editor.js';
-import { idInput, members, pairs, picker, rows, text } from './fields.js';
+import { asText, idInput, members, pairs, part, picker, rows, text } from './fields.js';
 import { list } from './list.js';
 
 /** @typedef {{ client: string, claims: Record<string, unknown> }} Binding */
@@ -22,18 +22,31 @@ const bindingRow = (binding) => members('div.stack', {
   claims: pairs({ title: 'Required claims', noun: 'Claim', valueLabel: 'Value' }, binding?.claims ?? { sub: '' }),
 });
 
+/** The server never shows it: no value keeps it, and `null` removes it. @param {boolean} mayExist */
+function bearerToken(mayExist) {
+  // Browsers must not fill in the administrator's password, which would be sent to the issuer.
+  const token = h('input', { type: 'password', autocomplete: 'new-password' });
+  const remove = h('input', { type: 'checkbox' });
+  const hint = `Optional. For fetching the keys.${mayExist ? ' Leave it empty to keep a stored one.' : ''}`;
+  const element = field('Bearer token', token, hint);
+  if (mayExist) element.append(tick('Remove the stored token', remove));
+  return part(element, () => token.value.trim() || (remove.checked ? null : undefined));
+}
+
 /** @param {any} stored `null` for a new issuer */
 function form(stored) {
   const area = (/** @type {unknown} */ value = '') =>
-    h('textarea.id', { value: typeof value === 'string' ? value : JSON.stringify(value), spellcheck: 'false' });
+    h('textarea.id', { value: asText(value), spellcheck: 'false' });
   const hint = 'A token authenticates the client if all claims match exactly. Name a nested claim by its JSON pointer, '
-    + 'such as /kubernetes.io/namespace.';
+    + 'such as /kubernetes.io/namespace. Values that you type are strings.';
   return editor(ISSUERS, stored, 'Such as kubernetes', {
-    issuer: text('Issuer', idInput(stored?.issuer), 'The claim iss of its tokens'),
+    description: text('Description', h('input', { value: stored?.description ?? '' })),
+    issuer: text('Issuer', idInput(stored?.issuer), 'The claim iss of its tokens, or a SPIFFE trust domain'),
+    clients: rows({ title: 'Bindings', noun: 'Binding', hint }, stored?.clients ?? [], bindingRow),
     jwksUri: text('JWKS URI', idInput(stored?.jwksUri), 'Optional. By default, the keys are found by discovery.'),
     jwkSet: text('JWK set', area(stored?.jwkSet), 'Optional. Paste the public keys if they cannot be fetched.'),
     ca: text('CA certificates', area(stored?.ca), 'Optional. In PEM, if the issuer uses a private CA.'),
-    clients: rows({ title: 'Bindings', noun: 'Binding', hint }, stored?.clients ?? [], bindingRow),
+    bearerToken: bearerToken(Boolean(stored)),
   });
 }
 
@@ -45,7 +58,9 @@ export async function issuers(name) {
   if (name !== undefined) {
     const { data } = await ask(path(ISSUERS, name));
     const around = h('div');
-    const remove = button('Delete', () => deleting(ISSUERS, name, data, { above: to([ISSUERS]), around }));
+    const warning = 'If it has a bearer token, that cannot be restored. ';
+    const options = { above: to([ISSUERS]), around, hasSecret: !data.jwkSet, warning };
+    const remove = button('Delete', () => deleting(ISSUERS, name, data, options));
     const actions = [historyLink(ISSUERS, name), remove];
     return { title: name, isName: true, hint: above(), actions, content: [around, form(data)] };
   }

@@ -1,30 +1,53 @@
 // @ts-check
-// Gateway configuration for an API: the parts of the files in deploy/gateways that concern Quorate.
+// Gateway configuration for an API: the tested files of deploy/gateways, with the names of this API and realm.
 
-/** @param {string} base URL of the API's gateway endpoints @returns {Record<string, string>} */
-export function gateways(base) {
-  const { origin, pathname } = new URL(base);
-  return {
-    nginx: `location / {
-    auth_request /_quorate;
-    auth_request_set $auth_subject $upstream_http_x_auth_subject;
-    auth_request_set $auth_client $upstream_http_x_auth_client;
-    auth_request_set $auth_scope $upstream_http_x_auth_scope;
-    proxy_set_header X-Auth-Subject $auth_subject;
-    proxy_set_header X-Auth-Client $auth_client;
-    proxy_set_header X-Auth-Scope $auth_scope;
-    proxy_pass http://127.0.0.1:8000;   # your API
+/** Files by the title of their tab. */
+const FILES = {
+  'nginx': 'nginx.conf',
+  'Caddy': 'Caddyfile',
+  'Traefik': 'routes.yml',
+  'Traefik entry points': 'traefik.yml',
+  'Envoy': 'envoy.yaml',
+};
+
+/** @param {string} name */
+async function download(name) {
+  const response = await fetch(new URL(`../gateways/${name}`, import.meta.url));
+  if (!response.ok) throw new Error('The snippets cannot be loaded. Reload the page.');
+  return response.text();
 }
 
-location = /_quorate {
-    internal;
-    proxy_pass ${origin}${pathname}/forward-auth;
-    proxy_pass_request_body off;
-    proxy_set_header Content-Length "";
-    proxy_set_header X-Forwarded-Method $request_method;
-    proxy_set_header X-Forwarded-Uri $request_uri;
-    proxy_set_header X-Forwarded-Host $http_host;
-    proxy_set_header X-Forwarded-Proto $scheme;
-}`,
+/** Encodes what a configuration file could take for syntax. @param {string} path */
+const encoded = (path) => path.replace(/[^\w/.%-]/g, (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`);
+
+/**
+ * @param {string} file written for the API `stock` of the top-level realm, and for three local nodes
+ * @param {string} name of the API
+ * @param {URL} base of the realm's endpoints
+ */
+function adapt(file, name, base) {
+  const realm = encoded(base.pathname);
+  /** @type {Record<string, string>} */
+  const replacements = {
+    '/am/oauth2/apis/stock': `${realm}/apis/${name}`,
+    '/am/oauth2': realm,
+    '`stock`': `\`${name}\``,
+    'stock': `api-${name.replaceAll('.', '-')}`,
   };
+  const pattern = new RegExp(Object.keys(replacements).join('|'), 'g');
+  const named = file.replace(pattern, (found) => replacements[found] ?? '');
+  const header = `# Checks tokens of ${base.origin}${realm}\n`;
+  if (base.protocol !== 'http:') {
+    return `${header}# Replace 127.0.0.1:8080 to 8082 with your nodes. Add TLS if they require it.\n#\n${named}`;
+  }
+  const port = base.port || '80';
+  return header + named
+    .replace(' 127.0.0.1:8081 127.0.0.1:8082', '')
+    .replace(/^.*(127\.0\.0\.1:|port_value: )808[12]\b.*\n/gm, '')
+    .replace('127.0.0.1:8080', () => `${base.hostname}:${port}`)
+    .replace('127.0.0.1, port_value: 8080', () => `"${base.hostname.replace(/[[\]]/g, '')}", port_value: ${port}`);
 }
+
+/** @param {string} name of the API @param {string} base of the realm's endpoints */
+export const gateways = async (name, base) => Object.fromEntries(await Promise.all(
+  Object.entries(FILES).map(async ([title, file]) => [title, adapt(await download(file), name, new URL(base))])));

@@ -77,9 +77,9 @@ async function policies(name) {
 }
 
 /** @param {Api} api */
-async function usageSamples(api) {
+async function snippetTabs(api) {
   const discovery = await ask(`${endpoints()}/.well-known/openid-configuration`).catch(noneIf(404));
-  if (discovery) return sampleTabs('Snippets', snippets(api, discovery.data.issuer));
+  if (discovery) return sampleTabs('Snippets', await snippets(api, discovery.data));
   const provider = link('Set it up', to(['settings', 'realm-config', 'services', 'oauth-oidc']));
   return message('warn', 'This realm has no OAuth 2.0 provider, so it issues no tokens. ', provider);
 }
@@ -98,7 +98,7 @@ export async function apiPage(id) {
   const [usage, ownPolicies, samples] = await Promise.all([
     readUsage(`${path('apis', name)}/usage`),
     loaded(() => policies(name)),
-    loaded(() => usageSamples(api)),
+    loaded(() => snippetTabs(api)),
   ]);
   const [around, explanation] = [h('div'), why(api)];
   return {

@@ -5,6 +5,7 @@ import { inShell } from '../clients/snippets.js';
 import { gateways } from './gateways.js';
 
 /** @typedef {import('./rules.js').Api} Api */
+/** @typedef {Record<'issuer' | 'token_endpoint' | 'introspection_endpoint' | 'jwks_uri', string>} Metadata */
 
 /** A string literal of JavaScript, Python and YAML. @param {string} text */
 const literal = (text) => JSON.stringify(text)
@@ -37,33 +38,33 @@ function yaml({ name, description, resources, scopes, tokenFormat, tokenLifetime
   return [`# ${name}.yaml, for quorate apply`, ...block('apis', block(flow(name), lines))].join('\n');
 }
 
-/** @param {Api} api @param {string} issuer */
-function commands({ name, access, scopes }, issuer) {
+/** @param {Api} api @param {Metadata} metadata */
+function commands({ name, access, scopes }, metadata) {
   const rule = access.find(({ client, user, group }) => client && !user && !group);
   const scope = (rule?.scopes ?? Object.keys(scopes).slice(0, 1)).map((one) => `api://${name}/${one}`).join(' ');
   const curl = (/** @type {string} */ endpoint, /** @type {string} */ client) =>
     `read -rs SECRET   # paste the client's secret, press Enter
-curl -s ${inShell(`${issuer}/${endpoint}`)} \\
+curl -s ${inShell(endpoint)} \\
   -u ${inShell(`${encodeURIComponent(client)}:`)}"$SECRET" \\`;
   return {
-    'Token request': `${curl('access_token', rule?.client ?? 'CLIENT_ID')}
+    'Token request': `${curl(metadata.token_endpoint, rule?.client ?? 'CLIENT_ID')}
   -d grant_type=client_credentials --data-urlencode scope=${inShell(scope)}`,
     'Introspection': `# As the client ${name}, or as an introspector. Check "active", "aud" and "scope" in the response.
-${curl('introspect', name)}
+${curl(metadata.introspection_endpoint, name)}
   --data-urlencode token="$TOKEN"`,
   };
 }
 
-/** @param {Api} api @param {string} issuer */
-function libraries({ name, resources, tokenLifetime }, issuer) {
-  const [keys, audience] = [literal(`${issuer}/connect/jwk_uri`), `[${[name, ...resources].map(literal).join(', ')}]`];
+/** @param {Api} api @param {Metadata} metadata */
+function libraries({ name, resources, tokenLifetime }, { issuer, jwks_uri: keys }) {
+  const audience = `[${[name, ...resources].map(literal).join(', ')}]`;
   const caveat = `Offline validation: a withdrawn or revoked token passes for up to ${tokenLifetime} seconds.`;
   return {
     PyJWT: `# pip install 'pyjwt[crypto]'
 # ${caveat}
 import jwt
 
-keys = jwt.PyJWKClient(${keys})
+keys = jwt.PyJWKClient(${literal(keys)})
 
 
 def verify(token: str, scope: str) -> dict:
@@ -77,7 +78,7 @@ def verify(token: str, scope: str) -> dict:
 // ${caveat}
 import { createRemoteJWKSet, jwtVerify } from "jose";
 
-const keys = createRemoteJWKSet(new URL(${keys}));
+const keys = createRemoteJWKSet(new URL(${literal(keys)}));
 
 export async function verify(token, scope) {
   const { payload } = await jwtVerify(token, keys, {
@@ -91,10 +92,15 @@ export async function verify(token, scope) {
   };
 }
 
-/** Returns the snippets by title. @param {Api} api @param {string} issuer @returns {Record<string, string>} */
-export const snippets = (api, issuer) => ({
-  ...commands(api, issuer),
-  ...gateways(`${issuer}/apis/${api.name}`),
-  ...(api.tokenFormat === 'jwt' && libraries(api, issuer)),
+/**
+ * Returns the snippets by title.
+ * @param {Api} api
+ * @param {Metadata} metadata the realm's discovery document
+ * @returns {Promise<Record<string, string>>}
+ */
+export const snippets = async (api, metadata) => ({
+  ...commands(api, metadata),
+  ...await gateways(api.name, metadata.token_endpoint.replace(/\/access_token$/, '')),
+  ...(api.tokenFormat === 'jwt' && libraries(api, metadata)),
   'YAML file': yaml(api),
 });

@@ -4,6 +4,7 @@ import { to } from '../address.js';
 import { noneIf, query } from '../api.js';
 import { actsFor } from '../apis/rules.js';
 import { attempt, facts, fill, h, link, tags } from '../dom.js';
+import { asText } from '../fields.js';
 
 /**
  * A section that is filled from a collection, which may need a privilege that the user lacks.
@@ -39,7 +40,7 @@ export const workloadBindings = (id) => section('Workload bindings', 'workload-i
   const items = issuers.flatMap(({ _id, clients }) => /** @type {import('../workloads.js').Binding[]} */ (clients)
     .filter(({ client }) => client === id)
     .map(({ claims }) => h('li', link(_id, to(['workload-issuers', _id]), 'id'),
-      facts(Object.entries(claims).map(([name, value]) => [name, h('span.id', String(value))])))));
+      facts(Object.entries(claims).map(([name, value]) => [name, h('span.id', asText(value))])))));
   const none = h('p.hint', 'None. With a ', link('workload issuer', to(['workload-issuers'])), ', it needs no secret.');
   return [items.length ? h('ul.items', items) : none];
 });
