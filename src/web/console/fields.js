@@ -115,7 +115,7 @@ export function rows({ title, noun, hint, isOrdered }, values, create) {
 
 /**
  * An object whose members are rows of a name and a text. Empty rows are ignored.
- * @param {Section & { valueLabel: string }} section
+ * @param {Section & { valueLabel: string, needsValue?: boolean }} section
  * @param {Record<string, unknown>} object
  */
 export function pairs(section, object) {
@@ -132,6 +132,7 @@ export function pairs(section, object) {
     for (const [at, [name, value, element]] of list.read(path, places).entries()) {
       if (entries.has(name)) throw new Error(`Invalid ${path}[${at}]: ${name} is listed twice.`);
       if (!name && value) throw new Error(`Invalid ${path}[${at}]: enter a name, or remove the row.`);
+      if (name && value === '' && section.needsValue) throw new Error(`Invalid ${path}[${at}]: enter a value.`);
       if (name) entries.set(name, value);
       places.set(`${path}.${name}`, element).set(`${path}[${JSON.stringify(name)}]`, element);
     }

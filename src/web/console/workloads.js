@@ -19,7 +19,8 @@ const above = () => link('Workload issuers', to([ISSUERS]));
 /** @param {Binding} [binding] */
 const bindingRow = (binding) => members('div.stack', {
   client: text('Client', picker(CLIENTS, binding?.client)),
-  claims: pairs({ title: 'Required claims', noun: 'Claim', valueLabel: 'Value' }, binding?.claims ?? { sub: '' }),
+  claims: pairs({ title: 'Required claims', noun: 'Claim', valueLabel: 'Value', needsValue: true },
+    binding?.claims ?? { sub: '' }),
 });
 
 /** The server never shows it: no value keeps it, and `null` removes it. @param {boolean} mayExist */

@@ -3,7 +3,10 @@
 import { h, svg } from '../dom.js';
 import { SELF_REGISTERED } from './rules.js';
 
-/** @typedef {import('./grants.js').Grant & { isUnused: boolean }} Marked */
+/**
+ * A grant on the map. `knownSince` is set if the usage of its API is known for less than the chosen time.
+ * @typedef {import('./grants.js').Grant & { isUnused: boolean, knownSince?: string }} Marked
+ */
 
 /** Boxes on each side. The table below the drawing has all grants. */
 const MAX_BOXES = 8;

@@ -24,7 +24,7 @@ export const readUsage = (place) =>
 export function usageWarning({ error, unreachableNodes }) {
   if (error) return message('warn', `Usage cannot be read: ${error}`);
   return unreachableNodes.length > 0
-    && message('warn', `Usage is incomplete. Unreachable nodes: ${unreachableNodes.join(', ')}.`);
+    && message('warn', `Usage is incomplete: no response from node ${unreachableNodes.join(' and ')}.`);
 }
 
 /**

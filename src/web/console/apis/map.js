@@ -32,8 +32,10 @@ function servicesOf({ apis, usage }, cutoff) {
   };
   for (const api of apis) {
     named(api.name).isApi = true;
-    for (const grant of grantsOf(api, usage.apis && (usage.apis[api.name]?.grants ?? []))) {
-      const marked = { ...grant, isUnused: grant.lastIssued !== null && grant.lastIssued < cutoff };
+    const own = usage.apis?.[api.name];
+    const knownSince = Date.parse(own?.since) > cutoff ? own.since : undefined;
+    for (const grant of grantsOf(api, own?.grants)) {
+      const marked = { ...grant, knownSince, isUnused: grant.lastIssued !== null && grant.lastIssued < cutoff };
       // Without a rule, only recent use shows that the client may call the API.
       if (marked.isUnused && !marked.hasRule) continue;
       named(api.name).callers.push(marked);
@@ -61,7 +63,8 @@ function grantTable(grants, remove) {
       { title: 'Acts for', cell: subjectOf },
       { title: 'API', cell: ({ api }) => link(api, to(['apis', api]), 'id') },
       { title: 'Scope', cell: ({ scope }) => h('span.id', scope) },
-      { title: 'Last issued to the client', cell: lastUse },
+      { title: 'Last issued to the client', cell: (grant) => [lastUse(grant),
+        grant.isUnused && grant.knownSince && h('span.hint', ` since ${moment(grant.knownSince)}`)] },
       { title: 'State', cell: (grant) => state(grant) || (grant.lastIssued ? 'In use' : '') },
     ],
   }).element;
@@ -75,13 +78,14 @@ const inWords = (grant) =>
 function summary(services, usage, hours) {
   const grants = [...services.values()].flatMap(({ callers }) => callers);
   const period = span(hours * 3600);
-  const isShort = Date.parse(usage.since) > Date.now() - hours * 3_600_000;
+  const recent = new Set(grants.filter(({ knownSince }) => knownSince).map(({ api }) => api));
+  const which = recent.size > 3 ? `${recent.size} APIs` : [...recent].join(', ');
   const unused = usage.error ? '' : ` Unused for ${period}: ${countUnused(grants)}.`;
   return [
     h('p', { role: 'status' }, `Services: ${services.size}. Grants: ${grants.length}.${unused}`),
     usageWarning(usage),
-    isShort && message('warn', `Usage is known only since ${moment(usage.since)}, which is less than ${period}. `,
-      'A grant that is marked as unused may have been used before.'),
+    recent.size > 0 && message('warn', `Usage of ${which} is known for less than ${period}. `,
+      'Check the date before you remove a grant.'),
   ];
 }
 
