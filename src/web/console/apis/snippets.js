@@ -70,7 +70,7 @@ keys = jwt.PyJWKClient(${literal(keys)})
 def verify(token: str, scope: str) -> dict:
     key = keys.get_signing_key_from_jwt(token)
     claims = jwt.decode(token, key, [key.algorithm_name], audience=${audience},
-                        issuer=${literal(issuer)})
+                        issuer=${literal(issuer)}, options={"require": ["quorate_api"]})
     if jwt.get_unverified_header(token).get("typ") != "at+jwt" or scope not in claims.get("scope", "").split():
         raise PermissionError(f"an access token with the scope {scope} is required")
     return claims`,
@@ -85,6 +85,7 @@ export async function verify(token, scope) {
     issuer: ${literal(issuer)},
     audience: ${audience},
     typ: "at+jwt",
+    requiredClaims: ["quorate_api"],
   });
   if (!payload.scope?.split(" ").includes(scope)) throw new Error(\`the scope \${scope} is required\`);
   return payload;
