@@ -116,6 +116,13 @@ impl DecisionSubject {
         self
     }
 
+    /// Removes the attributes that policies could return. No subject or condition of a policy compares them.
+    #[must_use]
+    pub fn with_empty_profile(mut self) -> Self {
+        self.subject.profile.iter_mut().for_each(Profile::clear);
+        self
+    }
+
     fn principal(&self) -> Principal {
         let Subject { session, claims, .. } = &self.subject;
         let sub = claims.as_ref().and_then(|claims| claims.get("sub")).and_then(Value::as_str);

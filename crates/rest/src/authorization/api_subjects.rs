@@ -3,7 +3,11 @@
 use super::now;
 use quorate_app::{
     decisions::{DecisionSubject, tokens::Login},
-    state::{principal::user_key, views::DeclaredApi},
+    state::{
+        principal::user_key,
+        privileges::{Endpoint, Right},
+        views::DeclaredApi,
+    },
 };
 use quorate_crest::{Call, Object};
 use quorate_oauth2::{apis::decision::ApiQuestion, settings::client::Client, tokens::token_subject::TokenSubject};
@@ -47,7 +51,10 @@ impl<'r> TokenRequester<'r> {
         let is_self_registered = Client::find(app, realm, client).is_some_and(|(found, _)| found.is_self_registered);
         let login = Login { address, ..Login::new(0, now().cast_unsigned() / 1000) };
         let subject = self.user.as_deref().map_or(TokenSubject::Client(client), |name| TokenSubject::User(name, login));
-        ApiQuestion { app, realm, api, client, is_self_registered, subject, address }.input()
+        let (who, environment) = ApiQuestion { app, realm, api, client, is_self_registered, subject, address }.input();
+        // Otherwise response attributes would show any user's profile to a caller who may only manage policies.
+        let may_read_users = call.caller.is_some_and(|caller| caller.may(Endpoint::Users, Right::Read, realm));
+        (if may_read_users { who } else { who.with_empty_profile() }, environment)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Explanations of the decisions of an API, and the decision log.
 
-use super::{allowed, assert_invalid, expect, policy_sets::policy, populated, send, setup, stock};
+use super::{ALPHA, allowed, assert_invalid, expect, policy_sets::policy, populated, send, setup, stock};
 use crate::support::{TestServer, oauth2::merged};
 use quorate_app::audit::{Audit, AuditSettings};
 use serde_json::{Value, json};
@@ -89,6 +89,28 @@ async fn dry_runs_of_policies_complete_the_subject_as_for_a_token() {
         let changed = merged(orders.clone(), &json!({"keepStored": true, "policies": [policy(client, "read", false)]}));
         let rows = expect(&server, 200, "POST", "policies?_action=whatif", changed).await;
         assert_eq!(rows[0]["actions"], json!({"GRANT": is_granted}), "a denial for {client}");
+    }
+}
+
+#[actix_web::test]
+async fn dry_runs_show_a_profile_only_to_callers_who_may_read_it() {
+    let server = setup().await;
+    expect(&server, 201, "PUT", "apis/stock", stock()).await;
+    let returns_name = json!({"resourceAttributes": [{"type": "User", "propertyName": "cn"}]});
+    expect(&server, 201, "POST", "policies?_action=create", merged(policy("edge", "read", true), &returns_name)).await;
+    server.create_group(ALPHA, "admins", &["bob"], &["PolicyAdmin"]).await;
+    let bob = server.alpha_session("bob").await;
+    let for_ada = merged(question(json!({"sub": "ada", "client": "edge"})), &json!({"keepStored": true}));
+    for (path, body, row) in [
+        (EXPLAIN, json!({"client": "edge", "user": "ada"}), "/explanations/0"),
+        ("policies?_action=explain", for_ada.clone(), "/0"),
+        ("policies?_action=whatif", for_ada, "/0"),
+    ] {
+        for (session, attributes) in [(&server.admin, json!({"cn": ["Demo User"]})), (&bob, json!({}))] {
+            let response = server.rest("POST", &format!("{ALPHA}/{path}")).session(session).json(&body).send().await;
+            let row = response.json.pointer(row).unwrap_or_else(|| panic!("{path}: {}", response.text));
+            assert_eq!((&row["actions"], &row["attributes"]), (&json!({"GRANT": true}), &attributes), "{path}");
+        }
     }
 }
 
