@@ -3,10 +3,9 @@
 //!
 //! Read `wire` (messages), `tls` (who may connect), `peers` (connections to other nodes), `network` and `server`
 //! (client and server side of raft messages), `propose` (how a proposal gets into the log), `read` (linearizable
-//! reads), `worker_queue` (which thread carries those two), `clocks`, `disk_space`, `membership`,
-//! `health`, `followers`, `fast_failover`, `volumes` (lost data directories), `restart` (old copies of them),
-//! `divergence` and `digests` (replicas that differ), `auto_membership`, `status`,
-//! `maintenance`, `admin`, `backup` and `upgrade` (for operators), and [`start`], which connects them.
+//! reads), `clocks`, `disk_space`, `membership`, `health`, `followers`, `fast_failover`, `volumes` (lost data
+//! directories), `restart` (old copies of them), `divergence` and `digests` (replicas that differ), `auto_membership`,
+//! `status`, `maintenance`, `admin`, `backup` and `upgrade` (for operators), and [`start`], which connects them.
 //!
 //! | id  | invariant                                                          | held by                               |
 //! |-----|--------------------------------------------------------------------|---------------------------------------|
@@ -49,7 +48,6 @@ pub mod types;
 mod upgrade;
 pub mod volumes;
 pub mod wire;
-mod worker_queue;
 mod write;
 
 pub use digests::Agreement;
@@ -75,7 +73,6 @@ use crate::{
     sync::lock,
     tls::Transport,
     types::Raft,
-    worker_queue::WorkerQueues,
 };
 use openraft::{SnapshotPolicy, async_runtime::watch::WatchReceiver};
 use quorate_raft::{
@@ -177,8 +174,7 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
     let config = Arc::new(config(&settings).validate().map_err(|e| StartError::Raft(e.to_string()))?);
     let raft = Raft::<A>::new(id, config, network, log, machine).await.map_err(|e| StartError::Raft(e.to_string()))?;
 
-    let admission = Admission::new(settings.limits.in_flight);
-    let (queues, proposed) = WorkerQueues::new();
+    let (admission, proposed) = Admission::new(settings.limits.in_flight);
     let (write_queue, submitted) = mpsc::unbounded_channel();
     let (leader_is, leader) = watch::channel(None);
     let (health_is, health) = watch::channel(Health::unknown(id));
@@ -198,7 +194,7 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
         admission,
         write_queue,
         clock_estimate: ClockEstimate::default(),
-        queues,
+        reads: read::Reads::default(),
         vote_check,
         vote_delays: Mutex::default(),
         clocks: clocks::Clocks::default(),
@@ -222,7 +218,8 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
     if matches!(shared.settings.security, Security::Closed) {
         tasks.forever(socket::run(shared.clone()));
     }
-    tasks.forever(worker_queue::run(shared.clone(), shared.queues.common.clone(), proposed));
+    tasks.forever(read::run(shared.clone()));
+    tasks.forever(propose::run(shared.clone(), proposed));
     tasks.forever(write::run(shared.clone(), submitted));
     tasks.forever(fast_failover::run(shared.clone(), departures));
     tasks.forever(maintenance::tick(shared.clone()));

@@ -128,7 +128,7 @@ pub(crate) async fn observe<A: ActorSet>(shared: Arc<Shared<A>>, leader: watch::
             let now = metrics.borrow_and_update();
             let current = now.current_leader.filter(|_| !shared.volumes.is_behind());
             if *leader.borrow() != current {
-                shared.peers.renew_queue_links();
+                shared.peers.renew_forwarding_links();
             }
             // A follower still reports a leader that no longer responds. This is enough to know which node to ask.
             leader.send_if_modified(|before| std::mem::replace(before, current) != current);

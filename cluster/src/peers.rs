@@ -259,9 +259,8 @@ pub(crate) struct Link {
     /// Level of the requests that this connection always carries. The peer may close it if it does not support that level.
     level: FormatLevel,
     caller: Arc<Caller>,
-    /// Runtime that serves the connection, so that votes and heartbeats never wait for whichever thread has opened it. `None`
-    /// for a link of a worker queue, which serves it itself.
-    runtime: Option<Handle>,
+    /// Runtime that serves the connection, so that votes and heartbeats never wait for the thread that has opened it.
+    runtime: Handle,
     addr: RwLock<String>,
     open: RwLock<Option<Arc<Connection>>>,
     dialing: tokio::sync::Mutex<Pause>,
@@ -396,8 +395,7 @@ impl Link {
             to: Some(self.target),
             purpose: self.purpose,
         };
-        let runtime = self.runtime.clone().unwrap_or_else(Handle::current);
-        let opened = runtime.spawn(async move { Connection::open(&caller.transport, &addr, hello).await });
+        let opened = self.runtime.spawn(async move { Connection::open(&caller.transport, &addr, hello).await });
         let (connection, welcome) = opened.await??;
         if welcome.from != Some(self.target) {
             return Err(io::Error::new(io::ErrorKind::AddrNotAvailable, PeerRejection::OtherNode));
@@ -445,13 +443,6 @@ impl Link {
     }
 }
 
-/// Links of one queue to one peer.
-pub(crate) struct QueueLinks {
-    /// Older builds close this connection; they are asked on [`Peer::control`].
-    pub reads: Link,
-    pub proposals: Link,
-}
-
 /// Links to one peer.
 pub(crate) struct Peer {
     /// Heartbeats, votes, questions of operators.
@@ -464,8 +455,10 @@ pub(crate) struct Peer {
     pub news: Link,
     /// `Flushed` messages. Builds that know the requests on `news` may still close this connection.
     pub flushes: Link,
-    /// Reads and proposals, by queue.
-    pub queues: [QueueLinks; QUEUES],
+    /// Vote checks. Older builds close this connection; they are asked on `control`.
+    pub reads: Link,
+    /// Forwarded proposals.
+    pub proposals: Link,
     /// Newest vote and entry that the peer has confirmed to this node, since this process started.
     mark: Mutex<Option<Mark>>,
     /// Newest term of which the peer has confirmed an entry, while this node led that term.
@@ -473,8 +466,8 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
-    fn queue_links(&self) -> impl Iterator<Item = &Link> {
-        self.queues.iter().flat_map(|queue| [&queue.reads, &queue.proposals])
+    fn forwarding_links(&self) -> [&Link; 2] {
+        [&self.reads, &self.proposals]
     }
 
     /// Records that the peer has accepted this node's `vote`, and has saved the log up to `last`.
@@ -538,7 +531,7 @@ impl Peers {
     pub fn register(&self, id: u64, addr: &str) -> Arc<Peer> {
         if let Some(peer) = self.get(id) {
             let shared = [&peer.control, &peer.append, &peer.snapshot, &peer.news, &peer.flushes];
-            for link in shared.into_iter().chain(peer.queue_links()) {
+            for link in shared.into_iter().chain(peer.forwarding_links()) {
                 if !link.is_at(addr) {
                     link.move_to(addr);
                 }
@@ -551,24 +544,21 @@ impl Peers {
             purpose,
             level: FormatLevel::L1,
             caller: self.caller.clone(),
-            runtime: Some(self.runtime.clone()),
+            runtime: self.runtime.clone(),
             addr: RwLock::new(addr.into()),
             open: RwLock::default(),
             dialing: tokio::sync::Mutex::default(),
             reachability: reachability.clone(),
             hung_up: Mutex::default(),
         };
-        let of_queue = || Link { runtime: None, ..link(Purpose::Control) };
         let peer = Arc::new(Peer {
             control: link(Purpose::Control),
             append: link(Purpose::Append),
             snapshot: link(Purpose::Snapshot),
             news: Link { level: FormatLevel::L2, ..link(Purpose::Control) },
             flushes: Link { level: FormatLevel::L3, ..link(Purpose::Control) },
-            queues: std::array::from_fn(|_| QueueLinks {
-                reads: Link { level: FormatLevel::L2, ..of_queue() },
-                proposals: of_queue(),
-            }),
+            reads: Link { level: FormatLevel::L2, ..link(Purpose::Control) },
+            proposals: link(Purpose::Control),
             mark: Mutex::default(),
             matched_term: watch::Sender::new(None),
         });
@@ -576,11 +566,11 @@ impl Peers {
         known.entry(id).or_insert(peer).clone()
     }
 
-    /// Renews the connections of all worker queues. Nothing checks them while they are idle: one to an earlier leader
-    /// may lead to a machine that is gone.
-    pub fn renew_queue_links(&self) {
+    /// Renews the connections for reads and proposals. Nothing checks them while they are idle: one to an earlier
+    /// leader may lead to a machine that is gone.
+    pub fn renew_forwarding_links(&self) {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
-        known.values().flat_map(|peer| peer.queue_links()).for_each(Link::renew);
+        known.values().flat_map(|peer| peer.forwarding_links()).for_each(Link::renew);
     }
 
     /// Closes every connection.
@@ -588,7 +578,3 @@ impl Peers {
         self.known.write().unwrap_or_else(PoisonError::into_inner).clear();
     }
 }
-
-/// Number of worker queues, the common one included. More threads share that one, because each queue has its own
-/// connections and messages, and the leader serves those of all nodes.
-pub(crate) const QUEUES: usize = 5;

@@ -1,8 +1,8 @@
 //! Writes proposals to the log, and returns their outcomes.
 //!
 //! Waiting proposals are sent in batches: proposals that arrive while earlier ones are in flight go into the next
-//! batch. So a single client never waits for others, and many clients share one log entry. One task per worker queue
-//! does this, and each proposal needs one channel.
+//! batch. So a single client never waits for others, and many clients share one log entry. One task does this, and
+//! each proposal needs one channel.
 //!
 //! | where the leader is | what happens                                                                                    |
 //! |---------------------|-------------------------------------------------------------------------------------------------|
@@ -20,7 +20,6 @@ use crate::{
     peers::CallError,
     shared::Shared,
     wire::{PeerResponse, Request},
-    worker_queue::{Proposed, WorkerQueue},
     write::Written,
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
@@ -30,7 +29,7 @@ use quorate_raft::{
 };
 use std::{sync::Arc, time::Duration};
 use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore, oneshot},
+    sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot},
     time::{Instant, sleep, timeout_at},
 };
 
@@ -38,7 +37,7 @@ use tokio::{
 pub(crate) const BATCH_PROPOSALS: usize = 512;
 pub(crate) const BATCH_BYTES: usize = 1 << 20;
 
-/// Maximum number of batches in flight, in each worker queue. A proposal that waits for a place misses an entry, so
+/// Maximum number of batches in flight. A proposal that waits for a place misses an entry, so
 /// there are enough for all batches of the entries that are under way.
 const PIPELINE: usize = 16;
 
@@ -95,17 +94,20 @@ struct Caller {
 pub(crate) struct Admission {
     permits: Arc<Semaphore>,
     capacity: u32,
+    /// Bounded by `permits`.
+    queue: mpsc::UnboundedSender<Waiting>,
 }
 
 impl Admission {
-    /// Creates the admission control for `capacity` proposals, in all worker queues together.
-    pub fn new(capacity: usize) -> Self {
+    /// Creates the admission control for `capacity` proposals, and the queue that the caller has to [`run`].
+    pub fn new(capacity: usize) -> (Self, mpsc::UnboundedReceiver<Waiting>) {
         let capacity = u32::try_from(capacity).unwrap_or(u32::MAX).max(1);
         let permits = Arc::new(Semaphore::new(capacity as usize));
-        Self { permits, capacity }
+        let (queue, proposed) = mpsc::unbounded_channel();
+        (Self { permits, capacity, queue }, proposed)
     }
 
-    async fn submit(&self, queue: &WorkerQueue, proposal: Proposal) -> Result<Outcome> {
+    async fn submit(&self, proposal: Proposal) -> Result<Outcome> {
         let permit = self.permits.clone().try_acquire_owned().map_err(|_| ProposeError::Overloaded)?;
         let bytes = crate::wire::encoded_len(&proposal).map_err(|_| ProposeError::TooLarge)?;
         if bytes > MAX_PROPOSAL_BYTES {
@@ -113,7 +115,7 @@ impl Admission {
         }
         let (response, outcome) = oneshot::channel();
         let waiting = Waiting { proposal, bytes, since: Instant::now(), caller: Caller { response, _permit: permit } };
-        queue.proposals.send(waiting).map_err(|_| ProposeError::Overloaded)?;
+        self.queue.send(waiting).map_err(|_| ProposeError::Overloaded)?;
         outcome.await.unwrap_or(Err(ProposeError::Unknown))
     }
 
@@ -163,13 +165,13 @@ impl<A: ActorSet> Shared<A> {
 
     /// Proposes a proposal that already has its id and deadline.
     pub async fn submit(&self, proposal: Proposal) -> Result<Outcome> {
-        self.admission.submit(self.queues.here(), proposal).await
+        self.admission.submit(proposal).await
     }
 
     /// Sends proposals to the leader `to`.
-    async fn forward(&self, queue: &WorkerQueue, to: u64, proposals: &Arc<Vec<Proposal>>) -> Written {
+    async fn forward(&self, to: u64, proposals: &Arc<Vec<Proposal>>) -> Written {
         let Some(peer) = self.peers.get(to) else { return Written::NotLeader(None) };
-        let link = &queue.to(&peer).proposals;
+        let link = &peer.proposals;
         match link.call(&Request::Propose(proposals.clone()), FORWARD).await {
             Ok(PeerResponse::Proposed { index, outcomes }) if outcomes.len() == proposals.len() => {
                 Written::Done { index, outcomes }
@@ -185,14 +187,14 @@ impl<A: ActorSet> Shared<A> {
     }
 
     /// Makes one attempt. Stops when the leader changes, because then a response may never come.
-    async fn attempt(&self, queue: &WorkerQueue, proposals: &Arc<Vec<Proposal>>, bytes: usize) -> Written {
+    async fn attempt(&self, proposals: &Arc<Vec<Proposal>>, bytes: usize) -> Written {
         let mut leader = self.leader.clone();
         let Some(at) = *leader.borrow_and_update() else { return Written::NotLeader(None) };
         let written = async {
             if at == self.settings.node_id {
                 self.write(proposals.to_vec(), bytes).await
             } else {
-                self.forward(queue, at, proposals).await
+                self.forward(at, proposals).await
             }
         };
         tokio::select! {
@@ -202,18 +204,11 @@ impl<A: ActorSet> Shared<A> {
     }
 
     /// Retries one batch until it has an outcome, or until its deadline.
-    async fn send_batch(
-        &self,
-        queue: &WorkerQueue,
-        proposals: Vec<Proposal>,
-        bytes: usize,
-        callers: Vec<Caller>,
-        deadline: Instant,
-    ) {
+    async fn send_batch(&self, proposals: Vec<Proposal>, bytes: usize, callers: Vec<Caller>, deadline: Instant) {
         let proposals = Arc::new(proposals);
         let (mut perhaps_written, mut pause) = (false, FIRST_PAUSE);
         loop {
-            let attempt = timeout_at(deadline, self.attempt(queue, &proposals, bytes)).await;
+            let attempt = timeout_at(deadline, self.attempt(&proposals, bytes)).await;
             match attempt {
                 Ok(Written::Done { index, outcomes }) => {
                     let is_applied = timeout_at(deadline, self.applied(index)).await.is_ok();
@@ -259,8 +254,8 @@ impl<A: ActorSet> Shared<A> {
     }
 }
 
-/// Takes waiting proposals from `queue`, and processes them in batches, several at a time.
-pub(crate) async fn run<A: ActorSet>(shared: &Shared<A>, queue: &WorkerQueue, mut proposed: Proposed) {
+/// Takes waiting proposals from the queue, and processes them in batches, several at a time.
+pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, mut proposed: mpsc::UnboundedReceiver<Waiting>) {
     let mut in_flight = FuturesUnordered::new();
     let mut waiting = Vec::with_capacity(BATCH_PROPOSALS);
     loop {
@@ -278,7 +273,7 @@ pub(crate) async fn run<A: ActorSet>(shared: &Shared<A>, queue: &WorkerQueue, mu
                         proposals.push(next.proposal);
                         callers.push(next.caller);
                     }
-                    in_flight.push(shared.send_batch(queue, proposals, bytes, callers, oldest + shared.settings.timing.propose));
+                    in_flight.push(shared.send_batch(proposals, bytes, callers, oldest + shared.settings.timing.propose));
                 }
             }
         }

@@ -4,7 +4,7 @@
 //! A round asks the leader for its *read index*: the index up to which it knows the log to be committed, at least its
 //! own first entry. Then the leader confirms with a heartbeat round to a quorum, **begun after the request arrived**,
 //! that there was no other leader at that time. The round ends when this node has applied that index. All reads that
-//! were waiting in its queue when a round began share it. Later reads wait for the next round, because the running one
+//! were waiting when a round began share it. Later reads wait for the next round, because the running one
 //! may have taken its index before an acknowledgement that the later caller has already seen.
 //!
 //! One follower's vote replaces the heartbeats if that follower and the leader are a quorum: see `vote_check`.
@@ -47,7 +47,6 @@ use crate::{
     shared::Shared,
     sync::lock,
     wire::{PeerResponse, Request},
-    worker_queue::WorkerQueue,
     write::Written,
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
@@ -58,13 +57,18 @@ use openraft::{
     raft::linearizable_read::LinearizerOption,
 };
 use quorate_raft::{ActorSet, Command};
-use std::{future::poll_fn, sync::Mutex, task::Poll, time::Duration};
+use std::{
+    future::poll_fn,
+    sync::{Arc, Mutex},
+    task::Poll,
+    time::Duration,
+};
 use tokio::{
     sync::{Notify, oneshot},
     time::timeout,
 };
 
-/// Maximum number of rounds in flight, in each worker queue.
+/// Maximum number of rounds in flight.
 const ROUNDS: usize = 2;
 
 /// Timeouts of one attempt: to get the index, and to apply up to it.
@@ -110,7 +114,7 @@ impl<A: ActorSet> Shared<A> {
         if self.is_alone() && !self.is_overdue() {
             return Ok(());
         }
-        let (reads, (waiter, done)) = (&self.queues.here().reads, oneshot::channel());
+        let (reads, (waiter, done)) = (&self.reads, oneshot::channel());
         lock(&reads.waiting).push(waiter);
         // The requests that this thread has already received join in before a round begins.
         requeue().await;
@@ -164,13 +168,13 @@ impl<A: ActorSet> Shared<A> {
         }
     }
 
-    async fn ask_for_index(&self, queue: &WorkerQueue, leader: u64) -> Option<u64> {
+    async fn ask_for_index(&self, leader: u64) -> Option<u64> {
         if leader == self.settings.node_id {
-            return self.own_index(queue).await;
+            return self.own_index().await;
         }
         let peer = self.peers.get(leader)?;
         let by_vote = match self.vote_for(leader) {
-            Some(vote) => queue.to(&peer).reads.call_if_known(&Request::ReadIndexFor(vote), REQUEST_TIMEOUT).await,
+            Some(vote) => peer.reads.call_if_known(&Request::ReadIndexFor(vote), REQUEST_TIMEOUT).await,
             None => None,
         };
         let response = match by_vote {
@@ -184,11 +188,11 @@ impl<A: ActorSet> Shared<A> {
     }
 
     /// Makes one attempt of a round. Returns whether it succeeded.
-    async fn try_round(&self, queue: &WorkerQueue) -> bool {
+    async fn try_round(&self) -> bool {
         let mut leader = self.leader.clone();
         let Some(at) = *leader.borrow_and_update() else { return false };
         let index = tokio::select! {
-            index = self.ask_for_index(queue, at) => index,
+            index = self.ask_for_index(at) => index,
             _ = leader.wait_for(|now| *now != Some(at)) => None,
         };
         match index {
@@ -197,21 +201,21 @@ impl<A: ActorSet> Shared<A> {
         }
     }
 
-    async fn round(&self, queue: &WorkerQueue) {
-        let mut sharing = queue.reads.take();
+    async fn round(&self) {
+        let mut sharing = self.reads.take();
         loop {
             sharing.retain(|waiter| !waiter.is_closed());
             if sharing.is_empty() {
                 return;
             }
-            if self.try_round(queue).await {
+            if self.try_round().await {
                 for waiter in sharing {
                     let _ = waiter.send(()); // the caller may have stopped waiting
                 }
                 return;
             }
             self.settle(PAUSE).await;
-            sharing.append(&mut queue.reads.take()); // the next attempt begins after their arrival
+            sharing.append(&mut self.reads.take()); // the next attempt begins after their arrival
         }
     }
 }
@@ -229,13 +233,13 @@ async fn requeue() {
     .await;
 }
 
-/// Runs rounds while callers wait in `queue`.
-pub(crate) async fn run<A: ActorSet>(shared: &Shared<A>, queue: &WorkerQueue) {
+/// Runs rounds while callers wait.
+pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
     let mut rounds = FuturesUnordered::new();
     loop {
         tokio::select! {
             Some(()) = rounds.next() => {}
-            () = queue.reads.came.notified(), if rounds.len() < ROUNDS => rounds.push(shared.round(queue)),
+            () = shared.reads.came.notified(), if rounds.len() < ROUNDS => rounds.push(shared.round()),
         }
     }
 }

@@ -13,7 +13,6 @@ use crate::{
     types::{ClusterId, Raft},
     volumes,
     wire::health::Health,
-    worker_queue::WorkerQueues,
     write,
 };
 use quorate_raft::{
@@ -58,7 +57,7 @@ pub(crate) struct Shared<A: ActorSet> {
     pub(crate) admission: Admission,
     pub(crate) write_queue: write::WriteQueue,
     pub(crate) clock_estimate: ClockEstimate,
-    pub(crate) queues: WorkerQueues,
+    pub(crate) reads: read::Reads,
     pub(crate) vote_check: VoteCheck,
     pub(crate) vote_delays: Mutex<read::vote_check::Delays>,
     pub(crate) health_state: HealthState,

@@ -281,7 +281,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     });
     let (audit, views) = (app.audit().clone(), app.views().clone());
     node.respond_with(move |question, space| super::inquiries::respond(&audit, &views, question, space));
-    let servers = listen(config, &certificates, (&app, &node), &status, &metrics, &connections, outgoing)?;
+    let servers = listen(config, &certificates, &app, &status, &metrics, &connections, outgoing)?;
     let sweeping = actix_web::rt::spawn({
         let connections = connections.clone();
         async move {
@@ -394,7 +394,7 @@ fn settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings 
 fn listen(
     config: &Config,
     certificates: &HttpCertificates,
-    (app, node): (&AppState, &Node<Actors>),
+    app: &AppState,
     status: &http::Status,
     metrics: &Metrics,
     connections: &Connections,
@@ -411,9 +411,8 @@ fn listen(
     let (app, status, metrics) = (app.clone(), status.clone(), metrics.clone());
     let served_metrics = config.management.is_none().then(|| metrics.clone());
     let server = listener::listen(port.clone(), {
-        let (address, limits, status, node) = (config.http, config.limits, status.clone(), node.clone());
+        let (address, limits, status) = (config.http, config.limits, status.clone());
         move || {
-            node.open_worker_queue();
             let service = {
                 let (app, status, metrics) = (app.clone(), status.clone(), served_metrics.clone());
                 move || http::service(app.clone(), status.clone(), metrics.clone())

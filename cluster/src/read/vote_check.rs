@@ -14,7 +14,6 @@ use crate::{
     sync::lock,
     types::Vote,
     wire::{PeerResponse, Request},
-    worker_queue::WorkerQueue,
 };
 use openraft::async_runtime::watch::WatchReceiver;
 use quorate_raft::{
@@ -63,10 +62,10 @@ impl<A: ActorSet> Shared<A> {
     }
 
     /// Returns the read index for the leader's own reads.
-    pub(super) async fn own_index(&self, queue: &WorkerQueue) -> Option<u64> {
+    pub(super) async fn own_index(&self) -> Option<u64> {
         let by_heartbeats = || Box::pin(async { self.read_index().await.ok() });
         let Some(id) = self.choose_partner() else { return by_heartbeats().await };
-        let (began, mut asked) = (Instant::now(), pin!(self.ask_for_vote(queue, id)));
+        let (began, mut asked) = (Instant::now(), pin!(self.ask_for_vote(id)));
         let (index, took) = match timeout(HEAD_START, &mut asked).await {
             Ok(Some(index)) => (Some(index), began.elapsed()),
             Ok(None) => (by_heartbeats().await, REQUEST_TIMEOUT),
@@ -86,9 +85,9 @@ impl<A: ActorSet> Shared<A> {
     }
 
     /// Returns the read index, if the follower `id` confirms this node as leader.
-    async fn ask_for_vote(&self, queue: &WorkerQueue, id: u64) -> Option<u64> {
+    async fn ask_for_vote(&self, id: u64) -> Option<u64> {
         let peer = self.peers.get(id)?;
-        match queue.to(&peer).reads.call_if_known(&Request::SavedVote, REQUEST_TIMEOUT).await? {
+        match peer.reads.call_if_known(&Request::SavedVote, REQUEST_TIMEOUT).await? {
             Ok(PeerResponse::SavedVote(vote)) => self.index_by_vote(FollowerVote { id, vote }),
             Ok(_) | Err(_) => None,
         }

@@ -1,9 +1,9 @@
-//! Threads that carry their own reads and proposals.
+//! Reads and proposals that are forwarded to the leader, from several threads and over connections that fail.
 
 use crate::harness::{Cluster, TIMEOUT, active, free_addrs, must_issue, plaintext, revoke};
 use futures_util::{StreamExt, future::join_all};
 use quorate_cluster::{
-    Node, Operation, ReadError,
+    Node, Operation,
     wire::{self, Frames, MAX_FRAME, Request},
 };
 use quorate_raft::{Outcome, state::PlainActors};
@@ -40,14 +40,13 @@ fn nodes(cluster: &Cluster) -> [Node<PlainActors>; 3] {
     [1, 2, 3].map(|id| cluster.node(id).clone())
 }
 
-/// Goal: all worker queues keep G2 and G3, also the common one of the threads for which no other is left.
+/// Goal: G2 and G3 hold for callers on many threads.
 #[tokio::test]
-async fn more_threads_than_queues_read_what_was_written_on_other_nodes() {
+async fn many_threads_read_what_was_written_on_other_nodes() {
     let cluster = Cluster::of(3).await;
     let threads = (0..7).map(|thread| {
         let mut nodes = nodes(&cluster);
         let work = async move {
-            nodes.iter().for_each(Node::open_worker_queue);
             for n in 0..30 {
                 nodes.rotate_left(1);
                 issue_and_revoke(&nodes, thread * 100 + n).await;
@@ -58,24 +57,7 @@ async fn more_threads_than_queues_read_what_was_written_on_other_nodes() {
     join_all(threads).await.into_iter().for_each(|ended| ended.expect("no panic"));
 }
 
-/// Goal: a worker queue asks the leader without any other thread of its node, and still waits for what that node has
-/// not applied (G2).
-#[tokio::test]
-async fn a_worker_queue_contacts_the_leader_itself_and_reads_nothing_stale() {
-    let cluster = Cluster::of(3).await;
-    let (leader, follower) = (cluster.leader().await, cluster.follower().await);
-    let node = cluster.node(follower);
-    node.open_worker_queue();
-    // After their announcements, the nodes write nothing by themselves.
-    cluster.until(follower, "told", |health| health.members.iter().all(|member| !member.peer.http.is_empty())).await;
-    must_issue(node, 1).await;
-    let _frozen = cluster.freeze(follower);
-    assert_eq!(node.read_barrier().await, Ok(()));
-    assert_eq!(cluster.node(leader).propose(revoke(1)).await, Ok(Outcome::Done));
-    assert_eq!((node.read_barrier().await, active(node, 1)), (Err(ReadError::NoQuorum), true));
-}
-
-/// Goal: others do not depend on a thread with a worker queue, and the thread does not depend on its queue.
+/// Goal: other callers do not depend on a stalled thread, and a thread does not depend on its first runtime.
 #[tokio::test]
 async fn stalled_worker_does_not_block_other_workers() {
     let cluster = Cluster::of(3).await;
@@ -84,7 +66,6 @@ async fn stalled_worker_does_not_block_other_workers() {
     let thread = thread::spawn(move || {
         let first = runtime();
         first.block_on(async {
-            own.iter().for_each(Node::open_worker_queue);
             issue_and_revoke(&own, 1).await;
         });
         let _ = (began.send(()), may_go_on.recv());
@@ -97,12 +78,11 @@ async fn stalled_worker_does_not_block_other_workers() {
     spawn_blocking(|| thread.join()).await.expect("joined").expect("no panic");
 }
 
-/// Goal: a worker queue's proposals and reads go to the next leader (G1).
+/// Goal: a follower's proposals and reads go to the next leader (G1).
 #[tokio::test]
-async fn a_worker_queue_follows_the_leader() {
+async fn forwarding_follows_the_leader() {
     let mut cluster = Cluster::of(3).await;
     let (leader, follower) = (cluster.leader().await, cluster.follower().await);
-    cluster.node(follower).open_worker_queue();
     must_issue(cluster.node(follower), 1).await;
     cluster.kill(leader);
     must_issue(cluster.node(follower), 2).await;
