@@ -36,7 +36,7 @@ use quorate_raft::{RealmPath, Rejection};
 use serde_json::{Value, json};
 
 /// First path elements of the resources that a trial supports. Logins and policy decisions are not supported.
-const CONFIGURED: [&str; 10] = [
+const CONFIGURED: [&str; 11] = [
     "apis",
     "applications",
     "global-config",
@@ -47,6 +47,7 @@ const CONFIGURED: [&str; 10] = [
     "resourcetypes",
     "scripts",
     "users",
+    "workload-issuers",
 ];
 
 /// Supported actions: those that create or describe something.

@@ -16,7 +16,7 @@ use quorate_app::{
         issuers::{RealmIssuers, has_custom_issuer},
         workloads::{
             self, InvalidField, MAX_ISSUERS,
-            config::{BEARER_TOKEN, IssuerConfig},
+            config::{BEARER_TOKEN, HAS_BEARER_TOKEN, IssuerConfig},
         },
     },
     state::{consensus::Unavailable, principal::is_name, views::Entry},
@@ -42,7 +42,15 @@ fn find(call: &Call<'_>, id: &str) -> Result<Arc<Entry>, Error> {
 }
 
 fn item(id: &str, entry: &Entry) -> Item {
-    Item::new(id, Some(entry.document.revision), workloads::fields_in_force(&entry.document))
+    Item::new(id, Some(entry.document.revision), shown(workloads::fields_in_force(&entry.document), entry.json()))
+}
+
+/// Adds to `fields` whether the `stored` document has a bearer token.
+fn shown(mut fields: Object, stored: &Value) -> Object {
+    if stored.get(encrypted_name(BEARER_TOKEN)).is_some() {
+        fields.insert(HAS_BEARER_TOKEN.to_owned(), true.into());
+    }
+    fields
 }
 
 fn invalid(error: InvalidField) -> Error {
@@ -116,7 +124,7 @@ fn prepare(
         return Err(Unavailable::FormatLevel.into());
     }
     let mut fields = content.clone();
-    fields.retain(|name, _| name != "_id" && name != "_rev");
+    fields.retain(|name, _| !["_id", "_rev", HAS_BEARER_TOKEN].contains(&name.as_str()));
     let config = IssuerConfig::parse(&fields).map_err(invalid)?;
     check_issuer(call, &config).map_err(invalid)?;
     let references = references(call, &config).map_err(invalid)?;
@@ -126,7 +134,8 @@ fn prepare(
     fields.entry("clients").or_insert_with(|| json!([]));
     let mut stored = fields.clone();
     stored.extend(token.map(|token| (encrypted_name(BEARER_TOKEN), token)));
-    Ok((put(key, when, &Value::Object(stored), references, false), fields))
+    let stored = Value::Object(stored);
+    Ok((put(key, when, &stored, references, false), shown(fields, &stored)))
 }
 
 impl Resource for WorkloadIssuers {

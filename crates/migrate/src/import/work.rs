@@ -18,7 +18,10 @@ use crate::{
         report::{Entry, Verdict},
     },
 };
-use quorate_app::state::user_profile::{self, Status};
+use quorate_app::{
+    identity::workloads::config::HAS_BEARER_TOKEN,
+    state::user_profile::{self, Status},
+};
 use quorate_base::text::percent;
 use quorate_crest::Object;
 use quorate_crypto::password_schemes;
@@ -162,7 +165,7 @@ impl Work {
         let mut found = Vec::new();
         match item.kind.member {
             "workloadIssuers" if is_there && issuers::lacks_token(&item.body) => {
-                let has_token = self.stored(&item)?[issuers::HAS_BEARER_TOKEN] == true;
+                let has_token = self.stored(&item)?[HAS_BEARER_TOKEN] == true;
                 found.extend((!has_token).then(|| NO_BEARER_TOKEN.to_owned()));
             }
             "nodes" => found.extend(self.journeys.node(&item, is_there)),

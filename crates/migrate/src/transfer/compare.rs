@@ -15,11 +15,8 @@
 //!
 //! APIs and workload issuers ([`Kind::exact`]) are equal only if all members are, apart from `null` and empty lists.
 
-use super::{
-    Kind,
-    declarations::issuers::{BEARER_TOKEN, HAS_BEARER_TOKEN},
-    scripts,
-};
+use super::{Kind, scripts};
+use quorate_app::identity::workloads::config::{BEARER_TOKEN, HAS_BEARER_TOKEN};
 use quorate_crest::Object;
 use serde_json::{Map, Value};
 use std::collections::HashSet;

@@ -3,7 +3,8 @@
 //! The author of a file must not get at other data of the machine that reads it. So a value comes only from the directory
 //! or the variables that are meant for this, and goes only into an attribute for secrets.
 
-use super::{Kind, declarations::issuers::BEARER_TOKEN};
+use super::Kind;
+use quorate_app::identity::workloads::config::BEARER_TOKEN;
 use quorate_base::secret::{Secret, sounds_secret};
 use quorate_crest::Object;
 use serde_json::Value;

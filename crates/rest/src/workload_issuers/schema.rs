@@ -1,6 +1,6 @@
 //! JSON schemas of a workload issuer, for API descriptors.
 
-use quorate_app::identity::workloads::config::{BEARER_TOKEN, CACHE_TIMES, MAX_BINDINGS};
+use quorate_app::identity::workloads::config::{BEARER_TOKEN, CACHE_TIMES, HAS_BEARER_TOKEN, MAX_BINDINGS};
 use serde_json::{Value, json};
 
 /// Returns the schema of responses.
@@ -32,6 +32,7 @@ pub(super) fn shown() -> Value {
                 "description": "JWK set or SPIFFE bundle, as an object or as JSON text, instead of discovery",
             },
             "ca": text("Certificates in PEM: the only CAs that are trusted when keys are fetched"),
+            HAS_BEARER_TOKEN: {"type": "boolean", "readOnly": true, "description": "Present if a bearerToken is stored"},
             "jwksCacheTimeout": time("Time for which fetched keys are cached, in milliseconds"),
             "jwkStoreCacheMissCacheTime": time("Minimum time between two fetches, in milliseconds"),
         },

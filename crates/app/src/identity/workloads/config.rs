@@ -21,6 +21,9 @@ use url::Url;
 /// Name of the write-only field. It is stored encrypted, and is not part of [`IssuerConfig`].
 pub const BEARER_TOKEN: &str = "bearerToken";
 
+/// Name of the read-only field that is `true` if a bearer token is stored. Exports need it to report the missing token.
+pub const HAS_BEARER_TOKEN: &str = "hasBearerToken";
+
 /// Beginning of an `issuer` that is a SPIFFE trust domain.
 pub(super) const SPIFFE: &str = "spiffe://";
 

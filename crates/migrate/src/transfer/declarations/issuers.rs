@@ -2,14 +2,9 @@
 
 use super::{InvalidField, invalid, to_number};
 use crate::transfer::yaml::Node;
+use quorate_app::identity::workloads::config::{BEARER_TOKEN, HAS_BEARER_TOKEN};
 use quorate_crest::Object;
 use serde_json::Value;
-
-/// Write-only member.
-pub const BEARER_TOKEN: &str = "bearerToken";
-
-/// Read-only member that is `true` if the server has a bearer token.
-pub const HAS_BEARER_TOKEN: &str = "hasBearerToken";
 
 /// Converts the fields that are numbers. `node` is the issuer in its file.
 ///
