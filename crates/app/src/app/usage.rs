@@ -102,11 +102,6 @@ fn key(realm: &RealmPath, declared: &DeclaredApi) -> DocumentKey {
     DocumentKey { kind: Kind::ApiUsage, ..apis::key(realm, &declared.api.name) }
 }
 
-/// Whether the id is the URL of a client ID metadata document. Such a client may have no document to reference.
-fn is_url(client: &str) -> bool {
-    client.starts_with("https://")
-}
-
 fn is_of_deleted_api(document: &Document) -> bool {
     !document.references.iter().any(|target| target.kind == Kind::Api)
 }
@@ -116,7 +111,7 @@ fn read(document: &Document) -> Option<Usage> {
     let mut usage: Usage = serde_json::from_slice(&document.body).ok().filter(|_| !is_of_deleted_api(document))?;
     let clients = document.references.iter().filter(|target| target.kind == Kind::OAuth2Client);
     let clients: HashSet<&str> = clients.map(|target| &*target.id).collect();
-    usage.retain_clients(|client| clients.contains(client) || is_url(client));
+    usage.retain_clients(|client| clients.contains(client));
     Some(usage)
 }
 
@@ -128,7 +123,7 @@ fn merged(
     parts: impl IntoIterator<Item = Usage>,
 ) -> Option<Usage> {
     let mut parts = parts.into_iter().map(|mut part| {
-        part.retain_clients(|client| is_url(client) || views.document(realm, Kind::OAuth2Client, client).is_some());
+        part.retain_clients(|client| views.document(realm, Kind::OAuth2Client, client).is_some());
         part.grants.retain(|grant| declared.api.scopes.contains_key(&grant.scope));
         part
     });
@@ -211,8 +206,7 @@ fn update(views: &Views, realm: &RealmPath, declared: Arc<DeclaredApi>, toleranc
     }
     let clients = usage.grants.iter().map(|it| &it.client).chain(usage.denials.iter().map(|it| &it.client));
     let clients: BTreeSet<_> = clients.map(|client| DocumentKey::new(realm, Kind::OAuth2Client, client)).collect();
-    let clients = clients.into_iter().filter(|client| views.entry(client).is_some());
-    let references = clients.chain([apis::key(realm, &declared.api.name)]).collect();
+    let references = clients.into_iter().chain([apis::key(realm, &declared.api.name)]).collect();
     let when = entry.map_or(Precondition::Absent, |entry| Precondition::Revision(entry.document.revision));
     Some(Update { write: put(key, when, &json!(usage), references, false), includes: Some((declared, denials)) })
 }
