@@ -10,7 +10,9 @@
 //! | AM          | a journey that asks for more than a password is an error | [`grant`]            |
 
 use crate::{
+    authorization::resources,
     error::{Code, Error, Result},
+    exchange::exchanged::Exchanged,
     grants::basis::{Approval, Basis},
     scope::{self, scope_policy},
     scripts::scope::Purpose,
@@ -54,10 +56,11 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let scope = scope_policy::without_consent(app, request.http, realm, profile, settings, scope, asker).await?;
 
     let basis = Basis::new(app, realm, (&client.client, settings), Approval::Direct, login, &scope);
+    let exchanged = Exchanged::addressed(resources::of_apis(request)).map(Box::new);
     let owner = OwnerId::from(name);
     let hint = grant_set_hint(realm, &client.id, &owner);
     let authorization = Arc::new(Authorization {
-        details: Details { basis, ..Details::default() }.to_text()?,
+        details: Details { basis, exchanged, ..Details::default() }.to_text()?,
         ..without_redirect(
             realm,
             request.issuer().into(),

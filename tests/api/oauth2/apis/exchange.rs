@@ -15,6 +15,7 @@ async fn exchange(realm: &Realm, client: &str, subject: &Value) -> Value {
 async fn an_api_exchanges_a_token_that_was_sent_to_it_as_far_as_a_rule_lets_it_act() {
     let realm = Realm::for_apis().await;
     realm.client("app", &json!({"advancedOAuth2ClientConfig": {"mayActClients": []}})).await;
+    realm.client("orders", &json!({"advancedOAuth2ClientConfig": {"tokenExchangeOutlivesSubject": false}})).await;
     let callers = [rule("app", &json!({"user": "*"}), &["write"]), own("app", &["write"])];
     realm.declare("orders", json!({"access": callers})).await;
     let access = [for_platform("orders", &["read"]), own("orders", &["write"]), for_platform("edge", &["read"])];
