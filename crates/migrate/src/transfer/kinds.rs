@@ -341,20 +341,10 @@ pub const KINDS: &[Kind] = &[
         member: "workloadIssuers",
         file: "workloadIssuer",
         path: "workload-issuers",
-        version: "protocol=1.0,resource=1.0",
         exact: true,
         ..BASE
     },
-    Kind {
-        name: "api",
-        member: "apis",
-        file: "api",
-        path: "apis",
-        version: "protocol=1.0,resource=1.0",
-        exact: true,
-        ignored: &["name"],
-        ..BASE
-    },
+    Kind { name: "api", member: "apis", file: "api", path: "apis", exact: true, ignored: &["name"], ..BASE },
     // After APIs, which create the policy sets that some policies are in.
     Kind {
         name: "policy",
