@@ -201,7 +201,10 @@ async fn a_short_client_keeps_the_settings_that_it_does_not_name() {
 #[actix_web::test]
 async fn files_are_read_as_editors_save_them() {
     let it = Described::new().await;
-    it.write("global/realm/a.json", &json!({"realm": {"a": {"name": "alpha", "parentPath": "/", "active": true}}}));
+    it.write(
+        "global/realm/a.json",
+        &json!({"realm": {"a": {"name": "alpha", "parentPath": "/", "active": true, "aliases": []}}}),
+    );
     let text = "\u{feff}# Two documents\r\n---\r\nx-read: &read {scopes: [1.10]}\r\nclients:\r\n  007:\r\napis:\r\n  \
                 no:\r\n    scopes:\t{1.10: on, secret: ~}\r\n    access:\r\n    - {<<: *read, client: 007} # Bond\r\n    \
                 - {<<: *read, selfRegistered: yes, user: '*'}\r\n---\r\nrealm: alpha\r\napis: {on: {scopes: [off]}}\r\n";
