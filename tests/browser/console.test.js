@@ -264,6 +264,21 @@ test('a policy gets a condition, and loses it', async () => {
   }
 });
 
+test('an override follows the provider until it is chosen', async () => {
+  await am.put(`${CLIENTS}/overriding`, { overrideOAuth2ClientConfig: { providerOverridesEnabled: true } });
+  const page = await open(`/edit${CLIENTS}/overriding`);
+  const format = page.getByLabel('Use Client-Based Access & Refresh Tokens', { exact: true });
+  const refresh = page.getByLabel('Issue Refresh Tokens', { exact: true });
+  for (const [label, value] of [['No', 'false'], ['As the provider', '']]) {
+    await page.getByLabel('Find a setting').fill('statelessTokensEnabled');
+    await format.selectOption({ label });
+    await at(page).click('Save');
+    await says(page, 'Saved.');
+    await page.reload();
+    assert.deepEqual([await format.inputValue(), await refresh.inputValue()], [value, '']);
+  }
+});
+
 test('two administrators lose nothing', async () => {
   const page = await open(`/edit${CLIENTS}/batch`);
   await am.put(`${CLIENTS}/batch`, { coreOAuth2ClientConfig: { scopes: ['theirs'] } });
