@@ -1,8 +1,9 @@
--- Script for wrk, started by apis.mjs: sends prepared requests round-robin, verifies every response, and counts those that
--- arrive in a time window.
+-- Script for wrk, started by apis.mjs: sends prepared requests round-robin, verifies every response, and counts those
+-- that arrive in a time window.
 --
 -- Arguments: a file with HTTP requests, separated by tabs; the text that each response must have in its body, or in its
--- header X-Auth-Scope; the share of the requests to skip at first; the start and the end of the window in Unix time.
+-- header X-Auth-Scope; the share of the requests to skip at first. When it is ready, it prints a line and reads the start
+-- and the end of the window, in Unix time, from standard input.
 
 local ffi = require("ffi")
 ffi.cdef("typedef struct { long seconds; long nanoseconds; } timespec; int clock_gettime(int, timespec*);")
@@ -29,8 +30,9 @@ end
 function init(args)
   for message in io.open(args[1]):read("*a"):gmatch("[^\t]+") do requests[#requests + 1] = message end
   expected, position = args[2], math.floor(#requests * args[3])
-  from, to = tonumber(args[4]), tonumber(args[5])
-  if now() > from then fail("wrk was not ready when the measurement began; raise --warmup\n") end
+  io.stdout:write("ready\n")
+  io.stdout:flush()
+  from, to = io.read("*n", "*n")
 end
 
 function request()

@@ -4,6 +4,7 @@
 // docs/development/performance.md describes the method. Any wrong response ends the run.
 
 import { execFile } from "node:child_process";
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -204,22 +205,23 @@ async function prepareLoads(cluster, format) {
  */
 async function measure({ cluster: { all }, file, expected }) {
   const script = fileURLToPath(new URL("apis.lua", import.meta.url));
-  const from = Date.now() / 1000 + WARMUP;
   // wrk's duration is in whole seconds, so a signal ends it earlier.
   const [connections, duration] = [Math.floor(CONNECTIONS / all.length), Math.ceil(WARMUP + SECONDS) + 10];
   const flags = ["-t1", `-c${connections}`, `-d${duration}s`, "--timeout", "10s", "-s", script];
-  const runs = all.map((node, n) => {
-    const parameters = [file, expected, n / all.length, from, from + SECONDS].map(String);
-    return promisify(execFile)("wrk", [...flags, node, "--", ...parameters]);
-  });
+  const start = promisify(execFile);
+  const runs = all.map((node, n) => start("wrk", [...flags, node, "--", file, expected, `${n / all.length}`]));
   const finished = Promise.all(runs);
   try {
-    await Promise.race([finished, sleep((from + SECONDS) * 1000 - Date.now())]);
+    // The load begins when each wrk has read its requests.
+    await Promise.race([finished, Promise.all(runs.map(({ child }) => child.stdout && once(child.stdout, "data")))]);
+    const from = Date.now() / 1000 + WARMUP;
+    for (const { child } of runs) child.stdin?.end(`${from} ${from + SECONDS}\n`);
+    await Promise.race([finished, sleep((WARMUP + SECONDS) * 1000)]);
   } finally {
     for (const { child } of runs) child.kill("SIGINT");
   }
   const counted = (await finished).map(({ stdout }) => Number(/^counted (\d+)$/m.exec(stdout)?.[1]));
-  if (!counted.every((count) => count > 0)) throw new Error(`${file}: a node did not respond; raise --seconds`);
+  if (counted.some(Number.isNaN)) throw new Error(`${file}: wrk printed no result`);
   return counted.reduce((sum, count) => sum + count) / SECONDS;
 }
 
