@@ -2,8 +2,8 @@
 -- that arrive in a time window.
 --
 -- Arguments: a file with HTTP requests, separated by tabs; the text that each response must have in its body, or in its
--- header X-Auth-Scope; the share of the requests to skip at first. When it is ready, it prints a line and reads the start
--- and the end of the window, in Unix time, from standard input.
+-- header X-Auth-Scope; the share of the requests to skip at first. When it is ready, it prints a line and reads the
+-- start and the end of the window, in Unix time, from standard input.
 
 local ffi = require("ffi")
 ffi.cdef("typedef struct { long seconds; long nanoseconds; } timespec; int clock_gettime(int, timespec*);")
