@@ -327,12 +327,12 @@ pub fn service_with(
                 .service(
                     web::scope("/oauth2")
                         .guard(guard::fn_guard(is_only_for_oauth2))
-                        .configure(oauth2::routes::configure(registration::handle)),
+                        .configure(oauth2::routes::configure(registration::HANDLERS)),
                 )
                 .configure(browser::configure_posts)
                 .configure(uma::configure)
                 .configure(signals::configure)
-                .service(web::scope("/oauth2").configure(oauth2::routes::configure(registration::handle)))
+                .service(web::scope("/oauth2").configure(oauth2::routes::configure(registration::HANDLERS)))
                 .configure(rest::tokens::configure)
                 .configure(oauth2::routes::configure_webfinger)
                 .configure(authzen::configure)

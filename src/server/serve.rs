@@ -27,6 +27,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
     app::{
         AppState, Parts,
+        client_documents::ClientDocuments,
         directory::Directories,
         login_limits::{ClientCertificates, LoginLimits},
         mail::Mailer,
@@ -235,6 +236,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
             reach,
             "the host has only loopback or link-local addresses; see `compat.backchannel_to_loopback`",
         ),
+        client_documents: Arc::new(ClientDocuments::new(trusted.clone(), config.compat)),
         mailer: Mailer::new(config.mail.servers.clone(), mail_authorities),
         directories: Directories::new(config.directories.servers.clone(), directory_authorities),
     });

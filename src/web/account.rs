@@ -33,7 +33,7 @@ use quorate_crest::{
     self as crest, Call, Error, Item, Match, Object, Params, Protocol, Query, Resource, Verb, Version,
 };
 use quorate_crypto::secrets;
-use quorate_oauth2::{authorization::saved_consent, settings::client::Client};
+use quorate_oauth2::{apis, authorization::saved_consent, settings::client::Client};
 use quorate_pages::{
     account::{Account, Application, Device, Session},
     csrf::Decision,
@@ -348,7 +348,9 @@ impl<'a> AccountVisit<'a> {
         let locales = Locales::of(self.visit.http.headers(), Some(frame.speech.language().tag));
         let name = |id: &str| {
             let client = Client::find(app, self.caller.realm(), id);
-            client.as_ref().map_or(id, |(client, _)| client.name(&locales, id)).to_owned()
+            let name = client.as_ref().map_or(id, |(client, _)| client.name(&locales, id));
+            let host = client.as_ref().and_then(|(client, _)| client.document_host(id));
+            host.map_or_else(|| name.to_owned(), |host| format!("{name} ({host})"))
         };
         let application = |item: Item| {
             let scopes = item.content.get("scopes").and_then(Value::as_object);
@@ -370,6 +372,9 @@ impl<'a> AccountVisit<'a> {
             self.all(&self.applications()).await?.into_iter().map(application).collect();
         for (id, scopes) in saved_consent::all(app, &self.caller.session.data.subject) {
             if applications.iter().all(|known| known.id != id) {
+                let described =
+                    |scope: String| apis::consent::description(app, self.caller.realm(), &scope).unwrap_or(scope);
+                let scopes = scopes.into_iter().map(described).collect();
                 applications.push(Application { name: name(&id), id, scopes, until: String::new() });
             }
         }

@@ -27,12 +27,14 @@ pub(super) fn waiting(visit: &Visit, caller: &Caller) -> Result<Vec<WaitingReque
     for approval in &all {
         let Approval { request, client, .. } = approval;
         let provider = Provider::of(app, request.realm());
-        let mut asks = consent::descriptions(client, &provider, &locales, &request.contents.scope);
+        let mut asks =
+            consent::descriptions(app, request.realm(), client, &provider, &locales, &request.contents.scope);
         asks.extend(request.contents.details.iter().map(authorization_details::described));
         shown.push(WaitingRequest {
             id: request.name(),
             csrf: decision(caller, &request.name()).sign(app)?,
             client: client.name(&locales, request.client_id()).to_owned(),
+            is_unknown: consent::is_unverified(app, request.realm(), client, &request.contents.scope),
             message: request.contents.message.clone(),
             asks,
             until: moment(request.record.expires),

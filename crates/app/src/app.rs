@@ -3,6 +3,7 @@
 //! Rule (G2): a handler that makes a security decision calls [`AppState::read_barrier`] once, before it reads
 //! views. The result, [`Consistent`](consistent::Consistent), is required to authenticate a caller.
 
+pub mod client_documents;
 pub mod consistent;
 pub mod difference;
 pub mod directory;
@@ -30,6 +31,7 @@ use crate::{
     },
 };
 use actix::MailboxError;
+use client_documents::ClientDocuments;
 use directory::Directories;
 use login_limits::LoginLimits;
 use mail::Mailer;
@@ -97,6 +99,8 @@ pub struct Parts {
     pub scripts: Engine,
     /// Fetches what clients publish.
     pub web_client: WebClient,
+    /// Fetches and caches client ID metadata documents.
+    pub client_documents: Arc<ClientDocuments>,
     /// Sends mail.
     pub mailer: Mailer,
     /// Asks LDAP directories.
@@ -148,6 +152,7 @@ impl AppState {
             staging_copies: StagingCopies::default(),
             scripts: scripts.clone(),
             web_client: web_client.clone(),
+            client_documents: self.0.client_documents.clone(),
             mailer: Mailer::mute(),
             directories: directories.clone(),
         }))
@@ -166,6 +171,11 @@ impl AppState {
     /// Returns the client that fetches what clients publish.
     pub fn web_client(&self) -> &WebClient {
         &self.0.web_client
+    }
+
+    /// Returns the cache of client ID metadata documents.
+    pub fn client_documents(&self) -> &ClientDocuments {
+        &self.0.client_documents
     }
 
     /// Returns what sends mail.

@@ -4,6 +4,7 @@
 use crate::{
     app::{
         AppState, Parts,
+        client_documents::ClientDocuments,
         consistent::Consistent,
         directory::{self, Directories},
         login_limits::LoginLimits,
@@ -163,6 +164,7 @@ pub async fn app_of(
         audit,
         rules: EvaluationState::new(decisions),
         login_limits: limits,
+        client_documents: Arc::new(ClientDocuments::new(document_host().1.clone(), site.compat)),
         site,
         audit_process: host::random_id(),
         audit_counter: AtomicU64::new(0),
@@ -193,6 +195,12 @@ pub fn mailer_settings() -> mail::MailerSettings {
 pub fn directory_settings() -> directory::DirectorySettings {
     let allowed_hosts = vec!["127.0.0.1".parse().expect("a host")];
     directory::DirectorySettings { allowed_hosts, public_hosts: false, ..Default::default() }
+}
+
+/// Returns the [`certificate`] that all apps trust for client ID metadata documents.
+pub fn document_host() -> &'static (TlsAcceptor, RootCertStore) {
+    static HOST: OnceLock<(TlsAcceptor, RootCertStore)> = OnceLock::new();
+    HOST.get_or_init(certificate)
 }
 
 /// Certificate for 127.0.0.1, and a store that trusts it.

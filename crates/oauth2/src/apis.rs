@@ -4,6 +4,7 @@
 //! |---------------------------------------------------------------|----------------|------------------------------|
 //! | `scope`, `audience` and `resource` become `api://name/scope`  | [`target`]     | `scope::requested`, refresh  |
 //! | the API's policy set decides                                  | [`decision`]   | all below                    |
+//! | self-registered clients always need the user's consent        | [`consent`]    | pages, `AccessTokenDraft`    |
 //! | scope, audience and lifetime of a token                       | [`issuance`]   | `AccessTokenDraft::modify`   |
 //! | what a token records of its decision                          | [`claim`]      |                              |
 //! | denials are recorded for access reviews                       | [`usage`]      | `issuance`, `target`         |
@@ -13,6 +14,7 @@
 //! itself: each access token is decided anew, and holds the short form, `read`.
 
 pub mod claim;
+pub mod consent;
 pub mod decision;
 pub mod issuance;
 pub mod target;

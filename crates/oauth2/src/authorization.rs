@@ -33,4 +33,5 @@ pub mod request_uri;
 pub mod resources;
 pub mod response_type;
 pub mod saved_consent;
+pub mod unstored_client;
 pub mod validation;

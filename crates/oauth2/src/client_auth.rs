@@ -20,6 +20,7 @@ mod rejection;
 mod workload;
 
 use crate::{
+    authorization::unstored_client,
     error::{Code, Error, Result},
     params::Params,
     request::{Reads, Request},
@@ -160,6 +161,7 @@ async fn check(
     let key = DocumentKey::new(realm, Kind::OAuth2Client, &presented.id);
     let entry = app.views().entry(&key);
     let client = entry.as_deref().map(|entry| Client::of(app.views(), realm, entry));
+    let client = client.or_else(|| unstored_client::find(http, &presented.id));
     if presented.proof.can_be_guessed() {
         let revision = entry.as_ref().map_or(LogPosition(0), |entry| entry.document.revision);
         let attempt = Attempt::new(key.clone(), origin::address(app, http));

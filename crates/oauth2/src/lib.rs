@@ -40,7 +40,7 @@
 //! # What this crate does not know
 //!
 //! - REST resources. Dynamic client registration writes clients through one, so it is in the crate `quorate-rest`, and
-//!   the server passes its handler to [`routes::configure`].
+//!   the server passes its handlers to [`routes::configure`].
 //! - The login and account pages. It redirects to them, and runs journeys only through [`quorate_authn`].
 //! - Listeners, the command line and the configuration file.
 //! - Replication and storage. It reads views and proposes commands through [`quorate_app::app::AppState`].

@@ -28,13 +28,22 @@ use quorate_app::{app::AppState, audit::context, identity::base_url::RealmForm};
 use quorate_base::text::web::{answered_as, reading};
 use quorate_raft::RealmPath;
 
-/// Handler of dynamic client registration. It writes clients through their REST resource, so the caller provides it.
-pub type RegistrationHandler = for<'r> fn(&'r Request<'r>, &'r [u8]) -> LocalBoxFuture<'r, Result<HttpResponse>>;
+/// Handlers for clients that register themselves. They write clients through their REST resource, so the caller
+/// provides them.
+#[derive(Clone, Copy)]
+pub struct Registration {
+    /// Serves the registration endpoint.
+    pub register: RegistrationHandler,
+    /// Makes the client of an authorization request known, if it has a client ID metadata document.
+    pub resolve: for<'r> fn(&'r Request<'r>) -> LocalBoxFuture<'r, Result<()>>,
+}
+
+type RegistrationHandler = for<'r> fn(&'r Request<'r>, &'r [u8]) -> LocalBoxFuture<'r, Result<HttpResponse>>;
 
 /// Mounts the service. The caller provides the scope `{context}/oauth2` and [`AppState`] as `web::Data`.
-pub fn configure(register: RegistrationHandler) -> impl FnOnce(&mut web::ServiceConfig) {
+pub fn configure(registration: Registration) -> impl FnOnce(&mut web::ServiceConfig) {
     move |config| {
-        config.default_service(web::to(move |app, http, payload| serve(app, http, payload, register)));
+        config.default_service(web::to(move |app, http, payload| serve(app, http, payload, registration)));
     }
 }
 
@@ -54,10 +63,10 @@ async fn serve(
     app: web::Data<AppState>,
     http: HttpRequest,
     payload: web::Payload,
-    register: RegistrationHandler,
+    registration: Registration,
 ) -> HttpResponse {
     let path = http.match_info().unprocessed();
-    serve_path(&app, &http, payload, path.strip_prefix('/').unwrap_or(path), Some(register)).await
+    serve_path(&app, &http, payload, path.strip_prefix('/').unwrap_or(path), Some(registration)).await
 }
 
 async fn serve_inserted(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
@@ -76,7 +85,7 @@ async fn serve_path(
     http: &HttpRequest,
     payload: web::Payload,
     path: &str,
-    register: Option<RegistrationHandler>,
+    registration: Option<Registration>,
 ) -> HttpResponse {
     let Some((endpoint, realm)) = addressed(path) else {
         return Error::of(Code::NotFound).response(None);
@@ -114,6 +123,12 @@ async fn serve_path(
         return fail(endpoint, app, http, Some(&realm), &error, None);
     }
     let request = Request { app, http, realm, form, params: &params, reference: None, reads };
+    if matches!(endpoint, Endpoint::Authorize | Endpoint::PushedRequest)
+        && let Some(Registration { resolve, .. }) = registration
+        && let Err(error) = resolve(&request).await
+    {
+        return fail(endpoint, app, http, Some(&request.realm), &error, None);
+    }
     // Boxed, because a future is as large as its largest branch, and every request copies it.
     let answer = match endpoint {
         Endpoint::AccessToken => Box::pin(token::handle(&request)).await,
@@ -129,8 +144,8 @@ async fn serve_path(
         Endpoint::IdTokenInfo => Box::pin(idtokeninfo::handle(&request)).await,
         Endpoint::EndSession => Box::pin(end_session::handle(&request)).await,
         Endpoint::CheckSession => Ok(check_session::frame()),
-        Endpoint::Register => match register {
-            Some(register) => register(&request, &body).await,
+        Endpoint::Register => match registration {
+            Some(Registration { register, .. }) => register(&request, &body).await,
             None => Err(Error::of(Code::NotFound)),
         },
         Endpoint::Jwks | Endpoint::ConsentJwks => discovery::keys(&request),

@@ -20,6 +20,9 @@ use crate::{
 };
 use std::sync::Arc;
 
+/// Scope with which a client asks for tokens that outlive the user's session.
+pub const OFFLINE_ACCESS: &str = "offline_access";
+
 /// Largest number of scopes in one request.
 pub const MAX_SCOPES: usize = 256;
 /// Longest scope parameter, bytes. It is stored with every code.
@@ -158,6 +161,8 @@ pub fn resolve(requested: Option<&str>, client: &Client, settings: &TokenSetting
         match client.scope(value) {
             Some(scope) => granted.push(scope.clone()),
             None if may_request(client, settings, value) => granted.push(value.into()),
+            // Tools add it by themselves. It is ignored where it is not offered (OpenID Connect Core §11).
+            None if value == OFFLINE_ACCESS && client.is_self_registered && requested != value => {}
             None => unknown.push(value),
         }
     }

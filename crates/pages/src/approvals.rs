@@ -8,6 +8,8 @@ pub struct WaitingRequest {
     pub csrf: String,
     /// Name of the application.
     pub client: String,
+    /// Whether the application chose its name itself, and has not been verified.
+    pub is_unknown: bool,
     /// Text that the application shows, too.
     pub message: Option<String>,
     /// Descriptions of what it asks for.

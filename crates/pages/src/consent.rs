@@ -14,6 +14,8 @@ pub struct Consent<'c> {
     pub client: &'c str,
     /// Whether the client chose its name itself, and nobody has checked it.
     pub is_unknown: bool,
+    /// Host that publishes the client's metadata document.
+    pub publisher: Option<&'c str>,
     /// Description of the client.
     pub description: Option<&'c str>,
     /// Labels and addresses of the client's own pages.

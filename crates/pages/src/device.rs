@@ -49,6 +49,8 @@ pub struct Waiting<'d> {
     pub fields: Vec<(&'d str, &'d str)>,
     /// Name of the client.
     pub client: &'d str,
+    /// Whether the client chose its name itself, and has not been verified.
+    pub is_unknown: bool,
     /// Code as the device shows it.
     pub code: &'d str,
     /// Name of the user who is signed in.

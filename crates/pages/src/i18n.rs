@@ -231,6 +231,7 @@ texts! {
     ConsentTitle "consent-title"
     ConsentNothing "consent-nothing"
     ConsentUnknown "consent-unknown"
+    ConsentPublisher "consent-publisher"
     SignedInAs "signed-in-as"
     NotYou "not-you"
     ConsentRemember "consent-remember"

@@ -58,9 +58,6 @@ use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// Member that stores how a client was registered, see [`register`](crate::registration).
-pub const REGISTRATION: &str = "_registration";
-
 const EXISTS: &str = "Unable to save config: Service already exists";
 
 /// Top-level attribute whose value is unique among the agents of its type in a realm.

@@ -10,12 +10,15 @@
 //! | RFC 7591 §5    | limits for clients that register without a token               | [`rules`], [`quota`]       |
 //! | RFC 7592 §2    | read, update and delete with the client's registration token   | `read`, `update`, `delete` |
 //! | RFC 7592 §3    | each update replaces the registration token                    | `update`                   |
+//! | IETF draft     | a client whose id is the URL of its metadata does not register | `document`                 |
 //! | G4             | client, name and quota are decided in one log entry            | [`Agents::create_with`]    |
 //! | G5             | secret and registration token are stored as hashes, shown once | `Credentials`              |
 //!
 //! Clients are written like those of administrators, with the same validation. AM stores secrets and registration tokens
 //! in a form that it can show again; here the response to the registration is the only one that contains them.
 
+mod accepted;
+mod document;
 pub mod metadata;
 pub mod quota;
 pub mod rules;
@@ -23,7 +26,8 @@ pub mod script;
 pub mod sector;
 pub mod statement;
 
-use crate::agents::{Agents, OAUTH2_CLIENT, REGISTRATION, ServerAdditions};
+use crate::agents::{Agents, OAUTH2_CLIENT, ServerAdditions};
+use accepted::Accepted;
 use actix_web::{
     HttpResponse,
     http::{Method, StatusCode},
@@ -39,18 +43,19 @@ use quorate_oauth2::{
     bearer,
     error::{Code, Error, Result, invalid_metadata as invalid},
     request::{Endpoint, Request},
-    response,
+    response, routes,
     settings::{
         client::{AuthMethod, Client},
+        config::values::REGISTRATION,
         provider::Provider,
         registration::Registrant,
     },
     tokens::proof_of_possession,
 };
 use quorate_raft::Kind;
+use quota::Applicant;
 use script::Registration;
 use serde_json::{Value, json};
-use statement::Statement;
 use std::cell::Cell;
 use uuid::Uuid;
 
@@ -64,11 +69,14 @@ const OF_SERVER: [&str; 4] =
 /// Resource that stores the clients.
 const CLIENTS: Agents = Agents(&OAUTH2_CLIENT);
 
+/// Handlers for the routes of the provider.
+pub const HANDLERS: routes::Registration = routes::Registration { register: handle, resolve: document::resolve };
+
 /// Handles a request to create a client, or of a client about itself.
 ///
 /// # Errors
 /// See RFC 7591 §3.2.2 and RFC 7592 §2.
-pub fn handle<'r>(request: &'r Request<'r>, body: &'r [u8]) -> LocalBoxFuture<'r, Result<HttpResponse>> {
+fn handle<'r>(request: &'r Request<'r>, body: &'r [u8]) -> LocalBoxFuture<'r, Result<HttpResponse>> {
     Box::pin(dispatch(request, body))
 }
 
@@ -126,8 +134,9 @@ impl Credentials {
 }
 
 /// Returns what is stored about a registration beside the client's attributes.
-fn record(token: Option<&Minted>, by: Registrant, issued: u64) -> Value {
-    json!({ "token": token.map(|token| URL_SAFE_NO_PAD.encode(token.hash().0)), "by": by.name(), "issued": issued })
+fn record(token: Option<&Minted>, by: Registrant, issued: u64, unstored_scopes: &[String]) -> Value {
+    let token = token.map(|token| URL_SAFE_NO_PAD.encode(token.hash().0));
+    json!({ "token": token, "by": by.name(), "issued": issued, "scopes": unstored_scopes })
 }
 
 /// Whether a client of this kind uses a secret.
@@ -139,19 +148,15 @@ fn needs_secret(client: &Client) -> bool {
 async fn create(request: &Request<'_>, body: &Object) -> Result<HttpResponse> {
     let provider = Provider::of(request.app, &request.realm);
     let by = registrant(request, &provider).await?;
-    let statement = Statement::of(request, body, &provider.registration).await?;
-    let given = statement.over(body);
-    provider.algorithms.check_registration(&given, &Object::new())?;
-    let mut profile = Profile::read(&given, &statement.claims, by, request.app.site().compat)?;
-    rules::complete(&provider, &mut profile);
-    rules::check(&provider, &profile, &Profile::default(), by)?;
-    sector::check(request.app, &profile, &Profile::default()).await?;
+    let Accepted { mut profile, statement, unstored_scopes, .. } =
+        Accepted::of(request, &provider, body, (&Object::new(), Object::new()), by).await?;
     profile.set(ORIGIN, statement.origin(by).into());
     let id = Uuid::new_v4().to_string();
     let admit = || match by {
         Registrant::Anyone => {
             let address = origin::address(request.app, request.http);
-            quota::admit(request.app, &request.realm, address, &provider.registration).map(|write| vec![write])
+            quota::admit(request.app, &request.realm, Applicant::Address(address, &provider.registration))
+                .map(|write| vec![write])
         }
         Registrant::Authorized => Ok(Vec::new()),
     };
@@ -180,7 +185,10 @@ async fn create(request: &Request<'_>, body: &Object) -> Result<HttpResponse> {
     let item = loop {
         retries.next().await?;
         let writes = admit()?;
-        let beside = ServerAdditions { registration: Some(record(credentials.token.as_ref(), by, issued)), writes };
+        let beside = ServerAdditions {
+            registration: Some(record(credentials.token.as_ref(), by, issued, &unstored_scopes)),
+            writes,
+        };
         match CLIENTS.create_with(&call, Create { id: Some(&id), content: &content }, beside).await {
             // Somebody else has registered in the meantime, and used up a part of the quota.
             Err(error) if error.code() == 412 => {}
@@ -188,7 +196,7 @@ async fn create(request: &Request<'_>, body: &Object) -> Result<HttpResponse> {
         }
     };
     tracing::info!(realm = %request.realm, client = id, by = by.name(), "a client was registered");
-    let mut shown = shown(request, &item, issued, credentials);
+    let mut shown = shown(request, &item, issued, &unstored_scopes, credentials);
     statement.show(&mut shown);
     Ok(response::json(StatusCode::CREATED, &shown))
 }
@@ -199,6 +207,7 @@ struct Managed<'r> {
     /// Proof with which it was registered.
     by: Registrant,
     issued: u64,
+    unstored_scopes: Vec<String>,
 }
 
 /// Returns the client that the request names, if the request contains the client's registration token. An unknown client
@@ -215,7 +224,8 @@ fn managed<'r>(request: &'r Request<'_>) -> Result<Managed<'r>> {
         let was_open = record.get("by").and_then(Value::as_str) == Some(Registrant::Anyone.name());
         let by = if was_open { Registrant::Anyone } else { Registrant::Authorized };
         let issued = record.get("issued").and_then(Value::as_u64).unwrap_or_default();
-        secrets::equal(&known, &token.hash.0).then_some(Managed { id, by, issued })
+        let unstored_scopes = serde_json::from_value(record["scopes"].clone()).unwrap_or_default();
+        secrets::equal(&known, &token.hash.0).then_some(Managed { id, by, issued, unstored_scopes })
     };
     let managed = find().ok_or_else(|| Error::bearer(Code::InvalidToken, &request.realm))?;
     context::client(&request.realm, id);
@@ -227,7 +237,10 @@ async fn read(request: &Request<'_>) -> Result<HttpResponse> {
     let managed = managed(request)?;
     let (params, fields) = (Params::default(), Fields::All);
     let item = CLIENTS.read(&call(request, &params, &fields), managed.id).await.map_err(refused)?;
-    Ok(response::json(StatusCode::OK, &shown(request, &item, managed.issued, Credentials::default())))
+    Ok(response::json(
+        StatusCode::OK,
+        &shown(request, &item, managed.issued, &managed.unstored_scopes, Credentials::default()),
+    ))
 }
 
 /// Replaces the client's own configuration, and its registration token (RFC 7592 §2.2).
@@ -235,26 +248,19 @@ async fn update(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
     let (params, fields) = (Params::default(), Fields::All);
     let call = call(request, &params, &fields);
     let provider = Provider::of(request.app, &request.realm);
-    let compat = request.app.site().compat;
     let mut retries = request.app.retries(&(&request.realm, request.params.get("client_id")));
     loop {
         retries.next().await?;
-        let Managed { id, by, issued } = managed(request)?;
+        let Managed { id, by, issued, .. } = managed(request)?;
         if let Some(name) = OF_SERVER.iter().find(|name| given.contains_key(**name)) {
             return Err(Error::invalid_request(format!("{name} cannot be updated.")));
         }
         if given.get("client_id").and_then(Value::as_str) != Some(id) {
             return Err(Error::invalid_request("The request must contain the client_id."));
         }
-        let statement = Statement::of(request, given, &provider.registration).await?;
         let known = CLIENTS.read(&call, id).await.map_err(refused)?;
-        let members = Profile::show(&known.content);
-        provider.algorithms.check_registration(&statement.over(given), &members)?;
-        let former = Profile::read(&members, &members, Registrant::Authorized, compat).unwrap_or_default();
-        let mut profile = Profile::read(&statement.over(given), &statement.over(&members), by, compat)?;
-        rules::complete(&provider, &mut profile);
-        rules::check(&provider, &profile, &former, by)?;
-        sector::check(request.app, &profile, &former).await?;
+        let Accepted { mut profile, former, statement, unstored_scopes } =
+            Accepted::of(request, &provider, given, (&Profile::show(&known.content), Object::new()), by).await?;
         // An administrator may have vouched for the former configuration, but not for another one.
         if profile != former {
             profile.set(ORIGIN, statement.origin(by).into());
@@ -276,13 +282,13 @@ async fn update(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
         }
         let credentials = Credentials { secret, token: Credentials::with_token() };
         let content = profile.over(known.content, &former);
-        let registration = Some(record(credentials.token.as_ref(), by, issued));
+        let registration = Some(record(credentials.token.as_ref(), by, issued, &unstored_scopes));
         let when = known.revision.map_or(Match::Any, Match::Revision);
         match CLIENTS.update_with(&call, id, &content, &when, registration).await {
             Err(error) if error.code() == 412 => {}
             updated => {
                 let item = updated.map_err(refused)?;
-                let mut shown = shown(request, &item, issued, credentials);
+                let mut shown = shown(request, &item, issued, &unstored_scopes, credentials);
                 statement.show(&mut shown);
                 return Ok(response::json(StatusCode::OK, &shown));
             }
@@ -366,8 +372,20 @@ fn refused(error: crest::Error) -> Error {
 }
 
 /// Returns the client information response (RFC 7591 §3.2.1, RFC 7592 §3).
-fn shown(request: &Request<'_>, item: &Item, issued: u64, credentials: Credentials) -> Object {
+fn shown(
+    request: &Request<'_>,
+    item: &Item,
+    issued: u64,
+    unstored_scopes: &[String],
+    credentials: Credentials,
+) -> Object {
     let mut shown = Profile::show(&item.content);
+    if !unstored_scopes.is_empty() {
+        let stored = shown.get("scope").and_then(Value::as_str).unwrap_or_default().split_ascii_whitespace();
+        let all: Vec<&str> = unstored_scopes.iter().map(String::as_str).chain(stored).collect();
+        let all = all.join(" ");
+        shown.insert("scope".into(), all.into());
+    }
     shown.insert("client_id".into(), item.id.as_str().into());
     shown.insert("client_id_issued_at".into(), issued.into());
     if let Some(secret) = credentials.secret {

@@ -93,6 +93,21 @@ impl Company {
 
 /// G4: neither a copy nor another decision follows the first response.
 #[actix_web::test]
+async fn the_service_learns_what_a_self_registered_client_requests_of_an_api() {
+    let company = Company::new().await;
+    let registered = json!({ "advancedOAuth2ClientConfig": { "dynamicRegistration": "authorized" } });
+    company.server.client("/alpha", "c", registered).await;
+    let api = json!({ "scopes": { "read": "Read your notes" },
+        "access": [{ "selfRegistered": true, "user": "*", "scopes": ["read"] }] });
+    let created = company.server.admin_send("PUT", "/realms/root/realms/alpha/apis/notes", api).await;
+    assert_eq!(created.status, 201, "{}", created.text);
+    let asked = company.asked("api://notes/read", &[]).await;
+    assert_eq!(asked["scopes"], json!({ "api://notes/read": "notes: Read your notes" }));
+    let shown = json!([asked["client_verified"], asked["redirect_uri"], asked["save_consent_enabled"]]);
+    assert_eq!(shown, json!([false, CALLBACK, false]));
+}
+
+#[actix_web::test]
 async fn the_service_is_asked_and_its_response_counts_once() {
     let company = Company::new().await;
     let asked = company.asked("read write", &[]).await;

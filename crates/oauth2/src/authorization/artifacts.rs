@@ -217,6 +217,7 @@ async fn access_token(
         settings,
         subject: TokenSubject::of(authorization, &details.basis),
         grant_type: GrantType::Implicit,
+        approval: &details.basis.approval,
         grant: authorization.grant,
         scope: authorization.scope.clone(),
         auth_time: Some(authorization.auth_time),

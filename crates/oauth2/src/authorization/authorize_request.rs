@@ -4,7 +4,7 @@ use super::{
     consent,
     jarm::{self, Mode},
     redirect::{self, ResponseMode, Target},
-    response_type,
+    response_type, unstored_client,
 };
 use crate::{
     error::{Error, Result},
@@ -62,6 +62,7 @@ impl<'r> AuthorizeRequest<'r> {
             return Err(Error::invalid_request("Invalid parameter: state"));
         }
         let (client, client_generation) = Client::find(request.app, &request.realm, client_id)
+            .or_else(|| unstored_client::find(request.http, client_id))
             .ok_or_else(|| Error::unauthenticated(&request.realm, false))?;
         let compat = request.app.site().compat;
         let target = redirect::choose(&client, params.get("redirect_uri"), compat)?;

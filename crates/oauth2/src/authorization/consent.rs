@@ -9,8 +9,9 @@
 //! | AM              | the error page and its `pageData`                          | [`error_page`]           |
 //! | RFC 9700 §4.12  | the browser does not send its form to the client           | [`redirect_to_client`]   |
 
-use super::{authorization_details, own_parameters::is_from_client, redirect::Target, request_uri, saved_consent};
+use super::{authorization_details, own_parameters::is_from_client, redirect::Target, request_uri};
 use crate::{
+    apis,
     error::{Error, Result},
     oidc::standard_claims,
     request::{Endpoint, Request},
@@ -91,12 +92,14 @@ pub fn page(
     provider: &Provider,
     target: &Target,
     (scope, details): (&[Arc<str>], &[Value]),
+    can_save: bool,
 ) -> Result<HttpResponse> {
     let csrf = decision(&caller.hash, &canonical_params(request)).sign(request.app)?;
     let locales = Locales::of(request.http.headers(), locale(request));
-    let mut shown = descriptions(client, provider, &locales, scope);
+    let mut shown = descriptions(request.app, &request.realm, client, provider, &locales, scope);
     shown.extend(details.iter().map(authorization_details::described));
     let origin = target.origin();
+    let is_unknown = is_unverified(request.app, &request.realm, client, scope);
     let repeated = fields(request).filter(|(_, value)| !value.is_empty());
     let repeated = request_uri::repeated(request, repeated.map(|(name, value)| (name.into(), value.into())).collect())?;
     let frame = frame(request).looking(request.app, &request.realm, Some(client_id));
@@ -107,17 +110,26 @@ pub fn page(
         action: &request.path(Endpoint::Authorize),
         fields: repeated.iter().map(|(name, value)| (&**name, &**value)).chain([("csrf", csrf.as_str())]).collect(),
         client: client.name(&locales, client_id),
-        is_unknown: client.is_unknown,
+        is_unknown,
+        publisher: client.document_host(client_id),
         // A client that nobody has checked could write anything there.
-        description: client.descriptions.find("", &locales).filter(|_| !client.is_unknown),
+        description: client.descriptions.find("", &locales).filter(|_| !is_unknown),
         links: links.collect(),
         owner: &owner_name(request.app, provider, caller),
         other_owner: other_owner(request),
         scopes: &shown,
-        back_to: origin.split_once("://").map(|(_, host)| host),
-        can_save: saved_consent::usable_attribute(provider.openid.consent_attribute.as_deref(), client_id).is_some(),
+        back_to: origin
+            .split_once("://")
+            .map(|(_, host)| host)
+            .or(client.is_self_registered.then(|| target.without_query())),
+        can_save,
     };
     Ok(consent.page(&frame))
+}
+
+/// Whether a page that asks about `scope` warns that the client has not been verified.
+pub fn is_unverified(app: &AppState, realm: &RealmPath, client: &Client, scope: &[Arc<str>]) -> bool {
+    client.is_unknown || apis::consent::is_required(app, realm, client, scope)
 }
 
 /// Returns the name under which people see who is signed in. Anybody can choose any display name, so that of the
@@ -135,26 +147,38 @@ pub fn owner_name(app: &AppState, provider: &Provider, caller: &Caller) -> Strin
 
 /// Returns the descriptions of scopes in the reader's language, each with those of its claims. Scopes with an empty
 /// description are left out.
-pub fn descriptions(client: &Client, provider: &Provider, locales: &Locales, scope: &[Arc<str>]) -> Vec<String> {
+pub fn descriptions(
+    app: &AppState,
+    realm: &RealmPath,
+    client: &Client,
+    provider: &Provider,
+    locales: &Locales,
+    scope: &[Arc<str>],
+) -> Vec<String> {
     let described = |scope: &Arc<str>| {
-        let meaning = description(client, provider, locales, scope).unwrap_or(scope);
+        let meaning = description(app, realm, client, provider, locales, scope).unwrap_or_else(|| scope.to_string());
         let claims =
             standard_claims::claim_names(provider).filter(|claim| standard_claims::scope_of(claim) == Some(scope));
         let texts = [&client.openid.claim_texts, &provider.openid.claim_texts];
         let claims = claims.filter_map(|claim| texts.into_iter().find_map(|texts| texts.find(claim, locales)));
         let claims: Vec<&str> = claims.filter(|text| !text.is_empty()).collect();
-        if meaning.is_empty() || claims.is_empty() {
-            meaning.to_owned()
-        } else {
-            format!("{meaning} ({})", claims.join(", "))
-        }
+        if meaning.is_empty() || claims.is_empty() { meaning } else { format!("{meaning} ({})", claims.join(", ")) }
     };
     scope.iter().map(described).filter(|text| !text.is_empty()).collect()
 }
 
-/// Returns the description of a scope in the reader's language, if it has one.
-pub fn description<'d>(client: &'d Client, provider: &'d Provider, locales: &Locales, scope: &str) -> Option<&'d str> {
-    [&client.scope_texts, &provider.scope_texts].into_iter().find_map(|texts| texts.find(scope, locales))
+/// Returns the description of a scope in the reader's language, if it has one. Only an API describes its own scopes.
+pub fn description(
+    app: &AppState,
+    realm: &RealmPath,
+    client: &Client,
+    provider: &Provider,
+    locales: &Locales,
+    scope: &str,
+) -> Option<String> {
+    let configured =
+        || [&client.scope_texts, &provider.scope_texts].into_iter().find_map(|texts| texts.find(scope, locales));
+    apis::consent::description(app, realm, scope).or_else(|| configured().map(str::to_owned))
 }
 
 /// Returns what surrounds the pages of this endpoint.

@@ -4,7 +4,7 @@
 //! |-------------------|-----------------------------------------------------------|----------------------|
 //! | RFC 6749 §3.1.2.3 | must be registered; optional if only one is registered    | [`choose`]           |
 //! | RFC 9700 §2.1     | exact string comparison                                   | [`is_registered`]    |
-//! | RFC 8252 §7.3     | any port of a loopback address, if the client allows it   | `same_but_port`      |
+//! | RFC 8252 §7.3     | any loopback port, for native and self-registered clients | `same_but_port`      |
 //! | RFC 6749 §3.1.2   | absolute, no fragment                                     | [`choose`]           |
 //! | RFC 9700 §2.6     | no URI that a browser would run as code or read as a file | [`can_redirect_to`]  |
 //! | RFC 6749 §4.1.2   | parameters are added to the query                         | [`Target::location`] |
@@ -132,6 +132,11 @@ impl Target {
             }
         }
         location
+    }
+
+    /// Returns the URI without its query.
+    pub fn without_query(&self) -> &str {
+        self.uri.split('?').next().unwrap_or_default()
     }
 
     /// Returns scheme and authority for a Content-Security-Policy. Returns only the scheme if the authority contains

@@ -18,6 +18,7 @@ use super::{
     request_uri,
 };
 use crate::{
+    apis,
     error::{Code, Error, Result},
     request::{Endpoint, Request},
     response,
@@ -69,7 +70,9 @@ pub async fn ask(
     let AuthorizeRequest { request, client, provider, .. } = asked;
     let service = ConsentService::of(asked)?;
     let locales = Locales::of(request.http.headers(), consent::locale(request));
-    let described = |name: &Arc<str>| (name.to_string(), consent::description(client, provider, &locales, name).into());
+    let described = |name: &Arc<str>| {
+        (name.to_string(), consent::description(request.app, &request.realm, client, provider, &locales, name).into())
+    };
     let fields = consent::fields(request).map(|(name, value)| (name.into(), value.into())).collect();
     let fields = request_uri::repeated(request, fields)?;
     let back = format!("{}/{}", asked.issuer, Endpoint::Authorize.path());
@@ -92,6 +95,14 @@ pub async fn ask(
         "save_consent_enabled": can_save,
         "consentApprovalRedirectUri": back,
     });
+    if client.has_metadata_document || apis::consent::is_required(request.app, &request.realm, client, scope) {
+        claims["client_verified"] = json!(!consent::is_unverified(request.app, &request.realm, client, scope));
+        claims["client_description"] = json!("");
+        claims["redirect_uri"] = json!(asked.target.uri);
+    }
+    if let Some(host) = client.document_host(asked.client_id) {
+        claims["client_host"] = json!(host);
+    }
     if !details.is_empty() {
         claims["authorization_details"] = json!(details);
     }

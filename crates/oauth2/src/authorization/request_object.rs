@@ -13,7 +13,7 @@
 //! | OIDC Core §6.1 | mode `OIDC`: what stands in the object wins                        | `Object::params` |
 //! | OIDC Core §6.1 | mode `OIDC`: `response_type` is repeated outside, and the same     | `Object::check`  |
 
-use super::own_parameters;
+use super::{own_parameters, unstored_client};
 use crate::{
     error::{Code, Error, Result},
     params::{Params, REPEATABLE},
@@ -79,7 +79,7 @@ pub async fn resolve(request: &Request<'_>) -> Result<Option<Params<'static>>> {
         return Err(Error::invalid_request("request and request_uri exclude each other"));
     }
     let client_id = params.get("client_id").ok_or_else(|| Error::invalid_request("Missing parameter, client_id"))?;
-    let client = Client::find(app, realm, client_id);
+    let client = Client::find(app, realm, client_id).or_else(|| unstored_client::find(request.http, client_id));
     let (client, _) = client.ok_or_else(|| Error::unauthenticated(realm, false))?;
     let provider = Provider::of(app, realm);
     let rules = provider.request_objects.under(Profile::of(&provider, &client));

@@ -38,7 +38,7 @@
 //! [`scope::resolve`]: crate::scope::resolve
 
 use crate::{
-    apis::issuance::AccessRequest,
+    apis::{self, issuance::AccessRequest},
     authorization::{
         artifacts::{self, Granted},
         authorize_request::AuthorizeRequest,
@@ -218,8 +218,10 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
     scope.retain(|scope| !by_name.contains(scope));
     // Scope granted by policy needs no consent. Without a policy set, even an empty scope needs it.
     let is_decided = asked.settings.scope_policy_set.is_some() && to_ask.is_empty() && details.to_ask.is_empty();
-    let asks_consent = asked.settings.asks_consent && !is_decided;
+    let is_required = apis::consent::is_required(app, realm, &asked.client, &scope);
+    let asks_consent = is_required || (asked.settings.asks_consent && !is_decided);
     let saved_in = saved_consent::usable_attribute(asked.provider.openid.consent_attribute.as_deref(), asked.client_id);
+    let saved_in = saved_in.filter(|_| !is_required);
     let is_saved = || {
         let profile = app.views().entry(&owner.session.data.subject);
         let covers =
@@ -251,8 +253,16 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
             if asked.settings.consent_service.is_some() {
                 return remote_consent::ask(asked, &owner, shown, saved_in.is_some()).await.map_err(Failure::Page);
             }
-            return consent::page(asked.request, &owner, client, &asked.provider, &asked.target, shown)
-                .map_err(Failure::Page);
+            return consent::page(
+                asked.request,
+                &owner,
+                client,
+                &asked.provider,
+                &asked.target,
+                shown,
+                saved_in.is_some(),
+            )
+            .map_err(Failure::Page);
         }
     }
     let granted = Granted { owner: &owner, scope, details: details.allowed, acr };

@@ -115,11 +115,12 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let Some(decision) = decision else {
         let csrf = proof.sign(app)?;
         let locales = Locales::of(request.http.headers(), locale);
-        let scopes = consent::descriptions(&client, &provider, &locales, &verdict.to_ask());
+        let scopes = consent::descriptions(app, &request.realm, &client, &provider, &locales, &verdict.to_ask());
         let ask = Waiting {
             action: &action,
             fields: vec![("user_code", &code), ("csrf", &csrf)],
             client: client.name(&locales, client_id),
+            is_unknown: consent::is_unverified(app, &request.realm, &client, &verdict.to_ask()),
             code: &code,
             owner: &consent::owner_name(app, &provider, &caller),
             scopes: &scopes,

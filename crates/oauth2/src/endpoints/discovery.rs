@@ -131,6 +131,8 @@ pub fn document(request: &Request<'_>) -> Value {
     }
     document.extend(provider.consent_algorithms.0.iter().map(|(member, names)| ((*member).to_owned(), json!(names))));
     provider.algorithms.restrict(&mut document);
+    let accepts_documents = provider.registration.accepts_documents(request.app);
+    document.insert("client_id_metadata_document_supported".into(), accepts_documents.into());
     if !provider.authorization_details_types.is_empty() {
         document.insert("authorization_details_types_supported".into(), json!(provider.authorization_details_types));
     }

@@ -10,6 +10,7 @@
 //! | 6749 §4.4.3 | no refresh token                       | none is issued                    |
 //! | AM          | the subject is the client; no ID token | [`Owner::Client`]                 |
 
+use super::basis::Approval;
 use crate::{
     authorization::{
         authorization_details,
@@ -76,6 +77,7 @@ pub async fn prepare<'g>(
         settings,
         subject: TokenSubject::Client(client.id.as_str()),
         grant_type: GrantType::ClientCredentials,
+        approval: &Approval::Direct,
         grant: id,
         scope,
         auth_time: None,

@@ -102,14 +102,15 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
 /// Returns the scope of the new access token. A script that validates scope sees what would be granted without it.
 async fn scope_of(asked: &TokenRequest<'_>, authorized: &[Arc<str>]) -> Result<Vec<Arc<str>>> {
     let TokenRequest { http: request, client, settings, .. } = asked;
-    let scope = narrowed(request, authorized)?;
+    let scope = narrowed(request, authorized, client.client.is_self_registered)?;
     let profile = (client.id.as_str(), &*client.client);
     scope::validated(request, profile, settings, Purpose::RefreshToken, scope, authorized).await
 }
 
 /// Returns the requested part of the authorized scope, or all of it. Scopes of a declared API that were not authorized
-/// are left out like denied ones, unless no scope of an API remains.
-fn narrowed(request: &Request<'_>, authorized: &[Arc<str>]) -> Result<Vec<Arc<str>>> {
+/// are left out like denied ones, unless no scope of an API remains. So is `offline_access`, where the first request
+/// has ignored it.
+fn narrowed(request: &Request<'_>, authorized: &[Arc<str>], is_self_registered: bool) -> Result<Vec<Arc<str>>> {
     let Some(requested) = request.params.get("scope") else { return Ok(authorized.to_vec()) };
     let targets = Targets::of(request);
     let (mut granted, mut unknown, mut unauthorized) = (Vec::new(), Vec::new(), Vec::new());
@@ -132,6 +133,9 @@ fn narrowed(request: &Request<'_>, authorized: &[Arc<str>]) -> Result<Vec<Arc<st
                 granted.push(scope);
             }
         }
+    }
+    if is_for_api || (is_self_registered && !granted.is_empty()) {
+        unknown.retain(|value| *value != scope::OFFLINE_ACCESS);
     }
     unknown.extend(unauthorized.into_iter().filter(|_| !is_for_api));
     if unknown.is_empty() { Ok(granted) } else { Err(scope::invalid_scope(&unknown)) }

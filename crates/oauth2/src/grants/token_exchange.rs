@@ -181,6 +181,7 @@ impl Exchange<'_> {
             settings,
             subject: subject.subject().with_level(self.auth_level()),
             grant_type: GrantType::TokenExchange,
+            approval: &Approval::Direct,
             grant: id,
             scope,
             auth_time: Some(subject.auth_time),

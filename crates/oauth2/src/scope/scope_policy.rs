@@ -16,6 +16,7 @@
 //! instead.
 
 use crate::{
+    apis::consent,
     authorization::authorization_details::{circumstances, kind},
     error::{Code, Error, Result},
     exchange::actor::Actor,
@@ -161,7 +162,11 @@ pub async fn decide_scope(
     for scope in scope {
         match is_own(&scope).then(|| ruling.next()?).flatten() {
             Some(false) => {}
-            ruling => verdict.scope.push((scope, ruling == Some(true))),
+            ruling => {
+                let needs_consent = || consent::is_required(app, realm, client, std::slice::from_ref(&scope));
+                let is_granted = ruling == Some(true) && (matches!(asker, PolicySubject::Client) || !needs_consent());
+                verdict.scope.push((scope, is_granted));
+            }
         }
     }
     Ok(verdict)

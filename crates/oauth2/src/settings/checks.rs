@@ -51,11 +51,15 @@ pub const CONTENT_ENCRYPTION: &[&str] =
 /// Words that response types consist of.
 const RESPONSE_WORDS: &[&str] = &["code", "token", "id_token", "device_code", "none", "permission"];
 
-/// Whether authorization codes may be sent to `uri`: to a web server, or to an app whose scheme contains a dot. Such a
-/// scheme is a reversed domain name and identifies the app's owner (RFC 8252 §8.4).
+/// Schemes without a dot that code editors have established for their callbacks.
+const EDITOR_SCHEMES: [&str; 5] = ["cursor", "vscode", "vscode-insiders", "vscodium", "windsurf"];
+
+/// Whether authorization codes may be sent to `uri`: to a web server, to a known editor, or to an app whose scheme
+/// contains a dot. Such a scheme is a reversed domain name and identifies the app's owner (RFC 8252 §8.4).
 pub fn can_redirect_to(uri: &str, compat: Compat) -> bool {
     let scheme = uri.split(':').next().unwrap_or_default();
-    redirect_uri(uri) && (web_url(uri) || scheme.contains('.') || compat.redirect_schemes_without_dot)
+    let names_app = scheme.contains('.') || EDITOR_SCHEMES.contains(&scheme);
+    redirect_uri(uri) && (web_url(uri) || names_app || compat.redirect_schemes_without_dot)
 }
 
 /// Whether `entry` is `name`, `name|description` or `name|locale|description`, with a valid scope as name (RFC 6749
@@ -99,6 +103,7 @@ mod tests {
         for (uri, by_default, with_switch) in [
             ("https://app.example.com/cb", true, true),
             ("com.example.app:/cb", true, true),
+            ("cursor://anysphere.cursor-mcp/oauth/callback", true, true),
             ("myapp://callback", false, true),
             ("javascript:alert(1)", false, false),
             ("data:text/html,x", false, false),

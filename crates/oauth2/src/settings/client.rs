@@ -14,7 +14,10 @@ use super::{
     client_secret::{self, Secrets},
     config::{
         client::{AdvancedClientConfig, CoreClientConfig, OidcClientConfig, SigningClientConfig, UmaClientConfig},
-        values::{AccessTokenProfile, ClientType, REGISTRATION_SCOPE, Registrant, Status},
+        values::{
+            ANY_ALGORITHM, AccessTokenProfile, ClientType, METADATA_DOCUMENT, REGISTRATION, REGISTRATION_SCOPE,
+            Registrant, Status,
+        },
     },
     exchange::ExchangeSettings,
     grant_type::GrantTypes,
@@ -151,6 +154,8 @@ pub struct Client {
     pub is_unknown: bool,
     /// Whether the client registered itself in any way, instead of being created by an administrator.
     pub is_self_registered: bool,
+    /// Whether its id is the URL of the document from which its settings come.
+    pub has_metadata_document: bool,
     /// Settings for OpenID Connect only.
     pub openid: OpenIdClient,
     /// Encryption of ID tokens.
@@ -165,10 +170,10 @@ pub struct Client {
     pub overrides: Option<Overrides>,
 }
 
-/// Whether `dynamicRegistration` is set. One of its values, for attested clients, is no [`Registrant`].
-fn has_registered_itself(document: &Value) -> bool {
+/// Returns the value of `dynamicRegistration`, if it is set. Not every value is a [`Registrant`].
+fn origin(document: &Value) -> Option<&str> {
     let (section, name) = AdvancedClientConfig::dynamic_registration().place();
-    document[section][name].as_str().is_some_and(|origin| !origin.is_empty())
+    document[section][name].as_str().filter(|origin| !origin.is_empty())
 }
 
 impl Client {
@@ -182,6 +187,11 @@ impl Client {
     /// Returns the name that people see; without one, the client's `id`.
     pub fn name<'n>(&'n self, locales: &Locales, id: &'n str) -> &'n str {
         self.names.find("", locales).filter(|name| !name.is_empty()).unwrap_or(id)
+    }
+
+    /// Returns the host that publishes the client's metadata document, if the client with this `id` has one.
+    pub fn document_host<'i>(&self, id: &'i str) -> Option<&'i str> {
+        id.strip_prefix("https://").filter(|_| self.has_metadata_document)?.split('/').next()
     }
 
     /// Compiles a document of kind `OAuth2Client`. Anything that is not a client document becomes an inactive client.
@@ -199,6 +209,9 @@ impl Client {
         let response_encryption = signing.authorization_response_encryption_algorithm.as_deref().map(|algorithm| {
             Encryption::parse(Some(algorithm), signing.authorization_response_encryption_method.as_deref())
         });
+        // An update can remove the attribute, but not the record. An export has only the attribute.
+        let (origin, record) = (origin(document), &document[REGISTRATION]);
+        let is_self_registered = origin.is_some() || record.is_object();
         // 0 means "inherit".
         let own = |seconds: u64| (seconds > 0).then_some(seconds);
         Self {
@@ -209,7 +222,7 @@ impl Client {
             // Earlier releases stored any text.
             claims_redirect_uris: uma.claims_redirection_uris.into_iter().filter(|uri| redirect_uri(uri)).collect(),
             javascript_origins: advanced.javascript_origins.iter().filter_map(|text| checks::origin(text)).collect(),
-            any_loopback_port: core.loopback_interface_redirection,
+            any_loopback_port: core.loopback_interface_redirection || is_self_registered,
             scopes: scope_names(&all_scopes),
             default_scopes: scope_names(&core.default_scopes),
             grant_types: advanced.grant_types,
@@ -254,8 +267,9 @@ impl Client {
             default_max_age: oidc.default_max_age_enabled.then_some(oidc.default_max_age),
             may_act: may_act::claim(&advanced.may_act_clients, &advanced.may_act_subjects),
             exchange: ExchangeSettings::compile(&advanced),
-            is_unknown: advanced.dynamic_registration == Some(Registrant::Anyone),
-            is_self_registered: has_registered_itself(document),
+            is_unknown: advanced.dynamic_registration == Some(Registrant::Anyone) || origin == Some(METADATA_DOCUMENT),
+            is_self_registered,
+            has_metadata_document: origin == Some(METADATA_DOCUMENT) || record.get(METADATA_DOCUMENT).is_some(),
             openid: OpenIdClient::compile(&advanced, &oidc),
             overrides: Overrides::compile(document),
             redirect_uris: core.redirection_uris,
@@ -270,6 +284,9 @@ impl Client {
     pub fn of(views: &Views, realm: &RealmPath, entry: &Entry) -> (Arc<Self>, LogPosition) {
         let (client, generation) = Self::compiled(views, entry);
         let outer = realms::state(views, realm).with(provider::state(views, realm));
+        let is_stopped =
+            client.has_metadata_document && !Provider::in_views(views, realm).registration.allows_documents;
+        let client = if is_stopped { Arc::new(Self { active: false, ..Self::clone(&client) }) } else { client };
         (client, generation.max(outer.generation))
     }
 
@@ -323,7 +340,7 @@ impl Client {
 /// Returns the algorithms with which a client signs: the `named` one, or all that fit its method.
 fn assertion_algorithms(named: Option<&str>, by_secret: bool) -> Vec<SignatureAlgorithm> {
     let fits = |algorithm: &SignatureAlgorithm| algorithm.asymmetric().is_none() == by_secret;
-    match named.map(SignatureAlgorithm::parse) {
+    match named.filter(|name| *name != ANY_ALGORITHM).map(SignatureAlgorithm::parse) {
         Some(Some(one)) if fits(&one) => vec![one],
         // The usual value of the attribute is RS256, also for clients that sign with their secret.
         Some(_) if !by_secret => Vec::new(),

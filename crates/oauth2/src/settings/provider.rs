@@ -242,12 +242,17 @@ impl Provider {
 
     /// Returns the provider settings of `realm`.
     pub fn of(app: &AppState, realm: &RealmPath) -> Arc<Self> {
+        Self::in_views(app.views(), realm)
+    }
+
+    /// Like [`of`](Self::of), for callers that have only the views.
+    pub fn in_views(views: &Views, realm: &RealmPath) -> Arc<Self> {
         static DEFAULT: LazyLock<Arc<Provider>> = LazyLock::new(|| Arc::new(Provider::compile(&Value::Null)));
-        if let Some(entry) = app.document(realm, Kind::Service, PROVIDER) {
+        if let Some(entry) = views.document(realm, Kind::Service, PROVIDER) {
             return entry.typed(Self::compile);
         }
         // The global service holds the defaults for realms without a document.
-        match app.document(&RealmPath::root(), Kind::GlobalService, PROVIDER) {
+        match views.document(&RealmPath::root(), Kind::GlobalService, PROVIDER) {
             Some(entry) => entry.typed(|global| Self::compile(&global["defaults"])),
             None => DEFAULT.clone(),
         }

@@ -1,6 +1,8 @@
 //! Settings of a realm for dynamic client registration: `clientDynamicRegistrationConfig` of the provider.
 
 use super::{config::provider::ProviderConfig, texts::entry_name};
+use quorate_app::app::AppState;
+use quorate_raft::FormatLevel;
 use std::sync::Arc;
 
 pub use super::config::values::Registrant;
@@ -10,6 +12,8 @@ pub use super::config::values::Registrant;
 pub struct RegistrationSettings {
     /// Whether clients can register without a token.
     pub open: bool,
+    /// Whether clients can have a client ID metadata document instead of a registration.
+    pub allows_documents: bool,
     /// Whether clients that register without a token get one with which they can change their registration.
     pub issues_tokens: bool,
     /// Scope that allows to register clients.
@@ -25,11 +29,17 @@ pub struct RegistrationSettings {
 }
 
 impl RegistrationSettings {
+    /// Whether client ID metadata documents are fetched. Nodes of earlier releases would not recognize their clients.
+    pub fn accepts_documents(&self, app: &AppState) -> bool {
+        self.allows_documents && app.format_level() >= FormatLevel::L4
+    }
+
     pub(super) fn compile(config: &ProviderConfig) -> Self {
         let ProviderConfig { registration, advanced, .. } = config;
         let scopes: Vec<Box<str>> = advanced.default_scopes.iter().map(|entry| entry_name(entry).into()).collect();
         Self {
             open: registration.allow_dynamic_registration,
+            allows_documents: registration.allow_client_id_metadata_documents,
             issues_tokens: registration.generate_registration_access_tokens,
             scope: registration.dynamic_client_registration_scope.clone(),
             needs_statement: registration.dynamic_client_registration_software_statement_required,

@@ -14,9 +14,10 @@ use super::{
     token_subject::TokenSubject,
 };
 use crate::{
-    apis::{issuance::AccessRequest, target},
+    apis::{consent, issuance::AccessRequest, target},
     error::{Code, Error, Result},
     exchange::may_act,
+    grants::basis::Approval,
     request::Request,
     scope::audience::{self, TokenRequester},
     scripts,
@@ -39,6 +40,8 @@ pub struct AccessTokenDraft<'d> {
     pub subject: TokenSubject<'d>,
     /// Grant type.
     pub grant_type: GrantType,
+    /// Way in which the scope was approved.
+    pub approval: &'d Approval,
     /// Grant id.
     pub grant: GrantId,
     /// Scope that may be granted.
@@ -79,6 +82,7 @@ impl AccessTokenDraft<'_> {
     /// Lets the policies of an API decide. A script can add claims and shorten the lifetime, but not change the scope.
     async fn for_api(self, api: Arc<DeclaredApi>) -> Result<Content> {
         let Self { request, client, subject, settings, .. } = self;
+        consent::check_grant(client.1, self.grant_type, self.approval)?;
         let grant = AccessRequest { request, client, subject }.grant(api, &self.scope).await?;
         let content = match settings.modify_access.script(request) {
             Some(script) => {

@@ -1,6 +1,6 @@
 //! Checks that the client and the user of a token are active, and are still those for which it was issued (G3).
 
-use crate::settings::provider;
+use crate::settings::{client::Client, provider};
 use quorate_app::{
     app::AppState,
     identity::caller,
@@ -16,6 +16,10 @@ pub fn are_current(
     owner: Option<(&str, LogPosition)>,
 ) -> bool {
     let (id, generation) = client;
+    // The provider's settings can stop a client that has a metadata document.
+    if id.starts_with("https://") && Client::find(app, realm, id).is_none() {
+        return false;
+    }
     has_generation(
         app,
         &DocumentKey::new(realm, Kind::OAuth2Client, id),

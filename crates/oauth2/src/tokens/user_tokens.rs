@@ -124,6 +124,7 @@ impl<'t> UserTokens<'t> {
             settings,
             subject: TokenSubject::of(&authorization, &details.basis),
             grant_type,
+            approval: &details.basis.approval,
             grant: authorization.grant,
             scope,
             auth_time: Some(authorization.auth_time),

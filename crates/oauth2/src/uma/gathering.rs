@@ -92,6 +92,7 @@ pub(super) async fn handle(request: &Request<'_>, settings: &UmaSettings) -> Res
             fields: [&fields[..], &[("realm", realm.as_str()), ("csrf", &csrf)]].concat(),
             client: client.name(&Locales::of(request.http.headers(), locale), id),
             is_unknown: client.is_unknown,
+            publisher: client.document_host(id),
             owner: caller.name(),
             other_owner: None,
             description: None,

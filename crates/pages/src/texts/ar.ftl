@@ -97,6 +97,7 @@ onward-link = متابعة
 consent-title = هل تسمح لـ { $client } برؤية هذا؟
 consent-nothing = يريد التطبيق فقط أن يعرف أنك أنت.
 consent-unknown = لم نتحقق من هذا التطبيق: فقد سجّل نفسه واختار اسمه بنفسه. لا تسمح بذلك إلا إذا كنت تعرف من أرسلك إلى هنا.
+consent-publisher = هذا التطبيق منشور من { $host }.
 signed-in-as = تم تسجيل الدخول باسم { $name }.
 not-you = لست أنت؟
 consent-remember = لا تسأل مرة أخرى عن الأشياء نفسها

@@ -95,6 +95,7 @@ onward-link = Weiter
 consent-title = Darf { $client } das sehen?
 consent-nothing = Die Anwendung möchte nur wissen, dass Sie es sind.
 consent-unknown = Diese Anwendung haben wir nicht geprüft: Sie hat sich selbst angemeldet und ihren Namen selbst gewählt. Erlauben Sie das nur, wenn Sie wissen, wer Sie hierher geschickt hat.
+consent-publisher = Diese Anwendung wird von { $host } veröffentlicht.
 signed-in-as = Angemeldet als { $name }.
 not-you = Jemand anders?
 consent-remember = Für dieselben Dinge nicht mehr fragen

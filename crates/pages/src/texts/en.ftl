@@ -95,6 +95,7 @@ onward-link = Continue
 consent-title = Allow { $client } to see this?
 consent-nothing = It only wants to know that it is you.
 consent-unknown = We have not checked this application: it registered itself, and chose its own name. Allow this only if you know who sent you here.
+consent-publisher = This application is published by { $host }.
 signed-in-as = Signed in as { $name }.
 not-you = Not you?
 consent-remember = Don’t ask again for the same things

@@ -95,6 +95,7 @@ onward-link = Continuar
 consent-title = ¿Permitir que { $client } vea esto?
 consent-nothing = La aplicación solo quiere saber que es usted.
 consent-unknown = No hemos comprobado esta aplicación: se registró sola y eligió su propio nombre. Permítalo solo si sabe quién le envió aquí.
+consent-publisher = Esta aplicación la publica { $host }.
 signed-in-as = Ha iniciado sesión como { $name }.
 not-you = ¿No es usted?
 consent-remember = No volver a preguntar por lo mismo

@@ -95,6 +95,7 @@ onward-link = Continuer
 consent-title = Autoriser { $client } à voir ceci ?
 consent-nothing = L’application veut seulement savoir que c’est vous.
 consent-unknown = Nous n’avons pas vérifié cette application : elle s’est inscrite elle-même et a choisi son nom. N’autorisez que si vous savez qui vous a envoyé ici.
+consent-publisher = Cette application est publiée par { $host }.
 signed-in-as = Connecté en tant que { $name }.
 not-you = Ce n’est pas vous ?
 consent-remember = Ne plus demander pour les mêmes choses

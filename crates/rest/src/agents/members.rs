@@ -1,6 +1,6 @@
 //! Resource for the agents of one type.
 
-use super::{AgentType, EXISTS, REGISTRATION, fits, overrides, secret, tag};
+use super::{AgentType, EXISTS, fits, overrides, secret, tag};
 use crate::identity::{self, NotCreated, is_taken};
 use quorate_app::{
     app::{WriteError, delete, put},
@@ -20,7 +20,10 @@ use quorate_crest::{
     scan::Rows,
     schema::{AttributePath, InheritingContent, Read, Schema},
 };
-use quorate_oauth2::{settings::overrides::set_am_defaults, uma::removal};
+use quorate_oauth2::{
+    settings::{config::values::REGISTRATION, overrides::set_am_defaults},
+    uma::removal,
+};
 use quorate_raft::{DocumentKey, FormatLevel, Precondition, RealmPath, Rejection, Write, documents::Change};
 use serde_json::{Map, Value, json};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};

@@ -13,9 +13,10 @@
 use super::Registrant;
 use crate::agents::OAUTH2_CLIENT;
 use quorate_app::{
-    app::site::Compat,
+    app::AppState,
     identity::party_keys::{KeyLocation, PublicKeyConfig},
 };
+use quorate_base::text::uri::redirect_uri;
 use quorate_crest::{
     Object,
     schema::{AttributePath, LeftOut},
@@ -30,14 +31,18 @@ use quorate_oauth2::{
                 AdvancedClientConfig as Advanced, CoreClientConfig as Core, OidcClientConfig as Oidc,
                 SigningClientConfig as Signing,
             },
-            values::ResponseFormat,
+            values::{ANY_ALGORITHM, ResponseFormat},
         },
     },
 };
+use quorate_raft::FormatLevel;
 use serde_json::{Value, json};
 
 /// Longest language tag, bytes (RFC 5646 §4.4.1 expects 35).
 const MAX_TAG_BYTES: usize = 35;
+
+const SCHEME_WITHOUT_DOT: &str = "The private-use scheme of a redirect URI must contain a dot, as in \
+    com.example.app:/callback (RFC 8252), unless the server has the setting compat.redirect_schemes_without_dot.";
 
 /// Attribute with the scopes that a client may request.
 pub const SCOPES: AttributePath = Core::scopes().place();
@@ -337,7 +342,7 @@ impl Profile {
     ///
     /// # Errors
     /// `invalid_redirect_uri` or `invalid_client_metadata`, as RFC 7591 §3.2.2 says.
-    pub fn read(given: &Object, known: &Object, by: Registrant, compat: Compat) -> Result<Self> {
+    pub fn read(given: &Object, known: &Object, by: Registrant, app: &AppState) -> Result<Self> {
         let mut profile = Self::default();
         for Member { name, place, form, open } in MEMBERS {
             let value = form.read(given, name).ok_or_else(|| invalid(name))?;
@@ -365,9 +370,15 @@ impl Profile {
             }
             profile.set_default(*place, value);
         }
-        let uris = profile.list(REDIRECT_URIS);
-        if uris.iter().any(|uri| !can_redirect_to(uri, compat)) {
-            return Err(invalid("redirect_uris"));
+        match profile.list(REDIRECT_URIS).iter().find(|uri| !can_redirect_to(uri, app.site().compat)) {
+            None => {}
+            Some(uri) if redirect_uri(uri) => return Err(Error::new(Code::InvalidRedirectUri, SCHEME_WITHOUT_DOT)),
+            Some(_) => return Err(invalid("redirect_uris")),
+        }
+        // Without the member, every algorithm is allowed (OIDC DCR §2). Nodes of earlier releases would allow none.
+        let method = profile.get(AUTH_METHOD).and_then(Value::as_str);
+        if matches!(method, Some("private_key_jwt" | "client_secret_jwt")) && app.format_level() >= FormatLevel::L4 {
+            profile.set_default(ASSERTION_SIGNATURE, ANY_ALGORITHM.into());
         }
         profile.derive()?;
         Ok(profile)
@@ -435,6 +446,7 @@ impl Profile {
                 shown.remove(*name);
             }
         }
+        shown.retain(|name, value| name != "token_endpoint_auth_signing_alg" || *value != ANY_ALGORITHM);
         shown
     }
 

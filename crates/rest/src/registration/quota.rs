@@ -2,6 +2,8 @@
 //!
 //! One document of the realm records when each address has used up its quota. It is written in the same log entry as the
 //! client, and only if nobody has changed it since it was read, so the quota holds for all nodes together.
+//!
+//! Clients with a metadata document have a separate quota of the same size, for each user instead of each address.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::app::{AppState, put};
@@ -27,41 +29,53 @@ pub const MAX_CLIENTS: usize = 1000;
 /// Largest number of addresses that are tracked. While it is reached, other addresses are refused.
 const MAX_ADDRESSES: usize = 1000;
 
-/// Id of the document.
-const DOCUMENT: &str = "open-registrations";
+/// Who adds a client to the realm.
+#[derive(Clone, Copy)]
+pub enum Applicant<'a> {
+    /// An anonymous caller of the registration endpoint, in a realm with these settings.
+    Address(Option<IpAddr>, &'a RegistrationSettings),
+    /// A user, by name, who is the first to use a client with a metadata document.
+    User(&'a str),
+}
 
-/// Returns the write that counts a registration from `address`.
+/// Returns the write that counts a new client.
 ///
 /// # Errors
-/// 429 if the quota of the address or of the realm is used up.
-pub fn admit(
-    app: &AppState,
-    realm: &RealmPath,
-    address: Option<IpAddr>,
-    rules: &RegistrationSettings,
-) -> Result<Write> {
+/// 429 if the quota of the applicant or of the realm is used up.
+pub fn admit(app: &AppState, realm: &RealmPath, applicant: Applicant<'_>) -> Result<Write> {
+    let (document, name, source, advice) = match applicant {
+        Applicant::Address(address, rules) => {
+            let advice = format!("for an access token with the scope {}", rules.scope);
+            ("open-registrations", address.map(network).unwrap_or_default(), "address", advice)
+        }
+        Applicant::User(name) => {
+            ("metadata-documents", name.to_owned(), "account", "to register the client".to_owned())
+        }
+    };
     let full = |seconds: u64, says: &str| {
-        let says = format!("{says}, or ask the administrator for an access token with the scope {}.", rules.scope);
+        let says = format!("{says}, or ask the administrator {advice}.");
         Err(Error::too_many(u32::try_from(seconds).unwrap_or(u32::MAX).max(1), says))
     };
+    let counts =
+        |client: &Client| client.is_unknown && client.has_metadata_document == matches!(applicant, Applicant::User(_));
     let clients = app.rows(realm, Kind::OAuth2Client);
-    let open = clients.iter().filter(|row| Client::of(app.views(), realm, &row.entry).0.is_unknown);
+    let open = clients.iter().filter(|row| counts(&Client::of(app.views(), realm, &row.entry).0));
     if open.take(MAX_CLIENTS).count() == MAX_CLIENTS {
         return full(PERIOD.0 / 1000, "Too many clients have registered in this realm: try again later");
     }
-    let key = DocumentKey::new(realm, Kind::Settings, DOCUMENT);
+    let key = DocumentKey::new(realm, Kind::Settings, document);
     let entry = app.views().entry(&key);
     let now = app.views().now().0;
     // For each address, the time at which its registrations are paid off at the steady rate.
     let stored = entry.as_ref().and_then(|entry| entry.json().get("addresses")?.as_object().cloned());
     let due = |(address, paid): (String, Value)| Some((address, paid.as_u64().filter(|paid| *paid > now)?.into()));
     let mut paid: Map<String, Value> = stored.into_iter().flatten().filter_map(due).collect();
-    let address = sha256(address.map(network).unwrap_or_default().as_bytes());
+    let address = sha256(name.as_bytes());
     let address = URL_SAFE_NO_PAD.encode(address.get(..12).unwrap_or_default());
     let until = paid.get(&address).and_then(Value::as_u64).unwrap_or(now) + PERIOD.0 / PER_ADDRESS;
     if until > now + PERIOD.0 {
         let wait = (until - now - PERIOD.0).div_ceil(1000);
-        return full(wait, "Too many clients were registered from your address: try again later");
+        return full(wait, &format!("Too many clients were registered from your {source}: try again later"));
     }
     if paid.len() >= MAX_ADDRESSES && !paid.contains_key(&address) {
         return full(PERIOD.0 / 1000, "Too many clients are being registered: try again later");

@@ -5,12 +5,19 @@
 //! | AM          | a client without scope gets the provider's default scopes, or `openid`  | [`complete`]        |
 //! | AM          | clients can only register scopes that metadata lists                    | [`check`]           |
 //! | RFC 7591 §5 | no scope with a privilege; without a token, only grants that users give | [`check`]           |
+//!
+//! Tools know nothing about this server, so values that they commonly send are replaced instead of rejected (RFC 7591
+//! §3.2.1): see [`remove_empty`], [`take_unstored_scopes`], [`limit_grant_types`] and [`limit_to_realm`].
 
 use super::metadata::{DEFAULT_SCOPES, GRANT_TYPES, Profile, SCOPES};
 use quorate_app::app::site::SiteSettings;
+use quorate_crest::Object;
 use quorate_oauth2::{
+    apis::target::api_of,
     endpoints::discovery,
     error::{Code, Error, Result, invalid_metadata as invalid},
+    request::Request,
+    scope::{MAX_SCOPES, OFFLINE_ACCESS},
     settings::{
         backchannel,
         client::{AuthMethod, Client, RESERVED},
@@ -20,11 +27,87 @@ use quorate_oauth2::{
         registration::Registrant,
     },
 };
+use quorate_policy::api::IDENTITY_SCOPES;
+use quorate_raft::Kind;
 use serde_json::{Value, json};
 
 /// Grants that need the consent of a user each time, or come from one that had it. With other grants, a client that
 /// nobody knows would get tokens on its own, or have users type passwords and codes.
 const OF_USERS: [&str; 3] = ["authorization_code", "implicit", "refresh_token"];
+
+/// Removes members that are null or empty, so that they get their defaults.
+pub fn remove_empty(members: &mut Object) {
+    let is_empty = |value: &Value| match value {
+        Value::Null => true,
+        Value::String(text) => text.trim().is_empty(),
+        Value::Array(entries) => entries.is_empty(),
+        Value::Object(object) => object.is_empty() || *value == json!({ "keys": [] }),
+        Value::Bool(_) | Value::Number(_) => false,
+    };
+    // A client without redirect URIs, such as a resource server, can really have no grant types and response types.
+    let redirects = members.get("redirect_uris").is_some_and(|uris| !is_empty(uris));
+    let is_meant = |name: &str| !redirects && matches!(name, "grant_types" | "response_types");
+    members.retain(|name, value| !is_empty(value) || (value.is_array() && is_meant(name)));
+}
+
+/// Removes the scopes of declared APIs and `offline_access` from `scope`, and returns them. A client may request them
+/// without having them in its profile, where they would grant more: a token with the same scope that no API's rules
+/// have decided on, or one that outlives the session.
+pub fn take_unstored_scopes(
+    request: &Request<'_>,
+    provider: &Provider,
+    given: &mut Object,
+    former: &Profile,
+) -> Vec<String> {
+    let Request { app, realm, .. } = request;
+    let Some(scope) = given.get("scope").and_then(Value::as_str) else { return Vec::new() };
+    let names: Vec<&str> = scope.split_ascii_whitespace().collect();
+    if names.len() > MAX_SCOPES {
+        return Vec::new();
+    }
+    let (listed, known, rows) = (discovery::scopes(provider), former.list(SCOPES), app.rows(realm, Kind::Api));
+    let apis: Vec<_> =
+        rows.iter().filter_map(|row| app.views().apis.named(realm, row.entry.json()["name"].as_str()?)).collect();
+    let is_of_api = |name: &str| match api_of(app, realm, name) {
+        Some((declared, short)) => declared.api.scopes.contains_key(short) || short == ".default",
+        None => apis.iter().any(|declared| declared.api.scopes.contains_key(name)),
+    };
+    let is_stored = |name: &str| listed.contains(name) || known.iter().any(|known| known == name);
+    let (unstored, rest): (Vec<&str>, Vec<&str>) =
+        names.into_iter().partition(|name| !is_stored(name) && (*name == OFFLINE_ACCESS || is_of_api(name)));
+    let (unstored, rest) = (unstored.into_iter().map(str::to_owned).collect(), rest.join(" "));
+    given.insert("scope".into(), if rest.is_empty() { Value::Null } else { rest.into() });
+    unstored
+}
+
+/// Removes the grant types that a client without an access token cannot have, if it can sign users in without them.
+pub fn limit_grant_types(given: &mut Object, former: &Profile) {
+    let known = former.list(GRANT_TYPES);
+    if let Some(Value::Array(grants)) = given.get_mut("grant_types")
+        && grants.iter().any(|grant| grant == "authorization_code" || grant == "implicit")
+    {
+        let is_allowed = |name: &str| OF_USERS.contains(&name) || known.iter().any(|known| known == name);
+        grants.retain(|grant| grant.as_str().is_none_or(is_allowed));
+    }
+}
+
+/// Limits the `scope` of a client ID metadata document, which is written for all servers, to what this realm offers.
+/// If nothing is left, the client may request the scopes of OpenID Connect.
+pub fn limit_to_realm(provider: &Provider, members: &mut Object) {
+    let listed = discovery::scopes(provider);
+    let is_offered = |name: &&str| listed.contains(*name) && !is_privilege(provider, name);
+    let named = members.get("scope").and_then(Value::as_str).unwrap_or_default().split_ascii_whitespace();
+    let mut scope: Vec<&str> = named.filter(is_offered).collect();
+    if scope.is_empty() {
+        scope.extend(IDENTITY_SCOPES.into_iter().filter(is_offered));
+    }
+    let scope = scope.join(" ");
+    members.insert("scope".into(), scope.into());
+}
+
+fn is_privilege(provider: &Provider, scope: &str) -> bool {
+    RESERVED.contains(&scope) || scope == &*provider.registration.scope
+}
 
 /// Sets the scopes of a client that names none.
 pub fn complete(provider: &Provider, profile: &mut Profile) {
@@ -39,11 +122,10 @@ pub fn complete(provider: &Provider, profile: &mut Profile) {
 /// `invalid_client_metadata`.
 pub fn check(provider: &Provider, profile: &Profile, former: &Profile, by: Registrant) -> Result<()> {
     let listed = discovery::scopes(provider);
-    let is_privilege = |scope: &str| RESERVED.contains(&scope) || scope == &*provider.registration.scope;
     for (place, member) in [(SCOPES, "scopes"), (DEFAULT_SCOPES, "default_scopes")] {
         let known = [former.list(SCOPES), former.list(DEFAULT_SCOPES)].concat();
         let may_have =
-            |scope: &String| known.contains(scope) || listed.contains(scope.as_str()) && !is_privilege(scope);
+            |scope: &String| known.contains(scope) || listed.contains(scope.as_str()) && !is_privilege(provider, scope);
         if !profile.list(place).iter().all(may_have) {
             return Err(invalid(member));
         }

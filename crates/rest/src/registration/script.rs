@@ -3,7 +3,7 @@
 
 use crate::{
     agents::OAUTH2_CLIENT,
-    registration::metadata::{Profile, attribute},
+    registration::metadata::{ORIGIN, Profile, attribute},
 };
 use quorate_app::{scripts::NoResult, state::principal::universal_id};
 use quorate_crest::{
@@ -60,6 +60,8 @@ impl Registration<'_> {
         let stored = run(request, script, self.operation, client, [&body, self.statement]).await?;
         for (name, values) in stored.as_object().into_iter().flatten() {
             match attributes().find(|(place, _)| place.1 == name) {
+                // A script may vouch for a client, but not pass it off as an administrator's.
+                Some((place, _)) if place == ORIGIN && values[0].as_str().is_none_or(str::is_empty) => {}
                 Some((place, Form::List(_))) => profile.set(place, values.clone()),
                 Some((place, _)) => profile.set(place, values[0].clone()),
                 // Scripts for AM copy its internal attributes, which are empty here.

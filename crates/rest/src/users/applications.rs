@@ -23,7 +23,11 @@ use quorate_crest::{
     Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Shape, Totals, Verb, Version,
 };
 use quorate_crypto::secrets::grant_set_hint;
-use quorate_oauth2::{authorization::saved_consent, exchange::id_token_grant, settings::client::Client};
+use quorate_oauth2::{
+    apis::consent, authorization::saved_consent, exchange::id_token_grant, settings::client::Client,
+    tokens::active_token::ApiRecord,
+};
+use quorate_policy::api::IDENTITY_SCOPES;
 use quorate_raft::{
     ClientId, DocumentKey, GrantId, Kind, LogPosition, Outcome, OwnerId, RealmPath, Timestamp,
     events::{Event, Fact, Revocation},
@@ -60,6 +64,8 @@ struct Issued<'i> {
     owner: &'i OwnerId,
     owner_generation: LogPosition,
     scope: &'i [Arc<str>],
+    /// Fields of an access token, which may name its API.
+    extra: &'i str,
     grant: GrantId,
     expires: Timestamp,
     refreshes: bool,
@@ -74,6 +80,7 @@ impl<'i> Issued<'i> {
             owner: &authorization.owner,
             owner_generation: authorization.owner_generation,
             scope: &authorization.scope,
+            extra: "",
             grant: authorization.grant,
             expires,
             refreshes,
@@ -113,7 +120,13 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
             refreshes: false,
             grants: BTreeMap::new(),
         });
-        application.scopes.extend(issued.scope.iter().cloned());
+        // Access tokens of an API have the short form of its scopes.
+        let api = serde_json::from_str::<ApiRecord>(issued.extra).ok();
+        let api = api.and_then(|record| views.apis.named(&key.realm, &record.claim.name));
+        application.scopes.extend(issued.scope.iter().map(|scope| match &api {
+            Some(declared) if !IDENTITY_SCOPES.contains(&&**scope) => declared.api.qualified(scope).into(),
+            _ => scope.clone(),
+        }));
         application.expires = application.expires.max(issued.expires);
         application.refreshes |= issued.refreshes;
         application.grants.insert(issued.grant, issued.owner.clone());
@@ -128,6 +141,7 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
                 owner: &template.owner,
                 owner_generation,
                 scope: &template.scope,
+                extra: &template.extra,
                 grant: token.id.grant,
                 expires: token.expires,
                 refreshes: false,
@@ -189,7 +203,10 @@ fn description<'d>(told: Option<&'d Vec<Value>>, scope: &'d str) -> &'d str {
 fn item(call: &Call<'_>, client: &ClientId, held: &Application) -> Item {
     let entry = call.app.document(call.realm, Kind::OAuth2Client, client.as_str());
     let told = entry.as_ref().and_then(|entry| entry.json().pointer("/coreOAuth2ClientConfig/scopes")?.as_array());
-    let scopes: Object = held.scopes.iter().map(|scope| (scope.to_string(), description(told, scope).into())).collect();
+    let described = |scope: &str| {
+        consent::description(call.app, call.realm, scope).unwrap_or_else(|| description(told, scope).to_owned())
+    };
+    let scopes: Object = held.scopes.iter().map(|scope| (scope.to_string(), described(scope).into())).collect();
     let expires =
         jiff::Timestamp::from_millisecond(i64::try_from(held.expires.0).unwrap_or(i64::MAX)).unwrap_or_default();
     let content = json!({

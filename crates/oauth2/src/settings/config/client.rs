@@ -1,8 +1,8 @@
 //! Attributes of OAuth 2.0 clients.
 
 use super::values::{
-    ATTESTED, AccessTokenProfile, AuthMethod, ClientType, DeliveryMode, Lifetime, PROFILES, PluginType, Profile,
-    Registrant, ResponseFormat, Status, SubjectType,
+    ANY_ALGORITHM, ATTESTED, AccessTokenProfile, AuthMethod, ClientType, DeliveryMode, Lifetime, METADATA_DOCUMENT,
+    PROFILES, PluginType, Profile, Registrant, ResponseFormat, Status, SubjectType,
 };
 use crate::settings::{
     checks::{CONTENT_ENCRYPTION, KEY_ENCRYPTION_OF_CLIENTS, SIGNATURES, SIGNATURES_OF_CLIENTS, response_type, scope},
@@ -159,10 +159,11 @@ settings_group! {
         /// Requires the client to push its authorization requests (RFC 9126).
         require_pushed_authorization_requests: bool = false
             => "require_pushed_authorization_requests", "Require Pushed Authorization Requests";
-        /// How the client registered itself. With open, it did so without an access token and counts as unverified.
+        /// How the client registered itself. With open or metadataDocument, it had no access token and counts as
+        /// unverified.
         dynamic_registration: Option<Registrant>
             => "dynamicRegistration", "Dynamic Registration",
-            one_of(&[Registrant::Anyone.name(), ATTESTED, Registrant::Authorized.name()]);
+            one_of(&[Registrant::Anyone.name(), ATTESTED, Registrant::Authorized.name(), METADATA_DOCUMENT]);
         /// Clients that may exchange the tokens of this client (RFC 8693).
         may_act_clients: Vec<Box<str>>
             => "mayActClients", "Clients That May Exchange Its Tokens";
@@ -260,10 +261,10 @@ settings_group! {
     /// Keys, certificates and algorithms. The subject alternative names do not exist in AM.
     pub struct SigningClientConfig(PublicKeyConfig::SECTION.name, PublicKeyConfig::SECTION.title) {
         ..keys: PublicKeyConfig;
-        /// Algorithm with which the client signs client assertions.
+        /// Algorithm with which the client signs client assertions. With any, the provider's list applies.
         token_endpoint_auth_signing_algorithm: Option<Box<str>> = "RS256"
             => "tokenEndpointAuthSigningAlgorithm", "Token Endpoint Authentication Signing Algorithm",
-            one_of(SIGNATURES_OF_CLIENTS);
+            one_of(&ASSERTION_SIGNATURES);
         /// Signing algorithm of ID tokens.
         id_token_signed_response_alg: Box<str> = "RS256"
             => "idTokenSignedResponseAlg", "ID Token Signing Algorithm", one_of(SIGNATURES_OF_CLIENTS);
@@ -466,6 +467,13 @@ settings_group! {
 const NO_CLASSES: &str = "the server loads no Java classes; scripts can do it";
 const UNLISTED_FOR_RESPONSES: &str = "responses are encrypted only with the algorithms that metadata lists";
 const UNLISTED_FOR_REQUESTS: &str = "requests can be encrypted only with the algorithms that metadata lists";
+
+/// [`SIGNATURES_OF_CLIENTS`], followed by [`ANY_ALGORITHM`].
+const ASSERTION_SIGNATURES: [&str; SIGNATURES_OF_CLIENTS.len() + 1] = {
+    let mut all = [ANY_ALGORITHM; SIGNATURES_OF_CLIENTS.len() + 1];
+    all.split_at_mut(SIGNATURES_OF_CLIENTS.len()).0.copy_from_slice(SIGNATURES_OF_CLIENTS);
+    all
+};
 
 /// Plugin types of the plugin points that policies cannot serve.
 const PLUGINS: &[&str] = &[PluginType::Provider.name(), PluginType::Scripted.name(), PluginType::Java.name()];

@@ -297,6 +297,10 @@ settings_group! {
         /// Script that runs for each registration.
         dynamic_client_registration_script: Option<Box<str>>
             => "dynamicClientRegistrationScript", "Dynamic Client Registration Script";
+        /// Accepts the https URL of a client's metadata as its client_id, without a registration. Turning this off
+        /// stops those clients and their tokens.
+        allow_client_id_metadata_documents: bool = false
+            => "allowClientIdMetadataDocuments", "Allow Client ID Metadata Documents";
     }
 }
 

@@ -13,6 +13,16 @@ pub const REGISTRATION_SCOPE: &str = "dynamic_client_registration";
 /// Value of `dynamicRegistration` for a client that a software publisher has attested.
 pub const ATTESTED: &str = "attested";
 
+/// Value of `dynamicRegistration` for a client with a client ID metadata document. Also the member of its
+/// [`REGISTRATION`] record that describes the document.
+pub const METADATA_DOCUMENT: &str = "metadataDocument";
+
+/// Hidden member of a client's document that records its registration. No request can remove it.
+pub const REGISTRATION: &str = "_registration";
+
+/// Value of `tokenEndpointAuthSigningAlgorithm` that allows every algorithm that fits the authentication method.
+pub const ANY_ALGORITHM: &str = "any";
+
 /// Values of `securityProfile`, in the order of the console.
 pub(super) const PROFILES: &[&str] =
     &[Profile::Security.name(), Profile::MessageSigning.name(), Profile::Backchannel.name()];
