@@ -31,7 +31,7 @@ export async function signInAndAllow(url, name, password) {
     }
     const { action, fields } = formOf(page);
     if (page.includes('value="allow"')) {
-      consent = unescaped(page.split('<main>')[1].replace(/<[^>]*>|[\u2068\u2069]/g, ''));
+      consent = unescaped(page.split(/<\/?main>/)[1].replace(/<[^>]*>|[\u2068\u2069]/g, ''));
       fields.set('decision', 'allow');
     }
     for (const [field, value] of Object.entries({ IDToken1: name, IDToken2: password })) {
