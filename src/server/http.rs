@@ -21,7 +21,8 @@ use quorate_base::{
 };
 use quorate_cluster::{Follower, Health};
 use quorate_crypto::keys::KeyError;
-use quorate_oauth2::{self as oauth2, authzen, cors, microservices, signals, uma};
+use quorate_enforcement::{authzen, microservices, signals};
+use quorate_oauth2::{self as oauth2, cors, uma};
 use quorate_rest::{
     self as rest, Csrf, Routes, Scope, authenticate, authorization, descriptors, environment, registration, sessions,
     things,

@@ -52,8 +52,9 @@ use quorate_base::{
 };
 use quorate_cluster::{Node, Security};
 use quorate_crypto::{keys::KeyRing, passwords::Passwords};
+use quorate_enforcement::signals;
 use quorate_js::{self as javascript, Launch};
-use quorate_oauth2::{endpoints::backchannel, signals};
+use quorate_oauth2::endpoints::backchannel;
 use quorate_raft::{RealmPath, store::Peer};
 use quorate_rest::{self as rest, stores};
 use std::{

@@ -32,22 +32,19 @@
 //! | module            | protocol                                                  |
 //! |-------------------|-----------------------------------------------------------|
 //! | [`uma`]           | User-Managed Access 2.0                                   |
-//! | [`signals`]       | Shared Signals and CAEP: revocation events                |
-//! | [`authzen`]       | OpenID AuthZEN: policy decisions                          |
-//! | [`microservices`] | the API of ForgeRock's identity microservices             |
 //! | [`cors`]          | cross-origin resource sharing, for all APIs of the server |
 //!
 //! # What this crate does not know
 //!
 //! - REST resources. Dynamic client registration writes clients through one, so it is in the crate `quorate-rest`, and
 //!   the server passes its handlers to [`routes::configure`].
+//! - Endpoints for gateways and other enforcement points. They are in the crate `quorate-enforcement`.
 //! - The login and account pages. It redirects to them, and runs journeys only through [`quorate_authn`].
 //! - Listeners, the command line and the configuration file.
 //! - Replication and storage. It reads views and proposes commands through [`quorate_app::app::AppState`].
 
 pub mod apis;
 pub mod authorization;
-pub mod authzen;
 pub mod bearer;
 pub mod client_auth;
 pub mod cors;
@@ -56,7 +53,6 @@ pub mod error;
 pub mod exchange;
 pub mod external_jwt;
 pub mod grants;
-pub mod microservices;
 pub mod oidc;
 mod optimistic;
 pub mod params;
@@ -66,7 +62,6 @@ pub mod routes;
 pub mod scope;
 pub mod scripts;
 pub mod settings;
-pub mod signals;
 pub mod single_use;
 pub mod tokens;
 pub mod uma;

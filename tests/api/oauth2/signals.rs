@@ -12,7 +12,7 @@ use quorate_crypto::{
     keys::Purpose,
     secrets::{self, HandleKind},
 };
-use quorate_oauth2::signals;
+use quorate_enforcement::signals;
 use std::time::Duration;
 use tokio::{sync::mpsc, time::timeout};
 

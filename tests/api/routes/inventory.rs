@@ -12,7 +12,8 @@ use quorate_crest::{
     describe::{Description, Exchange},
     openapi::EndpointKind,
 };
-use quorate_oauth2::{authzen, microservices, request::Endpoint, settings::grant_type::GrantType, signals, uma};
+use quorate_enforcement::{authzen, microservices, signals};
+use quorate_oauth2::{request::Endpoint, settings::grant_type::GrantType, uma};
 use quorate_rest::{Routes, environment::hosted, tokens};
 use regex::Regex;
 use serde_json::json;

@@ -51,9 +51,9 @@ pub use super::config::values::{AuthMethod, Lifetime};
 pub const INTROSPECT_ALL: &str = "am-introspect-all-tokens";
 /// Scope that allows its client to introspect the tokens of all realms.
 pub const INTROSPECT_ANY_REALM: &str = "am-introspect-all-tokens-any-realm";
-/// Scope that allows a client to evaluate policies of its realm over [`authzen`](crate::authzen). An extension.
+/// Scope that allows a client to evaluate policies of its realm over AuthZEN. An extension.
 pub const EVALUATE: &str = "am-evaluate-policies";
-/// Scope that allows a client to have streams of events ([`signals`](crate::signals)).
+/// Scope that allows a client to have streams of events (Shared Signals).
 pub const MANAGE_STREAMS: &str = "ssf.manage";
 /// Scope that allows a client to read its streams, and to change nothing.
 pub const READ_STREAMS: &str = "ssf.read";

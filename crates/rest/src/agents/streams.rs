@@ -3,7 +3,7 @@
 
 use quorate_app::state::privileges::Endpoint;
 use quorate_crest::{Call, Description, Error, Item, Listing, Match, Operation, Query, Resource, Shape, Totals};
-use quorate_oauth2::signals;
+use quorate_enforcement::signals;
 use quorate_raft::events::StreamId;
 
 /// Streams of a realm.

@@ -5,8 +5,8 @@ use quorate_app::state::{
     principal::{user_id, user_key},
 };
 use quorate_crest::{Call, Error};
+use quorate_enforcement::microservices::settings::MicroserviceSettings;
 use quorate_oauth2::{
-    microservices::settings::MicroserviceSettings,
     settings::{client::RESERVED, provider::Provider},
     uma::pat,
 };

@@ -4,10 +4,10 @@
 use super::evaluate::{count_dry_run, invalid};
 use quorate_app::identity::base_url::RealmForm;
 use quorate_crest::{Call, Error, Object, Returned};
+use quorate_enforcement::microservices::{self, settings::MicroserviceSettings};
 use quorate_oauth2::{
     error::{self as oauth2, Code},
     exchange::{decision::ExchangeRequest, record::ExchangeRecord},
-    microservices::{self, settings::MicroserviceSettings},
     params::Params,
     request::{Reads, Request},
     settings::{

@@ -175,7 +175,7 @@ pub const EFFECTS: &[Row] = &[
             "regoData",
             "regoTimeout",
         ],
-        Honoured("crates/oauth2/src/microservices/settings.rs"),
+        Honoured("crates/enforcement/src/microservices/settings.rs"),
     ),
     row(
         "email",

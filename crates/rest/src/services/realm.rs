@@ -14,7 +14,8 @@ use quorate_crest::{
     schema::{LeftOut, Schema},
     unchanged,
 };
-use quorate_oauth2::{microservices, settings::provider};
+use quorate_enforcement::microservices;
+use quorate_oauth2::settings::provider;
 use quorate_raft::{DocumentKey, LogPosition, Precondition, RealmPath};
 use serde_json::{Value, json};
 

@@ -15,7 +15,7 @@
 //! | `rest`                       | AM     | [`quorate_crest::settings`]                          |
 //! | `pages`                      |        | [`quorate_pages::theme`]                              |
 //! | `managedUsers`               |        | [`quorate_authn::journey::objects::settings`]        |
-//! | `microservices`              |        | [`quorate_oauth2::microservices`]                       |
+//! | `microservices`              |        | [`quorate_enforcement::microservices`]                  |
 //! | `email`                      | AM     | [`quorate_authn::mail`]                              |
 //! | `SocialIdentityProviders`    | AM     | [`quorate_authn::providers`]                         |
 //! | `iot`                        | AM     | [`quorate_authn::things`]                            |
@@ -38,9 +38,9 @@ use quorate_crest::{
     schema::{Attribute as A, Schema, Section},
 };
 use quorate_crypto::authorities::is_authority;
+use quorate_enforcement::microservices::settings as microservices;
 use quorate_oauth2::{
     cors,
-    microservices::settings as microservices,
     settings::config::{global::GlobalConfig, provider},
     uma::{schema as uma, settings::SERVICE as UMA},
 };

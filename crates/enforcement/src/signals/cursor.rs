@@ -6,13 +6,13 @@ use super::{
     reader::{Item, LONGEST_WAIT, Reader},
     receiver::Receiver,
 };
-use crate::{
+use actix_web::{HttpResponse, http::StatusCode};
+use quorate_base::telemetry::Cause;
+use quorate_oauth2::{
     error::{Error, Result},
     request::Request,
     response,
 };
-use actix_web::{HttpResponse, http::StatusCode};
-use quorate_base::telemetry::Cause;
 use serde_json::json;
 use std::time::Duration;
 

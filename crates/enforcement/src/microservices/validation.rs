@@ -1,7 +1,8 @@
 //! `service/introspect`: what a token says (RFC 7662 in shape). Resource servers ask with a token of their own.
 
 use super::settings::MicroserviceSettings;
-use crate::{
+use actix_web::{HttpResponse, http::StatusCode};
+use quorate_oauth2::{
     endpoints::introspect,
     error::{Error, Result},
     exchange::presented::Presented,
@@ -11,7 +12,6 @@ use crate::{
     settings::provider::Provider,
     tokens::{active, active_token::ActiveToken, client_based, proof_of_possession::authorized},
 };
-use actix_web::{HttpResponse, http::StatusCode};
 use serde_json::{Value, json};
 
 /// Answers what the token says, if it is active. The hint is not needed: every token shows what it is.

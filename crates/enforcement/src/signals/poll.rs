@@ -11,12 +11,12 @@ use super::{
     reader::{Acknowledged, Item, LONGEST_WAIT, Reader},
     receiver::Receiver,
 };
-use crate::{
+use actix_web::{HttpResponse, http::StatusCode};
+use quorate_oauth2::{
     error::{Error, Result},
     request::Request,
     response,
 };
-use actix_web::{HttpResponse, http::StatusCode};
 use serde::{Deserialize, Serialize, Serializer, de::IgnoredAny};
 use std::{collections::BTreeMap, time::Duration};
 

@@ -24,14 +24,6 @@ mod settings;
 
 pub use management::{close, overview};
 
-use crate::{
-    self as oauth2,
-    error::{Code, Error, Result},
-    params::Params,
-    request::{Endpoint, Reads, Request},
-    response,
-    settings::provider,
-};
 use actix_web::{HttpRequest, HttpResponse, web};
 use quorate_app::{
     app::AppState,
@@ -42,6 +34,14 @@ use quorate_app::{
     },
 };
 use quorate_base::text::{json, web::answered_as};
+use quorate_oauth2::{
+    self as oauth2,
+    error::{Code, Error, Result},
+    params::Params,
+    request::{Endpoint, Reads, Request},
+    response,
+    settings::provider,
+};
 use receiver::{Access, Receiver};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};

@@ -1,13 +1,13 @@
 //! Settings of a stream: as they are stored, and as its receiver writes and reads them (SSF §6.1, §8.1.1).
 
 use super::{POLL as POLL_ENDPOINT, SERVICE, event::EventType, receiver::Receiver};
-use crate::{
-    error::{Error, Result},
-    request::Request,
-};
 use hyper::{Uri, header::HeaderValue};
 use quorate_app::app::AppState;
 use quorate_crypto::keys::KeyError;
+use quorate_oauth2::{
+    error::{Error, Result},
+    request::Request,
+};
 use quorate_raft::{events::StreamId, limits::VERIFICATION_PAUSE_MS, signals::Stream};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};

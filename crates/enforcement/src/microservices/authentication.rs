@@ -2,7 +2,9 @@
 //! two times: `cid` and `client_id`, `scp` and `scope`. Admission, scope and binding are those of the token endpoint.
 
 use super::settings::MicroserviceSettings;
-use crate::{
+use actix_web::{HttpResponse, http::StatusCode};
+use quorate_crypto::keys::Algorithm;
+use quorate_oauth2::{
     client_auth::authenticate,
     error::{Code, Error, Result},
     grants::client_credentials,
@@ -15,8 +17,6 @@ use crate::{
     },
     tokens::{admission::TokenRequest, audience_claim::Audience},
 };
-use actix_web::{HttpResponse, http::StatusCode};
-use quorate_crypto::keys::Algorithm;
 use quorate_policy::protected_claims::is_protected_from_scripts;
 use quorate_raft::DurationMs;
 use serde_json::{Map, Value, json};

@@ -11,16 +11,16 @@
 //! |                         | in its `introspectors`        |                        |
 
 use super::event::EventType;
-use crate::{
-    error::{Code, Error, Result},
-    request::Request,
-    settings::client::{Client, EVALUATE, INTROSPECT_ALL, INTROSPECT_ANY_REALM, MANAGE_STREAMS, READ_STREAMS},
-    tokens::proof_of_possession,
-};
 use quorate_app::{
     app::AppState,
     identity::caller::{Accept, Role},
     state::{inheritance, views::DeclaredApi},
+};
+use quorate_oauth2::{
+    error::{Code, Error, Result},
+    request::Request,
+    settings::client::{Client, EVALUATE, INTROSPECT_ALL, INTROSPECT_ANY_REALM, MANAGE_STREAMS, READ_STREAMS},
+    tokens::proof_of_possession,
 };
 use quorate_raft::{
     DocumentKey, Kind,

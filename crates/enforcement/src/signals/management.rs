@@ -13,14 +13,14 @@ use super::{
     receiver::{Receiver, no_stream},
     settings::{self, StreamSettings},
 };
-use crate::{
+use actix_web::{HttpResponse, http::StatusCode};
+use quorate_app::{app::AppState, state::consensus::Unavailable};
+use quorate_base::host;
+use quorate_oauth2::{
     error::{Code, Error, Result, unexpected},
     request::Request,
     response,
 };
-use actix_web::{HttpResponse, http::StatusCode};
-use quorate_app::{app::AppState, state::consensus::Unavailable};
-use quorate_base::host;
 use quorate_raft::{
     Command, FormatLevel, Outcome, RealmPath, Rejection,
     events::StreamId,

@@ -20,13 +20,6 @@ pub mod exchange;
 pub mod settings;
 pub mod validation;
 
-use crate::{
-    error::{Code, Error, Result},
-    params::Params,
-    request::{Reads, Request, is_form, receive_body},
-    response,
-    settings::provider,
-};
 use actix_web::{
     HttpRequest, HttpResponse,
     http::{Method, StatusCode},
@@ -38,6 +31,13 @@ use quorate_app::{
     identity::{base_url::RealmForm, realms},
 };
 use quorate_base::text::web::reading;
+use quorate_oauth2::{
+    error::{Code, Error, Result},
+    params::Params,
+    request::{Reads, Request, is_form, receive_body},
+    response,
+    settings::provider,
+};
 use serde_json::json;
 use settings::MicroserviceSettings;
 

@@ -8,10 +8,10 @@
 //! | G5           | nothing in an event can be used as a token or session   | [`EventRenderer::render`] |
 
 use super::receiver::Receiver;
-use crate::{error::Result, oidc::session_reference, settings::provider::Provider};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::app::AppState;
 use quorate_crypto::secrets::grant_text;
+use quorate_oauth2::{error::Result, oidc::session_reference, settings::provider::Provider};
 use quorate_raft::{
     OwnerId, TokenHash,
     events::{Ending, Fact, StreamId, TokenName, Whose},

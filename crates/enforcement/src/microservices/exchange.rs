@@ -12,13 +12,16 @@
 //! | the new token ends with the others (G3)                                    | [`Exchanged`]     |
 //! | `requested_token_type` `jwt`: the same claims as a JWT, without a policy   | `reissued`        |
 //!
-//! [`Exchanged`]: crate::exchange::exchanged::Exchanged
+//! [`Exchanged`]: quorate_oauth2::exchange::exchanged::Exchanged
 
 use super::{
     authentication::{signed, spellings},
     settings::MicroserviceSettings,
 };
-use crate::{
+use actix_web::{HttpResponse, http::StatusCode};
+use quorate_app::decisions::{DecisionSubject, exchange::Exchange};
+use quorate_crypto::secrets;
+use quorate_oauth2::{
     client_auth::authenticated::AuthenticatedClient,
     error::{Code, Error, Result},
     exchange::{
@@ -51,9 +54,6 @@ use crate::{
         proof_of_possession::{Binding, authorized},
     },
 };
-use actix_web::{HttpResponse, http::StatusCode};
-use quorate_app::decisions::{DecisionSubject, exchange::Exchange};
-use quorate_crypto::secrets;
 use quorate_policy::exchange::{self as policy, RequestedExchange};
 use quorate_raft::{DurationMs, FormatLevel, Kind};
 use serde_json::{Map, Value, json};

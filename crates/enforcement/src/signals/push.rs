@@ -12,10 +12,10 @@ use super::{
     reader::{Acknowledged, Item, Page, Reader},
     settings::{Destination, StreamSettings},
 };
-use crate::error::Result;
 use futures_util::{StreamExt, stream};
 use quorate_app::{app::AppState, state::principal::user_id};
 use quorate_base::telemetry::{SIGNALS, label};
+use quorate_oauth2::error::Result;
 use quorate_raft::{
     LogPosition, RealmPath,
     events::{Fact, StreamId, Whose},

@@ -26,7 +26,6 @@
 //! The API is open to agents and administrators with their session token, in the cookie's header or as bearer token.
 //! Clients need an access token of the realm with the scope [`EVALUATE`].
 
-use crate::{bearer, settings::client::EVALUATE, tokens::proof_of_possession};
 use actix_web::{
     HttpRequest, HttpResponse, HttpResponseBuilder,
     http::{Method, StatusCode, header},
@@ -52,6 +51,7 @@ use quorate_crest::{
     body::{self, parse},
     revision,
 };
+use quorate_oauth2::{bearer, settings::client::EVALUATE, tokens::proof_of_possession};
 use quorate_policy::{circumstances::Environment, condition::TTL_MAX, properties::Properties, subject::Claims};
 use quorate_raft::RealmPath;
 use serde_json::{Value, json};

@@ -14,13 +14,13 @@ use super::{
     receiver::{Receiver, no_stream},
     settings::StreamSettings,
 };
-use crate::error::{Code, Error, Result};
 use actix_web::web;
 use quorate_app::{app::AppState, identity::issuers::RealmIssuers};
 use quorate_crypto::{
     jose::SignatureAlgorithm,
     keys::{Algorithm, Purpose},
 };
+use quorate_oauth2::error::{Code, Error, Result};
 use quorate_raft::{
     RealmPath,
     events::{Fact, StreamId},
