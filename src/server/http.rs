@@ -21,7 +21,7 @@ use quorate_base::{
 };
 use quorate_cluster::{Follower, Health};
 use quorate_crypto::keys::KeyError;
-use quorate_enforcement::{authzen, microservices, signals};
+use quorate_enforcement::{authzen, gateway, microservices, signals};
 use quorate_oauth2::{self as oauth2, cors, uma};
 use quorate_rest::{
     self as rest, Csrf, Routes, Scope, authenticate, authorization, descriptors, environment, registration, sessions,
@@ -178,6 +178,7 @@ fn route(path: &str, context: &str) -> &'static str {
     let rest = path.strip_prefix(context).unwrap_or(path);
     let last = rest.rsplit('/').next().unwrap_or_default();
     match (rest.starts_with("/oauth2/"), rest.starts_with("/json/"), last) {
+        (true, _, _) if gateway::is_check(path, context) => "oauth2/gateway",
         (_, _, "livez" | "readyz" | "metrics") if path.rfind('/') == Some(0) => "health",
         (_, true, _) if rest.starts_with("/json/health/") => "health",
         (false, false, "evaluation" | "evaluations") if rest.contains("/access/v1/") => "access",
@@ -317,10 +318,11 @@ pub fn service_with(
         .app_data(web::Data::new(app))
         .app_data(web::Data::new(status))
         .app_data(web::Data::new(measuring))
-        .wrap(from_fn(cors::middleware))
         .wrap(from_fn(measure))
+        .service(gateway::service(&context))
         .service(
             web::scope(&context)
+                .wrap(from_fn(cors::middleware))
                 .route("/json/health/live", reading().to(live))
                 .route("/json/health/ready", reading().to(ready))
                 // These two come first, because each pattern that a request is held against costs it time.

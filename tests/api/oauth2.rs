@@ -21,6 +21,7 @@ mod exchange;
 mod fapi;
 mod fapi_ciba;
 mod forgeries;
+mod gateway;
 mod groups;
 mod idtokeninfo;
 mod introspect;

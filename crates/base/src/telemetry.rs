@@ -104,6 +104,8 @@ pub const SCRIPT_REQUESTS: &str = "quorate_script_http_requests_total";
 pub const MAILS: &str = "quorate_mails_total";
 /// Attempts to deliver an event of a stream.
 pub const SIGNALS: &str = "quorate_signals_total";
+/// Checks that gateways requested.
+pub const GATEWAY_CHECKS: &str = "quorate_gateway_checks_total";
 /// Requests to directories.
 pub const DIRECTORY_REQUESTS: &str = "quorate_directory_requests_total";
 /// Logins decided.
@@ -257,6 +259,13 @@ pub const METRICS: &[Metric] = &[
         "Shared Signals events, by outcome: taken, refused, failed (retried), lost (gap reported to the receiver)",
     ),
     metric(
+        GATEWAY_CHECKS,
+        Kind::Counter,
+        Unit::Count,
+        "Gateway checks, by outcome: allowed, no_token, invalid_token, other_audience, invalid_proof, \
+         insufficient_scope, no_route, ambiguous_request, unknown_request, unavailable",
+    ),
+    metric(
         DIRECTORY_REQUESTS,
         Kind::Counter,
         Unit::Count,
@@ -338,6 +347,7 @@ const FROM_ZERO: &[(&str, &[&str])] = &[
     (SCRIPT_REQUESTS, &["failed"]),
     (MAILS, &["failed"]),
     (SIGNALS, &["failed", "lost", "refused"]),
+    (GATEWAY_CHECKS, &["allowed", "unknown_request", "unavailable"]),
     (DIRECTORY_REQUESTS, &["failed"]),
     (HTTP_CONNECTIONS_CLOSED, &["refused", "room", "stalled"]),
     (BACKUPS, &["written", "failed", "not_removed"]),

@@ -4,6 +4,7 @@
 //!
 //! | module            | protocol                                      |
 //! |-------------------|-----------------------------------------------|
+//! | [`gateway`]       | checks by nginx, Traefik, Caddy and Envoy     |
 //! | [`signals`]       | Shared Signals and CAEP: revocation events    |
 //! | [`authzen`]       | OpenID AuthZEN: policy decisions              |
 //! | [`microservices`] | the API of ForgeRock's identity microservices |
@@ -14,5 +15,6 @@
 //! - REST resources, listeners, the command line and the configuration file.
 
 pub mod authzen;
+pub mod gateway;
 pub mod microservices;
 pub mod signals;

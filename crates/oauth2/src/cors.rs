@@ -39,7 +39,7 @@ use quorate_app::{
         views::{Entry, Ordered, Remembered},
     },
 };
-use quorate_base::text::web::is_token;
+use quorate_base::text::web::{is_token, single_header};
 use quorate_raft::{Kind, RealmPath};
 use serde_json::Value;
 use std::{
@@ -266,18 +266,9 @@ fn of_a_client(app: &AppState, in_path: &InPath, request: &HttpRequest, origin: 
     realms::find(app, request, in_path, parameter).is_ok_and(|realm| ClientOrigins::of(app, &realm).contains(origin))
 }
 
-/// Returns the value of a header that occurs exactly once.
-fn one<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Option<&'h str> {
-    let mut values = headers.get_all(name);
-    match (values.next(), values.next()) {
-        (Some(value), None) => value.to_str().ok(),
-        _ => None,
-    }
-}
-
 /// Returns method and headers that a preflight asks for; `None` if it is invalid or names too many headers.
 fn wants(headers: &HeaderMap) -> Option<(&str, Vec<String>)> {
-    let method = one(headers, &header::ACCESS_CONTROL_REQUEST_METHOD)?;
+    let method = single_header(headers, &header::ACCESS_CONTROL_REQUEST_METHOD)?;
     let named = headers.get_all(header::ACCESS_CONTROL_REQUEST_HEADERS).map(|line| line.to_str().unwrap_or("*"));
     let names: Vec<String> = named
         .flat_map(|line| line.split(','))
@@ -331,7 +322,7 @@ pub async fn middleware<B: MessageBody + 'static>(
     let Some(place) = ApiArea::of(&app, request.path()) else {
         return Ok(next.call(request).await?.map_into_left_body());
     };
-    let sent = one(request.headers(), &header::ORIGIN);
+    let sent = single_header(request.headers(), &header::ORIGIN);
     // Browsers send origins in normalized form; others are ignored.
     let from = sent.filter(|sent| origin(sent).as_deref() == Some(*sent)).map(str::to_owned);
     let is_preflight =

@@ -141,6 +141,7 @@ pub fn component(path: &str) -> Option<Component> {
     let Some(json) = path.strip_prefix("/json/") else {
         return match path {
             "/livez" | "/readyz" | "/metrics" => None,
+            _ if path.starts_with("/oauth2/") => Some(Component::OAuth),
             _ if path.split('/').any(|element| matches!(element, "access" | "authzen-configuration")) => {
                 Some(Component::Policy)
             }

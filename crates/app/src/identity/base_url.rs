@@ -25,8 +25,8 @@ use crate::{
     },
     state::layers::Layers,
 };
-use actix_web::{HttpRequest, http::header::HeaderMap};
-use quorate_base::text::web::{Origin, is_context_path};
+use actix_web::HttpRequest;
+use quorate_base::text::web::{Origin, is_context_path, single_header};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -351,19 +351,10 @@ impl Source {
             Self::Request => {
                 let scheme = if request.app_config().secure() { "https" } else { "http" };
                 let in_line = request.uri().authority().map(|authority| authority.as_str());
-                Named::new(scheme, in_line.or_else(|| only(request.headers(), "Host"))?)
+                Named::new(scheme, in_line.or_else(|| single_header(request.headers(), "Host"))?)
             }
             Self::XForwarded => named(outside::x_forwarded(app, request)),
             Self::Forwarded => named(outside::forwarded(app, request)),
         }
-    }
-}
-
-/// Returns the value of a header that occurs exactly once.
-fn only<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
-    let mut values = headers.get_all(name);
-    match (values.next(), values.next()) {
-        (Some(value), None) => value.to_str().ok(),
-        _ => None,
     }
 }

@@ -1,6 +1,13 @@
 //! Syntax of URLs, headers and routes.
 
-use actix_web::{HttpRequest, Route, guard, http::Method, web};
+use actix_web::{
+    HttpRequest, Route, guard,
+    http::{
+        Method,
+        header::{AsHeaderName, HeaderMap},
+    },
+    web,
+};
 use std::{fmt, str::FromStr};
 
 /// Origin `scheme://host[:port]` for issuers and links, without the context path.
@@ -81,6 +88,15 @@ pub fn runs_in_browser(url: &str) -> bool {
 pub fn is_token(text: &str) -> bool {
     let legal = |byte: u8| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte);
     !text.is_empty() && text.bytes().all(legal)
+}
+
+/// Returns the value of a header that occurs exactly once and is valid UTF-8.
+pub fn single_header(headers: &HeaderMap, name: impl AsHeaderName) -> Option<&str> {
+    let mut values = headers.get_all(name);
+    match (values.next(), values.next()) {
+        (Some(value), None) => str::from_utf8(value.as_bytes()).ok(),
+        _ => None,
+    }
 }
 
 /// Creates a route for GET and HEAD (RFC 9110 §9.3.2).

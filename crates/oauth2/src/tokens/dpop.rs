@@ -21,6 +21,7 @@ use quorate_crypto::{
     thumbprint::Thumbprint,
 };
 use quorate_raft::{DurationMs, RealmPath};
+use url::Url;
 
 /// Header with the proof.
 const HEADER: &str = "DPoP";
@@ -30,6 +31,32 @@ const LIFETIME: u64 = 120;
 
 /// Time after which there is a new nonce, seconds. The one before it still counts.
 const NONCE: u64 = 300;
+
+/// The request for which a proof must have been made.
+pub trait ProofTarget {
+    /// Returns the value that `htm` must have; `None` if it is unknown, so that no proof is valid.
+    fn method(&self) -> Option<&str>;
+
+    /// Whether `htu`, which has no query and fragment, is the URL of the request.
+    fn has_url(&self, htu: &Url) -> bool;
+}
+
+/// A request to an endpoint of this server.
+pub(super) struct OwnRequest<'r> {
+    pub app: &'r AppState,
+    pub realm: &'r RealmPath,
+    pub http: &'r HttpRequest,
+}
+
+impl ProofTarget for OwnRequest<'_> {
+    fn method(&self) -> Option<&str> {
+        Some(self.http.method().as_str())
+    }
+
+    fn has_url(&self, htu: &Url) -> bool {
+        BaseUrl::path_here(self.app, self.realm, htu).as_deref() == Some(self.http.uri().path())
+    }
+}
 
 /// Key that the caller holds. Only a proof makes this value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,6 +84,17 @@ impl Proof {
         token: Option<&str>,
         needs_nonce: bool,
     ) -> Result<Option<Self>> {
+        Self::present_for(app, http, &OwnRequest { app, realm, http }, token, needs_nonce).await
+    }
+
+    /// Like [`Proof::present`], for a proof in `http` that was made for `target`.
+    pub(super) async fn present_for(
+        app: &AppState,
+        http: &HttpRequest,
+        target: &impl ProofTarget,
+        token: Option<&str>,
+        needs_nonce: bool,
+    ) -> Result<Option<Self>> {
         let mut headers = http.headers().get_all(HEADER);
         let Some(first) = headers.next() else { return Ok(None) };
         let invalid = |description: &'static str| Error::new(Code::InvalidDpopProof, description);
@@ -65,7 +103,7 @@ impl Proof {
         }
         let signed = first.to_str().ok().and_then(UnverifiedJwt::parse);
         let signed = signed.ok_or_else(|| invalid("The proof is no signed JWT."))?;
-        let key = check(app, realm, http, token, &signed).map_err(invalid)?;
+        let key = check(app, target, token, &signed).map_err(invalid)?;
         let nonce = signed.unverified_claim("nonce");
         if nonce.is_some() || needs_nonce {
             let nonces = Nonces::of(&*app.ring()?, app.views().now().unix_secs())?;
@@ -87,8 +125,7 @@ impl Proof {
 /// Checks everything but nonce and use. Returns the key, or what is wrong.
 fn check(
     app: &AppState,
-    realm: &RealmPath,
-    http: &HttpRequest,
+    target: &impl ProofTarget,
     token: Option<&str>,
     signed: &UnverifiedJwt<'_>,
 ) -> std::result::Result<PublicKey, &'static str> {
@@ -100,12 +137,11 @@ fn check(
     if !signed.is_signed_by(&key) {
         return Err("The signature of the proof is wrong.");
     }
-    if signed.unverified_claim("htm") != Some(http.method().as_str()) {
+    if target.method().is_none_or(|method| signed.unverified_claim("htm") != Some(method)) {
         return Err("The proof is for another method (`htm`).");
     }
     let htu = signed.unverified_claim("htu").and_then(|url| url.split(['?', '#']).next()?.parse().ok());
-    let path = htu.and_then(|url| BaseUrl::path_here(app, realm, &url));
-    if path.as_deref() != Some(http.uri().path()) {
+    if !htu.is_some_and(|url: Url| target.has_url(&url)) {
         return Err("The proof is for another address (`htu`).");
     }
     let now = app.views().now().unix_secs();

@@ -8,7 +8,12 @@
 //! | RFC 8705 §4 | refresh tokens of public clients are bound as well                      | [`Binding::refreshed`] |
 //! | RFC 8705 §4 | those of other clients are not: a client can change its key             | [`Binding::refreshed`] |
 
-use super::{active, active_token::ActiveToken, confirmation::Confirmation, dpop::Proof};
+use super::{
+    active,
+    active_token::ActiveToken,
+    confirmation::Confirmation,
+    dpop::{OwnRequest, Proof, ProofTarget},
+};
 use crate::{
     bearer,
     client_auth::certificate,
@@ -33,17 +38,33 @@ use serde::{Deserialize, Serialize};
 pub async fn find(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
     let app = state.app();
     let Some(found) = active::find(app, http, token)? else { return Ok(None) };
-    let key = found.confirmation();
+    let target = OwnRequest { app, realm: &RealmPath::from(found.metadata().realm), http };
+    Ok(is_held(app, http, &target, token, &found).await?.then_some(found))
+}
+
+/// Whether the sender of `http` may use a token, whose text is `presented`: it is a bearer token, or the sender proves
+/// to hold its key. A DPoP proof must have been made for `target`.
+///
+/// # Errors
+/// `invalid_dpop_proof`, `use_dpop_nonce`, or 503.
+pub async fn is_held(
+    app: &AppState,
+    http: &HttpRequest,
+    target: &impl ProofTarget,
+    presented: &str,
+    token: &ActiveToken,
+) -> Result<bool> {
+    let key = token.confirmation();
     // A token that needs a proof is no bearer token, and the other way round (RFC 9449 §7.1).
     let needs_proof = matches!(key, Some(Confirmation::KeyThumbprint(_)));
     if needs_proof != bearer::is_with_proof(http) {
-        return Ok(None);
+        return Ok(false);
     }
-    let realm = RealmPath::from(found.metadata().realm);
     if needs_proof {
-        Proof::present(app, &realm, http, Some(token), false).await.map_err(Error::at_resource)?;
+        // Boxed, because few requests need this large future.
+        Box::pin(Proof::present_for(app, http, target, Some(presented), false)).await.map_err(Error::at_resource)?;
     }
-    Ok(key.is_none_or(|key| proves(app, &realm, http, &key)).then_some(found))
+    Ok(key.is_none_or(|key| proves(app, &RealmPath::from(token.metadata().realm), http, &key)))
 }
 
 /// Like [`find`], for a request to the provider.
