@@ -6,7 +6,7 @@ import socket
 import subprocess
 import time
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import closing
+from contextlib import ExitStack, closing
 from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any, Self
@@ -40,17 +40,23 @@ def environment(variables: Mapping[str, str] | None) -> dict[str, str]:
     return {**inherited, **(variables or {})}
 
 
-def free_ports() -> tuple[int, int]:
-    with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
-        return first.getsockname()[1], second.getsockname()[1]
+def free_ports(count: int = 2) -> list[int]:
+    with ExitStack() as sockets:
+        return [sockets.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
 
 
 class Node:
     """`quorate serve` with its data in `directory/quorate-data`. As a context manager, it is ready inside the block
     and must shut down cleanly at its end."""
 
-    def __init__(self, program: Sequence[str | Path], directory: Path, settings: Mapping[str, str] | None = None):
-        self.port, peer = free_ports()
+    def __init__(
+        self,
+        program: Sequence[str | Path],
+        directory: Path,
+        settings: Mapping[str, str] | None = None,
+        ports: Sequence[int] | None = None,
+    ):
+        self.port, peer = ports or free_ports()
         self.log = directory / "node.log"
         addresses = ["--http", f"127.0.0.1:{self.port}", "--peer", f"127.0.0.1:{peer}"]
         with self.log.open("wb") as log:
@@ -95,6 +101,13 @@ class Node:
             if self.process.poll() is not None or time.monotonic() > deadline:
                 raise CheckFailedError(f"while waiting until {what}: {self.state()}")
             time.sleep(0.05)
+
+    def log_in(self, password: str) -> dict[str, str]:
+        """Returns the headers for requests of the administrator."""
+        headers = {"X-OpenAM-Username": "amAdmin", "X-OpenAM-Password": password, "Accept-API-Version": "resource=2.1"}
+        status, body = self.request("POST", "/am/json/authenticate", headers, {})
+        require(status == 200, f"login failed: {status} {body}")
+        return {"iPlanetDirectoryPro": body["tokenId"], "X-Requested-With": "test"}
 
     def request(
         self,

@@ -32,14 +32,6 @@ def check_filter_is_effective(launcher: Command, directory: Path) -> None:
     require(status == -signal.SIGSYS, f"a denied system call ended with status {status}, not with SIGSYS")
 
 
-def log_in(node: Node) -> dict[str, str]:
-    """Returns the headers for requests of the administrator."""
-    credentials = {"X-OpenAM-Username": "amAdmin", "X-OpenAM-Password": PASSWORD, "Accept-API-Version": "resource=2.1"}
-    status, body = node.request("POST", "/am/json/authenticate", credentials, {})
-    require(status == 200, f"login failed: {status} {body}")
-    return {"iPlanetDirectoryPro": body["tokenId"], "X-Requested-With": "test"}
-
-
 def has_idle_child(parent: int) -> bool:
     for stat in Path("/proc").glob("[0-9]*/stat"):
         with suppress(OSError):  # the process has ended
@@ -51,7 +43,7 @@ def has_idle_child(parent: int) -> bool:
 
 def check_slow_script(node: Node) -> None:
     """A script that computes for long enough to get the lowest priority still returns its result."""
-    headers = log_in(node)
+    headers = node.log_in(PASSWORD)
     # The priority depends on processor time. On a busy machine, it takes more real time to use that much.
     for milliseconds in (400, 800, 1600, 3200, 6400):
         source = f"var end = Date.now() + {milliseconds}; while (Date.now() < end) {{}} authorized = true;"
@@ -74,7 +66,7 @@ def check_backups_and_restart(program: Command, directory: Path) -> None:
     backups.mkdir()
     with Node(program, directory, {"QUORATE_ADMIN_PASSWORD": PASSWORD, "QUORATE_BACKUPS_PLACE": str(backups)}) as node:
         node.wait_until("the scheduled backup is complete", lambda: any(backups.glob("*.sha256")))
-        headers = log_in(node)
+        headers = node.log_in(PASSWORD)
         run([*program, "cluster", "backup", "manual.backup", "--data-dir", "quorate-data"], directory)
         run([*program, "cluster", "verify", "manual.backup"], directory)
         require(any((directory / "quorate-data/snapshots").iterdir()), "the backups have left no snapshot")

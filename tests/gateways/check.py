@@ -1,0 +1,289 @@
+"""Runs the configurations of deploy/gateways in front of a sample API and three nodes.
+
+Usage: python3 -m tests.gateways.check BINARY GATEWAY...
+
+A GATEWAY is nginx, caddy, traefik or envoy, from the PATH, or NAME=PROGRAM.
+"""
+
+import argparse
+import hashlib
+import secrets
+import shutil
+import sys
+import tempfile
+import threading
+import time
+from base64 import urlsafe_b64encode
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, suppress
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from urllib.parse import quote
+
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.serialization import Encoding
+from jwcrypto.jwk import JWK
+from jwcrypto.jwt import JWT
+
+from tests.harness.node import CheckFailedError, require
+
+from .cluster import CERTIFICATE_HEADER, Cluster
+from .gateway import KINDS, Gateway, Headers, Response
+from .sample_api import SampleApi
+
+READ, WRITE = "api://stock/read", "api://stock/write"
+IDENTITY = {"x-auth-subject": "orders", "x-auth-client": "orders", "x-auth-scope": "read"}
+WAIT_SECONDS = 60
+
+
+def bearer(token: str) -> Headers:
+    return [("Authorization", f"Bearer {token}")]
+
+
+def expect(response: Response, status: int, what: str, challenge: str | None = None) -> Response:
+    has_challenge = challenge is None or challenge in response.headers.get("WWW-Authenticate", "")
+    require(response.status == status and has_challenge, f"{what}: expected {status} {challenge or ''}, got {response}")
+    return response
+
+
+def wait_until(what: str, condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + WAIT_SECONDS
+    while not condition():
+        require(time.monotonic() < deadline, f"timeout while waiting until {what}")
+        time.sleep(0.05)
+
+
+def wait_for_service(gateway: Gateway, token: str) -> None:
+    def passes() -> bool:
+        require(gateway.process.poll() is None, f"{gateway.name} has exited")
+        with suppress(ConnectionError):
+            return all(gateway.send("GET", "/items/1", bearer(token)).status == 200 for _ in range(6))
+        return False
+
+    wait_until(f"requests pass {gateway.name}", passes)
+
+
+def check_tokens(gateway: Gateway, cluster: Cluster) -> None:
+    token = cluster.token(READ)
+    target = "/items/a%20b?realm=/other&next=/../x%2Fy"
+    received = expect(gateway.send("GET", target, bearer(token)), 200, "right token").received()
+    require(received["target"] == target and IDENTITY.items() <= received["headers"].items(), f"API got {received}")
+    body = b"x" * 100_000
+    posted = expect(gateway.send("POST", "/items/1", bearer(cluster.token(WRITE)), body), 200, "request with a body")
+    require(posted.received()["body"] == body.decode(), "the body did not reach the API")
+    expect(gateway.send("GET", "/items/error", bearer(token)), 500, "error of the API")
+    upgrade = [*bearer(token), ("Connection", "keep-alive, Upgrade")]
+    expect(gateway.send("GET", "/items/1", [*upgrade, ("Upgrade", "websocket")]), 101, "WebSocket handshake")
+    tunnel = gateway.send("GET", "/items/1", [*upgrade, ("Upgrade", "h2c")])
+    require(tunnel.status in (200, 404), f"upgrade to HTTP/2: {tunnel}")
+
+    expect(gateway.send("GET", "/items/1"), 401, "no token", 'Bearer realm="stock"')
+    expect(gateway.send("GET", "/items/1", bearer(cluster.token("api://hr/read"))), 401, "other API", "invalid_token")
+    expect(gateway.send("DELETE", "/items/1", bearer(token)), 403, "missing scope", 'scope="write"')
+    preflight = [("Origin", "https://app.example.com"), ("Access-Control-Request-Method", "POST")]
+    expect(gateway.send("OPTIONS", "/access_token", preflight), 401, "CORS preflight")
+    repeated = gateway.send("GET", "/items/1", [*bearer(token), *bearer("other")])
+    require(repeated.status in (400, 401), f"repeated Authorization: {repeated}")
+
+
+def check_forged_headers(gateway: Gateway, cluster: Cluster) -> None:
+    token = bearer(cluster.token(READ))
+    names = ["X-Auth-Subject", "x-auth-client", "X-AUTH-SCOPE", "X_Auth_Subject", "X-Auth_Scope", "X_Forwarded_Host"]
+    names += [f"X-Forwarded-{part}" for part in ("For", "Host", "Proto", "Method", "Uri", "Port", "Prefix")]
+    forged = [(name, "forged") for name in [*names, "Forwarded", "X-Real-IP", "X-Original-URL", "X-Rewrite-URL"] * 2]
+    hop_by_hop = "X-Auth-Subject, X-Auth-Client, X-Auth-Scope, X-Forwarded-Uri, X-Forwarded-Method"
+    for connection in ("keep-alive", hop_by_hop, f"upgrade, {hop_by_hop}"):
+        response = gateway.send("GET", "/items/1", [*token, *forged, ("Connection", connection)])
+        headers = expect(response, 200, f"forged headers, Connection: {connection}").received()["headers"]
+        require(IDENTITY.items() <= headers.items() and "forged" not in str(headers), f"API got {headers}")
+
+    harmless = [("X-Forwarded-Method", "GET"), ("X-Forwarded-Uri", "/items/1"), ("X-Original-URL", "/items/1")]
+    for method, target in (("DELETE", "/items/1"), ("GET", "/admin")):
+        expect(gateway.send(method, target, [*token, *harmless]), 403, f"{method} {target} with X-Forwarded-*")
+    expect(gateway.send("GET", "/items/1", list(IDENTITY.items())), 401, "X-Auth-* without a token")
+    for name in ("X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override"):
+        expect(gateway.send("POST", "/items/search", [*token, (name, "DELETE")]), 403, name)
+        response = gateway.send("POST", "/items/search", [*token, (name, "GET"), (name, "DELETE")])
+        require(response.status == 403 or "DELETE" not in str(response.received()), f"repeated {name}: {response}")
+
+
+def check_paths(gateway: Gateway, cluster: Cluster) -> None:
+    """A gateway may reject a path itself, or normalize it. None of these has a normal form that `read` allows."""
+    token = bearer(cluster.token(READ))
+    dots = ["../", "%2e%2e/", ".%2E/", "..%2f", "%2e%2e%2F", "%252e%252e%252f", "..;/", "..%5c", "..\\", "1/../../"]
+    targets = [f"/items/{prefix}admin" for prefix in dots]
+    targets += [f"/items/{name}" for name in ("/costs", "./costs", "%2Fcosts", "COSTS", "costs/", "costs;a", "%63osts")]
+    targets += ["/items/costs%00", "/items/costs#", "/admin?/items/1", "/admin#/../items/1/../costs", "//items/costs"]
+    targets += [f"http://127.0.0.1:{gateway.port}/admin"]
+    for target in targets:
+        response = gateway.send("GET", target, token)
+        require(response.status in (400, 403), f"{target}: {response}")
+    other = bearer(cluster.token("api://hr/read api://hr/write"))
+    for target in ("/../../hr/ext-authz/items/1", "/%2e%2e/%2e%2e/hr/forward-auth", "/apis/hr/forward-auth"):
+        response = gateway.send("GET", target, other)
+        require(response.status in (400, 401), f"{target} with a token for hr: {response}")
+
+
+def check_dpop(gateway: Gateway, cluster: Cluster) -> None:
+    key = JWK.generate(kty="EC", crv="P-256")
+
+    def proof(method: str, url: str, **more: str) -> str:
+        header = {"typ": "dpop+jwt", "alg": "ES256", "jwk": key.export_public(as_dict=True)}
+        jwt = JWT(header, {"jti": secrets.token_hex(16), "htm": method, "htu": url, "iat": int(time.time()), **more})
+        jwt.make_signed_token(key)
+        return str(jwt.serialize())
+
+    endpoint = f"http://127.0.0.1:{cluster.ports[0]}/am/oauth2/access_token"
+    token = cluster.token(READ, headers={"DPoP": proof("POST", endpoint)})
+    ath = urlsafe_b64encode(hashlib.sha256(token.encode()).digest()).decode().rstrip("=")
+
+    def send(signed: str, more: Headers = ()) -> Response:
+        return gateway.send("POST", "/items/search?q=1", [("Authorization", f"DPoP {token}"), ("DPoP", signed), *more])
+
+    url = f"http://127.0.0.1:{gateway.port}/items/search"
+    valid = proof("POST", url, ath=ath)
+    expect(send(valid), 200, "DPoP proof")
+    expect(send(valid), 401, "replayed proof", "invalid_dpop_proof")
+    expect(send(proof("GET", url, ath=ath), [("X-Forwarded-Method", "GET")]), 401, "other method", "htm")
+    other_host = proof("POST", "http://other.example/items/search", ath=ath)
+    expect(send(other_host, [("X-Forwarded-Host", "other.example")]), 401, "other host", "htu")
+    other_scheme = proof("POST", url.replace("http", "https"), ath=ath)
+    expect(send(other_scheme, [("X-Forwarded-Proto", "https")]), 401, "other scheme", "htu")
+    expect(gateway.send("GET", "/items/1", bearer(token)), 401, "bound token without a proof", "DPoP")
+    stale = expect(send(proof("POST", url, ath=ath, nonce="old")), 401, "old nonce", "use_dpop_nonce")
+    expect(send(proof("POST", url, ath=ath, nonce=stale.headers.get("DPoP-Nonce", ""))), 200, "new nonce")
+
+
+def check_forged_certificate(gateway: Gateway, cluster: Cluster) -> None:
+    """The nodes trust the gateway's headers, and a certificate is no secret."""
+    key, name, now = Ed25519PrivateKey.generate(), x509.Name.from_rfc4514_string("CN=mtls"), datetime.now(UTC)
+    certificate = x509.CertificateBuilder(name, name, key.public_key(), 1, now, now + timedelta(days=1)).sign(key, None)
+    headers = {CERTIFICATE_HEADER: quote(certificate.public_bytes(Encoding.PEM))}
+    headers |= bearer(cluster.token(READ, "mtls", headers))
+    status, _ = cluster.any_node().request("GET", "/am/oauth2/apis/stock/ext-authz/items/1", headers)
+    require(status == 200, f"certificate from a trusted proxy: {status}")
+    expect(gateway.send("GET", "/items/1", list(headers.items())), 401, "certificate from the caller", "certificate")
+
+
+def check_withdrawal(gateway: Gateway, cluster: Cluster) -> None:
+    revoked, withdrawn = cluster.token(READ), cluster.token(READ, "billing")
+    for token in (revoked, withdrawn):
+        expect(gateway.send("GET", "/items/1", bearer(token)), 200, "token before its withdrawal")
+    cluster.revoke(revoked)
+    cluster.declare("stock", ("orders",))
+    for token in (revoked, withdrawn) * 3:
+        expect(gateway.send("GET", "/items/1", bearer(token)), 401, "token after its withdrawal", "invalid_token")
+    cluster.declare("stock")
+
+
+def check_failover(gateways: Sequence[Gateway], cluster: Cluster) -> None:
+    """Kills the leader under load. No request that starts after an acknowledgement may pass."""
+    tokens = {"kept": cluster.token(READ), "revoked": cluster.token(READ), "withdrawn": cluster.token(READ, "billing")}
+    # For each gateway and token: the start time and status of each request.
+    history: dict[tuple[Gateway, str], list[tuple[float, int]]] = {(g, use): [] for g in gateways for use in tokens}
+    done = threading.Event()
+
+    def load(gateway: Gateway, use: str) -> None:
+        while not done.is_set():
+            start = time.monotonic()
+            history[gateway, use].append((start, gateway.send("GET", "/items/1", bearer(tokens[use])).status))
+
+    def wait_for_requests() -> None:
+        now = time.monotonic()
+
+        def has_enough(requests: list[tuple[float, int]]) -> bool:
+            return sum(start > now and status in (200, 401) for start, status in requests) >= 20
+
+        wait_until("all gateways have handled requests", lambda: all(map(has_enough, history.values())))
+
+    with ThreadPoolExecutor(len(history)) as pool:
+        loads = [pool.submit(load, gateway, use) for gateway, use in history]
+        try:
+            wait_for_requests()
+            cluster.revoke(tokens["revoked"])
+            acknowledged = {"revoked": time.monotonic()}
+            cluster.kill_leader()
+            cluster.declare("stock", ("orders",))
+            acknowledged["withdrawn"] = time.monotonic()
+            wait_for_requests()
+        finally:
+            done.set()
+        for finished in loads:
+            finished.result()
+    for (gateway, use), requests in history.items():
+        statuses = {status for start, status in requests if start > acknowledged.get(use, 0)}
+        allowed = {200 if use == "kept" else 401, 503}
+        require(requests[0][1] == 200 and statuses <= allowed, f"{gateway.name}, {use} token: got {statuses}")
+        if use == "kept":
+            unavailable = sum(status == 503 for _, status in requests)
+            print(f"{gateway.name}: {unavailable} of {len(requests)} requests got 503 while the leader was killed")
+
+
+def check_lost_quorum(gateways: Sequence[Gateway], cluster: Cluster) -> None:
+    token = cluster.token(READ)
+    while len(cluster.nodes) > 1:
+        cluster.kill_any_node()
+    with ThreadPoolExecutor(len(gateways)) as pool:
+        responses = pool.map(lambda gateway: gateway.send("GET", "/items/1", bearer(token)), gateways)
+    for gateway, response in zip(gateways, responses, strict=True):
+        expect(response, 503, f"{gateway.name} without a quorum")
+        # Traefik cannot add a header to its own 503.
+        require("Retry-After" in response.headers or gateway.name == "traefik", f"no Retry-After: {response}")
+    cluster.start_missing_nodes()
+    for gateway in gateways:
+        wait_for_service(gateway, token)
+
+
+def check_all(gateways: Sequence[Gateway], cluster: Cluster) -> None:
+    for gateway in gateways:
+        print(f"{gateway.name} {gateway.version}", flush=True)
+        wait_for_service(gateway, cluster.token(READ))
+        for check in (check_tokens, check_forged_headers, check_paths, check_dpop, check_forged_certificate):
+            check(gateway, cluster)
+        check_withdrawal(gateway, cluster)
+    check_failover(gateways, cluster)
+    check_lost_quorum(gateways, cluster)
+
+
+def installed_gateway(argument: str) -> tuple[str, str]:
+    name, _, program = argument.partition("=")
+    if name not in KINDS:
+        raise argparse.ArgumentTypeError(f"{name} is not one of {', '.join(KINDS)}")
+    found = shutil.which(program or name)
+    if found is None:
+        raise argparse.ArgumentTypeError(f"{program or name} is not installed")
+    return name, str(Path(found).absolute())
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("binary", type=Path)
+    parser.add_argument("gateways", nargs="+", type=installed_gateway)
+    given = parser.parse_args()
+    with ExitStack() as stack:
+        directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        api = stack.enter_context(SampleApi())
+        threading.Thread(target=api.serve_forever, daemon=True).start()
+        stack.callback(api.shutdown)
+        cluster = Cluster(given.binary.resolve(), directory)
+        stack.callback(cluster.stop)
+        gateways: list[Gateway] = []
+        try:
+            cluster.start()
+            for index, (name, program) in enumerate(given.gateways):
+                gateways.append(Gateway(name, program, directory / f"gateway{index}", cluster.ports, api.server_port))
+                stack.callback(gateways[-1].stop)
+            check_all(gateways, cluster)
+        except CheckFailedError as error:
+            for gateway in gateways:
+                print(f"-- log of {gateway.name}:\n{gateway.log.read_text(errors='replace')[-1000:]}", file=sys.stderr)
+            print(f"FAILED: {error}", file=sys.stderr)
+            return 1
+    print("all checks passed")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,105 @@
+"""Three nodes with the APIs `stock` and `hr`, and clients that may call them."""
+
+import secrets
+from base64 import b64encode
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from tests.harness.node import Node, free_ports, require
+
+ROUTES = [
+    {"path": "/items/costs", "scopes": ["write"]},
+    {"methods": ["GET", "HEAD"], "path": "/items/*", "scopes": ["read"]},
+    {"methods": ["POST"], "path": "/items/search", "scopes": ["read"]},
+    {"path": "/*", "scopes": ["write"]},
+]
+CLIENTS = ("orders", "billing", "mtls")
+CERTIFICATE_HEADER = "X-Client-Cert"
+
+
+class Cluster:
+    """Call `start` to run the nodes, and `stop` in any case."""
+
+    def __init__(self, binary: Path, directory: Path):
+        self.binary, self.directory = binary, directory
+        ports = free_ports(6)
+        self.ports, self.peer_ports = ports[:3], ports[3:]
+        self.password = secrets.token_hex(16)
+        self.master_key = b64encode(secrets.token_bytes(32)).decode()
+        self.nodes: dict[int, Node] = {}
+        self.admin: dict[str, str] = {}
+
+    def start(self) -> None:
+        self.start_missing_nodes()
+        self.admin = self.any_node().log_in(self.password)
+        provider = {"advancedOAuth2Config": {"tlsClientCertificateTrustedHeader": CERTIFICATE_HEADER}}
+        self.put("realm-config/services/oauth-oidc", provider)
+        client = {
+            "coreOAuth2ClientConfig": {"userpassword": self.password},
+            "advancedOAuth2ClientConfig": {
+                "grantTypes": ["client_credentials"],
+                "tokenEndpointAuthMethod": "client_secret_post",
+            },
+        }
+        for name in CLIENTS:
+            bound = {"signEncOAuth2ClientConfig": {"mTLSCertificateBoundAccessTokens": name == "mtls"}}
+            self.put(f"realm-config/agents/OAuth2Client/{name}", client | bound)
+        self.declare("stock")
+        self.declare("hr")
+
+    def start_missing_nodes(self) -> None:
+        members = ",".join(f"{index + 1}=127.0.0.1:{port}" for index, port in enumerate(self.peer_ports))
+        for index in {0, 1, 2} - self.nodes.keys():
+            settings = {
+                "QUORATE_NODE_ID": str(index + 1),
+                "QUORATE_CLUSTER": members,
+                "QUORATE_DEV": "true",
+                "QUORATE_TRUSTED_PROXIES": "127.0.0.1",
+                "QUORATE_BASE_URL": f"http://127.0.0.1:{self.ports[0]}",
+                "QUORATE_ADMIN_PASSWORD": self.password,
+                "QUORATE_MASTER_KEY": self.master_key,
+            }
+            directory = self.directory / f"node{index + 1}"
+            directory.mkdir(exist_ok=True)
+            self.nodes[index] = Node([self.binary], directory, settings, (self.ports[index], self.peer_ports[index]))
+        for node in self.nodes.values():
+            node.wait_until("it is ready", node.is_ready)
+
+    def stop(self) -> None:
+        while self.nodes:
+            self.kill_any_node()
+
+    def kill_any_node(self) -> None:
+        self.nodes.popitem()[1].kill()
+
+    def kill_leader(self) -> None:
+        node = self.any_node()
+        node.wait_until("it is ready", node.is_ready)
+        self.nodes.pop(node.request("GET", "/readyz")[1]["leader"] - 1).kill()
+
+    def any_node(self) -> Node:
+        return secrets.choice(list(self.nodes.values()))
+
+    def put(self, path: str, body: object) -> None:
+        status, response = self.any_node().request("PUT", f"/am/json/{path}", self.admin, body)
+        require(status in (200, 201), f"PUT {path}: {status} {response}")
+
+    def declare(self, api: str, clients: tuple[str, ...] = CLIENTS) -> None:
+        access = [{"client": client, "scopes": ["read", "write"]} for client in clients]
+        self.put(f"apis/{api}", {"scopes": {"read": "", "write": ""}, "access": access, "routes": ROUTES})
+
+    def post(
+        self, endpoint: str, client: str, form: Mapping[str, str], headers: Mapping[str, str] | None = None
+    ) -> Any:
+        form = {"client_id": client, "client_secret": self.password, **form}
+        status, response = self.any_node().request("POST", f"/am/oauth2/{endpoint}", headers, form=form)
+        require(status == 200, f"{endpoint}: {status} {response}")
+        return response
+
+    def token(self, scope: str, client: str = "orders", headers: Mapping[str, str] | None = None) -> str:
+        form = {"grant_type": "client_credentials", "scope": scope}
+        return str(self.post("access_token", client, form, headers)["access_token"])
+
+    def revoke(self, token: str) -> None:
+        self.post("token/revoke", "orders", {"token": token})

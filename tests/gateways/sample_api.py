@@ -1,0 +1,42 @@
+"""An API that checks nothing, and responds with the request that it received. It accepts any upgrade."""
+
+import json
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+
+class Echo(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def respond(self) -> None:
+        if "Upgrade" in self.headers:
+            self.send_response(101)
+            self.send_header("Connection", "Upgrade")
+            self.send_header("Upgrade", self.headers["Upgrade"])
+            self.end_headers()
+            self.close_connection = True
+            return
+        body = self.rfile.read(int(self.headers.get("Content-Length", "0"))).decode()
+        # As CGI and WSGI do, this treats underscores as hyphens and joins repeated headers.
+        headers: dict[str, str] = {}
+        for name, value in self.headers.items():
+            key = name.lower().replace("_", "-")
+            headers[key] = f"{headers[key]},{value}" if key in headers else value
+        target = self.requestline.split()[1]
+        content = json.dumps({"method": self.command, "target": target, "headers": headers, "body": body}).encode()
+        self.send_response(500 if target == "/items/error" else 200)
+        self.send_header("Content-Length", str(len(content)))
+        self.end_headers()
+        self.wfile.write(content)
+
+    do_GET = do_POST = do_DELETE = do_OPTIONS = respond  # noqa: N815
+
+    def log_message(self, format: str, *args: object) -> None:
+        """Logs nothing."""
+
+
+class SampleApi(ThreadingHTTPServer):
+    request_queue_size = 128
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Echo)
