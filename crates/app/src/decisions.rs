@@ -401,25 +401,27 @@ impl Question<'_> {
     /// # Errors
     /// Same as [`decide`](Self::decide).
     pub async fn explain(&self, resources: &[String]) -> Result<Vec<Explanation>, NoDecision> {
-        self.explained(resources, Transactions::DryRun).await
+        self.explained(resources, Transactions::DryRun, explain::MAX_SHOWN).await
     }
 
-    /// Explains what [`decide_for_token`](Self::decide_for_token) would decide.
+    /// Explains what [`decide_for_token`](Self::decide_for_token) would decide, with at most `shown` policies for
+    /// each resource.
     ///
     /// # Errors
     /// Same as [`decide`](Self::decide).
-    pub async fn explain_for_token(&self, resources: &[String]) -> Result<Vec<Explanation>, NoDecision> {
-        self.explained(resources, Transactions::Unsupported).await
+    pub async fn explain_for_token(&self, resources: &[String], shown: usize) -> Result<Vec<Explanation>, NoDecision> {
+        self.explained(resources, Transactions::Unsupported, shown).await
     }
 
     async fn explained(
         &self,
         resources: &[String],
         transactions: Transactions,
+        shown: usize,
     ) -> Result<Vec<Explanation>, NoDecision> {
         let explain = |asked: &RequestServices<'_>| {
             let start = Instant::now();
-            let explanations = explain::explain(self.set, &self.request(resources, asked))?;
+            let explanations = explain::explain_showing(self.set, &self.request(resources, asked), shown)?;
             Ok((explanations, self.timed(start)))
         };
         let mut asked = RequestServices::new(self, transactions);

@@ -96,12 +96,20 @@ impl Verdict {
 /// Same as [`decide`](crate::decide::decide), where showing compared values also counts as work. Also fails for more
 /// than [`MAX_RESOURCES`] resources.
 pub fn explain(set: &PolicySetIndex, request: &Request<'_>) -> Result<Vec<Explanation>, Error> {
+    explain_showing(set, request, MAX_SHOWN)
+}
+
+/// Like [`explain`], but shows at most `most` policies for each resource.
+///
+/// # Errors
+/// Same as [`explain`].
+pub fn explain_showing(set: &PolicySetIndex, request: &Request<'_>, most: usize) -> Result<Vec<Explanation>, Error> {
     let distinct = distinct(set, request.resources)?;
     if distinct.len() > MAX_RESOURCES {
         return Err(Error::invalid_value("resources"));
     }
     let mut budget = Budget::new(request.subject, request.circumstances.environment);
-    distinct.iter().map(|(sent, resource)| explain_one(set, sent, resource, request, &mut budget)).collect()
+    distinct.iter().map(|(sent, resource)| explain_one(set, sent, resource, request, most, &mut budget)).collect()
 }
 
 fn explain_one(
@@ -109,6 +117,7 @@ fn explain_one(
     sent: &str,
     resource: &Resource,
     request: &Request<'_>,
+    most: usize,
     budget: &mut Budget<'_>,
 ) -> Result<Explanation, Error> {
     let scene = ConditionInput::new(&request.circumstances, request.subject, resource.canonical());
@@ -145,8 +154,8 @@ fn explain_one(
         .collect();
     let all = set.by_name();
     let others = all.iter().filter(|policy| !looked_at.contains_key(policy.policy.name.as_str()));
-    let others: Vec<_> = others.take(MAX_SHOWN.saturating_sub(looked_at.len())).collect();
-    let mut policies: Vec<Considered> = looked_at.into_values().take(MAX_SHOWN).collect();
+    let others: Vec<_> = others.take(most.saturating_sub(looked_at.len())).collect();
+    let mut policies: Vec<Considered> = looked_at.into_values().take(most).collect();
     // Other policies are shown as long as the budget allows.
     let shown = others.into_iter().take_while(|policy| budget.show(policy).is_ok());
     policies.extend(shown.map(|policy| passed_over(policy, resource, request)));

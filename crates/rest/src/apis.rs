@@ -180,7 +180,7 @@ impl Resource for Apis {
         let (rows, query) = (call.app.rows(call.realm, Kind::Api), query.clone());
         aside(move || {
             let items = rows.iter().filter_map(|row| Some(Current::of(&row.entry.document)?.item()));
-            query.answer(items, Names::Exact, Totals::Unpaged)
+            query.answer(items, Names::Exact, Totals::Exact)
         })
         .await?
     }

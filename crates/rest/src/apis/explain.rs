@@ -34,9 +34,7 @@ pub(super) async fn explain(call: &Call<'_>, api: &DeclaredApi, content: &Object
     let (mut allowed, mut denied, mut rows) = (Vec::new(), Vec::new(), Vec::new());
     for scope in scopes {
         // One scope at a time: listing the rules for one must not use up the work limit of the next.
-        for mut explanation in question.explain_for_token(&[api.api.qualified(scope)]).await? {
-            explanation.omitted += explanation.policies.len().saturating_sub(shown);
-            explanation.policies.truncate(shown);
+        for explanation in question.explain_for_token(&[api.api.qualified(scope)], shown).await? {
             let outcome = if explanation.decision.allows(GRANT) { &mut allowed } else { &mut denied };
             outcome.push(scope);
             rows.push(explanation.to_json());
