@@ -95,6 +95,7 @@ const RESERVED: &[&str] = &[
     "uma",
     "userinfo",
     "users",
+    "workload-issuers",
     ".well-known",
 ];
 
