@@ -1,8 +1,8 @@
 //! Record of applied objects. It decides which objects count as removed from the files, and so what `--prune` deletes.
 //!
 //! Exports describe a whole realm. Declarations describe only their own objects, so that teams can share a realm: they
-//! are recorded under their *source*, and a run considers only its own sources. An object belongs to whichever applied it
-//! last, except for a client, which several sources may declare.
+//! are recorded under their *source*, and a run considers only its own sources. An object belongs to whichever applied
+//! it last, except for a client, which several sources may declare.
 
 use crate::transfer::{Item, Kind, Realm, Shape};
 use quorate_app::state::{
@@ -76,8 +76,8 @@ impl Record {
         Self(sources.chain([(None, objects.clone())]).filter(|(_, objects)| !objects.is_empty()).collect())
     }
 
-    /// Replaces the objects of `scope`, and those of the whole realm if `is_whole`, by `items`. Returns the objects that
-    /// they no longer have, in the order of deletion.
+    /// Replaces the objects of `scope`, and those of the whole realm if `is_whole`, by `items`. Returns the objects
+    /// that they no longer have, in the order of deletion.
     pub fn replace(&mut self, realm: &Realm, items: &[Item], scope: &Scope, is_whole: bool) -> Vec<Removed> {
         let owners = scope.0.iter().map(|(_, name)| Some(name.clone())).chain(is_whole.then_some(None));
         let mut former: BTreeMap<(String, String), Vec<Owner>> = BTreeMap::new();

@@ -1,7 +1,7 @@
 //! Reads YAML into trees that keep their line numbers.
 //!
-//! Scalars stay text as written, so `no`, `007` and `1.10` are not changed. The reader of a field converts them where it
-//! expects another type. Error messages quote keys and never values, which may be secrets.
+//! Scalars stay text as written, so `no`, `007` and `1.10` are not changed. The reader of a field converts them where
+//! it expects another type. Error messages quote keys and never values, which may be secrets.
 
 use saphyr_parser::{Event, Parser, ScalarStyle, ScanError, StrInput, Tag};
 use serde_json::Value;
@@ -143,6 +143,12 @@ impl<'t> Reader<'t> {
     /// Adds advice to the errors that hand-written files have most often.
     fn explained(&self, error: &ScanError) -> InvalidYaml {
         let (line, info) = (error.marker().line(), error.info());
+        // Text that was copied from a web page may have them. The parser notices one a line later.
+        let is_pasted = |text: &str| text.contains(":\u{a0}") || text.trim_start_matches(' ').starts_with('\u{a0}');
+        let mut near = self.text.lines().zip(1..).skip(line.saturating_sub(2)).take(2);
+        if let Some((_, at)) = near.find(|(text, _)| is_pasted(text)) {
+            return InvalidYaml { line: at, problem: "replace the non-breaking spaces by plain spaces".to_owned() };
+        }
         let has_tab = |text: &str| text.trim_start_matches(' ').starts_with('\t');
         // The parser reports a tab at the beginning of the preceding value.
         let tab = self.text.lines().zip(1..).skip(line.saturating_sub(1)).find(|(text, _)| has_tab(text));
@@ -330,6 +336,7 @@ mod tests {
             ("a: !hunter2", "line 1: tags are not supported"),
             ("a:\n\tb: c", "line 2: YAML does not allow tabs as indentation"),
             ("a:\n  b: c\n\td: e", "line 3: YAML does not allow tabs as indentation"),
+            ("a:\n  b:\u{a0}c\n  d: e", "line 2: replace the non-breaking spaces"),
             ("a: &a [*a]", "line 1: an alias cannot be inside its own anchor"),
             ("a: {<<: b}", "line 1: `<<` needs a mapping"),
             ("[a]: b", "line 1: a key must be a name"),

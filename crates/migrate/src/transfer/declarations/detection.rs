@@ -1,7 +1,7 @@
 //! Tells declarations from exports, and from unrelated files in the same directory, such as those of CI or Compose.
 //!
-//! A document with a misspelled or missing top-level key is recognized by its fields, so that it gets an error instead of
-//! being skipped.
+//! A document with a misspelled or missing top-level key is recognized by its fields, so that it gets an error instead
+//! of being skipped.
 
 use super::{SECTIONS, clients};
 use crate::transfer::{Kind, amster};
