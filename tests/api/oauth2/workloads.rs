@@ -246,8 +246,10 @@ async fn it_works_at_every_endpoint_and_with_every_registered_method() {
         assert_eq!(send("introspect", &[("token", &access)], 200).await.json["active"], false);
         send("par", &[("response_type", "code"), ("redirect_uri", CALLBACK), ("scope", "read")], 201).await;
         send("device/code", &[("scope", "read")], 200).await;
+        // A user can have only a few pending requests.
+        server.alpha_user(method).await;
         let request = json!({"iss": "orders", "aud": ISSUER, "exp": server.app.views().now().unix_secs() + 300,
-            "scope": "openid read", "login_hint": "demo"});
+            "scope": "openid read", "login_hint": method});
         send("bc-authorize", &[("request", &signed(&server, Algorithm::ES256, &request))], 200).await;
     }
 }

@@ -24,6 +24,7 @@ use crate::{
     app::AppState,
     state::views::{Entry, Object, Row},
 };
+use actix_web::rt;
 use binding::Binding;
 use config::{BEARER_TOKEN, IssuerConfig, SPIFFE};
 use futures_util::future::join_all;
@@ -39,6 +40,7 @@ use std::{
     collections::{BTreeMap, HashSet},
     sync::Arc,
 };
+use tracing::Instrument;
 
 /// Maximum number of workload issuers in a realm (G8).
 pub const MAX_ISSUERS: usize = 256;
@@ -168,7 +170,11 @@ struct Candidate {
 impl Candidate {
     /// Whether one of the issuer's keys has signed the token; `None` if its keys are not available.
     async fn is_signer(&self, app: &AppState, token: &UnverifiedJwt<'_>, refetch: Refetch) -> Option<bool> {
-        let keys = self.issuer.keys.find(app, token, refetch).await?;
+        let (app, issuer) = (app.clone(), self.issuer.clone());
+        let (kid, algorithm) = (token.kid().map(str::to_owned), token.algorithm.asymmetric()?);
+        // In a task of its own: otherwise a sender could use up each allowed fetch by closing its connection.
+        let keys = async move { issuer.keys.find(&app, kid.as_deref(), algorithm, refetch).await };
+        let keys = rt::spawn(keys.in_current_span()).await.ok()??;
         Some(token.verify(&keys, &Algorithm::ASYMMETRIC).is_some())
     }
 }

@@ -5,6 +5,7 @@ use super::{
     *,
 };
 use actix_web::rt::time::sleep;
+use futures_util::FutureExt;
 use quorate_app::app::site::OwnKubernetes;
 use std::{fs, time::Duration};
 
@@ -37,6 +38,19 @@ async fn github_actions_is_found_by_discovery_and_may_rotate_its_keys() {
     sleep(Duration::from_millis(1100)).await;
     assert_eq!(client_of(&server, &old.sign(&job("main")), &[]).await, accepted("orders"));
     assert_eq!(github.requests(), [DISCOVERY, "/.well-known/jwks", "/.well-known/jwks"]);
+}
+
+#[actix_web::test]
+async fn an_aborted_request_does_not_use_up_the_fetch() {
+    let (server, authority, key) = (setup().await, Authority::new(), Key::new("one"));
+    let host = Host::start(&authority).await;
+    host.publish_keys(JWKS, key.set());
+    let fields = json!({"ca": authority.pem, "jwkStoreCacheMissCacheTime": 600_000});
+    store(&server, "k8s", issuer(&host.url, &fields)).await;
+    let claims = pod(&server, &host.url, &json!({}));
+    assert!(ask(&server, &Key::new("forged").sign(&claims), &[]).now_or_never().is_none());
+    assert_eq!(client_of(&server, &key.sign(&claims), &[]).await, accepted("orders"));
+    assert_eq!(host.requests(), [DISCOVERY, JWKS]);
 }
 
 #[actix_web::test]

@@ -18,7 +18,7 @@ use crate::{
     audit::redact::bounded,
 };
 use quorate_base::telemetry::log::LogLimiter;
-use quorate_crypto::jose::{KeySet, UnverifiedJwt};
+use quorate_crypto::{jose::KeySet, keys::Algorithm};
 use rustls::RootCertStore;
 use serde::Deserialize;
 use std::{
@@ -93,16 +93,15 @@ impl IssuerKeys {
         }
     }
 
-    /// Returns the keys; `None` if they cannot be fetched, or if they lack the token's key in spite of `refetch`.
+    /// Returns the keys; `None` if they cannot be fetched, or if they lack the key `kid` in spite of `refetch`.
     pub(super) async fn find(
         &self,
         app: &AppState,
-        token: &UnverifiedJwt<'_>,
+        kid: Option<&str>,
+        algorithm: Algorithm,
         refetch: Refetch,
     ) -> Option<Arc<KeySet>> {
-        let algorithm = token.algorithm.asymmetric()?;
-        let serves =
-            |keys: &KeySet| refetch == Refetch::IfExpired || keys.candidates(token.kid(), algorithm).next().is_some();
+        let serves = |keys: &KeySet| refetch == Refetch::IfExpired || keys.candidates(kid, algorithm).next().is_some();
         match self {
             Self::Stored(keys) => Some(keys.clone()),
             Self::AtUrl(keys) => keys.find(app, serves).await,
