@@ -33,7 +33,10 @@ http:
         authResponseHeadersRegex: (?i)^X[-_]Auth[-_]|_
     next-node:
       retry:
-        attempts: 3
+        attempts: 4
+        # Also when a node fails during a check. These two options need Traefik 3.7.
+        status: ["502-504"]
+        timeout: 5s
 
   services:
     stock:
