@@ -112,7 +112,9 @@ fn every_setting_is_listed_with_its_variable_default_and_flag() {
             if let Some(flag) = setting.flag {
                 assert!(line.contains(flag) && help.contains(&format!("{flag} ")) || setting.key == "dev", "{line}");
             }
-            assert_eq!(line.contains("secret"), setting.shape == Shape::Secret, "{line}");
+            // A default path may have the word in it.
+            let without_default = setting.default.map_or(line.to_owned(), |default| line.replace(default, ""));
+            assert_eq!(without_default.contains("secret"), setting.shape == Shape::Secret, "{line}");
         }
     }
 }
