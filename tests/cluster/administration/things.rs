@@ -520,6 +520,18 @@ pub const THINGS: &[Thing] = &[
             "resourceTypeUuid": "11111111-2222-3333-4444-555555555555", "actionValues": { "OPEN": true },
             "subject": { "type": "AuthenticatedUsers" } })
     }),
+    put(
+        "/json/realms/root/apis/stock",
+        V1,
+        "/description",
+        |n| json!({ "description": text(n), "scopes": ["read"], "resources": [format!("https://{}.example", text(n))] }),
+    ),
+    put(
+        "/json/realms/root/workload-issuers/race",
+        V1,
+        "/description",
+        |n| json!({ "description": text(n), "issuer": "https://platform.example", "clients": [] }),
+    ),
 ];
 
 /// Writable paths that need not be in the table, with the reasons.
