@@ -22,6 +22,7 @@ const HOMONYMS: &[(&str, &[&str])] = &[
             "crates/oauth2/src/oidc/id_token.rs",
             "crates/oauth2/src/tokens/draft.rs",
             "crates/oauth2/src/authorization/remote_consent.rs",
+            "crates/oauth2/src/apis/decision.rs",
             "crates/oauth2/src/scope/scope_policy.rs",
             "crates/oauth2/src/scripts.rs",
             "crates/oauth2/src/scripts/access_token.rs",
