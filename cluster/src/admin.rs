@@ -1,8 +1,8 @@
 //! Operations of an operator on a cluster, and the client for them.
 
 use crate::{
+    connection::{CallError, Connection},
     membership::ADMIN_TIMEOUT,
-    peers::{CallError, Connection},
     tls::{Security, SecurityError, Transport},
     wire::{
         self, Hello, Purpose, Request,
@@ -93,6 +93,17 @@ impl Client {
     async fn done(&self, operation: Operation) -> Result<(), AdminError> {
         match self.ask(operation).await? {
             AdminResponse::Done => Ok(()),
+            _ => Err(AdminError::Unknown),
+        }
+    }
+
+    /// Returns the round trip from the node to each member that responds.
+    ///
+    /// # Errors
+    /// See [`AdminError`]. Releases before 0.4 close the connection.
+    pub async fn round_trips(&self) -> Result<std::collections::BTreeMap<u64, Duration>, AdminError> {
+        match self.ask(Operation::RoundTrips).await? {
+            AdminResponse::RoundTrips(round_trips) => Ok(round_trips),
             _ => Err(AdminError::Unknown),
         }
     }

@@ -131,6 +131,14 @@ pub enum BackupError {
     /// The directory is not a node's data directory, or the node never had data.
     #[error("{0} contains no node data")]
     NoData(PathBuf),
+    /// The entries to leave out are already part of the snapshot.
+    #[error("cannot stop at entry {up_to}: the snapshot includes entries up to {snapshot}. Restore an earlier backup")]
+    InSnapshot {
+        /// Index of the last entry to restore.
+        up_to: u64,
+        /// Index of the last entry in the snapshot.
+        snapshot: u64,
+    },
     /// A node cannot start with the restored data.
     #[error("a node cannot start with the restored data")]
     Unusable(#[source] io::Error),
@@ -318,6 +326,19 @@ pub struct NewCluster {
 /// # Errors
 /// See [`BackupError`].
 pub async fn restore(source: &Path, data_dir: &Path, new: NewCluster) -> Result<Summary, BackupError> {
+    restore_up_to(source, data_dir, new, u64::MAX).await
+}
+
+/// As [`restore`], without the log entries after the index `up_to`. This gets past an entry that cannot be applied.
+///
+/// # Errors
+/// See [`BackupError`].
+pub async fn restore_up_to(
+    source: &Path,
+    data_dir: &Path,
+    new: NewCluster,
+    up_to: u64,
+) -> Result<Summary, BackupError> {
     let from_node = source.is_dir();
     if from_node && !source.join("LOCK").exists() {
         return Err(BackupError::NoData(source.into()));
@@ -346,7 +367,7 @@ pub async fn restore(source: &Path, data_dir: &Path, new: NewCluster) -> Result<
     }
     fs::DirBuilder::new().recursive(true).mode(0o700).create(&aside).map_err(failed(&aside))?;
     let restored = async {
-        let summary = fill(source, from_node, &aside, new).await?;
+        let summary = fill(source, from_node, &aside, new, up_to).await?;
         check_store(&aside).await.map_err(BackupError::Unusable)?;
         put_in_place(&aside, data_dir).map_err(failed(data_dir))?;
         Ok::<_, BackupError>(taken.unwrap_or(summary))
@@ -381,7 +402,7 @@ fn put_in_place(aside: &Path, data_dir: &Path) -> io::Result<()> {
 }
 
 /// Writes the data of the new cluster to the empty directory `dir`.
-async fn fill(source: &Path, from_node: bool, dir: &Path, new: NewCluster) -> Result<Summary, BackupError> {
+async fn fill(source: &Path, from_node: bool, dir: &Path, new: NewCluster, up_to: u64) -> Result<Summary, BackupError> {
     let broken = failed(dir);
     let actors = Arc::new(PlainActors::default());
     let opened = store::open(dir, actors.clone()).await.map_err(&broken)?;
@@ -392,7 +413,7 @@ async fn fill(source: &Path, from_node: bool, dir: &Path, new: NewCluster) -> Re
     let (cluster, last) = if from_node {
         let broken = failed(source);
         let mut old = store::open(source, Arc::new(PlainActors::default())).await.map_err(&broken)?;
-        let replayed = replay(&mut old, &mut machine).await.map_err(&broken);
+        let replayed = replay(&mut old, &mut machine, up_to).await.map_err(&broken);
         let (cluster, released) = (old.identity.cluster().map(ClusterId), old.released);
         drop((old.log, old.machine, old.snapshots, old.identity));
         let closed = timeout(CLOSE, released.wait()).await;
@@ -419,6 +440,9 @@ async fn fill(source: &Path, from_node: bool, dir: &Path, new: NewCluster) -> Re
         machine.install_snapshot(&meta, complete.snapshot).await.map_err(&broken)?;
         (input.header.cluster, meta.last_log_id.ok_or_else(|| input.damaged("it contains no log entries"))?)
     };
+    if last.index > up_to {
+        return Err(BackupError::InSnapshot { up_to, snapshot: last.index });
+    }
     let at = applied.borrow().at;
 
     // The next entry makes the node the only member.
@@ -440,8 +464,13 @@ async fn fill(source: &Path, from_node: bool, dir: &Path, new: NewCluster) -> Re
     Ok(Summary { cluster, index: last.index, at, parts: sum.parts, bytes: sum.bytes })
 }
 
-/// Applies the snapshot and the whole log of another node to `machine`. Returns the last entry, if there is one.
-async fn replay(old: &mut Opened<PlainActors>, machine: &mut Machine<PlainActors>) -> io::Result<Option<LogId>> {
+/// Applies the snapshot of another node to `machine`, and its log up to the index `up_to`. Returns the last entry, if
+/// there is one.
+async fn replay(
+    old: &mut Opened<PlainActors>,
+    machine: &mut Machine<PlainActors>,
+    up_to: u64,
+) -> io::Result<Option<LogId>> {
     let mut last = None;
     if let Some(Snapshot { meta, snapshot }) = old.snapshots.current() {
         machine.install_snapshot(&meta, snapshot).await?;
@@ -450,7 +479,8 @@ async fn replay(old: &mut Opened<PlainActors>, machine: &mut Machine<PlainActors
     let mut reader = old.log.get_log_reader().await;
     loop {
         let from = last.map_or(0, |last| last.index + 1);
-        let entries = reader.limited_get_log_entries(from, u64::MAX).await?;
+        let mut entries = reader.limited_get_log_entries(from, u64::MAX).await?;
+        entries.retain(|entry| entry.log_id.index <= up_to);
         let Some(end) = entries.last().map(|entry| entry.log_id) else { return Ok(last) };
         // The new cluster does not keep the old members.
         let entries = entries.into_iter().map(|entry| match entry.payload {

@@ -212,7 +212,7 @@ impl<A: ActorSet> Shared<A> {
     }
 
     /// Gives up leadership because this node's clock is wrong, unless no other node can lead.
-    async fn step_down(&self, right: &[u64]) {
+    async fn defer_to_others(&self, right: &[u64]) {
         if self.leads() {
             for &id in right {
                 match self.transfer(Some(id)).await {
@@ -229,7 +229,7 @@ impl<A: ActorSet> Shared<A> {
             }
         }
         let led = timeout(LEADERLESS, self.read_barrier()).await.is_ok_and(|passed| passed.is_ok());
-        self.raft.runtime_config().elect(!led);
+        self.elections.defers_to_others.store(led, Ordering::Relaxed);
     }
 
     /// Logs changes since the last comparison.
@@ -362,9 +362,9 @@ async fn compare<A: ActorSet>(shared: &Shared<A>) {
         shared.log_changes(former, comparison);
         let pressing = comparison.is_wrong() || comparison == Comparison::Undecided;
         if comparison.is_wrong() {
-            shared.step_down(&right).await;
+            shared.defer_to_others(&right).await;
         } else if former.is_some_and(Comparison::is_wrong) {
-            shared.raft.runtime_config().elect(true);
+            shared.elections.defers_to_others.store(false, Ordering::Relaxed);
         }
         due = Instant::now() + if pressing { URGENT } else { ROUTINE };
     }

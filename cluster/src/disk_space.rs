@@ -42,7 +42,7 @@ impl Space {
         self.free < self.needed
     }
 
-    fn is_nearly_short(self) -> bool {
+    pub(crate) fn is_nearly_short(self) -> bool {
         self.free / 2 < self.needed
     }
 }

@@ -10,7 +10,6 @@
 //! process, a lost host, a cut cable), the normal election timeout applies.
 
 use crate::{shared::Shared, wire::health::Role};
-use openraft::async_runtime::watch::WatchReceiver;
 use quorate_raft::ActorSet;
 use std::{io, sync::Arc, time::Duration};
 use tokio::{sync::mpsc, time::sleep};
@@ -33,7 +32,7 @@ const HEAD_START: Duration = Duration::from_millis(15);
 pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, mut departed: mpsc::Receiver<u64>) {
     while let Some(peer) = departed.recv().await {
         if *shared.leader.borrow() == Some(peer) && shared.is_gone(peer).await {
-            shared.campaign(peer).await;
+            shared.succeed(peer).await;
         }
     }
 }
@@ -53,14 +52,13 @@ impl<A: ActorSet> Shared<A> {
     }
 
     /// Stands for election, unless another node is faster.
-    async fn campaign(&self, dead: u64) {
+    async fn succeed(&self, dead: u64) {
         let me = self.settings.node_id;
         tracing::warn!(node = me, leader = dead, "the leader is down; starting fast failover");
+        let Some(vote) = self.followed().filter(|vote| vote.leader_id.node_id == dead) else { return };
+        self.elections.record_ended(vote);
         if self.clocks.are_wrong() {
             return; // other nodes are preferred, see `clocks`
-        }
-        if self.release_from(dead).await.is_none() {
-            return;
         }
         let members = self.members();
         let voters = members.iter().filter(|member| member.role == Role::Voter && member.id != dead);
@@ -68,24 +66,14 @@ impl<A: ActorSet> Shared<A> {
         let mut leader = self.leader.clone();
         sleep(HEAD_START * u32::try_from(rank).unwrap_or(u32::MAX)).await;
         for _ in 0..CALLS {
-            if *leader.borrow_and_update() != Some(dead) || self.raft.trigger().elect(true).await.is_err() {
+            if *leader.borrow_and_update() != Some(dead) || self.followed() != Some(vote) {
                 return;
             }
+            self.campaign().await;
             tokio::select! {
-                () = sleep(BETWEEN_CALLS) => {}
+                () = sleep(BETWEEN_CALLS + self.allowance() / 2) => {}
                 _ = leader.changed() => {}
             }
         }
-    }
-
-    /// Ends this node's lease to the leader `dead`. Raft does the same on a follower when a leader transfers leadership
-    /// to another node. The vote names the leader that is meant, so a newer one is not affected.
-    async fn release_from(&self, dead: u64) -> Option<()> {
-        let vote = self.raft.metrics().borrow_watched().vote;
-        if vote.leader_id.node_id != dead || !vote.committed {
-            return None;
-        }
-        let release = crate::types::TransferRequest::new(vote, dead, None);
-        self.raft.handle_transfer_leader(release).await.ok()?.ok()
     }
 }

@@ -1,12 +1,14 @@
 //! Health of this node.
 //!
 //! *Live* means that a restart would not help: the raft core runs and the store has not failed. *Ready* means that a
-//! request sent to this node will probably succeed: the node has caught up, and it has recently heard from a leader, or
-//! as leader from a quorum. "Recently" means within the longest election timeout. This is computed for each health
-//! check from the time of the last contact. So a node that was suspended is not ready when it resumes.
+//! request sent to this node will probably succeed: it has heard from a leader within the lease, or as leader from a
+//! quorum, and its own probe has passed recently. Both are computed for each health check from timestamps, so a node
+//! that was suspended is not ready when it resumes.
 
 use crate::{
+    elections::NO_CANDIDATE,
     shared::Shared,
+    sync::lock,
     types::Metrics,
     wire::health::{Health, Member, Reason, Role},
 };
@@ -14,8 +16,8 @@ use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
 use quorate_raft::ActorSet;
 use std::{
     sync::{
-        Arc,
-        atomic::{AtomicBool, AtomicU64, Ordering},
+        Arc, Mutex,
+        atomic::{AtomicBool, Ordering},
     },
     time::Duration,
 };
@@ -24,41 +26,19 @@ use tokio::{sync::watch, time::Instant};
 /// How often [`Node::watch_health`](crate::Node::watch_health) checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
+/// Pause between two probes, and the time for which a successful one counts.
+const PROBE_PAUSE: Duration = Duration::from_millis(500);
+const PROBE_VALIDITY: Duration = Duration::from_secs(3);
+
 /// Events since the start of the node that its health depends on.
+#[derive(Default)]
 pub(crate) struct HealthState {
-    began: Instant,
-    /// Time of the last contact with a leader, in milliseconds since `began`, plus one. 0 means never.
-    heard: AtomicU64,
-    recovered: AtomicBool,
+    /// Time of the last successful probe.
+    probed: Mutex<Option<Instant>>,
     leaving: AtomicBool,
-    fresh: Duration,
 }
 
 impl HealthState {
-    /// Creates the initial state. A contact with a leader counts as recent for the duration `fresh`.
-    pub fn new(fresh: Duration) -> Self {
-        let (heard, recovered, leaving) = (AtomicU64::new(0), AtomicBool::new(false), AtomicBool::new(false));
-        Self { began: Instant::now(), heard, recovered, leaving, fresh }
-    }
-
-    /// Records a contact with a leader.
-    pub fn record_contact(&self) {
-        let now = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX - 1);
-        self.heard.store(now + 1, Ordering::Relaxed);
-    }
-
-    fn heard_lately(&self) -> bool {
-        match self.heard.load(Ordering::Relaxed) {
-            0 => false,
-            at => self.began.elapsed().saturating_sub(Duration::from_millis(at - 1)) < self.fresh,
-        }
-    }
-
-    /// Records that the node has caught up.
-    pub fn recover(&self) {
-        self.recovered.store(true, Ordering::Relaxed);
-    }
-
     /// Records that the node is shutting down. Returns whether this is the first call.
     pub fn leave(&self) -> bool {
         !self.leaving.swap(true, Ordering::Relaxed)
@@ -110,14 +90,34 @@ impl<A: ActorSet> Shared<A> {
         }
         if metrics.state == ServerState::Leader {
             let alone = metrics.membership_config.membership().voter_ids().eq([self.settings.node_id]);
-            let heard = metrics.last_quorum_acked.as_ref().is_some_and(|at| at.elapsed() < self.health_state.fresh);
+            let heard =
+                metrics.last_quorum_acked.as_ref().is_some_and(|at| at.elapsed() < self.lease() + self.allowance());
             if !alone && !heard {
                 return Some(Reason::NoQuorum);
             }
-        } else if metrics.current_leader.is_none() || !self.health_state.heard_lately() {
+        } else if metrics.current_term > 0 && metrics.vote.leader_id.node_id == NO_CANDIDATE {
+            return Some(Reason::NoQuorum); // it has stepped down
+        } else if metrics.current_leader.is_none() || !self.hears_leader() {
             return Some(Reason::NoLeader);
         }
-        (!self.health_state.recovered.load(Ordering::Relaxed)).then_some(Reason::Starting)
+        let validity = PROBE_VALIDITY + self.allowance();
+        match *lock(&self.health_state.probed) {
+            Some(at) if at.elapsed() < validity => None,
+            Some(_) if metrics.cluster_committed <= metrics.last_applied => Some(Reason::NoQuorum),
+            Some(_) | None => Some(Reason::Starting),
+        }
+    }
+
+    /// Whether a read passes, and proposals can be sent to the leader.
+    async fn can_serve(&self) -> bool {
+        if self.read_barrier().await.is_err() {
+            return false;
+        }
+        let leader = self.leader.borrow().filter(|leader| *leader != self.settings.node_id);
+        match leader.and_then(|leader| self.peers.get(leader)) {
+            Some(leader) => leader.proposals.connection().await.is_ok(),
+            None => true,
+        }
     }
 }
 
@@ -203,13 +203,14 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, health: watch::Send
     }
 }
 
-/// Waits until everything that was acknowledged before this node started is applied on this node.
-pub(crate) async fn recover<A: ActorSet>(shared: Arc<Shared<A>>) {
-    while shared.read_barrier().await.is_err() {
-        if shared.stop.is_cancelled() {
-            return;
+/// Checks continually that this node can serve requests. Hearing the leader does not show that: the leader may have no
+/// quorum, a firewall may block the other direction, or this node may be far behind.
+pub(crate) async fn probe<A: ActorSet>(shared: Arc<Shared<A>>) {
+    loop {
+        let has_passed = shared.can_serve().await;
+        if has_passed && lock(&shared.health_state.probed).replace(Instant::now()).is_none() {
+            tracing::info!(node = shared.settings.node_id, "caught up with the leader");
         }
+        tokio::time::sleep(if has_passed { PROBE_PAUSE } else { POLL_INTERVAL }).await;
     }
-    shared.health_state.recover();
-    tracing::info!(node = shared.settings.node_id, "caught up with the leader");
 }

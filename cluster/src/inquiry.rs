@@ -2,8 +2,8 @@
 //! Questions and responses are opaque here.
 
 use crate::{
+    connection::Connection,
     disk_space::Space,
-    peers::Connection,
     shared::{Node, Shared},
     wire::{Blob, Hello, PeerResponse, Purpose, Request, health::Member},
 };

@@ -1,11 +1,14 @@
 //! Communication between nodes: transport, proposals, reads, membership, health. This crate knows nothing of HTTP or
 //! OAuth, and leaves every decision that must be replicated to the log.
 //!
-//! Read `wire` (messages), `tls` (who may connect), `peers` (connections to other nodes), `network` and `server`
-//! (client and server side of raft messages), `propose` (how a proposal gets into the log), `read` (linearizable
-//! reads), `clocks`, `disk_space`, `membership`, `health`, `followers`, `fast_failover`, `volumes` (lost data
-//! directories), `restart` (old copies of them), `divergence` and `digests` (replicas that differ), `auto_membership`,
-//! `status`, `maintenance`, `admin`, `backup` and `upgrade` (for operators), and [`start`], which connects them.
+//! | topic            | modules, which [`start`] connects                                                      |
+//! |------------------|----------------------------------------------------------------------------------------|
+//! | transport        | `wire` (messages), `tls`, `tcp`, `connection`, `peers` (links to other nodes)          |
+//! | Raft messages    | `network` (client side), `server`                                                      |
+//! | writes and reads | `propose`, `write`, `read`                                                             |
+//! | leadership       | `elections`, `latency`, `fast_failover`, `preferred_leader`                            |
+//! | faults           | `health`, `clocks`, `disk_space`, `volumes`, `restart`, `divergence`, `digests`        |
+//! | operation        | `membership`, `auto_membership`, `status`, `maintenance`, `admin`, `backup`, `upgrade` |
 //!
 //! | id  | invariant                                                          | held by                               |
 //! |-----|--------------------------------------------------------------------|---------------------------------------|
@@ -23,17 +26,21 @@ pub mod admin;
 pub mod auto_membership;
 pub mod backup;
 mod clocks;
+mod connection;
 mod digests;
 mod disk_space;
 mod divergence;
+mod elections;
 mod fast_failover;
 mod followers;
 pub mod health;
 mod inquiry;
+mod latency;
 mod maintenance;
 mod membership;
 mod network;
 mod peers;
+mod preferred_leader;
 pub mod propose;
 pub mod read;
 mod restart;
@@ -43,6 +50,7 @@ mod shared;
 mod socket;
 pub mod status;
 mod sync;
+mod tcp;
 pub mod tls;
 pub mod types;
 mod upgrade;
@@ -69,15 +77,16 @@ use crate::{
     network::Network,
     peers::{Caller, Peers},
     propose::Admission,
+    server::Listener,
     shared::{Shared, Store},
     sync::lock,
-    tls::Transport,
+    tls::{SimulatedNetwork, Transport},
     types::Raft,
 };
 use openraft::{SnapshotPolicy, async_runtime::watch::WatchReceiver};
 use quorate_raft::{
     ActorSet, Command, Outcome, Proposal, Timestamp,
-    store::{self, Opened},
+    store::{self, Disks, Opened},
     time::ClockEstimate,
     vote_check::VoteCheck,
 };
@@ -89,7 +98,7 @@ use std::{
     time::Duration,
 };
 use tokio::{
-    sync::{mpsc, watch},
+    sync::{Semaphore, mpsc, watch},
     task::JoinSet,
     time::timeout,
 };
@@ -138,9 +147,37 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
     let listener = transport.listen(addr).await?.map_err(listening)?;
     let peer_addr = listener.local_addr().map_err(listening)?;
 
-    let id = settings.node_id;
     volumes::protect(&settings.data_dir).map_err(StartError::Store)?;
     let opened = store::open(&settings.data_dir, actors.clone()).await.map_err(StartError::Store)?;
+    run(settings, actors, opened, transport, Listener::Tcp(listener), peer_addr).await
+}
+
+/// As [`start`], on a simulated network and simulated disks. Everything else is the code that production runs.
+///
+/// # Errors
+/// See [`StartError`].
+pub async fn start_simulated<A: ActorSet>(
+    settings: Settings,
+    actors: Arc<A>,
+    network: Arc<dyn SimulatedNetwork>,
+    disks: Disks,
+) -> Result<Node<A>, StartError> {
+    settings.check()?;
+    let opened = store::open_on(disks, actors.clone()).await.map_err(StartError::Store)?;
+    let (transport, peer_addr) = (Transport::Simulated(network.clone()), settings.listen);
+    run(settings, actors, opened, transport, Listener::Simulated(network), peer_addr).await
+}
+
+/// Starts Raft and the background tasks on an open store.
+async fn run<A: ActorSet>(
+    settings: Settings,
+    actors: Arc<A>,
+    opened: Opened<A>,
+    transport: Transport,
+    listener: Listener,
+    peer_addr: SocketAddr,
+) -> Result<Node<A>, StartError> {
+    let id = settings.node_id;
     let Opened { mut log, machine, snapshots, identity, mut fatal, applied, growth, progress, released } = opened;
     identity.claim_node(id).await.map_err(StartError::Store)?;
     let cluster = match (identity.cluster(), &settings.bootstrap) {
@@ -169,7 +206,6 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
         vote_check: vote_check.clone(),
         restart: restart.clone(),
         saved: saved.clone(),
-        append_timeout: settings.timing.election_max,
     };
     let config = Arc::new(config(&settings).validate().map_err(|e| StartError::Raft(e.to_string()))?);
     let raft = Raft::<A>::new(id, config, network, log, machine).await.map_err(|e| StartError::Raft(e.to_string()))?;
@@ -181,7 +217,11 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
     let (failed_is, failed) = watch::channel(None);
     let (departed, departures) = mpsc::channel(fast_failover::DEPARTURES);
     let shared = Arc::new(Shared {
-        health_state: HealthState::new(settings.timing.election_max),
+        health_state: HealthState::default(),
+        elections: elections::Elections::new(!restart.began_empty()),
+        latency: latency::Latency::default(),
+        log_writes: progress,
+        connections: Arc::new(Semaphore::new(settings.limits.connections)),
         settings,
         peer_addr,
         raft,
@@ -212,7 +252,7 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
         released: tokio::sync::Mutex::new(Some(released)),
     });
 
-    shared.stay_excluded();
+    shared.log_exclusion();
     let mut tasks = Tasks { stop: shared.stop.clone(), set: JoinSet::new() };
     tasks.forever(server::run(shared.clone(), listener));
     if matches!(shared.settings.security, Security::Closed) {
@@ -221,6 +261,11 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
     tasks.forever(read::run(shared.clone()));
     tasks.forever(propose::run(shared.clone(), proposed));
     tasks.forever(write::run(shared.clone(), submitted));
+    tasks.once(elections::run(shared.clone()));
+    tasks.forever(latency::run(shared.clone()));
+    if shared.settings.preferred_leaders.contains(&id) {
+        tasks.forever(preferred_leader::run(shared.clone()));
+    }
     tasks.forever(fast_failover::run(shared.clone(), departures));
     tasks.forever(maintenance::tick(shared.clone()));
     tasks.forever(maintenance::snapshot(shared.clone()));
@@ -231,7 +276,7 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
     tasks.forever(digests::compare(shared.clone()));
     tasks.forever(clocks::run(shared.clone()));
     tasks.forever(disk_space::run(shared.clone()));
-    tasks.forever(maintenance::watch_disk(shared.clone(), progress));
+    tasks.forever(maintenance::watch_disk(shared.clone()));
     tasks.forever(health::run(shared.clone(), health_is));
     tasks.once(maintenance::observe(shared.clone(), leader_is));
     tasks.forever(volumes::monitor_members(shared.clone()));
@@ -246,7 +291,7 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
     tasks.once(maintenance::record_committed(shared.clone()));
     tasks.once(volumes::bootstrap(shared.clone()));
     tasks.once(membership::announce(shared.clone()));
-    tasks.once(health::recover(shared.clone()));
+    tasks.forever(health::probe(shared.clone()));
     let (mut core, stop) = (shared.raft.server_metrics(), shared.stop.clone());
     let raft = shared.raft.metrics();
     let core_ended = move || {
@@ -317,12 +362,15 @@ impl Tasks {
 
 /// Returns openraft's settings. The defaults are right, or unused, for everything that is not set here.
 fn config(settings: &Settings) -> openraft::Config {
-    let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
+    let timeout = u64::try_from(settings.timing.request_timeout().as_millis()).unwrap_or(u64::MAX - 2);
     openraft::Config {
         cluster_name: "quorate".into(),
-        heartbeat_interval: millis(settings.timing.heartbeat),
-        election_timeout_min: millis(settings.timing.election_min),
-        election_timeout_max: millis(settings.timing.election_max),
+        // `elections` has the timers. The three values are then only the timeouts of heartbeats and of votes, and the
+        // longest silence during which a leader accepts writes. openraft requires them to ascend.
+        enable_tick: false,
+        heartbeat_interval: timeout,
+        election_timeout_min: timeout + 1,
+        election_timeout_max: timeout + 2,
         // `maintenance` takes snapshots, depending on the size of the log.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: settings.limits.keep_entries,
@@ -345,6 +393,11 @@ impl<A: ActorSet> Node<A> {
     /// Returns the address that the peer port is bound to.
     pub fn peer_addr(&self) -> SocketAddr {
         self.0.peer_addr
+    }
+
+    /// Returns the number of open connections on the peer port.
+    pub fn peer_connections(&self) -> usize {
+        self.0.settings.limits.connections - self.0.connections.available_permits()
     }
 
     /// Returns the actors of the live state.

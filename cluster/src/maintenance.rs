@@ -2,7 +2,7 @@
 
 use crate::{shared::Shared, types::LogId};
 use openraft::async_runtime::watch::WatchReceiver;
-use quorate_raft::{ActorSet, Command, store::Progress};
+use quorate_raft::{ActorSet, Command};
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
@@ -25,6 +25,9 @@ const KEPT: u64 = 64 << 20;
 /// (`HANGS`). A disk that hangs reports no error, and neither does a store thread that has ended.
 const SLOW: Duration = Duration::from_secs(2);
 const HANGS: Duration = Duration::from_secs(20);
+
+/// Interval at which the log's writer is checked. Shorter writes are not measured.
+const SAMPLE: Duration = Duration::from_millis(50);
 
 /// Shortest interval between two writes of the committed position.
 const RECORD: Duration = Duration::from_millis(10);
@@ -88,8 +91,8 @@ pub(crate) async fn record_committed<A: ActorSet>(shared: Arc<Shared<A>>) {
 }
 
 /// Monitors the log's writer. A node with a slow disk must not be leader, and one with a hanging disk must stop.
-pub(crate) async fn watch_disk<A: ActorSet>(shared: Arc<Shared<A>>, progress: Progress) {
-    let mut ticker = interval(TICK);
+pub(crate) async fn watch_disk<A: ActorSet>(shared: Arc<Shared<A>>) {
+    let (progress, mut ticker) = (&shared.log_writes, interval(SAMPLE));
     ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let (mut writing, mut since, mut warned) = (None, Instant::now(), false);
     loop {
@@ -99,6 +102,7 @@ pub(crate) async fn watch_disk<A: ActorSet>(shared: Arc<Shared<A>>, progress: Pr
             (writing, since, warned) = (now, Instant::now(), false);
             continue;
         }
+        shared.latency.record_write(since.elapsed() + SAMPLE);
         if since.elapsed() > HANGS {
             tracing::error!(seconds = HANGS.as_secs(), "Raft log write timed out; stopping this node. Check its disk");
             progress.give_up();

@@ -13,6 +13,7 @@
 //! Only one change is made at a time. The leader completes a change that a former leader left unfinished.
 
 use crate::{
+    elections::NO_CANDIDATE,
     health::members,
     shared::Shared,
     types::{ClusterId, Metrics},
@@ -96,6 +97,9 @@ impl<A: ActorSet> Shared<A> {
         if let Operation::ClusterStatus = operation {
             return Ok(AdminResponse::ClusterStatus(self.cluster_status().await));
         }
+        if let Operation::RoundTrips = operation {
+            return Ok(AdminResponse::RoundTrips(self.latency.round_trips()));
+        }
         // Not passed on: the leader may run a build that does not know these operations, or has a lower level.
         if let Operation::Levels = operation {
             return Ok(AdminResponse::Levels(self.levels().await));
@@ -138,7 +142,7 @@ impl<A: ActorSet> Shared<A> {
         let peer = self.peers.get(leader).ok_or(AdminError::NotLeader(None))?;
         match peer.control.call(&wire::Request::Admin(operation), ADMIN_TIMEOUT).await {
             Ok(wire::PeerResponse::Admin(response)) => response,
-            Err(crate::peers::CallError::NotSent(_)) => Err(AdminError::NotLeader(None)),
+            Err(crate::connection::CallError::NotSent(_)) => Err(AdminError::NotLeader(None)),
             Ok(_) | Err(_) => Err(AdminError::Unknown),
         }
     }
@@ -152,7 +156,11 @@ impl<A: ActorSet> Shared<A> {
         };
         let role = |id| known.iter().find(|member| member.id == id).map(|member| member.role);
         match operation {
-            Operation::Status | Operation::ClusterStatus | Operation::Upgrade | Operation::Levels => {}
+            Operation::Status
+            | Operation::ClusterStatus
+            | Operation::Upgrade
+            | Operation::Levels
+            | Operation::RoundTrips => {}
             Operation::Replace { id, peer } => {
                 return self.replace(id, peer, &known).await.map(AdminResponse::Replacing);
             }
@@ -272,11 +280,11 @@ impl<A: ActorSet> Shared<A> {
                 }
             }
         };
-        let found = timeout(self.settings.timing.election_max, found).await; // a new leader has no contacts yet
+        let found = timeout(self.lease(), found).await; // a new leader has no contacts yet
         let to = found.map_err(|_| {
             AdminError::rejected("no eligible voter has responded recently: check `quorate cluster status`")
         })?;
-        let mut leader = self.leader.clone();
+        let (mut leader, term) = (self.leader.clone(), self.health().term);
         let handed_over = async {
             loop {
                 if self.raft.trigger().transfer_leader(to).await.is_err() {
@@ -288,9 +296,17 @@ impl<A: ActorSet> Shared<A> {
                 }
             }
         };
-        let _ = timeout(TRANSFER, handed_over).await;
-        match *self.leader.borrow() {
-            Some(now) if now == me => Err(AdminError::rejected(format!("node {to} did not become the leader"))),
+        let _ = timeout(TRANSFER + self.allowance() * 2, handed_over).await;
+        let now = *self.leader.borrow();
+        match now {
+            Some(now) if now == me => {
+                // openraft cannot cancel a transfer, and rejects all requests until the term ends.
+                self.step_down(term).await;
+                Err(AdminError::rejected(format!("node {to} did not become the leader")))
+            }
+            None if self.saved.vote().is_some_and(|vote| vote.leader_id.node_id == NO_CANDIDATE) => {
+                Err(AdminError::Unknown)
+            }
             now if wanted.is_some() && now != wanted => Err(AdminError::Unknown), // another node took over, or will
             _ => Ok(()),
         }
@@ -301,7 +317,7 @@ impl<A: ActorSet> Shared<A> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let heard = |id: &u64| metrics.heartbeat.as_ref().and_then(|all| *all.get(id)?);
-        let lately = |id: &u64| heard(id).is_some_and(|at| at.elapsed() < self.settings.timing.election_max);
+        let lately = |id: &u64| heard(id).is_some_and(|at| at.elapsed() < self.lease());
         members(&metrics)
             .into_iter()
             .filter(|member| member.role == Role::Voter && member.id != self.settings.node_id)

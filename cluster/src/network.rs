@@ -8,7 +8,8 @@
 //! | snapshot                 | `SnapshotBegin`, parts, `SnapshotEnd` | a separate one |
 
 use crate::{
-    peers::{CallError, Link, Peer, Peers, Pending},
+    connection::{CallError, Pending},
+    peers::{Link, Peer, Peers},
     restart::Restart,
     types::{
         AppendRequest, AppendResponse, Entry, LogId, TransferRequest, TransferResponse, TypeConfig, Vote, VoteRequest,
@@ -59,8 +60,6 @@ pub(crate) struct Network {
     pub vote_check: VoteCheck,
     pub restart: Arc<Restart>,
     pub saved: Saved,
-    /// Timeout for a follower to make entries durable.
-    pub append_timeout: Duration,
 }
 
 impl Network {
@@ -74,7 +73,6 @@ impl Network {
             vote_check: self.vote_check.clone(),
             restart: self.restart.clone(),
             saved: self.saved.clone(),
-            append_timeout: self.append_timeout,
         }
     }
 }
@@ -104,7 +102,6 @@ pub(crate) struct Client {
     vote_check: VoteCheck,
     restart: Arc<Restart>,
     saved: Saved,
-    append_timeout: Duration,
 }
 
 impl Client {
@@ -113,14 +110,6 @@ impl Client {
         match self.purpose {
             Purpose::Append => &self.peer.append,
             Purpose::Control | Purpose::Snapshot | Purpose::Operator => &self.peer.control,
-        }
-    }
-
-    /// Returns the timeout. A late heartbeat is useless, but entries may have to wait for the follower's disk.
-    fn time_limit(&self, option: &RPCOption) -> Duration {
-        match self.purpose {
-            Purpose::Append => option.soft_ttl().max(self.append_timeout),
-            Purpose::Control | Purpose::Snapshot | Purpose::Operator => option.soft_ttl(),
         }
     }
 
@@ -302,7 +291,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
     type SnapshotData = SnapshotHandle;
 
     async fn append_entries(&mut self, rpc: AppendRequest, option: RPCOption) -> Result<AppendResponse, RpcError> {
-        let time_limit = self.time_limit(&option);
+        let time_limit = option.soft_ttl();
         let (vote, last) = (rpc.vote, entry_before(&rpc.entries, rpc.prev_log_id));
         let request = self.append(rpc);
         match self.link().call(&request, time_limit).await {
@@ -325,7 +314,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
     where
         S: Stream<Item = AppendRequest> + OptionalSend + Unpin + 'static,
     {
-        let time_limit = self.time_limit(&option);
+        let time_limit = option.soft_ttl();
         let this: &'s Self = self;
         let responses = input
             .flat_map(|request| stream::iter(pieces(request)))

@@ -1,46 +1,26 @@
 //! Connections to other nodes: one [`Link`] for each peer and purpose. It connects when needed, and again after the
 //! connection breaks.
-//!
-//! A [`Connection`] carries many requests at once; each response has the id of its request. Errors tell exactly whether
-//! a request may have reached the peer: [`CallError::NotSent`] means that it certainly did not.
 
 use crate::{
+    connection::{CallError, Connection},
     sync::lock,
-    tls::{Reader, Transport, Writer},
+    tls::Transport,
     types::{ClusterId, LogId, Vote},
-    wire::{
-        self, Frames, Hello, MAX_FRAME, MAX_HELLO, PeerRejection, PeerResponse, Purpose, Request, WireError,
-        volumes::Mark,
-    },
+    wire::{Hello, PeerRejection, PeerResponse, Purpose, Request, volumes::Mark},
 };
-use bytes::Bytes;
-use futures_util::StreamExt;
 use quorate_raft::{FormatLevel, formats::Leveled};
 use std::{
     collections::HashMap,
     io,
-    sync::{
-        Arc, Mutex, PoisonError, RwLock,
-        atomic::{AtomicU32, AtomicU64, Ordering},
-    },
+    sync::{Arc, Mutex, PoisonError, RwLock},
     time::Duration,
 };
 use tokio::{
-    io::AsyncWriteExt,
     runtime::Handle,
-    sync::{mpsc, oneshot, watch},
+    sync::watch,
+    task::JoinHandle,
     time::{Instant, timeout},
 };
-use tokio_util::{codec::FramedRead, sync::CancellationToken};
-
-/// Timeout to open a connection, including the handshakes.
-const DIAL: Duration = Duration::from_secs(2);
-
-/// Number of requests that may wait for the socket. Further callers have to wait.
-const OUTBOX: usize = 256;
-
-/// Number of consecutive timeouts without any response after which a connection is closed.
-const MAX_TIMEOUTS: u32 = 4;
 
 /// First and longest pause after a failed connection attempt. The pause doubles each time.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
@@ -48,209 +28,6 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
 /// Time for which a peer that closed the connection gets no request that older builds do not know.
 const HUNG_UP: Duration = Duration::from_secs(10);
-
-/// Error of a call without a response.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum CallError {
-    /// The request was not sent.
-    #[error("the peer is unreachable")]
-    NotSent(#[source] io::Error),
-    /// The connection broke; the request may have arrived.
-    #[error("the connection was lost")]
-    Lost,
-    /// No response in time; the request may have arrived.
-    #[error("the request timed out")]
-    Late,
-}
-
-/// Requests that wait for their responses.
-#[derive(Default)]
-struct Waiting(Mutex<HashMap<u64, oneshot::Sender<PeerResponse>>>);
-
-/// Open connection to a peer.
-pub(crate) struct Connection {
-    outbox: mpsc::Sender<Bytes>,
-    waiting: Arc<Waiting>,
-    next: AtomicU64,
-    timeouts: Arc<AtomicU32>,
-    gone: CancellationToken,
-}
-
-/// Request in flight.
-pub(crate) struct Pending {
-    id: u64,
-    response: oneshot::Receiver<PeerResponse>,
-    waiting: Arc<Waiting>,
-    timeouts: Arc<AtomicU32>,
-    gone: CancellationToken,
-}
-
-impl Connection {
-    /// Connects to `addr` and exchanges [`Hello`] messages.
-    pub async fn open(transport: &Transport, addr: &str, hello: Hello) -> io::Result<(Self, Hello)> {
-        Self::over(transport.dial(addr), hello).await
-    }
-
-    /// Exchanges [`Hello`] messages on the stream that `dial` opens.
-    pub async fn over(
-        dial: impl Future<Output = io::Result<(Reader, Writer)>>,
-        hello: Hello,
-    ) -> io::Result<(Self, Hello)> {
-        timeout(DIAL, async { Self::greet(dial.await?, hello).await }).await?
-    }
-
-    async fn greet((reader, mut writer): (Reader, Writer), hello: Hello) -> io::Result<(Self, Hello)> {
-        let broken = |e: WireError| io::Error::new(io::ErrorKind::InvalidData, e);
-        writer.write_all(&wire::frame(0, &Request::Hello(hello)).map_err(broken)?).await?;
-        writer.flush().await?;
-        let mut frames = FramedRead::new(reader, Frames::<PeerResponse>::new(MAX_HELLO));
-        let welcome = match frames.next().await {
-            Some(Ok((0, PeerResponse::Welcome(welcome)))) => welcome,
-            Some(Ok((_, PeerResponse::Rejected(why)))) => {
-                return Err(io::Error::new(io::ErrorKind::PermissionDenied, why));
-            }
-            Some(Ok(_)) => return Err(io::Error::new(io::ErrorKind::InvalidData, PeerRejection::OutOfPlace)),
-            Some(Err(e)) => return Err(broken(e)),
-            None => return Err(io::ErrorKind::UnexpectedEof.into()),
-        };
-        frames.decoder_mut().raise(MAX_FRAME);
-
-        let (outbox, queue) = mpsc::channel(OUTBOX);
-        let gone = CancellationToken::new();
-        let waiting = Arc::<Waiting>::default();
-        let timeouts = Arc::<AtomicU32>::default();
-        tokio::spawn(gone.clone().run_until_cancelled_owned(send(writer, queue, gone.clone())));
-        tokio::spawn(receive(frames, waiting.clone(), timeouts.clone(), gone.clone()));
-        Ok((Self { outbox, waiting, next: AtomicU64::new(1), timeouts, gone }, welcome))
-    }
-
-    /// Whether the stream is known to be broken.
-    pub fn is_gone(&self) -> bool {
-        self.gone.is_cancelled()
-    }
-
-    /// Sends a request. Requests are sent in the order of these calls.
-    pub async fn send(&self, request: &Request) -> Result<Pending, CallError> {
-        let id = self.next.fetch_add(1, Ordering::Relaxed);
-        let frame =
-            wire::frame(id, request).map_err(|e| CallError::NotSent(io::Error::new(io::ErrorKind::InvalidInput, e)))?;
-        let (sender, response) = oneshot::channel();
-        lock(&self.waiting.0).insert(id, sender);
-        // From here on `pending` removes the entry in any case.
-        let pending = Pending {
-            id,
-            response,
-            waiting: self.waiting.clone(),
-            timeouts: self.timeouts.clone(),
-            gone: self.gone.clone(),
-        };
-        let sent = self.gone.run_until_cancelled(self.outbox.send(frame)).await;
-        match sent {
-            Some(Ok(())) => Ok(pending),
-            Some(Err(_)) | None => Err(CallError::NotSent(io::ErrorKind::ConnectionReset.into())),
-        }
-    }
-
-    /// Sends a request and waits for its response.
-    pub async fn call(&self, request: &Request, time_limit: Duration) -> Result<PeerResponse, CallError> {
-        self.send(request).await?.wait(time_limit).await
-    }
-}
-
-impl Drop for Connection {
-    fn drop(&mut self) {
-        self.gone.cancel();
-    }
-}
-
-impl Pending {
-    /// Waits for the response.
-    pub async fn wait(mut self, time_limit: Duration) -> Result<PeerResponse, CallError> {
-        match timeout(time_limit, &mut self.response).await {
-            Ok(Ok(response)) => Ok(response),
-            Ok(Err(_)) => Err(CallError::Lost),
-            Err(_) => {
-                if self.timeouts.fetch_add(1, Ordering::Relaxed) + 1 >= MAX_TIMEOUTS {
-                    self.gone.cancel();
-                }
-                Err(CallError::Late)
-            }
-        }
-    }
-}
-
-impl Drop for Pending {
-    fn drop(&mut self) {
-        lock(&self.waiting.0).remove(&self.id);
-    }
-}
-
-/// Writes queued frames to the connection.
-async fn send(mut writer: Writer, mut queue: mpsc::Receiver<Bytes>, gone: CancellationToken) {
-    let _end = gone.drop_guard();
-    flush_queue(&mut writer, &mut queue).await;
-}
-
-/// Writes frames, many at a time, until the queue is closed or the stream breaks.
-pub(crate) async fn flush_queue(writer: &mut Writer, queue: &mut mpsc::Receiver<Bytes>) {
-    const MANY: usize = 64;
-    const SMALL: usize = 16 << 10;
-    let mut frames = Vec::with_capacity(MANY);
-    let mut together = Vec::with_capacity(SMALL);
-    while queue.recv_many(&mut frames, MANY).await > 0 {
-        for frame in frames.drain(..) {
-            if together.len() + frame.len() > SMALL && !together.is_empty() {
-                if writer.write_all(&together).await.is_err() {
-                    return;
-                }
-                together.clear();
-            }
-            if frame.len() > SMALL {
-                if writer.write_all(&frame).await.is_err() {
-                    return;
-                }
-            } else {
-                together.extend_from_slice(&frame);
-            }
-        }
-        if writer.write_all(&together).await.is_err() || writer.flush().await.is_err() {
-            return;
-        }
-        together.clear();
-    }
-}
-
-/// Passes responses to the callers that wait for them.
-async fn receive(
-    mut frames: FramedRead<Reader, Frames<PeerResponse>>,
-    waiting: Arc<Waiting>,
-    timeouts: Arc<AtomicU32>,
-    gone: CancellationToken,
-) {
-    let _end = gone.clone().drop_guard();
-    while let Some(Some(frame)) = gone.run_until_cancelled(frames.next()).await {
-        match frame {
-            Ok((id, response)) => {
-                timeouts.store(0, Ordering::Relaxed);
-                let waiter = lock(&waiting.0).remove(&id);
-                if let Some(waiter) = waiter {
-                    let _ = waiter.send(response); // the caller has stopped waiting
-                }
-            }
-            // A peer that stops or dies ends its connections, in one way or another. If it stays away, that is told.
-            Err(WireError::Io(error)) => {
-                tracing::debug!(%error, "peer connection lost");
-                break;
-            }
-            Err(e) => {
-                tracing::warn!(error = &e as &dyn std::error::Error, "peer connection closed");
-                break;
-            }
-        }
-    }
-    gone.cancel();
-    lock(&waiting.0).clear(); // dropping the senders wakes all waiting callers
-}
 
 /// Connection to one peer for one purpose, opened when needed.
 pub(crate) struct Link {
@@ -263,7 +40,7 @@ pub(crate) struct Link {
     runtime: Handle,
     addr: RwLock<String>,
     open: RwLock<Option<Arc<Connection>>>,
-    dialing: tokio::sync::Mutex<Pause>,
+    dialing: tokio::sync::Mutex<Dialing>,
     reachability: Arc<Reachability>,
     /// When the peer last closed the connection in [`call_if_known`](Self::call_if_known).
     hung_up: Mutex<Option<Instant>>,
@@ -309,11 +86,15 @@ impl Reachability {
     }
 }
 
-/// Time before which a peer is not contacted again, and the length of that pause.
+/// Connection attempts of a link.
 #[derive(Default)]
-struct Pause {
-    until: Option<Instant>,
-    length: Duration,
+struct Dialing {
+    /// The latest attempt and its address, until a caller takes the result. It continues if its caller stops waiting:
+    /// the handshakes take three round trips, which may be longer than any one request can wait.
+    attempt: Option<(String, JoinHandle<io::Result<Connection>>)>,
+    /// Time before which the peer is not contacted again, and the length of that pause.
+    paused_until: Option<Instant>,
+    pause: Duration,
 }
 
 /// Identity of this node, shared by all links.
@@ -353,7 +134,7 @@ impl Link {
     }
 
     fn usable(&self) -> Option<Arc<Connection>> {
-        self.open.read().unwrap_or_else(PoisonError::into_inner).clone().filter(|open| !open.is_gone())
+        self.open.read().unwrap_or_else(PoisonError::into_inner).clone().filter(|open| open.is_usable())
     }
 
     /// Returns the open connection, or opens one. Fails at once during the pause after a failed attempt.
@@ -361,46 +142,54 @@ impl Link {
         if let Some(open) = self.usable() {
             return Ok(open);
         }
-        let mut pause = self.dialing.lock().await;
+        let mut dialing = self.dialing.lock().await;
         if let Some(open) = self.usable() {
             return Ok(open); // another caller connected meanwhile
         }
-        if pause.until.is_some_and(|until| Instant::now() < until) {
+        if dialing.paused_until.is_some_and(|until| Instant::now() < until) {
             return Err(CallError::NotSent(io::ErrorKind::NotConnected.into()));
         }
-        // Boxed, because every call would copy a future of this size.
-        match Box::pin(self.dial()).await {
+        match self.finish_attempt(&mut dialing).await {
             Ok(open) => {
-                *pause = Pause::default();
+                *dialing = Dialing::default();
                 self.reachability.found(self.target);
                 let open = Arc::new(open);
                 *self.open.write().unwrap_or_else(PoisonError::into_inner) = Some(open.clone());
                 Ok(open)
             }
             Err(e) => {
-                pause.length = (pause.length * 2).clamp(FIRST_PAUSE, LONGEST_PAUSE);
-                pause.until = Some(Instant::now() + pause.length);
+                dialing.pause = (dialing.pause * 2).clamp(FIRST_PAUSE, LONGEST_PAUSE);
+                dialing.paused_until = Some(Instant::now() + dialing.pause);
                 self.reachability.missed(self.target, &self.addr(), &e);
                 Err(CallError::NotSent(e))
             }
         }
     }
 
+    /// Waits for the attempt that an earlier caller has left, or for a new one.
+    async fn finish_attempt(&self, dialing: &mut Dialing) -> io::Result<Connection> {
+        dialing.attempt.take_if(|(addr, _)| !self.is_at(addr));
+        let (_, attempt) = dialing.attempt.get_or_insert_with(|| (self.addr(), self.start_attempt()));
+        let result = attempt.await;
+        dialing.attempt = None;
+        result?
+    }
+
+    fn start_attempt(&self) -> JoinHandle<io::Result<Connection>> {
+        let (addr, caller, to) = (self.addr(), self.caller.clone(), Some(self.target));
+        let hello = Hello { cluster: caller.cluster(), from: Some(caller.id), to, purpose: self.purpose };
+        self.runtime.spawn(async move {
+            let (connection, welcome) = Connection::open(&caller.transport, &addr, hello).await?;
+            if welcome.from != to {
+                return Err(io::Error::new(io::ErrorKind::AddrNotAvailable, PeerRejection::OtherNode));
+            }
+            Ok(connection)
+        })
+    }
+
     /// Opens a separate connection for the caller alone.
     pub async fn dial(&self) -> io::Result<Connection> {
-        let (addr, caller) = (self.addr(), self.caller.clone());
-        let hello = Hello {
-            cluster: self.caller.cluster(),
-            from: Some(self.caller.id),
-            to: Some(self.target),
-            purpose: self.purpose,
-        };
-        let opened = self.runtime.spawn(async move { Connection::open(&caller.transport, &addr, hello).await });
-        let (connection, welcome) = opened.await??;
-        if welcome.from != Some(self.target) {
-            return Err(io::Error::new(io::ErrorKind::AddrNotAvailable, PeerRejection::OtherNode));
-        }
-        Ok(connection)
+        self.start_attempt().await?
     }
 
     /// Sends a request and waits for its response. Connects first if necessary. A request that the peer may not know
@@ -411,7 +200,7 @@ impl Link {
         let connect = async {
             match is_known {
                 true => self.connection().await,
-                false => Box::pin(self.dial()).await.map(Arc::new).map_err(CallError::NotSent),
+                false => self.dial().await.map(Arc::new).map_err(CallError::NotSent),
             }
         };
         let open =
@@ -522,7 +311,7 @@ impl Peers {
         Self { caller: Arc::new(caller), runtime: Handle::current(), known: RwLock::default() }
     }
 
-    /// Returns the peer, if [`place`](Self::register) was called for it.
+    /// Returns the peer, if [`register`](Self::register) was called for it.
     pub fn get(&self, id: u64) -> Option<Arc<Peer>> {
         self.known.read().unwrap_or_else(PoisonError::into_inner).get(&id).cloned()
     }

@@ -17,7 +17,7 @@
 //! replaces the rejected one. Otherwise the outcome of the other copies is unknown.
 
 use crate::{
-    peers::CallError,
+    connection::CallError,
     shared::Shared,
     wire::{PeerResponse, Request},
     write::Written,
@@ -42,7 +42,7 @@ pub(crate) const BATCH_BYTES: usize = 1 << 20;
 const PIPELINE: usize = 16;
 
 /// Timeout of a forwarded batch, after which it is sent again.
-const FORWARD: Duration = Duration::from_secs(2);
+const FORWARD: Duration = Duration::from_secs(3);
 
 /// First and longest pause between retries of a batch. The pause doubles each time.
 const FIRST_PAUSE: Duration = Duration::from_millis(5);
@@ -171,18 +171,13 @@ impl<A: ActorSet> Shared<A> {
     /// Sends proposals to the leader `to`.
     async fn forward(&self, to: u64, proposals: &Arc<Vec<Proposal>>) -> Written {
         let Some(peer) = self.peers.get(to) else { return Written::NotLeader(None) };
-        let link = &peer.proposals;
-        match link.call(&Request::Propose(proposals.clone()), FORWARD).await {
+        match peer.proposals.call(&Request::Propose(proposals.clone()), FORWARD).await {
             Ok(PeerResponse::Proposed { index, outcomes }) if outcomes.len() == proposals.len() => {
                 Written::Done { index, outcomes }
             }
             Ok(PeerResponse::NotLeader(leader)) => Written::NotLeader(leader),
             Ok(PeerResponse::Rejected(_)) | Err(CallError::NotSent(_)) => Written::NotLeader(None),
-            Ok(_) | Err(CallError::Lost) => Written::Unknown,
-            Err(CallError::Late) => {
-                link.renew(); // there is time for few attempts, and this connection may be why
-                Written::Unknown
-            }
+            Ok(_) | Err(CallError::Lost | CallError::Late) => Written::Unknown,
         }
     }
 

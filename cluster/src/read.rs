@@ -43,7 +43,7 @@
 pub(crate) mod vote_check;
 
 use crate::{
-    peers::CallError,
+    connection::CallError,
     shared::Shared,
     sync::lock,
     wire::{PeerResponse, Request},
@@ -71,9 +71,10 @@ use tokio::{
 /// Maximum number of rounds in flight.
 const ROUNDS: usize = 2;
 
-/// Timeouts of one attempt: to get the index, and to apply up to it.
-const REQUEST_TIMEOUT: Duration = Duration::from_millis(400);
-const APPLY: Duration = Duration::from_secs(1);
+/// Timeouts of one attempt: to get the index, and to apply up to it. With more than three voters, the first takes up
+/// to three round trips and waits for flushes. An attempt ends early when the leader changes.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+const APPLY: Duration = Duration::from_secs(2);
 
 /// Pause before a round is retried.
 const PAUSE: Duration = Duration::from_millis(20);

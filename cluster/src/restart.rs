@@ -10,7 +10,7 @@
 //!    directory lacks something;
 //! 2. neither stands for election nor votes while it is a quorum together with the peers that have not responded,
 //!    because that quorum may have committed entries that the directory lacks. A peer whose port rejects connections is
-//!    down and remembers nothing, so the node does not wait for it;
+//!    down and remembers nothing, so the node does not wait for it. The node may vote for its former leader at once;
 //! 3. supports no candidate, including itself, whose log ends before an entry that a peer has applied.
 //!
 //! Rules 2 and 3 end when the node has caught up with a leader, or after
@@ -19,7 +19,7 @@
 use crate::{
     peers::Peer,
     shared::Shared,
-    types::VoteRequest,
+    types::{Vote, VoteRequest},
     volumes::{REQUEST_TIMEOUT, ReportResult},
     wire::{
         Request,
@@ -33,7 +33,7 @@ use std::{
     collections::{BTreeSet, HashMap, HashSet},
     future::pending,
     io,
-    sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard},
+    sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, atomic::Ordering},
     time::Duration,
 };
 use tokio::time::{Instant, sleep, timeout};
@@ -97,13 +97,29 @@ impl Restart {
         self.held == Mark::nothing()
     }
 
+    /// Whether `vote` is from this run of the process.
+    pub fn has_voted_since_start(&self, vote: Vote) -> bool {
+        vote.leader_id != self.held.vote.leader_id
+    }
+
+    /// Whether the candidate is the leader that this node followed before its restart, and its log ends in that term.
+    /// It has only stepped down. Had it not, this node would follow it without waiting for other peers.
+    fn is_from_former_leader(&self, request: &VoteRequest) -> bool {
+        let (former, candidate) = (self.held.vote.leader_id, request.vote.leader_id.node_id);
+        candidate != self.me
+            && candidate == former.node_id
+            && request.last_log_id.is_some_and(|last| last.leader_id == former)
+    }
+
     /// Whether this node may send `request`, or respond to it. A leadership transfer is always allowed, because its
     /// candidate has the whole log of the current leader.
     pub fn allows_election(&self, request: &VoteRequest) -> bool {
         let checks = self.read();
         let is_long_enough = request.last_log_id.map_or(0, |id| id.index) >= checks.applied;
         let has_responses = || checks.voters.is_some() && checks.awaited(self.me).is_empty();
-        checks.is_over || request.leadership_transfer || (is_long_enough && has_responses())
+        checks.is_over
+            || request.leadership_transfer
+            || (is_long_enough && (has_responses() || self.is_from_former_leader(request)))
     }
 
     fn has_passed(&self, peer: u64) -> bool {
@@ -136,8 +152,8 @@ impl<A: ActorSet> Shared<A> {
         }
         let peer = match (self.peers.get(from), self.members()) {
             (Some(peer), _) => Some(peer),
-            // The raft core has not started yet.
-            (None, members) if members.is_empty() => return false,
+            // The raft core has not started yet. A node that stopped before its first snapshot has no members either.
+            (None, members) if members.is_empty() && self.restart.read().voters.is_none() => return false,
             (None, members) => members
                 .iter()
                 .find(|member| member.id == from)
@@ -262,8 +278,6 @@ pub(crate) async fn check<A: ActorSet>(shared: Arc<Shared<A>>) {
     if shared.restart.began_empty() || shared.volumes.is_behind() {
         return;
     }
-    // A single voter requests no votes, so only this keeps it from leading before it has asked its learners.
-    shared.raft.runtime_config().elect(false);
     let began = Instant::now();
     while shared.members().is_empty() && began.elapsed() < REQUEST_TIMEOUT {
         sleep(Duration::from_millis(5)).await; // the raft core has not started yet
@@ -272,7 +286,8 @@ pub(crate) async fn check<A: ActorSet>(shared: Arc<Shared<A>>) {
     shared.restart.write().voters = Some(voters);
     let rounds = async {
         shared.check_with_members().await;
-        shared.raft.runtime_config().elect(true);
+        // A single voter requests no votes, so only this keeps it from leading before it has asked its learners.
+        shared.elections.awaits_peers.store(false, Ordering::Relaxed);
         while !shared.volumes.is_behind() {
             sleep(RETRY).await;
             shared.check_with_members().await;
@@ -306,7 +321,7 @@ pub(crate) async fn report_flushes<A: ActorSet>(shared: Arc<Shared<A>>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::{LogId, Vote};
+    use crate::types::LogId;
 
     fn restarted(voters: &[&[u64]], passed: &[u64], down: &[u64]) -> Restart {
         let restart = Restart::new(1, Mark { vote: Vote::new(2, 1), last: None });

@@ -5,10 +5,10 @@
 //! unexpected message closes the connection, and has no other effect.
 
 use crate::{
+    connection::write_frames,
     membership::ADMIN_TIMEOUT,
-    peers::flush_queue,
     shared::Shared,
-    tls::{Reader, Writer},
+    tls::{Reader, SimulatedNetwork, Writer},
     types::{AppendResponse, Vote},
     wire::{
         self, Blob, Frames, Hello, MAX_FRAME, MAX_HELLO, MAX_PROPOSALS, PeerRejection, PeerResponse, Purpose, Request,
@@ -26,13 +26,16 @@ use quorate_raft::{
 use std::{fmt::Display, io, sync::Arc, time::Duration};
 use tokio::{
     net::TcpListener,
-    sync::{Semaphore, mpsc},
-    time::timeout,
+    sync::mpsc,
+    time::{Instant, timeout},
 };
 use tokio_util::codec::FramedRead;
 
 /// Timeout for a caller to identify itself.
 const GREETING: Duration = Duration::from_secs(5);
+
+/// Shortest time between two warnings about the connection limit.
+const WARN_EVERY: Duration = Duration::from_secs(60);
 
 /// Maximum number of requests of one connection that are processed concurrently.
 const AT_ONCE: usize = 64;
@@ -54,8 +57,22 @@ const FAILED: PeerResponse = PeerResponse::Rejected(PeerRejection::Unavailable);
 
 type Requests = FramedRead<Reader, Frames<Request>>;
 
+/// Source of the connections of peers.
+pub(crate) enum Listener {
+    Tcp(TcpListener),
+    Simulated(Arc<dyn SimulatedNetwork>),
+}
+
 /// Accepts connections until the node stops.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, listener: TcpListener) {
+pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, listener: Listener) {
+    let listener = match listener {
+        Listener::Tcp(listener) => listener,
+        Listener::Simulated(network) => {
+            let network = &network;
+            let accept = || async move { Ok((std::future::ready(Ok(network.accept().await)), "simulation")) };
+            return serve(&shared, accept).await;
+        }
+    };
     let (shared, listener) = (&shared, &listener);
     let accept = || async move {
         let ((stream, from), shared) = (listener.accept().await?, shared.clone());
@@ -71,11 +88,19 @@ where
     H: Future<Output = io::Result<(Reader, Writer)>> + Send + 'static,
     F: Display + Send + 'static,
 {
-    let permits = Arc::new(Semaphore::new(shared.settings.limits.connections));
+    let mut warned = None::<Instant>;
     loop {
-        let Ok(permit) = permits.clone().acquire_owned().await else { return };
         match accept().await {
             Ok((handshake, from)) => {
+                if shared.connections.available_permits() == 0 && warned.is_none_or(|at| at.elapsed() >= WARN_EVERY) {
+                    warned = Some(Instant::now());
+                    tracing::warn!(
+                        limit = shared.settings.limits.connections,
+                        "the peer port has reached its connection limit, so nodes and operators have to wait: check \
+                         which hosts connect to it"
+                    );
+                }
+                let Ok(permit) = shared.connections.clone().acquire_owned().await else { return };
                 let shared = shared.clone();
                 tokio::spawn(async move {
                     let stop = shared.stop.clone();
@@ -142,7 +167,7 @@ struct Responses(mpsc::Sender<Bytes>);
 impl Responses {
     fn start(mut writer: Writer) -> Self {
         let (outbox, mut queue) = mpsc::channel(OUTBOX);
-        tokio::spawn(async move { flush_queue(&mut writer, &mut queue).await });
+        tokio::spawn(async move { write_frames(&mut writer, &mut queue, || {}).await });
         Self(outbox)
     }
 
@@ -204,7 +229,7 @@ async fn snapshot<A: ActorSet>(
             }
             (Request::SnapshotParts(parts), Some((vote, mut receiver))) => {
                 receiver.push(parts.into_iter().map(|blob| Part(blob.0)).collect()).await?;
-                shared.health_state.record_contact();
+                shared.elections.record_contact();
                 begun = Some((vote, receiver));
                 PeerResponse::Continue
             }
@@ -292,7 +317,9 @@ impl<A: ActorSet> Shared<A> {
                 self.agrees_with(rpc.vote, [rpc.prev_log_id, rpc.leader_commit], &rpc.entries).await
             }
             Request::SnapshotBegin { vote, meta, .. } => self.agrees_with_snapshot(*vote, meta).await,
-            Request::Vote(rpc) | Request::PreVote(rpc) => self.restart.allows_election(rpc),
+            Request::Vote(rpc) | Request::PreVote(rpc) => {
+                self.restart.allows_election(rpc) && (rpc.leadership_transfer || self.release_lease().await)
+            }
             _ => true,
         }
     }
@@ -320,7 +347,7 @@ impl<A: ActorSet> Shared<A> {
             Request::Append(rpc) => match self.raft.append_entries(rpc).await {
                 Ok(response) => {
                     if !matches!(response, AppendResponse::HigherVote(_)) {
-                        self.health_state.record_contact();
+                        self.elections.record_contact();
                     }
                     PeerResponse::Append(response)
                 }

@@ -2,7 +2,14 @@
 
 use crate::tls::Security;
 use quorate_raft::{Timestamp, store::Peer};
-use std::{collections::BTreeMap, fmt, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    net::SocketAddr,
+    path::PathBuf,
+    sync::Arc,
+    time::Duration,
+};
 
 /// Clock of the host, in milliseconds since the Unix epoch. The leader uses it for the timestamps of entries (G6).
 pub type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
@@ -29,6 +36,8 @@ pub struct Settings {
     pub bootstrap: Option<BTreeMap<u64, String>>,
     /// Members that come and go without an operator.
     pub auto_membership: AutoMembership,
+    /// Nodes that should lead whenever one of them can. The same on every node.
+    pub preferred_leaders: BTreeSet<u64>,
     /// How nodes authenticate each other.
     pub security: Security,
     /// Clock of the host.
@@ -49,7 +58,8 @@ pub struct Settings {
 ///
 /// A leader that stops responding is replaced after `election_max` (its lease must expire), plus a time between
 /// `election_min` and `election_max` (until a follower stands for election). With the defaults, this is 0.9 to 1.2 s
-/// after its last heartbeat. A leader whose process has ended is replaced at once.
+/// after its last heartbeat, plus twice the measured round trip and disk latency.
+/// A leader whose process has ended is replaced at once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     /// Interval between heartbeats of the leader.
@@ -65,6 +75,18 @@ pub struct Timing {
     /// How long a restarted node delays elections for peers that could show that its data directory is an old copy, but
     /// do not respond.
     pub restart_wait: Duration,
+}
+
+impl Timing {
+    /// Returns the time without responses from a quorum after which a leader steps down.
+    pub(crate) fn quorum_timeout(self) -> Duration {
+        self.election_max * 3
+    }
+
+    /// Returns the timeout of Raft's requests. A response may have to wait for several flushes.
+    pub(crate) fn request_timeout(self) -> Duration {
+        self.election_max * 5
+    }
 }
 
 impl Default for Timing {
@@ -147,6 +169,7 @@ impl Settings {
             me,
             bootstrap: None,
             auto_membership: AutoMembership::default(),
+            preferred_leaders: BTreeSet::new(),
             security,
             clock,
             random,
@@ -174,7 +197,7 @@ impl Settings {
                 let (own, listed) = (self.me.addr.clone(), listed.clone());
                 return Err(Invalid::OtherAddress { id: self.node_id, own, listed });
             }
-            let mut seen = std::collections::BTreeSet::new();
+            let mut seen = BTreeSet::new();
             if let Some(twice) = list.values().find(|addr| !seen.insert(*addr)) {
                 return Err(Invalid::SharedAddress(twice.clone()));
             }
@@ -196,6 +219,7 @@ impl fmt::Debug for Settings {
             .field("me", &self.me)
             .field("bootstrap", &self.bootstrap)
             .field("auto_membership", &self.auto_membership)
+            .field("preferred_leaders", &self.preferred_leaders)
             .field("security", &self.security)
             .field("timing", &self.timing)
             .field("digest_interval", &self.digest_interval)

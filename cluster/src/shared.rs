@@ -2,8 +2,10 @@
 
 use crate::{
     clocks, digests, disk_space,
+    elections::Elections,
     health::HealthState,
     inquiry,
+    latency::Latency,
     peers::Peers,
     propose::Admission,
     read, restart,
@@ -17,7 +19,7 @@ use crate::{
 };
 use quorate_raft::{
     ActorSet,
-    store::{Applied, Growth, Identity, Released, Saved, Snapshots},
+    store::{Applied, Growth, Identity, Progress, Released, Saved, Snapshots},
     time::ClockEstimate,
     vote_check::VoteCheck,
 };
@@ -26,7 +28,7 @@ use std::{
     net::SocketAddr,
     sync::{Arc, Mutex, OnceLock, PoisonError},
 };
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{Semaphore, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
 /// Fatal error: the process has to end.
@@ -61,6 +63,11 @@ pub(crate) struct Shared<A: ActorSet> {
     pub(crate) vote_check: VoteCheck,
     pub(crate) vote_delays: Mutex<read::vote_check::Delays>,
     pub(crate) health_state: HealthState,
+    pub(crate) elections: Elections,
+    pub(crate) latency: Latency,
+    pub(crate) log_writes: Progress,
+    /// One permit for each connection that the peer port may still accept.
+    pub(crate) connections: Arc<Semaphore>,
     pub(crate) clocks: clocks::Clocks,
     pub(crate) disk_space: disk_space::DiskMonitor,
     pub(crate) comparisons: Mutex<digests::Comparisons>,

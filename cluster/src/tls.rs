@@ -17,7 +17,8 @@
 pub mod members;
 pub mod pem;
 
-use crate::sync::lock;
+use crate::{sync::lock, tcp};
+use futures_util::future::BoxFuture;
 use members::{RejectionLog, Verifier};
 use pem::{FileName, Validity};
 use rustls::{
@@ -27,7 +28,6 @@ use rustls::{
     sign::{CertifiedKey, SingleCertAndKey},
 };
 use rustls_pki_types::{CertificateDer, ServerName};
-use socket2::{SockRef, TcpKeepalive};
 use std::{
     io,
     net::SocketAddr,
@@ -46,9 +46,6 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 /// Timeout of a TLS handshake.
 const HANDSHAKE: Duration = Duration::from_secs(2);
-
-/// Silence after which the system probes a connection, so that no firewall forgets it.
-const KEEP_ALIVE: Duration = Duration::from_secs(30);
 
 /// How nodes authenticate each other.
 #[derive(Clone, Debug)]
@@ -102,9 +99,18 @@ pub enum SecurityError {
 }
 
 /// Reading half of a connection.
-pub(crate) type Reader = Box<dyn AsyncRead + Send + Unpin>;
+pub type Reader = Box<dyn AsyncRead + Send + Unpin>;
 /// Writing half of a connection.
-pub(crate) type Writer = Box<dyn AsyncWrite + Send + Unpin>;
+pub type Writer = Box<dyn AsyncWrite + Send + Unpin>;
+
+/// A node's access to a simulated network, in place of TCP and TLS. See [`start_simulated`](crate::start_simulated).
+pub trait SimulatedNetwork: Send + Sync {
+    /// Connects to the peer port at `addr`.
+    fn connect(&self, addr: &str) -> BoxFuture<'_, io::Result<(Reader, Writer)>>;
+
+    /// Waits for the next connection to this node.
+    fn accept(&self) -> BoxFuture<'_, (Reader, Writer)>;
+}
 
 /// Opens and accepts connections of the peer port, according to [`Security`].
 #[derive(Clone)]
@@ -113,6 +119,7 @@ pub(crate) enum Transport {
     Closed,
     Plain,
     Tls(Arc<Credentials>),
+    Simulated(Arc<dyn SimulatedNetwork>),
 }
 
 /// Certificates in use, and the settings that name their files.
@@ -219,7 +226,7 @@ impl Transport {
     pub(crate) fn reload(&self) -> Result<(), SecurityError> {
         match self {
             Self::Tls(credentials) => credentials.reload(),
-            Self::Plain | Self::Closed => Ok(()),
+            Self::Plain | Self::Closed | Self::Simulated(_) => Ok(()),
         }
     }
 
@@ -227,7 +234,7 @@ impl Transport {
     pub(crate) fn expirations(&self) -> Vec<Expiration> {
         match self {
             Self::Tls(credentials) => credentials.configs().expirations.clone(),
-            Self::Plain | Self::Closed => Vec::new(),
+            Self::Plain | Self::Closed | Self::Simulated(_) => Vec::new(),
         }
     }
 
@@ -257,8 +264,10 @@ impl Transport {
 
     /// Connects to a peer and proves membership to it.
     pub async fn dial(&self, addr: &str) -> io::Result<(Reader, Writer)> {
-        if matches!(self, Self::Closed) {
-            return Err(io::ErrorKind::PermissionDenied.into());
+        match self {
+            Self::Closed => return Err(io::ErrorKind::PermissionDenied.into()),
+            Self::Simulated(network) => return network.connect(addr).await,
+            Self::Plain | Self::Tls(_) => {}
         }
         let mut found = Err(io::Error::new(io::ErrorKind::NotFound, "the host name resolves to no address"));
         for candidate in tokio::net::lookup_host(addr).await? {
@@ -272,10 +281,9 @@ impl Transport {
             }
         }
         let stream = found?;
-        stream.set_nodelay(true)?;
-        SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEP_ALIVE))?;
+        tcp::configure(&stream)?;
         match self {
-            Self::Closed => Err(io::ErrorKind::PermissionDenied.into()),
+            Self::Closed | Self::Simulated(_) => Err(io::ErrorKind::PermissionDenied.into()),
             Self::Plain => Ok(halves(stream)),
             Self::Tls(credentials) => {
                 // rustls requires a name, but it is not compared. See the module documentation.
@@ -291,9 +299,9 @@ impl Transport {
 
     /// Accepts a connection and verifies that the caller is a member.
     pub async fn accept(&self, stream: TcpStream) -> io::Result<(Reader, Writer)> {
-        stream.set_nodelay(true)?;
+        tcp::configure(&stream)?;
         match self {
-            Self::Closed => Err(io::ErrorKind::PermissionDenied.into()),
+            Self::Closed | Self::Simulated(_) => Err(io::ErrorKind::PermissionDenied.into()),
             Self::Plain => Ok(halves(stream)),
             Self::Tls(credentials) => {
                 let from = stream.peer_addr()?.ip();

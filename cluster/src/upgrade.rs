@@ -2,7 +2,7 @@
 //! and ends the possibility of a rollback (ADR 35).
 
 use crate::{
-    peers::{CallError, Connection},
+    connection::{CallError, Connection},
     propose::ProposeError,
     shared::{Node, Shared},
     wire::{

@@ -29,9 +29,9 @@
 //! member leaves. So a node has to leave the membership before it comes back without data.
 
 use crate::{
+    connection::CallError,
     health::members,
     membership::{POLL_INTERVAL, first_members, has_nearly_all},
-    peers::CallError,
     shared::Shared,
     sync::lock,
     types::ClusterId,
@@ -265,7 +265,6 @@ impl<A: ActorSet> Shared<A> {
             return;
         }
         self.volumes.fell_behind.notify_one();
-        self.raft.runtime_config().tick(false); // no heartbeats and no elections
         let node = self.settings.node_id;
         tracing::error!(node, "{reason}");
         if let Err(error) = self.volumes.mark_outdated(reason) {
@@ -273,10 +272,9 @@ impl<A: ActorSet> Shared<A> {
         }
     }
 
-    /// Keeps this node out of the cluster if an earlier run has excluded it, and logs the reason again.
-    pub fn stay_excluded(&self) {
+    /// Logs the reason again if an earlier run has excluded this node.
+    pub fn log_exclusion(&self) {
         if self.volumes.is_behind() {
-            self.raft.runtime_config().tick(false);
             let reason = fs::read_to_string(self.volumes.dir.join(BEHIND)).unwrap_or_default();
             let node = self.settings.node_id;
             tracing::error!(node, "an earlier run marked the data directory as outdated: {}", reason.trim_end());

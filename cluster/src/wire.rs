@@ -496,6 +496,7 @@ mod tests {
             (Request::Admin(Operation::Replace { id: 4, peer: Some(peer()) }), "0a06040103613a310168"),
             (Request::Admin(Operation::ClusterStatus), "0a07"),
             (Request::Admin(Operation::Levels), "0a0a"),
+            (Request::Admin(Operation::RoundTrips), "0a0b"),
             (Request::SupportedLevel, "14"),
             (Request::Digests, "15"),
         ]
@@ -566,6 +567,10 @@ mod tests {
                     members: [(1, Some(3)), (2, None)].into(),
                 }))),
                 "08000402020101030200",
+            ),
+            (
+                PeerResponse::Admin(Ok(admin::AdminResponse::RoundTrips([(2, std::time::Duration::new(1, 7))].into()))),
+                "08000501020107",
             ),
             (PeerResponse::SupportedLevel(3), "1203"),
             (PeerResponse::Digests(vec![Digest { index: 9, encoding: 3, bytes: 4, crc: 5 }]), "130109030405"),

@@ -87,6 +87,11 @@ pub struct GrantId(pub [u8; 20]);
 pub struct LogPosition(pub u64);
 
 impl LogPosition {
+    /// Returns the index of the log entry.
+    pub const fn index(self) -> u64 {
+        self.0 >> 16
+    }
+
     /// Returns the position of the proposal at `position` in entry `index`.
     pub const fn new(index: u64, position: u16) -> Self {
         Self(index << 16 | position as u64)

@@ -6,6 +6,7 @@ use super::{
 };
 use quorate_raft::store::Peer;
 use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, time::Duration};
 
 /// An operation on the cluster. Any node accepts it. The order of the variants is part of the format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,6 +57,8 @@ pub enum Operation {
     Upgrade,
     /// Returns the format level of the cluster, and the highest one that each member supports.
     Levels,
+    /// Returns the round trip from the node that is asked to each member that responds.
+    RoundTrips,
 }
 
 /// Result of an operation. The order of the variants is part of the format.
@@ -71,6 +74,8 @@ pub enum AdminResponse {
     ClusterStatus(ClusterStatus),
     /// To [`Operation::Levels`].
     Levels(Levels),
+    /// To [`Operation::RoundTrips`].
+    RoundTrips(BTreeMap<u64, Duration>),
 }
 
 /// Error of an operation. The order of the variants is part of the format.

@@ -64,11 +64,11 @@ pub enum Reason {
     Failed,
     /// The node is shutting down.
     ShuttingDown,
-    /// The node has not caught up since it started.
+    /// The node is catching up, after its start or a long absence.
     Starting,
     /// The node has not heard from a leader recently.
     NoLeader,
-    /// This node is the leader, but has not heard from a quorum recently.
+    /// This node leads or has stepped down, and no quorum responds; or it hears a leader, but its reads fail.
     NoQuorum,
     /// The data directory is empty, but the cluster knows this node: its data were lost, or is not mounted.
     VolumeLost,

@@ -9,7 +9,7 @@
 use super::admin::{AdminResponse, Operation};
 use super::{PeerResponse, Request};
 use quorate_raft::{
-    FormatLevel::{self, L1, L2, L3},
+    FormatLevel::{self, L1, L2, L3, L4},
     formats::Leveled,
 };
 
@@ -52,6 +52,7 @@ impl Leveled for Operation {
             | Self::Announce { .. } => L1,
             Self::Replace { .. } | Self::ClusterStatus | Self::ResetTime | Self::Upgrade => L2,
             Self::Levels => L3,
+            Self::RoundTrips => L4,
         }
     }
 }
@@ -87,6 +88,7 @@ impl Leveled for AdminResponse {
             Self::Done | Self::Status(_) => L1,
             Self::Replacing(_) | Self::ClusterStatus(_) => L2,
             Self::Levels(_) => L3,
+            Self::RoundTrips(_) => L4,
         }
     }
 }

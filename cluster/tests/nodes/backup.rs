@@ -224,3 +224,33 @@ async fn a_survivor_becomes_a_new_cluster() {
     new.assert_everywhere(next, true).await;
     cluster.restart(2).await; // its data are unchanged
 }
+
+/// Goal: a restore can stop before an entry, unless a snapshot already contains it.
+#[tokio::test]
+async fn a_restore_leaves_out_the_entries_after_an_index() {
+    let mut cluster = Cluster::of(1).await;
+    must_issue(cluster.node(1), 1).await;
+    drop(cluster.node(1).backup().await.expect("a snapshot"));
+    must_issue(cluster.node(1), 2).await;
+    let Ok(Outcome::Written(revisions)) = cluster.node(1).propose(write_alice(Precondition::Absent)).await else {
+        panic!("not written");
+    };
+    let (entry, source) = (revisions[0].index(), cluster.data_dir(1));
+    cluster.stop(1).await;
+    for (up_to, has_alice) in [(entry, Some(true)), (entry - 1, Some(false)), (1, None)] {
+        let mut new = Cluster::empty(1, plaintext, |_| {});
+        let identity = NewCluster { cluster: ClusterId(77), node_id: 1, peer: new.settings(1).me };
+        let restored = quorate_cluster::backup::restore_up_to(&source, &new.data_dir(1), identity, up_to).await;
+        let Some(has_alice) = has_alice else {
+            assert!(
+                matches!(restored, Err(BackupError::InSnapshot { .. })) && !new.data_dir(1).exists(),
+                "{restored:?}"
+            );
+            continue;
+        };
+        assert_eq!(restored.expect("restores").index, up_to);
+        new.start(1).await.expect("starts");
+        new.until(1, "ready", |health| health.ready).await;
+        assert_eq!(new.node(1).actors().0.lock().expect("whole").documents.get(&alice()).is_some(), has_alice);
+    }
+}

@@ -249,7 +249,8 @@ async fn a_leader_that_wakes_up_deposed_does_not_show_a_revoked_token() {
 
 /// Starts three nodes and kills the followers. Returns the cluster, the leader, its term and the ids of the dead.
 async fn leader_without_followers() -> (Cluster, u64, u64, Vec<u64>) {
-    let mut cluster = Cluster::of(3).await;
+    // Long enough that the leader does not step down during a test.
+    let mut cluster = Cluster::with(3, plaintext, |settings| settings.timing.election_max = TIMEOUT).await;
     must_issue(cluster.node(1), 1).await;
     let leader = cluster.leader().await;
     cluster.node(leader).read_barrier().await.expect("a quorum");
@@ -280,8 +281,8 @@ async fn a_leader_responds_to_a_vote_check_only_if_the_follower_still_follows_it
     assert!(matches!(ask(9, own).await, PeerResponse::NotLeader(_)), "who is no voter confirms nothing");
 }
 
-/// Takes the place of the follower `id`. It tells `vote` and responds to no heartbeat; without one it is an older
-/// build, which responses heartbeats and closes the connection when it is asked for its vote.
+/// Takes the place of the follower `id`. It tells `vote` and rejects heartbeats; without one it is an older
+/// build, which accepts heartbeats and closes the connection when it is asked for its vote.
 async fn stand_in(listener: &TcpListener, id: u64, vote: &Cell<Option<Vote>>) {
     let serve = async |stream: TcpStream| {
         let (reader, mut writer) = stream.into_split();
@@ -292,6 +293,7 @@ async fn stand_in(listener: &TcpListener, id: u64, vote: &Cell<Option<Vote>>) {
                 (Request::SavedVote, Some(vote)) => PeerResponse::SavedVote(vote),
                 (Request::SavedVote, None) => return,
                 (Request::Append(_), None) => PeerResponse::Append(AppendEntriesResponse::Success),
+                (Request::Append(_), Some(_)) => PeerResponse::Rejected(wire::PeerRejection::Unavailable),
                 _ => continue,
             };
             let _ = writer.write_all(&wire::frame(number, &response).expect("a frame")).await;

@@ -12,4 +12,5 @@ mod levels;
 mod membership;
 mod normal_operation;
 mod security;
+mod simulation;
 mod volumes;

@@ -12,6 +12,7 @@ use std::{
     future::Future,
     hash::{BuildHasher, RandomState},
     io,
+    ops::Range,
     time::Duration,
 };
 
@@ -29,6 +30,15 @@ impl Runtime {
     /// Sets the seed for the random numbers of this thread.
     pub fn seed(seed: u64) {
         SEED.set(seed);
+    }
+
+    /// Returns a random number of whole milliseconds within `range`, for an election timeout.
+    pub fn random_duration(range: Range<Duration>) -> Duration {
+        let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX - 1);
+        let election_timeout_min = millis(range.start);
+        let election_timeout_max = millis(range.end).max(election_timeout_min + 1);
+        let config = openraft::Config { election_timeout_min, election_timeout_max, ..Default::default() };
+        Duration::from_millis(config.new_rand_election_timeout::<Self>())
     }
 }
 

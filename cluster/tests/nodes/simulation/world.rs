@@ -1,0 +1,261 @@
+//! Simulated hosts. Each process has a runtime with a paused clock, and one thread steps them all in turn.
+
+use super::{
+    history::{Client, History},
+    network::{Network, Sockets},
+    rng::Rng,
+};
+use futures_util::FutureExt;
+use quorate_cluster::{Health, Operation, Peer, Security, Settings, start_simulated};
+use quorate_raft::{
+    Timestamp,
+    state::PlainActors,
+    store::{
+        self, Disks,
+        memory::{Faults, MemoryDisk},
+    },
+};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, OnceLock},
+    time::Duration,
+};
+use tokio::{
+    runtime::{Builder, Runtime},
+    task::JoinHandle,
+    time::{Instant, advance, sleep_until},
+};
+
+/// Resolution of the simulation, and the shortest delay of a packet.
+const STEP: Duration = Duration::from_millis(5);
+
+/// Time within which a connected quorum must serve, and a node that cannot serve must not be ready.
+pub const IN_TIME: Duration = Duration::from_secs(6);
+
+struct Process {
+    runtime: Runtime,
+    /// Time on the runtime's clock up to which it should have run.
+    due: Instant,
+    is_paused: bool,
+    client: Arc<OnceLock<Client>>,
+}
+
+pub struct World {
+    pub rng: Rng,
+    pub now: Duration,
+    pub history: Arc<Mutex<History>>,
+    founders: u64,
+    adjust: fn(&mut Settings),
+    has_load: bool,
+    network: Arc<Mutex<Network>>,
+    faults: Faults,
+    disks: BTreeMap<u64, [MemoryDisk; 2]>,
+    processes: BTreeMap<u64, Process>,
+}
+
+pub fn peer(id: u64) -> Peer {
+    Peer { addr: id.to_string(), http: String::new() }
+}
+
+impl World {
+    /// Starts a cluster on a LAN, and waits until it is ready.
+    pub fn start(seed: u64, founders: u64, adjust: fn(&mut Settings)) -> Self {
+        println!("seed {seed}");
+        store::Runtime::seed(seed);
+        let mut world = Self {
+            rng: Rng::new(seed),
+            now: Duration::ZERO,
+            history: Arc::default(),
+            founders,
+            adjust,
+            has_load: false,
+            network: Arc::default(),
+            faults: Faults::new(),
+            disks: BTreeMap::new(),
+            processes: BTreeMap::new(),
+        };
+        world.set_flush(Duration::from_millis(1));
+        (1..=founders).for_each(|id| world.boot(id));
+        world.expect_ready(&world.ids());
+        world
+    }
+
+    pub fn network(&self) -> MutexGuard<'_, Network> {
+        self.network.lock().unwrap()
+    }
+
+    pub fn set_flush(&self, time: Duration) {
+        self.faults.latency(move || time);
+    }
+
+    /// Drops the packets between two groups, in both directions.
+    pub fn cut(&self, some: &[u64], others: &[u64]) {
+        self.network().lost.extend(some.iter().flat_map(|a| others.iter().flat_map(move |b| [(*a, *b), (*b, *a)])));
+    }
+
+    /// Ends all partitions and pauses.
+    pub fn heal(&mut self) {
+        self.network().lost.clear();
+        self.network().cannot_connect.clear();
+        for process in self.processes.values_mut().filter(|process| process.is_paused) {
+            process.is_paused = false;
+            process.runtime.block_on(async { advance(process.due - Instant::now()).await });
+        }
+    }
+
+    pub fn pause(&mut self, id: u64) {
+        self.processes.get_mut(&id).unwrap().is_paused = true;
+    }
+
+    /// Ends a process. Its disks lose a random part of what was not flushed.
+    pub fn kill(&mut self, id: u64) {
+        for disk in self.disks.get_mut(&id).unwrap() {
+            *disk = disk.crash(self.rng.within(0..disk.unsynced() as u64 + 1) as usize, &self.faults);
+        }
+        self.processes.remove(&id);
+        self.network().close_port(id);
+    }
+
+    /// Starts a process on the host's disks, and waits until its store is open.
+    pub fn boot(&mut self, id: u64) {
+        let mut builder = Builder::new_current_thread();
+        #[cfg(tokio_unstable)]
+        builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&self.rng.next().to_le_bytes()));
+        let runtime = builder.enable_time().start_paused(true).build().unwrap();
+        let (due, booted) = (runtime.block_on(async { Instant::now() }), self.now);
+
+        let clock = Arc::new(move || Timestamp(1_800_000_000_000 + (booted + due.elapsed()).as_millis() as u64));
+        let ids = Mutex::new(self.rng.fork());
+        let random = Arc::new(move || ids.lock().unwrap().id());
+        let (no_dir, no_port) = ("/dev/null/simulation".into(), ([127, 0, 0, 1], 0).into());
+        let mut settings = Settings::new(id, no_dir, no_port, peer(id), Security::PlaintextLoopback, clock, random);
+        settings.bootstrap = (id <= self.founders).then(|| (1..=self.founders).map(|id| (id, peer(id).addr)).collect());
+        (self.adjust)(&mut settings);
+
+        let [log, snap] =
+            self.disks.entry(id).or_insert_with(|| [(); 2].map(|()| MemoryDisk::new(&self.faults))).clone();
+        let disks = Disks { log: Arc::new(log), snap: Arc::new(snap) };
+        let (sockets, history) = (Sockets::listen(&self.network, id), self.history.clone());
+        let client = Arc::<OnceLock<Client>>::default();
+        let started = client.clone();
+        runtime.spawn(async move {
+            let node = start_simulated(settings, Arc::<PlainActors>::default(), sockets, disks).await.unwrap();
+            let Client { node, history } = started.get_or_init(|| Client { node, history });
+            let fatal = node.fatal().await;
+            history.lock().unwrap().violations.push(format!("node {id} stopped: {fatal}"));
+        });
+        self.processes.insert(id, Process { runtime, due, is_paused: false, client: client.clone() });
+        self.expect("the node starts", IN_TIME, |_| client.get().is_some());
+        if self.has_load {
+            self.load(id);
+        }
+    }
+
+    /// Runs clients on all nodes, also on those that start later.
+    pub fn load_all(&mut self) {
+        self.has_load = true;
+        self.ids().into_iter().for_each(|id| self.load(id));
+    }
+
+    pub fn load(&mut self, id: u64) {
+        let rng = self.rng.fork();
+        self.spawn(id, |client| client.work(rng));
+    }
+
+    pub fn spawn<F>(&self, id: u64, work: impl FnOnce(Client) -> F) -> JoinHandle<F::Output>
+    where
+        F: Future<Output: Send + 'static> + Send + 'static,
+    {
+        let process = &self.processes[&id];
+        process.runtime.spawn(work(process.client.get().unwrap().clone()))
+    }
+
+    /// Runs `work` on a node to its end.
+    #[track_caller]
+    pub fn call<F>(&mut self, id: u64, work: impl FnOnce(Client) -> F) -> F::Output
+    where
+        F: Future<Output: Send + 'static> + Send + 'static,
+    {
+        let task = self.spawn(id, work);
+        self.expect("the call returns", Duration::from_secs(60), |_| task.is_finished());
+        task.now_or_never().unwrap().unwrap()
+    }
+
+    /// Runs an operation through a node, and returns whether it succeeded.
+    pub fn admin(&mut self, id: u64, operation: Operation) -> bool {
+        self.call(id, async |client| client.node.admin(operation).await.is_ok())
+    }
+
+    pub fn ids(&self) -> Vec<u64> {
+        self.processes.keys().copied().collect()
+    }
+
+    pub fn health(&self, id: u64) -> Health {
+        let process = &self.processes[&id];
+        let _clock = process.runtime.enter();
+        process.client.get().unwrap().node.health()
+    }
+
+    /// Returns the leader, and the other running nodes.
+    #[track_caller]
+    pub fn roles(&mut self) -> (u64, Vec<u64>) {
+        let leader = |world: &Self| {
+            world.ids().into_iter().map(|id| world.health(id)).find(|it| it.ready && it.leader == Some(it.id))
+        };
+        self.expect("a leader", IN_TIME, |world| leader(world).is_some());
+        let leader = leader(self).unwrap().id;
+        (leader, self.ids().into_iter().filter(|id| *id != leader).collect())
+    }
+
+    fn step(&mut self) {
+        self.now += STEP;
+        self.network().advance(self.now, STEP);
+        for process in self.processes.values_mut() {
+            process.due += STEP;
+            if !process.is_paused {
+                process.runtime.block_on(async { sleep_until(process.due).await });
+            }
+        }
+        let violations = &self.history.lock().unwrap().violations;
+        assert!(violations.is_empty(), "at {:?}: {violations:#?}", self.now);
+    }
+
+    pub fn run(&mut self, time: Duration) {
+        (0..time.as_millis() / STEP.as_millis()).for_each(|_| self.step());
+    }
+
+    /// Runs until `condition` holds, and fails if that takes longer than `limit`.
+    #[track_caller]
+    pub fn expect(&mut self, what: &str, limit: Duration, condition: impl Fn(&Self) -> bool) {
+        let deadline = self.now + limit;
+        while !condition(self) {
+            assert!(self.now < deadline, "not within {limit:?}: {what}\n{}", self.describe());
+            self.step();
+        }
+    }
+
+    fn describe(&self) -> String {
+        let line = |Health { id, reason, leader, term, last_log, applied, .. }| {
+            format!("node {id}: {reason:?}, leader {leader:?}, term {term}, log {last_log}, applied {applied}\n")
+        };
+        self.ids().into_iter().map(|id| line(self.health(id))).collect()
+    }
+
+    #[track_caller]
+    pub fn expect_ready(&mut self, ids: &[u64]) {
+        self.expect("ready", IN_TIME, |world| ids.iter().all(|id| world.health(*id).ready));
+    }
+
+    /// The liveness check: each of these nodes completes a write and a read of all tokens within `limit`.
+    #[track_caller]
+    pub fn expect_service(&mut self, ids: &[u64], limit: Duration) {
+        let serve = async |client: Client| {
+            tokio::join!(async { while client.issue().await.is_none() {} }, async {
+                while !client.read(usize::MAX).await {}
+            });
+        };
+        let tasks: Vec<_> = ids.iter().map(|id| self.spawn(*id, serve)).collect();
+        self.expect(&format!("{ids:?} serve"), limit, |_| tasks.iter().all(JoinHandle::is_finished));
+        tasks.into_iter().for_each(|task| task.now_or_never().unwrap().unwrap());
+    }
+}
