@@ -42,6 +42,17 @@ async fn half_a_request_is_not_waited_for() {
     }
 }
 
+#[tokio::test]
+async fn a_stalled_chunked_body_ends_its_connection() {
+    let node = Node::with(&SHORT).await;
+    let head = post("/oauth2/access_token", "application/x-www-form-urlencoded", 0);
+    for body in ["", "a\r\ngr"] {
+        let mut client = node.client().await;
+        client.send(head.replace("Content-Length: 0", "Transfer-Encoding: chunked") + body).await;
+        ends_with_408(client, body).await;
+    }
+}
+
 /// Single bytes do not restart the timeout.
 #[tokio::test]
 async fn a_head_that_drips_in_is_not_waited_for() {

@@ -104,6 +104,10 @@ impl Bounded {
     fn cut(&mut self, cut: Cut) -> Poll<Option<Result<Bytes, PayloadError>>> {
         self.awaited = None;
         self.verdict.0.set(Some(cut));
+        // An HTTP/2 connection has other streams, and resets only this one.
+        if let (Some(connection), Payload::H1 { .. }) = (&self.connection, &self.body) {
+            connection.finish();
+        }
         Poll::Ready(Some(Err(match cut {
             Cut::TooLarge => PayloadError::Overflow,
             Cut::Late => PayloadError::Io(io::ErrorKind::TimedOut.into()),

@@ -13,11 +13,14 @@
 //! file descriptor can never refer to a connection that was opened later.
 
 use metrics::{counter, gauge};
-use quorate_base::telemetry::{self, label};
+use quorate_base::{
+    telemetry::{self, label},
+    text::network::owner_of,
+};
 use std::{
     cmp::Reverse,
     collections::{BinaryHeap, HashMap},
-    net::{IpAddr, Ipv6Addr},
+    net::IpAddr,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, Ordering::Relaxed},
@@ -97,6 +100,8 @@ pub struct Connection {
     holder: IpAddr,
     /// Whether there was a request.
     asked: AtomicBool,
+    /// Whether a response has announced the end of the connection.
+    is_finished: AtomicBool,
     /// Number of requests whose response is not yet written to the connection.
     requests: AtomicU32,
     /// Number of responses that are being written.
@@ -114,15 +119,6 @@ pub struct Connection {
 
 fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(NEVER - 1)
-}
-
-/// Returns the address that represents a client: an IPv4 address, or the /64 network of an IPv6 address, because one
-/// owner can use many addresses of such a network.
-fn holder(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-        address => address,
-    }
 }
 
 impl Connections {
@@ -152,7 +148,7 @@ impl Connections {
     /// longest wait first. `None` if none can be closed: then the new one must be rejected.
     pub fn admit(&self, address: IpAddr) -> Option<Ticket> {
         let mut table = self.0.table();
-        let holder = holder(address);
+        let holder = owner_of(address);
         if table.open.len() - table.leaving >= self.0.bounds.most && self.0.make_room(&mut table, holder) == 0 {
             counter!(telemetry::HTTP_CONNECTIONS_CLOSED, label::OUTCOME => "refused").increment(1);
             return None;
@@ -164,6 +160,7 @@ impl Connections {
             id,
             holder,
             asked: AtomicBool::new(false),
+            is_finished: AtomicBool::new(false),
             requests: AtomicU32::new(0),
             answers: AtomicU32::new(0),
             idle_since: AtomicU64::new(self.0.now()),
@@ -318,6 +315,11 @@ impl Connection {
         self.shared.draining.load(Relaxed)
     }
 
+    /// Closes the connection shortly after the current response, even if the rest of the request never arrives.
+    pub fn finish(&self) {
+        self.is_finished.store(true, Relaxed);
+    }
+
     fn allowed(&self) -> u64 {
         self.shared.now().saturating_add(millis(self.shared.bounds.stall))
     }
@@ -371,7 +373,8 @@ impl Connection {
     fn overdue(&self, now: u64) -> Option<End> {
         // Adds to the timeouts of actix-http, which has none for the rest of a chunked body that its handler did not
         // read.
-        let idle = self.idle_since.load(Relaxed).saturating_add(millis(KEEP_ALIVE + self.shared.bounds.head));
+        let allowed = if self.is_finished.load(Relaxed) { PAUSE } else { millis(KEEP_ALIVE + self.shared.bounds.head) };
+        let idle = self.idle_since.load(Relaxed).saturating_add(allowed);
         let is_late = now > self.unread_until.load(Relaxed) || self.is_idle() && now > idle;
         (is_late && !self.is_leaving()).then_some(End::Stalled)
     }

@@ -123,6 +123,15 @@ fn without_zone(text: &str) -> Option<IpAddr> {
     }
 }
 
+/// Returns the address that represents a client: an IPv4 address, or the /64 network of an IPv6 address, because one
+/// owner can use many addresses of such a network.
+pub fn owner_of(address: IpAddr) -> IpAddr {
+    match address.to_canonical() {
+        IpAddr::V6(address) => std::net::Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+        address => address,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
