@@ -50,18 +50,21 @@ export async function freeAddresses(count) {
 
 /**
  * Starts nodes, and passes them to `measure`: the URL of the first one (`am`) and of `all`, their `peers` and `pids`, a `folder`,
- * the administrator's `session`, and `send(method, path, body, node)` with it. Nothing stays behind.
+ * the administrator's `session`, and `send(method, path, body, node)` with it. `restart()` kills and starts all nodes.
+ * `binary` may be a list: a command that runs the binary. Nothing stays behind.
  */
 export async function withNodes(binary, count, measure, environment = {}) {
   const addresses = await freeAddresses(2 * count);
   const [folder, peers] = [mkdtempSync(`${tmpdir()}/quorate-bench-`), addresses.splice(count)];
   const env = { QUORATE_ADMIN_PASSWORD: PASSWORD, QUORATE_MASTER_KEY: randomBytes(32).toString("base64"), ...environment };
   const members = peers.map((peer, n) => `${n + 1}=${peer}`).join(",");
-  const nodes = addresses.map((http, n) => {
+  const [program, ...prefix] = [binary].flat();
+  const start = () => addresses.map((http, n) => {
     const place = ["--node-id", `${n + 1}`, "--data-dir", `${folder}/${n + 1}`, "--http", http, "--peer", peers[n]];
-    return spawn(binary, ["serve", ...place, "--cluster", members, "--dev"], { env, stdio: "ignore" });
+    return spawn(program, [...prefix, "serve", ...place, "--cluster", members, "--dev"], { env, stdio: "ignore" });
   });
-  const ended = nodes.map((node) => once(node, "exit"));
+  let nodes = start();
+  let ended = nodes.map((node) => once(node, "exit"));
   const all = addresses.map((address) => `${env.QUORATE_TLS_CERT ? "https" : "http"}://${address}/am`);
   const [am] = all;
   const ask = async (method, path, body, more, node = am) => {
@@ -72,10 +75,20 @@ export async function withNodes(binary, count, measure, environment = {}) {
   };
   try {
     const isReady = (node) => fetch(`${node}/json/health/ready`).then((answer) => answer.ok, () => false);
-    for (const node of all) for (let tries = 0; tries < 600 && !(await isReady(node)); tries++) await sleep(100);
+    const ready = async () => {
+      for (const node of all) for (let tries = 0; tries < 600 && !(await isReady(node)); tries++) await sleep(100);
+    };
+    const restart = async () => {
+      for (const node of nodes) node.kill("SIGKILL");
+      await Promise.all(ended);
+      nodes = start();
+      ended = nodes.map((node) => once(node, "exit"));
+      await ready();
+    };
+    await ready();
     const { tokenId } = await ask("POST", "/json/authenticate", {}, { "X-OpenAM-Username": "amAdmin", "X-OpenAM-Password": PASSWORD });
     const send = (method, path, body, node) => ask(method, path, body, { iPlanetDirectoryPro: tokenId }, node);
-    return await measure({ am, all, peers, pids: nodes.map((node) => node.pid), folder, session: tokenId, send });
+    return await measure({ am, all, peers, pids: nodes.map((node) => node.pid), folder, session: tokenId, send, restart });
   } finally {
     for (const node of nodes) node.kill("SIGTERM");
     await Promise.all(ended);

@@ -106,6 +106,15 @@ groups:
           description: Raise the memory limit, node by node. Then see which records grow.
           runbook: docs/operations/troubleshooting.md#high-memory-use
 
+      - alert: QuorateStateNearlyFull
+        expr: quorate_state_bytes > 0.8 * quorate_state_budget_bytes
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The state of {{ $labels.instance }} has {{ $value | humanize1024 }}B, near its budget. Above it, new tokens and logins get 503.'
+          description: Raise the memory limit or `limits.state_bytes`, node by node. Then see which records grow.
+          runbook: docs/operations/troubleshooting.md#high-memory-use
+
       - alert: QuorateOpenFilesNearlyUsedUp
         expr: quorate_open_files > 0.9 * quorate_open_files_limit
         for: 5m

@@ -78,11 +78,31 @@ pub fn run<S: ActorState>(state: &mut S, tasks: Vec<Task<S::Command>>, changed: 
         let (Task::Tick(_, at) | Task::Do(_, Committed { at, .. })) = task;
         match task {
             Task::Tick(..) => state.advance(at, changed),
-            Task::Do(_, committed) => decided.outcomes.push((place, state.apply(committed, changed))),
+            Task::Do(_, committed) => {
+                let _applying = Applying(committed.log_position);
+                decided.outcomes.push((place, state.apply(committed, changed)));
+            }
         }
         decided.reports.extend(state.take_reports().into_iter().map(|report| Reported { place, at, report }));
     }
     decided
+}
+
+/// Logs the entry whose command panics. It would do so again on every node and at every start.
+struct Applying(LogPosition);
+
+impl Drop for Applying {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            let entry = self.0.index();
+            tracing::error!(
+                entry,
+                "log entry {entry} cannot be applied. If this recurs on all nodes, recover with `quorate cluster \
+                 restore DATA_DIR --up-to {}`; see docs/operations/disaster-recovery.md",
+                entry.saturating_sub(1)
+            );
+        }
+    }
 }
 
 /// Task of one actor.

@@ -203,8 +203,16 @@ fn split(batch: Vec<Committed<Command>>) -> Split {
             continue;
         }
         let slot = Slot { place, log_position, at, id, deadline };
-        let mut grant = |hint: u8, command| split.grants[usize::from(hint % SHARDS)].push(slot.task(command));
+        let (command, quota) = command.without_quota();
+        let mut grant = |hint: u8, command| {
+            let command = match quota {
+                Some(quota) => GrantCommand::WithinQuota(quota, Box::new(command)),
+                None => command,
+            };
+            split.grants[usize::from(hint % SHARDS)].push(slot.task(command));
+        };
         match command {
+            Command::WithinQuota(..) => unreachable!("the quota was removed above"),
             Command::Tick | Command::ComputeDigest => {
                 split.grants.iter_mut().for_each(|tasks| tasks.push(Task::Tick(place, at)));
                 split.blacklist.push(Task::Tick(place, at));

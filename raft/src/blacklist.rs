@@ -5,7 +5,7 @@ use crate::{
     actors::{ActorState, Committed},
     buckets::Buckets,
     ids::ProposalId,
-    limits::{MAX_LIVE_PER_SHARD, PROPOSAL_WINDOW_MS},
+    limits::{MAX_LIVE_PER_SHARD, PROPOSAL_WINDOW_MS, SMALL_RECORD_BYTES},
     outcome::{Outcome, Rejection},
     time::{DurationMs, Timestamp},
     token::TokenHash,
@@ -101,6 +101,11 @@ impl ActorState for Blacklist {
 }
 
 impl Blacklist {
+    /// Returns the estimated memory of all records, in bytes.
+    pub fn bytes(&self) -> u64 {
+        (self.until.len() + self.spent.len()) as u64 * SMALL_RECORD_BYTES
+    }
+
     fn revoke(&mut self, BlacklistJti { jti, until }: BlacklistJti, changed: &mut Vec<BlacklistChange>) -> Outcome {
         let known = self.until.get(&jti).copied();
         if until <= self.now || known.is_some_and(|known| known >= until) {

@@ -17,8 +17,11 @@ use crate::{
     events::Announce,
     formats::FormatLevel,
     grant_sets::{
-        IssueAccess, IssueCode, RedeemCode, RedeemWithRefresh, RevokeAccess, RevokeGrant, StartGrant, devices::Device,
-        redemption::Redeem, refresh::Refresh,
+        IssueAccess, IssueCode, RedeemCode, RedeemWithRefresh, RevokeAccess, RevokeGrant, StartGrant,
+        devices::{Device, DeviceStep},
+        quota::{Amount, Issuance},
+        redemption::Redeem,
+        refresh::Refresh,
     },
     ids::{ProposalId, RealmPath},
     journeys::{Resume, Suspend},
@@ -127,15 +130,50 @@ pub enum Command {
     ComputeDigest,
     /// Redeems a code or refresh token. A replay revokes the grant for a stated time.
     Redeem(Box<Redeem>),
+    /// Stores tokens or a code, unless their client has reached this quota.
+    WithinQuota(Amount, Issuance),
 }
 
 impl Command {
+    /// Applies a quota to a command that stores tokens or codes. Other commands are unchanged.
+    #[must_use]
+    pub fn within(self, quota: Amount) -> Self {
+        let redeem = |redemption: Redemption| Issuance::Redeem(Box::new(redemption.into()));
+        let issuance = match self {
+            Self::IssueAccess(issue) => Issuance::Access(issue),
+            Self::IssueOnce(spend, issue) => Issuance::Once(spend, issue),
+            Self::IssueCode(issue) => Issuance::Code(issue),
+            Self::StartGrant(start) => Issuance::Grant(Box::new(start)),
+            Self::Redeem(redeem) => Issuance::Redeem(redeem),
+            Self::RedeemCode(code) => redeem(Redemption::Code(code, None)),
+            Self::RedeemWithRefresh(with) => redeem(Redemption::Code(with.redeem, Some(with.refresh))),
+            Self::Refresh(refresh) => redeem(Redemption::Refresh(refresh)),
+            Self::Device(device @ Device { step: DeviceStep::Open(..), .. }) => Issuance::Device(device),
+            other => return other,
+        };
+        Self::WithinQuota(quota, issuance)
+    }
+
+    /// Separates a command from its quota.
+    pub(crate) fn without_quota(self) -> (Self, Option<Amount>) {
+        let Self::WithinQuota(quota, issuance) = self else { return (self, None) };
+        let command = match issuance {
+            Issuance::Access(issue) => Self::IssueAccess(issue),
+            Issuance::Once(spend, issue) => Self::IssueOnce(spend, issue),
+            Issuance::Code(issue) => Self::IssueCode(issue),
+            Issuance::Grant(start) => Self::StartGrant(*start),
+            Issuance::Redeem(redeem) => Self::Redeem(redeem),
+            Issuance::Device(device) => Self::Device(device),
+        };
+        (command, Some(quota))
+    }
+
     /// Returns a name for log fields and metric labels.
     pub const fn label(&self) -> &'static str {
         match self {
             Self::Tick => "tick",
-            Self::IssueAccess(_) => "issue_access",
-            Self::IssueCode(_) => "issue_code",
+            Self::IssueAccess(_) | Self::WithinQuota(_, Issuance::Access(_)) => "issue_access",
+            Self::IssueCode(_) | Self::WithinQuota(_, Issuance::Code(_)) => "issue_code",
             Self::RedeemCode(_) => "redeem_code",
             Self::RevokeAccess(_) => "revoke_access",
             Self::RevokeGrant(_) => "revoke_grant",
@@ -154,17 +192,17 @@ impl Command {
             Self::RemoveRealm(_) => "remove_realm",
             Self::Transact(_) => "transact",
             Self::RedeemWithRefresh(_) => "redeem_with_refresh",
-            Self::StartGrant(_) => "start_grant",
+            Self::StartGrant(_) | Self::WithinQuota(_, Issuance::Grant(_)) => "start_grant",
             Self::Refresh(_) => "refresh",
-            Self::Device(_) => "device",
+            Self::Device(_) | Self::WithinQuota(_, Issuance::Device(_)) => "device",
             Self::Suspend(_) => "suspend",
             Self::Resume(_) => "resume",
             Self::Stream(_) => "stream",
             Self::Announce(_) => "announce",
-            Self::IssueOnce(..) => "issue_once",
+            Self::IssueOnce(..) | Self::WithinQuota(_, Issuance::Once(..)) => "issue_once",
             Self::RaiseLevel(_) => "raise_level",
             Self::ComputeDigest => "compute_digest",
-            Self::Redeem(_) => "redeem",
+            Self::Redeem(_) | Self::WithinQuota(_, Issuance::Redeem(_)) => "redeem",
         }
     }
 }

@@ -75,6 +75,15 @@ pub enum Kind {
     WorkloadIssuer,
     /// Usage of the API with the same id.
     ApiUsage,
+    /// Keyed digest of a client secret. Id: the salt of the secret's hash. Stored in realm `/`.
+    SecretDigest,
+}
+
+impl Kind {
+    /// Whether nodes write such documents for themselves. They are not configuration, and change no decision.
+    pub const fn is_bookkeeping(self) -> bool {
+        matches!(self, Self::ApiUsage | Self::SecretDigest)
+    }
 }
 
 /// Key of a document.

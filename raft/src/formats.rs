@@ -28,7 +28,7 @@ pub enum FormatLevel {
     L2 = 2,
     /// Release 0.3: numbered levels, state digests, replay detection that also covers ID tokens.
     L3 = 3,
-    /// Release 0.4: APIs and workload issuers.
+    /// Release 0.4: APIs, workload issuers, client quotas and digests of client secrets.
     L4 = 4,
 }
 

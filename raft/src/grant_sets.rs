@@ -11,17 +11,19 @@
 //! | G8 expired items are removed automatically; each operation is O(log n)        | `advance`               |
 //!
 //! Refresh tokens are in [`refresh`], requests of devices in [`devices`], the command that redeems codes and refresh
-//! tokens in [`redemption`].
+//! tokens in [`redemption`], and the limits for each client in [`quota`].
 //!
 //! Data that many tokens share (client, owner, scope …) are stored once, as a [`Template`]. Each token has its own
 //! record, so an operation costs the same for a client with a million live tokens as for one with ten (G8).
 
 pub mod devices;
+pub mod quota;
 pub mod redemption;
 pub mod refresh;
 
 use self::{
     devices::{Device, Devices, StoredDevice},
+    quota::{AccessTokens, Account, Amount, Charged as _, Usage},
     redemption::Redeem,
     refresh::{NewRefresh, StoredRefresh},
 };
@@ -30,7 +32,7 @@ use crate::{
     buckets::Buckets,
     events::{Fact, Report, TokenName},
     ids::{ClientId, GrantId, LogPosition, OwnerId, ProposalId, RealmPath},
-    limits::{CODE_MARGIN_MS, MAX_CODE_SECS, MAX_LIVE_PER_SHARD, PROPOSAL_WINDOW_MS},
+    limits::{CODE_MARGIN_MS, MAX_CODE_SECS, MAX_LIVE_PER_SHARD, PROPOSAL_WINDOW_MS, SMALL_RECORD_BYTES},
     live_tokens::{LiveTokens, TokenId},
     outcome::{Outcome, Rejection},
     time::{DurationMs, Timestamp},
@@ -327,6 +329,8 @@ pub enum GrantCommand {
     StartGrant(StartGrant),
     /// See [`Device`].
     Device(Device),
+    /// Runs a command, but stores nothing new for a client that has reached the quota.
+    WithinQuota(Amount, Box<GrantCommand>),
 }
 
 /// Items that expire, other than live tokens.
@@ -358,12 +362,15 @@ pub struct GrantSets {
     outcomes: Buckets<(Outcome, Timestamp), ProposalId>,
     /// Reports of the current task.
     reports: Vec<Report>,
-    // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
+    /// Quota of the current task.
+    quota: Option<Amount>,
+    // INVARIANT: the four below are derived from the ones above; `restore` rebuilds them.
     expirations: BTreeSet<(Timestamp, Expiring)>,
     /// Handle of each grant's refresh token.
     refresh_of: BTreeMap<GrantId, TokenHash>,
     /// Number of tokens that use each template.
-    templates: BTreeMap<Arc<Template>, usize>,
+    templates: BTreeMap<Arc<Template>, u64>,
+    usage: Usage,
 }
 
 /// Contents of a shard, as read from a snapshot.
@@ -393,6 +400,12 @@ impl ActorState for GrantSets {
             GrantCommand::RevokeGrant(revoke) => Ok(self.revoke_grant(revoke.grant, revoke.until, changed)),
             GrantCommand::StartGrant(start) => self.start_grant(start, changed),
             GrantCommand::Device(device) => self.device(committed.id, device, changed),
+            GrantCommand::WithinQuota(quota, command) => {
+                self.quota = Some(quota);
+                let outcome = self.apply(Committed { command: *command, ..committed }, changed);
+                self.quota = None;
+                Ok(outcome)
+            }
         }
         .unwrap_or_else(Outcome::Rejected)
     }
@@ -417,7 +430,9 @@ impl ActorState for GrantSets {
                     }
                 }
                 Expiring::Code(hash) => {
-                    self.codes.remove(&hash);
+                    if let Some(code) = self.codes.remove(&hash) {
+                        self.usage.remove(&*code.authorization);
+                    }
                     changed.push(GrantChange::Code(hash, None));
                 }
                 Expiring::Grant(grant) => {
@@ -426,7 +441,9 @@ impl ActorState for GrantSets {
                 }
                 Expiring::Refresh(handle) => self.remove_refresh(&handle, changed),
                 Expiring::Device(hash) => {
-                    self.devices.remove(&hash);
+                    if let Some(device) = self.devices.remove(&hash) {
+                        self.usage.remove(&*device.request);
+                    }
                     changed.push(GrantChange::Device(hash, None));
                 }
                 Expiring::Outcome(id) => drop(self.outcomes.remove(&id)),
@@ -467,7 +484,7 @@ impl GrantSets {
             return Ok(first);
         }
         self.require_grant(&issue.grant)?;
-        self.ensure_capacity()?;
+        self.ensure_capacity(&issue.access.template.account())?;
         Ok(self.store_access(issue.grant, issue.access, changed))
     }
 
@@ -485,7 +502,7 @@ impl GrantSets {
             return Ok(Outcome::Issued { issued, expires: stored.expires });
         }
         self.require_grant(&issue.authorization.grant)?;
-        self.ensure_capacity()?;
+        self.ensure_capacity(&issue.authorization.account())?;
         let expires = self.now + ttl;
         let forget = (expires + DurationMs(CODE_MARGIN_MS)).max(self.now + DurationMs(PROPOSAL_WINDOW_MS));
         self.expirations.insert((forget, Expiring::Code(issue.hash)));
@@ -532,7 +549,7 @@ impl GrantSets {
             return Err(rejection);
         }
         self.require_unused(&redeem.new_token)?;
-        self.ensure_capacity()?;
+        self.ensure_capacity(&authorization.account())?;
         self.expirations.remove(&(stored.forget, Expiring::Code(redeem.code)));
         Ok(self.issue_tokens(redeem.code, (*stored).clone(), redeem.new_token, refresh, changed))
     }
@@ -550,7 +567,7 @@ impl GrantSets {
         }
         self.require_grant(&authorization.grant)?;
         self.require_unused(&new_token)?;
-        self.ensure_capacity()?;
+        self.ensure_capacity(&authorization.account())?;
         let stored = StoredCode { authorization, expires: self.now, forget: self.now + memory, state: Code::Live };
         Ok(self.issue_tokens(once, stored, new_token, refresh, changed))
     }
@@ -642,7 +659,11 @@ impl GrantSets {
         if self.revoked.contains_key(grant) { Err(Rejection::Replayed) } else { Ok(()) }
     }
 
-    fn ensure_capacity(&self) -> Result<(), Rejection> {
+    /// Checks the quota and the size of the shard. Every command calls this before it stores a token or a code.
+    fn ensure_capacity(&self, account: &Account) -> Result<(), Rejection> {
+        if let Some(quota) = self.quota {
+            self.usage.check(account, quota)?;
+        }
         let held = self.access.len() + self.ended.len() + self.codes.len() + self.refresh.len() + self.devices.len();
         if held < MAX_LIVE_PER_SHARD { Ok(()) } else { Err(Rejection::Full) }
     }
@@ -650,7 +671,7 @@ impl GrantSets {
     fn store_access(&mut self, grant: GrantId, access: NewAccess, changed: &mut Vec<GrantChange>) -> Outcome {
         let token = Arc::new(AccessToken {
             id: TokenId { grant, hash: access.hash },
-            template: self.intern(access.template),
+            template: self.intern(access.template, 1),
             issued: self.now,
             expires: self.now + access.ttl,
             auth_time: access.auth_time,
@@ -693,15 +714,19 @@ impl GrantSets {
 
     fn set_code(&mut self, hash: TokenHash, code: StoredCode, changed: &mut Vec<GrantChange>) {
         let code = Arc::new(code);
-        self.codes.insert(hash, code.clone());
+        if self.codes.insert(hash, code.clone()).is_none() {
+            self.usage.add(&*code.authorization);
+        }
         changed.push(GrantChange::Code(hash, Some(code)));
     }
 
-    /// Returns the stored template that equals `template`, so that tokens share it, and increments its use count.
-    fn intern(&mut self, template: Arc<Template>) -> Arc<Template> {
+    /// Returns the stored template that equals `template`, so that tokens share it, and adds `count` uses.
+    fn intern(&mut self, template: Arc<Template>, count: u64) -> Arc<Template> {
         let entry = self.templates.entry(template);
         let known = entry.key().clone();
-        *entry.or_default() += 1;
+        let uses = entry.or_default();
+        self.usage.add(&AccessTokens { template: &known, count, owns_template: *uses == 0 });
+        *uses += count;
         known
     }
 
@@ -709,10 +734,16 @@ impl GrantSets {
     fn release(&mut self, template: &Arc<Template>) {
         if let Entry::Occupied(mut users) = self.templates.entry(template.clone()) {
             *users.get_mut() -= 1;
+            self.usage.remove(&AccessTokens { template, count: 1, owns_template: *users.get() == 0 });
             if *users.get() == 0 {
                 users.remove();
             }
         }
+    }
+
+    /// Returns the estimated memory of this shard, in bytes.
+    pub fn bytes(&self) -> u64 {
+        self.usage.bytes() + (self.revoked.len() + self.outcomes.len() + self.ended.len()) as u64 * SMALL_RECORD_BYTES
     }
 
     /// Returns the live access tokens, sorted by hash.
@@ -757,6 +788,7 @@ impl GrantSets {
         let mut expirations = Vec::new();
         for (hash, code) in codes {
             expirations.push((code.forget, Expiring::Code(hash)));
+            restored.usage.add(&*code.authorization);
             restored.codes.insert(hash, Arc::new(code));
         }
         restored.count_templates(access.iter().chain(ended.iter().map(|(token, _)| token)));
@@ -791,7 +823,7 @@ impl GrantSets {
             uses.entry(Arc::as_ptr(&token.template)).or_insert((&token.template, 0)).1 += 1;
         }
         for (template, count) in uses.into_values() {
-            *self.templates.entry(template.clone()).or_default() += count;
+            self.intern(template.clone(), count);
         }
     }
 }

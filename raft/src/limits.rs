@@ -18,6 +18,9 @@ pub const MAX_DECODE_BYTES: usize = 64 << 20;
 /// does not run out of memory.
 pub const MAX_LIVE_PER_SHARD: usize = 8 << 20;
 
+/// Estimated memory of a record that consists of an id and a time, with its indexes, in bytes.
+pub const SMALL_RECORD_BYTES: u64 = 200;
+
 /// Maximum number of sessions in the cluster.
 pub const MAX_SESSIONS: usize = 8 << 20;
 

@@ -87,6 +87,10 @@ pub enum Rejection {
     Quota,
     /// Too many failed attempts, or verifications of a stream: further ones are blocked until the pause ends.
     Paused,
+    /// The client holds as many tokens and codes as its quota allows.
+    TokenQuota,
+    /// The client's tokens and codes are as large as its quota allows.
+    ByteQuota,
 }
 
 impl Rejection {
@@ -112,6 +116,8 @@ impl Rejection {
             Self::Protected(_) => "protected",
             Self::Quota => "quota",
             Self::Paused => "paused",
+            Self::TokenQuota => "token_quota",
+            Self::ByteQuota => "byte_quota",
         }
     }
 }

@@ -10,7 +10,8 @@
 //! | a follower | its [`VoteCheck::vote`]    | [`VoteCheck::read_index`]  |
 //! | the leader | to one of its [`partners`] | their [`VoteCheck::vote`]  |
 //!
-//! Whenever the check confirms nothing, the caller falls back to heartbeats.
+//! Whenever the check confirms nothing, the caller falls back to heartbeats. What it assumes of openraft is tested in
+//! `tests/replicated/openraft_assumptions.rs`.
 
 use crate::store::{LogId, Saved, TypeConfig, Vote};
 use openraft::{ServerState, metrics::RaftServerMetrics, raft::AppendEntriesRequest};

@@ -344,6 +344,9 @@ pub enum Cluster {
         /// Backup, or data directory of a stopped node; it is only read
         #[arg(value_name = "FILE")]
         file: PathBuf,
+        /// Leave out the log entries after this index, to get past one that cannot be applied; their changes are lost
+        #[arg(long, value_name = "INDEX")]
+        up_to: Option<u64>,
         /// Where the new node's settings come from.
         #[command(flatten)]
         node: Serve,

@@ -85,6 +85,10 @@ pub struct Config {
     pub upgrade_after: Option<Duration>,
     /// Interval at which replicas compare their state; `None` for never.
     pub digest_interval: Option<Duration>,
+    /// Nodes that should lead whenever one of them can.
+    pub preferred_leaders: Vec<u64>,
+    /// Limits on the memory of the replicated state.
+    pub memory: bounds::MemorySettings,
     /// Address for clients.
     pub http: SocketAddr,
     /// Address for `/metrics`; `None` means the `http` address.
@@ -180,6 +184,8 @@ impl Config {
         listeners(reader, http, management.flatten(), peers.as_ref());
         let auto_membership = members::read(reader, peers.as_ref());
         let upgrade_after = reader.seconds_or_never("upgrade.after_seconds");
+        let preferred_leaders = bounds::preferred_leaders(reader);
+        let memory = bounds::MemorySettings::read(reader);
         let digest_interval = reader.seconds_or_never("digest.interval_seconds");
         let site = Site::read(reader);
         let admin_password = reader.secret("admin_password");
@@ -210,6 +216,8 @@ impl Config {
             auto_membership: auto_membership?,
             upgrade_after: upgrade_after?,
             digest_interval: digest_interval?,
+            preferred_leaders: preferred_leaders?,
+            memory: memory?,
             http: http?,
             management: management?,
             tls: tls?,

@@ -30,6 +30,7 @@ use quorate_rest::{
 use serde_json::json;
 use std::{
     cell::RefCell,
+    collections::BTreeMap,
     path::Path,
     sync::{
         Arc,
@@ -44,7 +45,7 @@ pub mod connections;
 pub mod files;
 pub mod home;
 pub mod listener;
-mod memory;
+pub mod memory;
 mod scrape;
 mod transfer;
 pub mod transport;
@@ -54,6 +55,7 @@ pub mod transport;
 pub struct Status {
     health: Arc<dyn Fn() -> Health + Send + Sync>,
     followers: Arc<dyn Fn() -> Vec<Follower> + Send + Sync>,
+    round_trips: Arc<dyn Fn() -> BTreeMap<u64, Duration> + Send + Sync>,
     stopping: Arc<AtomicBool>,
     checks: Arc<Checks>,
     tracer: Option<Arc<Tracer>>,
@@ -67,6 +69,7 @@ impl Status {
         Self {
             health: Arc::new(health),
             followers: Arc::new(Vec::new),
+            round_trips: Arc::new(BTreeMap::new),
             stopping: Arc::default(),
             checks: Arc::default(),
             tracer: None,
@@ -79,6 +82,12 @@ impl Status {
     #[must_use]
     pub fn with_followers(self, followers: impl Fn() -> Vec<Follower> + Send + Sync + 'static) -> Self {
         Self { followers: Arc::new(followers), ..self }
+    }
+
+    /// Sets the source of the round trips to the other members.
+    #[must_use]
+    pub fn with_round_trips(self, round_trips: impl Fn() -> BTreeMap<u64, Duration> + Send + Sync + 'static) -> Self {
+        Self { round_trips: Arc::new(round_trips), ..self }
     }
 
     /// Sets what traces requests.

@@ -19,6 +19,7 @@ use quorate_cluster::{
 use quorate_raft::store::Peer;
 use serde_json::json;
 use std::{
+    collections::BTreeMap,
     fmt::Write as _,
     io::{self, Write as _},
     time::Duration,
@@ -80,13 +81,16 @@ async fn connect(target: &Target) -> Result<Client, AdminError> {
 async fn perform(command: &Cluster) -> Outcome {
     match command {
         Cluster::Status { target, json } => {
-            let (cluster_status, levels) =
-                tokio::join!(cluster_status(target), async { connect(target).await?.levels().await });
+            let (cluster_status, levels, round_trips) =
+                tokio::join!(cluster_status(target), async { connect(target).await?.levels().await }, async {
+                    connect(target).await?.round_trips().await
+                });
+            let round_trips = round_trips.unwrap_or_default(); // builds before 0.4 do not measure them
             let (cluster_status, levels) = (cluster_status?, levels.ok()); // builds before 0.3 cannot report levels
             Ok(if *json {
-                as_json(&cluster_status, levels.as_ref())
+                as_json(&cluster_status, levels.as_ref(), &round_trips)
             } else {
-                as_text(&cluster_status, levels.as_ref())
+                as_text(&cluster_status, levels.as_ref(), &round_trips)
             })
         }
         Cluster::Add { target, node, address } => {
@@ -125,7 +129,7 @@ async fn perform(command: &Cluster) -> Outcome {
             })
         }
         Cluster::Verify { file } => Ok(summary("whole", &backup::verify(file)?)),
-        Cluster::Restore { file, node } => restore(file, node).await,
+        Cluster::Restore { file, up_to, node } => restore(file, up_to.unwrap_or(u64::MAX), node).await,
     }
 }
 
@@ -236,7 +240,7 @@ fn ensure_progress(last: Instant) -> Result<(), String> {
     }
 }
 
-async fn restore(file: &std::path::Path, node: &crate::server::cli::Serve) -> Outcome {
+async fn restore(file: &std::path::Path, up_to: u64, node: &crate::server::cli::Serve) -> Outcome {
     let config = crate::server::config::Config::load(&node.sources())
         .map_err(|bad| bad.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))?;
     // Checked before the data exist, because afterwards `serve` would require the matching key.
@@ -252,7 +256,7 @@ async fn restore(file: &std::path::Path, node: &crate::server::cli::Serve) -> Ou
     let addr = listed.map_or_else(|| config.peers.listen.to_string(), |member| member.address.to_string());
     let peer = Peer { addr, http: config.base_url() };
     let new = NewCluster { cluster: ClusterId(quorate_base::host::random_id()), node_id: config.node_id, peer };
-    let restored = backup::restore(file, &config.data_dir, new).await?;
+    let restored = backup::restore_up_to(file, &config.data_dir, new, up_to).await?;
     let mut report = summary("restored; tokens and sessions of the old cluster are revoked", &restored);
     let id = config.node_id;
     // Writing to a String does not fail.
@@ -339,7 +343,11 @@ fn outlook(cluster_status: &ClusterStatus) -> String {
     }
 }
 
-fn as_text(cluster_status: &ClusterStatus, levels: Option<&Levels>) -> String {
+fn millis(time: &Duration) -> f64 {
+    time.as_micros() as f64 / 1000.0
+}
+
+fn as_text(cluster_status: &ClusterStatus, levels: Option<&Levels>, round_trips: &BTreeMap<u64, Duration>) -> String {
     let (mut text, health) = (String::new(), &cluster_status.status.health);
     let ready = match health.reason {
         None => "ready".to_owned(),
@@ -354,9 +362,11 @@ fn as_text(cluster_status: &ClusterStatus, levels: Option<&Levels>) -> String {
     for seen in &cluster_status.members {
         let Member { id, role: kind, peer, .. } = &seen.member;
         let log = seen.last_log.map_or_else(|| "-".to_owned(), |log| log.to_string());
+        let round_trip =
+            round_trips.get(id).map(|time| format!("round trip {:.1} ms  ", millis(time))).unwrap_or_default();
         let leads = if cluster_status.leader == Some(*id) { "leads" } else { "" };
         let line = format!(
-            "  {id:>3}  {:<8} {:<12} log {log:<10} {:<22} {leads:<6} {}",
+            "  {id:>3}  {:<8} {:<12} log {log:<10} {:<22} {leads:<6} {round_trip}{}",
             role(*kind),
             state(seen.condition),
             peer.addr,
@@ -369,7 +379,7 @@ fn as_text(cluster_status: &ClusterStatus, levels: Option<&Levels>) -> String {
     text
 }
 
-fn as_json(cluster_status: &ClusterStatus, levels: Option<&Levels>) -> String {
+fn as_json(cluster_status: &ClusterStatus, levels: Option<&Levels>, round_trips: &BTreeMap<u64, Duration>) -> String {
     let health = &cluster_status.status.health;
     let members: Vec<_> = cluster_status
         .members
@@ -379,7 +389,7 @@ fn as_json(cluster_status: &ClusterStatus, levels: Option<&Levels>) -> String {
             json!({
                 "id": m.id, "role": role(m.role), "peer": m.peer.addr, "http": m.peer.http, "matched": m.matched,
                 "state": state(seen.condition), "reason": seen.reason.map(|reason| reason.label()),
-                "lastLog": seen.last_log, "lacks": seen.lacks,
+                "lastLog": seen.last_log, "lacks": seen.lacks, "roundTripMs": round_trips.get(&m.id).map(millis),
                 "supportedFormatLevel": levels.and_then(|levels| *levels.members.get(&m.id)?),
             })
         })

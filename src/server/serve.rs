@@ -40,7 +40,10 @@ use quorate_app::{
     },
     audit::{self, Audit},
     bootstrap,
-    identity::base_url::{BaseUrl, ClusterSettings},
+    identity::{
+        base_url::{BaseUrl, ClusterSettings},
+        secret_digests,
+    },
     scripts::http::{HttpClient, outgoing::Outgoing},
     state::{actors::Actors, views::Views},
 };
@@ -211,6 +214,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
                 hosts: config.client_tls.hosts.clone(),
             },
         },
+        memory: config.memory.limits(http::memory::limit()),
         site: SiteSettings {
             context_path: config.site.context_path.clone(),
             cookie_name: config.site.cookie_name.clone(),
@@ -246,6 +250,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         move || node.leader() == Some(node.id())
     };
     actix_web::rt::spawn(outbox::run(app.clone(), leads.clone()));
+    let digests = actix_web::rt::spawn(secret_digests::run(app.clone(), leads.clone()));
     let pushing = actix_web::rt::spawn(signals::push::run(app.clone(), leads.clone()));
     // Every node notices the end of a session; only the leader records a timeout.
     let logouts = Deliveries::start(app.clone(), trusted.clone());
@@ -266,12 +271,17 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
             telemetry::record_space(space.free, space.needed);
             let agreement = node.agreement();
             telemetry::record_agreement(agreement.comparisons, agreement.differing.len());
+            metrics::gauge!(telemetry::PEER_CONNECTIONS).set(node.peer_connections() as f64);
             node.health()
         }
     })
     .with_followers({
         let node = node.clone();
         move || node.followers()
+    })
+    .with_round_trips({
+        let node = node.clone();
+        move || node.round_trips()
     })
     .with_tracer(config.traces.as_ref().map(traces::Tracer::new));
     let outgoing = Outgoing::new(config.scripts.requests(&config.base_url(), &config.site.valid_hosts), trusted);
@@ -346,6 +356,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     sweeping.abort();
     backchannel.abort();
     pushing.abort();
+    digests.abort();
     // Writes the remaining audit events, whatever the reason for stopping.
     app.audit().settle(Duration::from_secs(1));
     for arbiter in arbiters {
@@ -388,6 +399,7 @@ fn settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings 
     settings.timing.heartbeat = config.raft.heartbeat;
     settings.timing.election_min = config.raft.election_min;
     settings.timing.election_max = config.raft.election_max;
+    settings.preferred_leaders = config.preferred_leaders.iter().copied().collect();
     settings.digest_interval = config.digest_interval;
     settings.limits.in_flight = config.limits.max_inflight_proposals;
     settings

@@ -48,6 +48,7 @@ mod revoke;
 mod saml;
 mod scope_policy;
 mod scripts;
+mod secret_digests;
 mod security_profile;
 mod self_registered;
 mod signals;

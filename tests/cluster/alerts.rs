@@ -335,6 +335,18 @@ async fn one_node_comes_back_with_few_files_and_another_version() {
     evening.fires(&["QuorateOpenFilesNearlyUsedUp", "QuorateVersionsDiffer"]);
 }
 
+#[actix_web::test]
+#[ignore = "needs promtool"]
+async fn the_state_outgrows_its_budget() {
+    let mut cluster = Cluster::of(1).await;
+    let mut evening = Evening::begin(&mut cluster).await;
+    cluster.nodes[0].kill();
+    cluster.nodes[0].start_with(&[("QUORATE_LIMITS_STATE_BYTES", Path::new("1000"))]);
+    cluster.all_ready().await;
+    evening.look(&mut cluster).await;
+    evening.fires(&["QuorateStateNearlyFull"]);
+}
+
 /// Runs a stopped node in this process, adds a revocation to its state that is in no log, and has it write a snapshot.
 fn corrupt(node: &Node) {
     let me = Peer { addr: node.peer(), http: String::new() };

@@ -16,6 +16,7 @@
 //! | `lifecycle`      | graceful shutdown, second start on the same data, restart                           |
 //! | `logout`         | a client is told of a logout                                                        |
 //! | `logs`           | log messages in normal operation, after node failures and for wrong secrets         |
+//! | `memory`         | quotas of clients, the budget of the state, and budgets of anonymous callers        |
 //! | `monitoring`     | nodes serve what alerts and dashboards ask for                                      |
 //! | `pushed`         | an authorization request pushed at one node, and answered by all at once            |
 //! | `refresh`        | refresh tokens that are used at all nodes at once                                   |
@@ -45,6 +46,7 @@ mod journeys;
 mod lifecycle;
 mod logout;
 mod logs;
+mod memory;
 mod monitoring;
 mod party;
 mod pushed;

@@ -9,6 +9,7 @@ pub mod difference;
 pub mod directory;
 pub mod login_limits;
 pub mod mail;
+pub mod memory;
 pub mod published;
 pub mod retries;
 pub mod rules;
@@ -35,6 +36,7 @@ use client_documents::ClientDocuments;
 use directory::Directories;
 use login_limits::LoginLimits;
 use mail::Mailer;
+use memory::MemoryLimits;
 use quorate_base::telemetry::log::LogFormat;
 use quorate_crypto::{
     keys::{KeyError, KeyRing, RING, Ring},
@@ -85,6 +87,8 @@ pub struct Parts {
     pub rules: EvaluationState,
     /// Limits for failed attempts.
     pub login_limits: LoginLimits,
+    /// Limits on the memory of the replicated state.
+    pub memory: MemoryLimits,
     /// External appearance: base paths, hosts, cookies.
     pub site: SiteSettings,
     /// First half of `auditTrackingId`.
@@ -145,6 +149,7 @@ impl AppState {
             audit: Audit::start(Default::default(), LogFormat::Text)?,
             rules: EvaluationState::new(&rules::RuleSettings { strict: rules.strict, ..Default::default() }),
             login_limits: login_limits.clone(),
+            memory: MemoryLimits::unlimited(),
             site: site.clone(),
             audit_process: *audit_process,
             audit_counter: AtomicU64::new(1),
@@ -264,7 +269,9 @@ impl AppState {
     /// also if the change cannot be recorded and the settings require that.
     pub async fn propose(&self, command: Command) -> Result<Outcome, Unavailable> {
         let pending = self.0.audit.observe(&self.0.views, &command).map_err(|_| Unavailable::Overloaded)?;
-        let outcome = self.0.consensus.propose(command).await?;
+        let is_full = self.is_state_full();
+        let proposed = self.0.consensus.propose(self.apply_limits(command, is_full)?);
+        let outcome = memory::check_outcome(proposed.await?, is_full)?;
         if let Some(pending) = pending {
             pending.record(&outcome);
         }

@@ -11,6 +11,7 @@ pub mod origin;
 pub mod party_keys;
 pub mod realms;
 pub mod request_filter;
+pub mod secret_digests;
 pub mod sessions;
 pub mod software_statement;
 pub mod transactions;

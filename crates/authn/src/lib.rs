@@ -32,9 +32,11 @@ use crate::attempts::{Attempt, AttemptError};
 use quorate_app::{
     app::AppState,
     identity::agents,
-    state::{principal::user_key, user_profile, views::Entry},
+    identity::secret_digests,
+    state::{principal::user_key, privileges, user_profile, views::Entry},
 };
 use quorate_base::host;
+use quorate_crypto::passwords::Queue;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use std::{net::IpAddr, sync::Arc};
 
@@ -114,7 +116,10 @@ pub async fn verify_password(
         let fits = match (identities, &entry) {
             // Programs sign in all the time, with secrets that nobody can guess: like clients.
             (Identities::Agents, Some(entry)) => {
-                passwords.verify_client(&key, entry.document.revision, verifier.as_deref(), password).await?
+                secret_digests::verify(app, (&key, entry.document.revision), verifier.as_deref(), password).await?
+            }
+            _ if privileges::is_administrator(app.views(), &key) => {
+                passwords.verify_in(Queue::Administrators, verifier.as_deref(), password).await?
             }
             _ => passwords.verify(verifier.as_deref(), password).await?,
         };

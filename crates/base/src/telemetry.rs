@@ -148,6 +148,16 @@ pub const DIGEST_COMPARISONS: &str = "quorate_state_digest_comparisons_total";
 pub const DIGEST_MISMATCHES: &str = "quorate_state_digest_mismatches";
 /// Records alive, by owner (G8).
 pub const LIVE_RECORDS: &str = "quorate_live_records";
+/// Estimated memory of the replicated state (G8).
+pub const STATE_BYTES: &str = "quorate_state_bytes";
+/// Value of [`STATE_BYTES`] from which writes that add data are rejected.
+pub const STATE_BUDGET_BYTES: &str = "quorate_state_budget_bytes";
+/// Requests that a quota or a memory budget has rejected.
+pub const MEMORY_REJECTIONS: &str = "quorate_memory_rejections_total";
+/// Round trip to another member.
+pub const MEMBER_ROUND_TRIP: &str = "quorate_member_round_trip_seconds";
+/// Open connections on the peer port.
+pub const PEER_CONNECTIONS: &str = "quorate_peer_connections";
 /// Bytes on disk (G8).
 pub const DISK_BYTES: &str = "quorate_disk_bytes";
 /// Free bytes on the disk of the data directory.
@@ -306,6 +316,21 @@ pub const METRICS: &[Metric] = &[
     metric(DIGEST_COMPARISONS, Kind::Counter, Unit::Count, "Comparisons of the state digest with another member's"),
     metric(DIGEST_MISMATCHES, Kind::Gauge, Unit::Count, "Members whose last state digest differed from this node's"),
     metric(LIVE_RECORDS, Kind::Gauge, Unit::Count, "Live records in the replicated state, by owner"),
+    metric(STATE_BYTES, Kind::Gauge, Unit::Bytes, "Estimated memory of the replicated state"),
+    metric(
+        STATE_BUDGET_BYTES,
+        Kind::Gauge,
+        Unit::Bytes,
+        "Size of the state from which writes that add data are rejected",
+    ),
+    metric(
+        MEMORY_REJECTIONS,
+        Kind::Counter,
+        Unit::Count,
+        "Requests rejected by a client quota or a memory budget, by reason",
+    ),
+    metric(MEMBER_ROUND_TRIP, Kind::Gauge, Unit::Seconds, "Round trip from this node to each member that responds"),
+    metric(PEER_CONNECTIONS, Kind::Gauge, Unit::Count, "Open connections on the peer port, of at most 256"),
     metric(DISK_BYTES, Kind::Gauge, Unit::Bytes, "Bytes of the data directory on disk"),
     metric(DISK_FREE_BYTES, Kind::Gauge, Unit::Bytes, "Free bytes on the disk of the data directory"),
     metric(DISK_NEEDED_BYTES, Kind::Gauge, Unit::Bytes, "Free bytes below which writes are rejected"),

@@ -220,6 +220,9 @@ impl From<Unavailable> for Error {
                 Self::new(503, "The disk is nearly full: nothing can be added until there is room")
             }
             Unavailable::FormatLevel => Self::new(503, format!("The server is being upgraded: {unavailable}")),
+            Unavailable::Memory(limit) => {
+                Self::new(if limit.is_caused_by_caller() { 429 } else { 503 }, limit.to_string())
+            }
             _ => Self::plain(503),
         };
         Self { retry_after: Some(unavailable.retry_after()), ..error }
@@ -263,6 +266,8 @@ impl From<Rejection> for Error {
             | Rejection::UnknownToken
             | Rejection::UnknownSession
             | Rejection::Quota
+            | Rejection::TokenQuota
+            | Rejection::ByteQuota
             | Rejection::Paused => Self::plain(500),
         }
     }

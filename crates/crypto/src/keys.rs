@@ -21,7 +21,7 @@ use crate::jose::jwe::DecryptionKey;
 use aws_lc_rs::{
     aead::{AES_256_GCM, Aad, NONCE_LEN, Nonce, RandomizedNonceKey},
     encoding::{AsDer, Pkcs8V1Der},
-    rand,
+    hkdf, hmac, rand,
     rsa::KeySize,
     signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, RsaKeyPair},
 };
@@ -77,6 +77,8 @@ impl StoredKey {
 #[derive(Clone)]
 pub struct KeyRing {
     master: Arc<RandomizedNonceKey>,
+    /// Key for the digests of client secrets, derived from the master key.
+    digests: Arc<hmac::Key>,
     /// Whether the last attempt to load a key ring failed.
     failed: Arc<AtomicBool>,
 }
@@ -87,8 +89,15 @@ impl KeyRing {
     /// # Errors
     /// Never for 32 bytes.
     pub fn new(master: &[u8; 32]) -> Result<Self, KeyError> {
+        let extracted = hkdf::Salt::new(hkdf::HKDF_SHA256, &[]).extract(master);
+        let digests = extracted.expand(&[b"quorate client secret digests"], hmac::HMAC_SHA256)?.into();
         let master = RandomizedNonceKey::new(&AES_256_GCM, master)?;
-        Ok(Self { master: Arc::new(master), failed: Arc::default() })
+        Ok(Self { master: Arc::new(master), digests: Arc::new(digests), failed: Arc::default() })
+    }
+
+    /// Returns a digest of a client secret and its hash, which only a holder of the master key can compute.
+    pub fn secret_digest(&self, verifier: &str, secret: &str) -> [u8; 32] {
+        crate::passwords::keyed_digest(&self.digests, verifier, secret)
     }
 
     /// Encrypts `secret`, bound to `label`. Returns base64.

@@ -1,9 +1,13 @@
-//! Passwords and client secrets chosen by people: argon2id hashes, computed on separate threads behind a bounded queue,
+//! Passwords and client secrets chosen by people: argon2id hashes, computed on separate threads behind bounded queues,
 //! so that no HTTP worker is blocked.
 //!
 //! A client secret is verified with argon2id only once. Then a keyed digest of it is cached in memory, together with
 //! the revision of the client's document, which avoids the slow hash for every token. User passwords are always
 //! verified with argon2id.
+
+mod workers;
+
+pub use workers::Queue;
 
 use crate::{password_schemes, secrets};
 use argon2::{Algorithm, Argon2, Params, PasswordHasher, PasswordVerifier, Version, password_hash::phc::PasswordHash};
@@ -17,13 +21,10 @@ use quorate_raft::{DocumentKey, LogPosition};
 use std::{
     collections::{HashMap, HashSet},
     io,
-    sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
-        mpsc::{Receiver, SyncSender, TrySendError, sync_channel},
-    },
-    thread,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 use tokio::sync::oneshot;
+use workers::Workers;
 use zeroize::Zeroizing;
 
 /// Maximum length of a password or secret, in bytes. The time for hashing grows with the length.
@@ -31,9 +32,6 @@ pub const MAX_PASSWORD_BYTES: usize = 1024;
 
 /// Minimum length of a password that a person chooses, in characters.
 pub const MIN_PASSWORD: usize = 8;
-
-/// Maximum number of waiting verifications; further ones are rejected.
-const QUEUE: usize = 256;
 
 /// Maximum cost of an imported hash: KiB of memory, passes, lanes. With more expensive hashes, a few logins could block
 /// all password threads.
@@ -46,6 +44,9 @@ const PASSES: u32 = 2;
 
 /// Maximum number of secrets from files whose hashes are remembered as fitting.
 const MAX_COMPARED: usize = 1 << 16;
+
+/// Maximum number of digests of client secrets that wait to be stored.
+const MAX_UNSAVED: usize = 1 << 14;
 
 enum Job {
     Hash(Zeroizing<String>, oneshot::Sender<Option<String>>),
@@ -106,7 +107,7 @@ fn check_not_hashed(password: &str) -> Result<(), NewPasswordError> {
 /// Thread pool for hashing, with the cache of verified client secrets.
 pub struct Passwords {
     encoded: Encoded,
-    jobs: SyncSender<Job>,
+    jobs: Arc<Workers<Job>>,
     key: hmac::Key,
     verified: papaya::HashMap<DocumentKey, Verified>,
     checking: Mutex<HashMap<Check, WeakChecking>>,
@@ -115,7 +116,10 @@ pub struct Passwords {
     /// Keyed digests of secrets from files, each with the hash that it fits.
     compared: Arc<Mutex<HashSet<[u8; 32]>>>,
     /// In a trial of files: the node's own threads, and whether they also hash new secrets.
-    of_files: Option<(SyncSender<Job>, NewSecrets)>,
+    of_files: Option<(Arc<Workers<Job>>, NewSecrets)>,
+    is_trial: bool,
+    /// Digests of client secrets that wait to be stored, by id.
+    unsaved: Arc<Mutex<HashMap<String, String>>>,
 }
 
 /// Handling of new secrets in a trial of files.
@@ -169,15 +173,10 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn work(jobs: &Mutex<Receiver<Job>>) {
-    loop {
-        // Releases the lock before the work starts, so that other threads can take jobs.
-        let job = lock(jobs).recv();
-        match job {
-            Ok(Job::Hash(password, result)) => drop(result.send(hash_now(&password))),
-            Ok(Job::Verify { verifier, password, result }) => drop(result.send(verify_now(&verifier, &password))),
-            Err(_) => return,
-        }
+fn work(job: Job) {
+    match job {
+        Job::Hash(password, result) => drop(result.send(hash_now(&password))),
+        Job::Verify { verifier, password, result } => drop(result.send(verify_now(&verifier, &password))),
     }
 }
 
@@ -187,16 +186,22 @@ impl Passwords {
     /// # Errors
     /// If the operating system cannot start a thread.
     pub fn start(threads: usize, encoded: Encoded) -> io::Result<Self> {
-        let (jobs, queue) = sync_channel(QUEUE);
-        let queue = Arc::new(Mutex::new(queue));
-        for n in 0..threads.max(1) {
-            let queue = queue.clone();
-            thread::Builder::new().name(format!("password-{n}")).spawn(move || work(&queue))?;
-        }
+        let jobs = Workers::start("password", threads, work)?;
         let decoy = hash_now("no account has this password").unwrap_or_default();
         let key = hmac::Key::new(hmac::HMAC_SHA256, &host::random::<32>());
         let (verified, checking, compared) = (papaya::HashMap::new(), Mutex::default(), Arc::default());
-        Ok(Self { encoded, jobs, key, verified, checking, decoy, compared, of_files: None })
+        Ok(Self {
+            encoded,
+            jobs,
+            key,
+            verified,
+            checking,
+            decoy,
+            compared,
+            of_files: None,
+            is_trial: false,
+            unsaved: Arc::default(),
+        })
     }
 
     /// Creates a service for trials: it stores no password and accepts none, so that trials cannot be used to guess
@@ -205,15 +210,10 @@ impl Passwords {
     /// # Errors
     /// Same as [`start`](Self::start).
     pub fn for_dry_run(&self) -> io::Result<Self> {
-        let (jobs, queue) = sync_channel(QUEUE);
         let decoy = self.decoy.clone();
-        thread::Builder::new().name("password-trial".to_owned()).spawn(move || {
-            for job in queue {
-                match job {
-                    Job::Hash(_, result) => drop(result.send(Some(decoy.clone()))),
-                    Job::Verify { result, .. } => drop(result.send(false)),
-                }
-            }
+        let jobs = Workers::start("password-trial", 1, move |job| match job {
+            Job::Hash(_, result) => drop(result.send(Some(decoy.clone()))),
+            Job::Verify { result, .. } => drop(result.send(false)),
         })?;
         let (key, decoy) = (hmac::Key::new(hmac::HMAC_SHA256, &host::random::<32>()), self.decoy.clone());
         Ok(Self {
@@ -225,6 +225,8 @@ impl Passwords {
             decoy,
             compared: Arc::default(),
             of_files: None,
+            is_trial: true,
+            unsaved: Arc::default(),
         })
     }
 
@@ -235,7 +237,8 @@ impl Passwords {
     /// Same as [`start`](Self::start).
     pub fn for_files(&self, new: NewSecrets) -> io::Result<Self> {
         let (key, compared, of_files) = (self.key.clone(), self.compared.clone(), Some((self.jobs.clone(), new)));
-        Ok(Self { key, compared, of_files, ..self.for_dry_run()? })
+        let unsaved = if new == NewSecrets::Hashed { self.unsaved.clone() } else { Arc::default() };
+        Ok(Self { key, compared, of_files, unsaved, ..self.for_dry_run()? })
     }
 
     /// Whether a write in a trial of files sends the secret that `verifier` holds. Such a write keeps the verifier, and so
@@ -254,7 +257,7 @@ impl Passwords {
         }
         let (result, verified) = oneshot::channel();
         let password = Zeroizing::new(secret.to_owned());
-        submit(threads, Job::Verify { verifier: verifier.to_owned(), password, result })?;
+        threads.submit(Queue::Administrators, Job::Verify { verifier: verifier.to_owned(), password, result })?;
         let fits = verified.await.map_err(|_| Overloaded)?;
         if fits {
             self.remember(verifier, secret);
@@ -275,8 +278,16 @@ impl Passwords {
     /// # Errors
     /// If `password` is a hash itself, or if the queue is full.
     pub async fn hash(&self, password: &str) -> Result<String, NewPasswordError> {
+        self.hash_in(Queue::Users, password).await
+    }
+
+    /// As [`hash`](Self::hash), in another queue than that of users.
+    ///
+    /// # Errors
+    /// Same as [`hash`](Self::hash).
+    pub async fn hash_in(&self, queue: Queue, password: &str) -> Result<String, NewPasswordError> {
         check_not_hashed(password)?;
-        Ok(self.hash_verbatim(password).await?)
+        Ok(self.compute_hash(queue, password).await?)
     }
 
     /// Hashes a password from the node's own settings, whatever it looks like.
@@ -284,9 +295,13 @@ impl Passwords {
     /// # Errors
     /// [`Overloaded`] if the queue is full.
     pub async fn hash_verbatim(&self, password: &str) -> Result<String, Overloaded> {
+        self.compute_hash(Queue::Administrators, password).await
+    }
+
+    async fn compute_hash(&self, queue: Queue, password: &str) -> Result<String, Overloaded> {
         let (result, hashed) = oneshot::channel();
         let of_node = self.of_files.as_ref().filter(|(_, new)| *new == NewSecrets::Hashed).map(|(threads, _)| threads);
-        submit(of_node.unwrap_or(&self.jobs), Job::Hash(Zeroizing::new(password.to_owned()), result))?;
+        of_node.unwrap_or(&self.jobs).submit(queue, Job::Hash(Zeroizing::new(password.to_owned()), result))?;
         let verifier = hashed.await.ok().flatten().ok_or(Overloaded)?;
         if of_node.is_some() {
             self.remember(&verifier, password);
@@ -302,7 +317,7 @@ impl Passwords {
     pub async fn verifier(&self, password: &str) -> Result<String, NewPasswordError> {
         match self.encoded {
             Encoded::Kept if is_verifier(password) => Ok(password.to_owned()),
-            Encoded::Kept | Encoded::Plain => self.hash(password).await,
+            Encoded::Kept | Encoded::Plain => self.hash_in(Queue::Administrators, password).await,
         }
     }
 
@@ -312,13 +327,22 @@ impl Passwords {
     /// # Errors
     /// [`Overloaded`] if the queue is full.
     pub async fn verify(&self, verifier: Option<&str>, password: &str) -> Result<bool, Overloaded> {
+        self.verify_in(Queue::Users, verifier, password).await
+    }
+
+    /// As [`verify`](Self::verify), in another queue than that of users.
+    ///
+    /// # Errors
+    /// [`Overloaded`] if the queue is full.
+    pub async fn verify_in(&self, queue: Queue, verifier: Option<&str>, password: &str) -> Result<bool, Overloaded> {
         let _span = trace::child_span!("check password", "internal");
-        let fits = self.start_verify(verifier, password)?.await?;
+        let fits = self.start_verify(queue, verifier, password)?.await?;
         Ok(fits && verifier.is_some())
     }
 
     fn start_verify(
         &self,
+        queue: Queue,
         verifier: Option<&str>,
         password: &str,
     ) -> Result<impl Future<Output = Result<bool, Overloaded>> + Send + use<>, Overloaded> {
@@ -327,7 +351,10 @@ impl Passwords {
             let _ = result.send(false); // read below
         } else {
             let password = Zeroizing::new(password.to_owned());
-            submit(&self.jobs, Job::Verify { verifier: verifier.unwrap_or(&self.decoy).to_owned(), password, result })?;
+            self.jobs.submit(
+                queue,
+                Job::Verify { verifier: verifier.unwrap_or(&self.decoy).to_owned(), password, result },
+            )?;
         }
         Ok(verified.map(|fits| fits.map_err(|_| Overloaded)))
     }
@@ -375,7 +402,7 @@ impl Passwords {
         }
         // Removes checks that no request waits for any more. There are at most as many as the queue holds.
         checking.retain(|_, other| other.upgrade().is_some());
-        let result = self.start_verify(verifier, secret)?;
+        let result = self.start_verify(Queue::Clients, verifier, secret)?;
         let pending = result.boxed().shared();
         checking.extend(pending.downgrade().map(|weak| (check.clone(), weak)));
         Ok(pending)
@@ -383,26 +410,42 @@ impl Passwords {
 
     /// Returns a hash of a secret together with the hash that it fits.
     fn digest(&self, verifier: Option<&str>, secret: &str) -> [u8; 32] {
-        let mut context = hmac::Context::with_key(&self.key);
-        // A verifier has no zero byte.
-        for part in [verifier.unwrap_or_default().as_bytes(), &[0], secret.as_bytes()] {
-            context.update(part);
+        keyed_digest(&self.key, verifier.unwrap_or_default(), secret)
+    }
+
+    /// Whether this is the service of a trial, which accepts no password.
+    pub const fn is_trial(&self) -> bool {
+        self.is_trial
+    }
+
+    /// Keeps the digest of a client secret until [`take_digests`](Self::take_digests), unless too many are waiting.
+    pub fn queue_digest(&self, id: &str, digest: String) {
+        let mut unsaved = lock(&self.unsaved);
+        if unsaved.len() < MAX_UNSAVED {
+            unsaved.insert(id.to_owned(), digest);
         }
-        let mut digest = [0; 32];
-        digest.copy_from_slice(context.sign().as_ref());
-        digest
+    }
+
+    /// Returns the digests that are to be stored, by id.
+    pub fn take_digests(&self) -> HashMap<String, String> {
+        std::mem::take(&mut lock(&self.unsaved))
     }
 }
 
-fn submit(threads: &SyncSender<Job>, job: Job) -> Result<(), Overloaded> {
-    threads.try_send(job).map_err(|error| match error {
-        TrySendError::Full(_) | TrySendError::Disconnected(_) => Overloaded,
-    })
+pub(crate) fn keyed_digest(key: &hmac::Key, verifier: &str, secret: &str) -> [u8; 32] {
+    let mut context = hmac::Context::with_key(key);
+    // A verifier has no zero byte.
+    for part in [verifier.as_bytes(), &[0], secret.as_bytes()] {
+        context.update(part);
+    }
+    let mut digest = [0; 32];
+    digest.copy_from_slice(context.sign().as_ref());
+    digest
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::{workers::QUEUE, *};
     use futures_util::future::join_all;
     use quorate_raft::{Kind, RealmPath};
 

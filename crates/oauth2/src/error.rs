@@ -466,9 +466,14 @@ impl From<Unavailable> for Error {
         let error = match unavailable {
             Unavailable::DiskFull => Self::new(Code::TemporarilyUnavailable, "The disk of the server is nearly full"),
             Unavailable::FormatLevel => Self::upgrading(),
+            Unavailable::Memory(limit) => Self::new(Code::TemporarilyUnavailable, limit.to_string()),
             _ => Self::of(Code::TemporarilyUnavailable),
         };
-        Self { head: Head::RetryAfter(unavailable.retry_after()), ..error }
+        let head = match unavailable {
+            Unavailable::Memory(limit) if limit.is_caused_by_caller() => Head::Paused,
+            _ => Head::RetryAfter,
+        };
+        Self { head: head(unavailable.retry_after()), ..error }
     }
 }
 
@@ -519,7 +524,7 @@ impl From<Rejection> for Error {
             Full | Untimely => {
                 Self { head: Head::RetryAfter(1), ..Self::of(Code::TemporarilyUnavailable) } // nothing is evicted
             }
-            UnknownToken | UnknownSession | Quota | Paused => Self::of(Code::ServerError),
+            UnknownToken | UnknownSession | Quota | TokenQuota | ByteQuota | Paused => Self::of(Code::ServerError),
             Exists(_) | Missing(_) | Stale { .. } | Referenced { .. } | Dangling(_) | Protected(_) => {
                 Self::of(Code::ServerError)
             }

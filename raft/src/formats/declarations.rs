@@ -12,7 +12,7 @@ use crate::{
     command::Command,
     documents::{Change, Kind, Precondition, Write},
     events::{Fact, Revocation},
-    grant_sets::{NewToken, devices::DeviceStep, redemption::Redemption},
+    grant_sets::{NewToken, devices::DeviceStep, quota::Issuance, redemption::Redemption},
     outcome::{Outcome, Rejection},
     sessions::Exceeded,
     signals::StreamStep,
@@ -52,6 +52,18 @@ impl Leveled for Command {
             Self::RaiseLevel(level) => L3.max(*level),
             Self::ComputeDigest => L3,
             Self::Redeem(redeem) => L3.max(redeem.redemption.level()),
+            Self::WithinQuota(_, issuance) => issuance.level(),
+        }
+    }
+}
+
+impl Leveled for Issuance {
+    fn level(&self) -> FormatLevel {
+        match self {
+            Self::Access(_) | Self::Once(..) | Self::Code(_) => L4,
+            Self::Grant(start) => L4.max(start.new_token.level()),
+            Self::Redeem(redeem) => L4.max(redeem.redemption.level()),
+            Self::Device(device) => L4.max(device.step.level()),
         }
     }
 }
@@ -91,7 +103,7 @@ impl Leveled for Kind {
             | Self::SecretStore
             | Self::SecretMapping
             | Self::GlobalService => L1,
-            Self::Api | Self::WorkloadIssuer | Self::ApiUsage => L4,
+            Self::Api | Self::WorkloadIssuer | Self::ApiUsage | Self::SecretDigest => L4,
         }
     }
 }
@@ -209,6 +221,7 @@ impl Leveled for Rejection {
             | Self::Protected(_)
             | Self::Quota
             | Self::Paused => L1,
+            Self::TokenQuota | Self::ByteQuota => L4,
         }
     }
 }

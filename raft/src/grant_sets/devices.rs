@@ -10,7 +10,7 @@
 //! Tokens belong to the shard of the person who allowed them, which is known only then. So the device's record just holds
 //! the decision, and [`StartGrant`](super::StartGrant) issues the tokens.
 
-use super::{Authorization, Expiring, GrantChange, GrantSets};
+use super::{Authorization, Expiring, GrantChange, GrantSets, quota::Charged as _};
 use crate::{
     buckets::Buckets,
     ids::{ClientId, LogPosition, ProposalId, RealmPath},
@@ -127,10 +127,10 @@ impl Devices {
         self.all.insert(hash, device);
     }
 
-    pub(super) fn remove(&mut self, hash: &TokenHash) {
-        if let Some(gone) = self.all.remove(hash) {
-            self.user_codes.remove(&gone.user_code);
-        }
+    pub(super) fn remove(&mut self, hash: &TokenHash) -> Option<Arc<StoredDevice>> {
+        let gone = self.all.remove(hash)?;
+        self.user_codes.remove(&gone.user_code);
+        Some(gone)
     }
 }
 
@@ -186,7 +186,8 @@ impl GrantSets {
         if self.devices.user_codes.contains_key(&user_code) {
             return Err(Rejection::Replayed);
         }
-        self.ensure_capacity()?;
+        self.ensure_capacity(&request.account())?;
+        self.usage.add(&*request);
         let expires = self.now + request.ttl.min(DurationMs::from_secs(MAX_CODE_SECS));
         let (opened, interval) = (self.now, request.interval);
         let device =
@@ -204,6 +205,7 @@ impl GrantSets {
 
     pub(super) fn restore_device(&mut self, hash: TokenHash, device: StoredDevice) -> (Timestamp, Expiring) {
         let forget = device.forgotten();
+        self.usage.add(&*device.request);
         self.devices.put(hash, Arc::new(device));
         (forget, Expiring::Device(hash))
     }

@@ -10,7 +10,7 @@
 //! seen a token of this grant. So every other secret than the current one is an old one, and old tokens need no records:
 //! the state has one record for each grant, however often it is refreshed (G8).
 
-use super::{Authorization, Expiring, GrantChange, GrantSets, NewToken};
+use super::{Authorization, Expiring, GrantChange, GrantSets, NewToken, quota::Charged as _};
 use crate::{
     ids::{ClientId, GrantId, ProposalId, RealmPath},
     limits::{MAX_OUTCOMES, PROPOSAL_WINDOW_MS},
@@ -124,7 +124,7 @@ impl GrantSets {
         if in_grace && refresh.next.map(|(token, _)| token) != Some(stored.token) {
             return Err(Rejection::UnknownToken);
         }
-        self.ensure_capacity()?;
+        self.ensure_capacity(&authorization.account())?;
 
         let expires = self.now + refresh.new_token.ttl();
         let mut next = StoredRefresh { access_until: stored.access_until.max(expires), ..(*stored).clone() };
@@ -170,6 +170,7 @@ impl GrantSets {
     }
 
     pub(super) fn index_refresh(&mut self, handle: TokenHash, refresh: &StoredRefresh) {
+        self.usage.add(&*refresh.authorization);
         self.refresh_of.insert(refresh.authorization.grant, handle);
         if let Some(expires) = refresh.expires {
             self.expirations.insert((expires, Expiring::Refresh(handle)));
@@ -177,6 +178,7 @@ impl GrantSets {
     }
 
     fn forget_refresh(&mut self, handle: &TokenHash, refresh: &StoredRefresh) {
+        self.usage.remove(&*refresh.authorization);
         self.refresh_of.remove(&refresh.authorization.grant);
         if let Some(expires) = refresh.expires {
             self.expirations.remove(&(expires, Expiring::Refresh(*handle)));

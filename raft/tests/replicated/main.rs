@@ -7,6 +7,8 @@
 //! | the format level, and the commands of level 3         | `levels`       |
 //! | examples for people to read                           | `scripts`      |
 //! | what holds for any sequence of commands               | `properties`   |
+//! | quotas of clients                                     | `quotas`       |
+//! | what the vote check assumes of openraft               | `openraft_assumptions` |
 //! | streams, and the events that they get                 | `signals`      |
 //! | openraft's own suite for stores                       | `store_suite`  |
 //! | a power failure, full disk or damage at any operation | `crash_points` |
@@ -16,8 +18,10 @@
 mod crash_points;
 mod divergence;
 mod levels;
+mod openraft_assumptions;
 mod pins;
 mod properties;
+mod quotas;
 mod scripts;
 mod signals;
 mod simulation;

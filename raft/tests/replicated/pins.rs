@@ -18,6 +18,7 @@ use quorate_raft::{
         Authorization, IssueAccess, IssueCode, NewAccess, NewToken, RedeemCode, RedeemWithRefresh, RevokeAccess,
         RevokeGrant, StartGrant, Template,
         devices::{Device, DeviceRequest, DeviceStep},
+        quota::Amount,
         redemption::{Redeem, Redemption},
         refresh::{NewRefresh, Refresh},
     },
@@ -97,6 +98,12 @@ fn nothing_that_was_ever_written_changes() {
     };
     pin(&mut lines, "redemption refresh", &Redemption::Refresh(refresh));
     line(&mut lines, "later part level", &at_level_3().snapshot()[0].0);
+    for command in commands() {
+        let name = format!("within quota {}", command.label());
+        if let limited @ Command::WithinQuota(..) = command.within(Amount { tokens: 73, bytes: 74_000 }) {
+            pin(&mut lines, &name, &limited);
+        }
+    }
 
     for pinned in PINS.lines() {
         let (name, _) = pinned.rsplit_once(' ').unwrap_or_default();
@@ -145,6 +152,7 @@ fn tags_are_where_they_were() {
             Command::RaiseLevel(_) => 29,
             Command::ComputeDigest => 30,
             Command::Redeem(_) => 31,
+            Command::WithinQuota(..) => unreachable!("pinned with each command that takes a quota"),
         };
         tagged(&command, tag, place);
     }
@@ -178,6 +186,8 @@ fn tags_are_where_they_were() {
             Rejection::Protected(_) => 16,
             Rejection::Quota => 17,
             Rejection::Paused => 18,
+            Rejection::TokenQuota => 19,
+            Rejection::ByteQuota => 20,
         };
         tagged(&rejection, tag, place);
     }
@@ -207,6 +217,7 @@ fn tags_are_where_they_were() {
             Kind::Api => 21,
             Kind::WorkloadIssuer => 22,
             Kind::ApiUsage => 23,
+            Kind::SecretDigest => 24,
         };
         tagged(&kind, tag, place);
     }
@@ -660,6 +671,7 @@ fn kinds() -> Vec<Kind> {
         Kind::Api,
         Kind::WorkloadIssuer,
         Kind::ApiUsage,
+        Kind::SecretDigest,
     ]
 }
 
@@ -693,6 +705,8 @@ fn rejections() -> Vec<Rejection> {
         Rejection::Protected(realm_key()),
         Rejection::Quota,
         Rejection::Paused,
+        Rejection::TokenQuota,
+        Rejection::ByteQuota,
     ]
 }
 

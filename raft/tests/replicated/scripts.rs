@@ -482,6 +482,7 @@ fn tell(outcome: &Outcome) -> String {
             Rejection::Dangling(key) => format!("needs {}, which does not exist", named(key)),
             Rejection::Untimely => "not at this time".into(),
             Rejection::Quota => "has as many sessions as it may have".into(),
+            Rejection::TokenQuota | Rejection::ByteQuota => unreachable!("scripts set no quota"),
             Rejection::Paused => "too many failures".into(),
             Rejection::Protected(key) => format!("{} does not go by itself", named(key)),
         },

@@ -1,9 +1,12 @@
 //! Settings for timeouts and limits.
 
 use super::reader::Reader;
-use quorate_app::app::login_limits::AttemptLimits;
-use quorate_raft::DurationMs;
-use std::{num::NonZeroUsize, time::Duration};
+use quorate_app::app::{login_limits::AttemptLimits, memory::MemoryLimits};
+use quorate_raft::{DurationMs, grant_sets::quota::Amount};
+use std::{
+    num::{NonZeroU64, NonZeroUsize},
+    time::Duration,
+};
 
 /// Timing of Raft. Validated: `election_min` is at least three times `heartbeat`, and `election_max` is greater than
 /// `election_min`.
@@ -78,6 +81,46 @@ impl Limits {
             connections: NonZeroUsize::new(usize::try_from(connections?).ok()?),
         })
     }
+}
+
+/// Limits on the memory of the replicated state. `None` stands for a value that is derived from the available memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MemorySettings {
+    state_bytes: Option<NonZeroU64>,
+    client_bytes: Option<NonZeroU64>,
+    client_tokens: u64,
+}
+
+impl MemorySettings {
+    /// Memory that a node needs without any state: for the program, connections, hashes and the end of the log.
+    const OVERHEAD: u64 = 128 << 20;
+
+    /// Smallest budget that is derived.
+    const LEAST: u64 = 16 << 20;
+
+    pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        let state_bytes = reader.number("limits.state_bytes", 0..=1 << 50).map(NonZeroU64::new);
+        let client_bytes = reader.number("limits.client_bytes", 0..=1 << 50).map(NonZeroU64::new);
+        let client_tokens = reader.number("limits.client_tokens", 1..=1 << 40);
+        Some(Self { state_bytes: state_bytes?, client_bytes: client_bytes?, client_tokens: client_tokens? })
+    }
+
+    /// Returns the limits for a process that may use `available` bytes. A third is left for snapshots and the allocator.
+    pub fn limits(self, available: Option<u64>) -> MemoryLimits {
+        let derived = (available.unwrap_or(u64::MAX).saturating_sub(Self::OVERHEAD) / 3 * 2).max(Self::LEAST);
+        let state = self.state_bytes.map_or(derived, u64::from);
+        MemoryLimits::new(
+            state,
+            Amount { tokens: self.client_tokens, bytes: self.client_bytes.map_or(state / 2, u64::from) },
+        )
+    }
+}
+
+/// Reads the ids of the nodes that should lead.
+pub(super) fn preferred_leaders(reader: &mut Reader<'_>) -> Option<Vec<u64>> {
+    reader.list("raft.preferred_leaders", |id| {
+        id.parse::<NonZeroU64>().map(u64::from).map_err(|_| "must list node ids, which start at 1")
+    })
 }
 
 /// Reads the limits on failed attempts.

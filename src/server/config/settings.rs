@@ -512,6 +512,13 @@ pub const SETTINGS: &[Setting] = &[
     setting("traces.service_name", Text, Some("quorate"), None, "`service.name` of the spans"),
     setting("traces.headers", Secret, None, None, "headers for the collector: NAME=VALUE, separated by commas"),
     setting("traces.ca", Text, None, None, "PEM file: CAs of the collector, in addition to the system's"),
+    setting(
+        "raft.preferred_leaders",
+        List,
+        None,
+        None,
+        "ids of the nodes that should lead whenever one of them can, such as those of the main site; the same on all nodes",
+    ),
     setting("raft.heartbeat_ms", Number, Some("100"), None, "milliseconds between two heartbeats of the leader"),
     setting(
         "raft.election_timeout_min_ms",
@@ -556,6 +563,27 @@ pub const SETTINGS: &[Setting] = &[
         Some("0"),
         None,
         "number of open HTTP connections above which the longest idle ones are closed; 0: 10000, or fewer if the limit of open files is low",
+    ),
+    setting(
+        "limits.state_bytes",
+        Number,
+        Some("0"),
+        None,
+        "estimated memory of the replicated state from which writes that add data get 503; 0: two thirds of the memory limit, after subtracting 128 MiB",
+    ),
+    setting(
+        "limits.client_bytes",
+        Number,
+        Some("0"),
+        None,
+        "estimated memory of one client's stored tokens and codes from which it gets 429; 0: half of limits.state_bytes",
+    ),
+    setting(
+        "limits.client_tokens",
+        Number,
+        Some("5000000"),
+        None,
+        "number of one client's stored tokens and codes from which it gets 429",
     ),
     setting(
         "attempts.per_account_and_address",

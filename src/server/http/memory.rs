@@ -1,9 +1,10 @@
 //! Memory of this process, which grows with the number of live tokens and sessions, and its limit. Only Linux reports
 //! them; elsewhere both are unknown, and their metrics are left out.
 
+use rustix::process::{Resource, getrlimit};
 use std::{fs, path::Path};
 
-/// Root of the control groups (version 2).
+/// Root of the control groups.
 const GROUPS: &str = "/sys/fs/cgroup";
 
 /// Returns the resident memory of this process in bytes; `None` if it cannot be determined.
@@ -12,18 +13,23 @@ pub fn used() -> Option<u64> {
     Some(pages.split(' ').nth(1)?.parse::<u64>().ok()? * rustix::param::page_size() as u64)
 }
 
-/// Returns the bytes beyond which the system ends this process: the lowest limit of its control groups, or the memory
-/// of the machine.
+/// Returns the bytes beyond which the system ends this process: the lowest of the limits of its control groups, its
+/// `RLIMIT_DATA`, and the memory of the machine.
 pub fn limit() -> Option<u64> {
     if !cfg!(target_os = "linux") {
         return None;
     }
-    let group = proc_file("self/cgroup").unwrap_or_default();
-    let group = group.lines().find_map(|line| line.strip_prefix("0::/")).unwrap_or_default();
-    let group = Path::new(GROUPS).join(group);
-    let groups = group.ancestors().take_while(|dir| dir.starts_with(GROUPS));
-    let limits = groups.filter_map(|dir| fs::read_to_string(dir.join("memory.max")).ok()?.trim().parse().ok());
-    limits.chain(machine()).min()
+    let groups = proc_file("self/cgroup").unwrap_or_default();
+    let version_2 = group_limit(&groups, "0::/", Path::new(GROUPS), "memory.max");
+    let version_1 = group_limit(&groups, ":memory:/", &Path::new(GROUPS).join("memory"), "memory.limit_in_bytes");
+    [version_2, version_1, getrlimit(Resource::Data).current, machine()].into_iter().flatten().min()
+}
+
+/// Returns the lowest limit in `file` of the group that follows `marker` in `groups`, and of its parents below `root`.
+fn group_limit(groups: &str, marker: &str, root: &Path, file: &str) -> Option<u64> {
+    let group = root.join(groups.lines().find_map(|line| Some(line.split_once(marker)?.1)).unwrap_or_default());
+    let groups = group.ancestors().take_while(|dir| dir.starts_with(root));
+    groups.filter_map(|dir| fs::read_to_string(dir.join(file)).ok()?.trim().parse().ok()).min()
 }
 
 fn machine() -> Option<u64> {

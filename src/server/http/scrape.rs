@@ -21,6 +21,8 @@ pub async fn page(metrics: web::Data<Metrics>, status: web::Data<Status>) -> Htt
     gauge!(telemetry::FORMAT_LEVEL).set(u16::from(status.app.format_level()));
     gauge!(telemetry::FORMAT_LEVEL_SUPPORTED).set(u16::from(FormatLevel::LATEST));
     let views = status.app.views();
+    gauge!(telemetry::STATE_BYTES).set(views.state_bytes() as f64);
+    gauge!(telemetry::STATE_BUDGET_BYTES).set(status.app.state_budget() as f64);
     for (owner, live) in [
         ("access_tokens", views.access.len()),
         ("codes", views.codes.len()),
@@ -48,19 +50,21 @@ pub async fn page(metrics: web::Data<Metrics>, status: web::Data<Status>) -> Htt
 }
 
 /// Returns the series that exist only while there is something to say.
-fn passing(status: &Status, reason: Option<&'static str>) -> [GaugeSeries; 4] {
+fn passing(status: &Status, reason: Option<&'static str>) -> [GaugeSeries; 5] {
     let followers = (status.followers)();
     let lag = followers.iter().map(|member| (member.id.to_string(), member.lacks as f64));
     let silence = followers.iter().map(|member| {
         let seconds = member.silent.map_or(f64::INFINITY, |silent| silent.as_secs_f64());
         (member.id.to_string(), seconds)
     });
+    let round_trips = (status.round_trips)().into_iter().map(|(id, time)| (id.to_string(), time.as_secs_f64()));
     let ages = status.app.ring().map(|ring| ring.ages(host::now())).unwrap_or_default();
     let ages = ages.into_iter().map(|(algorithm, age)| (algorithm.to_owned(), age as f64));
     [
         GaugeSeries::new(telemetry::NOT_READY, label::REASON, reason.map(|reason| (reason.to_owned(), 1.0))),
         GaugeSeries::new(telemetry::MEMBER_LAG, label::MEMBER, lag),
         GaugeSeries::new(telemetry::MEMBER_SILENCE, label::MEMBER, silence),
+        GaugeSeries::new(telemetry::MEMBER_ROUND_TRIP, label::MEMBER, round_trips),
         GaugeSeries::new(telemetry::SIGNING_KEY_AGE, label::ALGORITHM, ages),
     ]
 }

@@ -277,7 +277,7 @@ impl Pending<'_> {
 
     fn document(&mut self, views: &Views, key: &DocumentKey, change: &DocumentChange) -> Result<(), Full> {
         let (topic, name, component) = place(key.kind);
-        if !self.topics.records(topic) || is_history(key) || is_edits(key) || key.kind == Kind::ApiUsage {
+        if !self.topics.records(topic) || is_history(key) || is_edits(key) || key.kind.is_bookkeeping() {
             return Ok(());
         }
         let before = views.entry(key);

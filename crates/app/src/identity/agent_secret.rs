@@ -12,6 +12,9 @@ pub const VERIFIER: &str = "_verifier";
 /// Member with the encrypted secret, if it is a key.
 pub const SEALED: &str = "_sealed";
 
+/// Member with the secret before the last change.
+pub const FORMER: &str = "_former";
+
 /// Secret as it is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredSecret {

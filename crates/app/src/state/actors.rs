@@ -103,9 +103,15 @@ where
     })
 }
 
+tokio::task_local! {
+    /// Index of the first log entry in the batch that is being applied.
+    static APPLYING: u64;
+}
+
 /// Stops the process at once. Otherwise the state would diverge from the other replicas. The restart replays the log.
 fn actor_lost() -> ! {
     tracing::error!(
+        first_entry = APPLYING.try_with(|first| *first).ok(),
         "an actor of the replicated state has stopped; aborting, so that the node replays its log at the next start"
     );
     std::process::abort()
@@ -239,7 +245,8 @@ impl Executor for Actors {
 impl ActorSet for Actors {
     async fn apply(&self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
         let reached = batch.last().map(|committed| (committed.at, committed.log_position));
-        let outcomes = apply(self, batch).await;
+        let first = batch.first().map_or(0, |committed| committed.log_position.index());
+        let outcomes = APPLYING.scope(first, apply(self, batch)).await;
         if let Some((at, log_position)) = reached {
             self.views.reach(at);
             self.views.has_applied(log_position);

@@ -38,6 +38,43 @@ pub enum Unavailable {
     /// The command needs a higher format level than the cluster has. It was not proposed.
     #[error("this works after `quorate cluster upgrade`")]
     FormatLevel,
+    /// A limit on memory is reached. Nothing was stored.
+    #[error(transparent)]
+    Memory(#[from] MemoryLimit),
+}
+
+/// Limit that protects the memory of the nodes (G8). The texts are sent to callers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum MemoryLimit {
+    /// Number of a client's tokens.
+    #[error("The client has reached its quota of stored tokens (limits.client_tokens). Reuse tokens until they expire")]
+    ClientTokens,
+    /// Size of a client's tokens.
+    #[error("The client has reached its quota of stored bytes (limits.client_bytes). Reuse tokens until they expire")]
+    ClientBytes,
+    /// Pending requests of callers that are not authenticated.
+    #[error("Too many unauthenticated requests are pending. Try again later")]
+    Anonymous,
+    /// Size of the whole state.
+    #[error("The server has reached its memory budget (limits.state_bytes). Try again later")]
+    State,
+}
+
+impl MemoryLimit {
+    /// Whether the caller is the cause, so that the status is 429 instead of 503.
+    pub const fn is_caused_by_caller(self) -> bool {
+        !matches!(self, Self::State)
+    }
+
+    /// Returns a name for log fields and metric labels.
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::ClientTokens => "client_tokens",
+            Self::ClientBytes => "client_bytes",
+            Self::Anonymous => "anonymous",
+            Self::State => "state_bytes",
+        }
+    }
 }
 
 impl From<Overloaded> for Unavailable {
@@ -55,7 +92,8 @@ impl Unavailable {
             | Self::NoQuorum
             | Self::Unknown
             | Self::NoDirectory
-            | Self::FormatLevel => true,
+            | Self::FormatLevel
+            | Self::Memory(_) => true,
             Self::TooLarge => false,
         }
     }
@@ -64,7 +102,7 @@ impl Unavailable {
     /// [`is_temporary`](Self::is_temporary).
     pub const fn retry_after(self) -> u32 {
         match self {
-            Self::DiskFull | Self::FormatLevel => 60,
+            Self::DiskFull | Self::FormatLevel | Self::Memory(_) => 60,
             Self::NoDirectory => 5,
             Self::Overloaded | Self::TooLarge | Self::NoQuorum | Self::Unknown => 1,
         }
@@ -106,7 +144,7 @@ pub struct Solo {
 impl Solo {
     /// Creates a log that continues after `last`, at `clock`.
     pub fn new(actors: Arc<Actors>, last: LogPosition, clock: Clock) -> Self {
-        Self { actors, log: Mutex::new((last.0 >> 16, clock)) }
+        Self { actors, log: Mutex::new((last.index(), clock)) }
     }
 
     /// Applies a command at the time `at`.

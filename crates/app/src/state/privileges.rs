@@ -19,9 +19,10 @@
 
 use crate::state::{
     groups::{self, Group},
+    principal,
     views::Views,
 };
-use quorate_raft::{Kind, RealmPath, sessions::SessionData};
+use quorate_raft::{DocumentKey, Kind, RealmPath, sessions::SessionData};
 
 macro_rules! privileges {
     ($($(#[$doc:meta])* $name:ident),+ $(,)?) => {
@@ -302,6 +303,14 @@ pub fn of_user(views: &Views, realm: &RealmPath, id: &str) -> Privileges {
     };
     let groups = views.groups_of(realm, id);
     groups.iter().map(|group| of(group)).fold(of(groups::EVERYBODY), Privileges::and)
+}
+
+/// Whether `subject` can change users, clients or policies, and so must be able to log in while a node is overloaded.
+pub fn is_administrator(views: &Views, subject: &DocumentKey) -> bool {
+    let held = of_user(views, &subject.realm, &subject.id);
+    let is_delegate =
+        [Privilege::RealmAdmin, Privilege::PolicyAdmin, Privilege::AgentAdmin].into_iter().any(|it| held.has(it));
+    principal::is_administrator(subject) || (subject.kind == Kind::User && is_delegate)
 }
 
 #[cfg(test)]

@@ -155,6 +155,8 @@ type Watcher = Box<dyn Fn(&EndedSession) + Send + Sync>;
 /// All read views.
 #[derive(Default)]
 pub struct Views {
+    /// Estimated memory of the replicated state.
+    state_bytes: AtomicU64,
     /// Valid opaque access tokens, by the hash of their handle.
     pub access: AccessTokens,
     /// Authorization codes, valid or used.
@@ -219,6 +221,17 @@ struct Ended {
 }
 
 impl Views {
+    /// Returns the estimated memory of the replicated state, in bytes.
+    pub fn state_bytes(&self) -> u64 {
+        self.state_bytes.load(Ordering::Relaxed)
+    }
+
+    /// Records that a part of the state has changed its size.
+    pub(super) fn resize(&self, before: u64, after: u64) {
+        // The addition wraps too, so this subtracts if the part has shrunk.
+        self.state_bytes.fetch_add(after.wrapping_sub(before), Ordering::Relaxed);
+    }
+
     /// Returns the log time that the views have reached.
     pub fn log_time(&self) -> Timestamp {
         Timestamp(self.log_time.load(Ordering::Acquire))

@@ -14,14 +14,14 @@
 //! from the `otk`. So each step has its own key, and the state of one step cannot be used in another.
 
 use super::{failure::Failure, state::Journey};
-use quorate_app::app::AppState;
+use quorate_app::app::{AppState, memory::anonymous::Pending};
 use quorate_base::host;
 use quorate_crypto::{
     jose::{jwe::direct, jws},
     keys::{self, KeyError},
     secrets::{HandleKind, hash},
 };
-use quorate_raft::{RealmPath, Timestamp};
+use quorate_raft::{DurationMs, RealmPath, Timestamp, limits::SMALL_RECORD_BYTES};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
@@ -153,6 +153,8 @@ impl Opened {
     /// The timeout error if the step was submitted before, or has expired in log time; 503 if no decision was made.
     pub async fn spend(self, app: &AppState) -> Result<Journey, Failure> {
         let until = Timestamp(self.expires.saturating_mul(1000));
+        let life = DurationMs(until.0.saturating_sub(app.views().now().0));
+        app.reserve_anonymous(Pending::JourneyStep, SMALL_RECORD_BYTES, life)?;
         match app.consume(hash(HandleKind::Step, &self.otk), until).await? {
             true => Ok(self.journey),
             false => Err(Failure::timed_out(self.journey.service.is_chain())),

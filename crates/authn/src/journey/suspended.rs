@@ -28,7 +28,7 @@ use crate::{
     profile::simulate_write,
 };
 use quorate_app::{
-    app::{AppState, consistent::Consistent},
+    app::{AppState, consistent::Consistent, memory::anonymous::Pending},
     state::{consensus::Unavailable, views::Object},
 };
 use quorate_crypto::{
@@ -148,7 +148,7 @@ pub async fn suspend(
     let to = to.filter(|to| mail::compose(&settings, to, &text).inspect_err(report).is_ok());
     // No address has a space: whoever types one instead of a name does not exhaust its owner's mail quota.
     let person = to.clone().unwrap_or_else(|| format!("nobody called {claimed}"));
-    let is_admitted = limits::admit(app, realm, Kind::Link, &person, context.request.from).await?;
+    let is_admitted = admit(context, &person, &suspend).await?;
     let Some(to) = to.filter(|_| is_admitted) else {
         // One entry in place of the journey, one in place of the mail.
         simulate_write(app).await?;
@@ -166,10 +166,17 @@ pub async fn suspend(
     Ok(prompt)
 }
 
+/// Whether the rate limits for links, and the memory budget of the caller's address, allow another suspended journey.
+async fn admit(context: &JourneyContext<'_>, person: &str, suspend: &Suspend) -> Result<bool, NodeError> {
+    let (app, bytes) = (context.app, suspend.state.len() as u64);
+    Ok(limits::admit(app, context.realm, Kind::Link, person, context.request.from).await?
+        && app.reserve_anonymous(Pending::SuspendedJourney, bytes, suspend.life).is_ok())
+}
+
 /// Stores a journey whose link a script has delivered. Its recipient is unknown, so only the caller's address is limited.
 async fn store_for_script(context: &JourneyContext<'_>, suspend: Suspend) -> Result<(), NodeError> {
     let person = format!("recipient of {:?}", suspend.hash.0);
-    if !limits::admit(context.app, context.realm, Kind::Link, &person, context.request.from).await? {
+    if !admit(context, &person, &suspend).await? {
         return Err(NodeError::of("too many journeys were suspended for this network address"));
     }
     match context.app.propose(Command::Suspend(suspend)).await? {

@@ -24,6 +24,7 @@ use crate::{
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::app::memory::anonymous::Pending;
 use quorate_crypto::secrets::{self, HandleKind, Minted};
 use quorate_raft::{
     Command, FormatLevel, Outcome, Rejection,
@@ -86,6 +87,9 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         interval: rules.interval,
         ttl: rules.ttl,
     });
+    if client.client.public {
+        app.reserve_anonymous(Pending::DeviceCode, stored.bytes(), rules.ttl)?;
+    }
     for _ in 0..TRIES {
         let user_code = rules.user_code();
         let hash = secrets::hash(HandleKind::UserCode, &user_code);

@@ -17,7 +17,7 @@ use super::{
 };
 use quorate_app::{
     app::AppState,
-    identity::software_statement,
+    identity::{secret_digests, software_statement},
     state::{
         consensus::Unavailable,
         settings::{Attributes, SettingsGroup},
@@ -34,10 +34,7 @@ use serde_json::Value;
 use std::sync::LazyLock;
 use zeroize::Zeroizing;
 
-pub use quorate_app::identity::agent_secret::{SEALED, StoredSecret, VERIFIER, seal};
-
-/// Member with the secret before the last change.
-pub const FORMER: &str = "_former";
+pub use quorate_app::identity::agent_secret::{FORMER, SEALED, StoredSecret, VERIFIER, seal};
 
 /// Longest time for which a former secret counts, seconds: 90 days.
 const MAX_LIFETIME: u64 = 90 * 24 * 3600;
@@ -131,11 +128,14 @@ impl Secrets {
         sent: &str,
     ) -> Result<bool, Unavailable> {
         let verifier = self.current.as_ref().map(|current| &*current.verifier);
-        if app.passwords().verify_client(key, revision, verifier, sent).await? {
+        let former = self.former(app);
+        // First, because finding that it is not the current secret takes a slow hash.
+        let is_former = former.is_some_and(|former| secret_digests::confirms(app, &former.secret.verifier, sent));
+        if !is_former && secret_digests::verify(app, (key, revision), verifier, sent).await? {
             return Ok(true);
         }
-        let Some(former) = self.former(app) else { return Ok(false) };
-        let fits = app.passwords().verify_client(key, revision, Some(&former.secret.verifier), sent).await?;
+        let Some(former) = former else { return Ok(false) };
+        let fits = secret_digests::verify(app, (key, revision), Some(&former.secret.verifier), sent).await?;
         if fits {
             static TOLD: LazyLock<LogLimiter> = LazyLock::new(LogLimiter::default);
             if TOLD.is_due((&key.realm, &key.id)).is_some() {

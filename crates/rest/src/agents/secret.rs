@@ -7,8 +7,12 @@
 //! | `_former`   | the secret before the last change, while it still counts                |
 
 use crate::warnings;
-use quorate_app::identity::agent_secret::{SEALED, VERIFIER};
+use quorate_app::identity::{
+    agent_secret::{SEALED, VERIFIER},
+    secret_digests,
+};
 use quorate_crest::{Call, Error, Object};
+use quorate_crypto::passwords::Queue;
 use quorate_oauth2::settings::client_secret::{self, FORMER, FormerSecret, Secrets};
 use quorate_raft::DurationMs;
 use serde_json::{Value, json};
@@ -31,11 +35,16 @@ pub async fn written(
         (None, Some(_)) => false,
         (Some(former), Some(sent)) => {
             let verifier = Some(&*former.verifier);
-            passwords.is_unchanged(verifier, sent).await? || passwords.verify(verifier, sent).await?
+            passwords.is_unchanged(verifier, sent).await?
+                || passwords.verify_in(Queue::Administrators, verifier, sent).await?
         }
     };
     let verifier = match (&former, sent) {
-        (_, Some(sent)) if !is_same => passwords.hash(sent).await?,
+        (_, Some(sent)) if !is_same => {
+            let verifier = passwords.hash_in(Queue::Administrators, sent).await?;
+            secret_digests::remember(call.app, &verifier, sent);
+            verifier
+        }
         (Some(former), _) => former.verifier.to_string(),
         (None, _) => return Ok((Object::new(), false)),
     };

@@ -15,6 +15,10 @@ impl Published for Blacklist {
         }
     }
 
+    fn memory(&self) -> u64 {
+        self.bytes()
+    }
+
     fn instead_of(&self, gone: &Self) -> Vec<BlacklistChange> {
         let (old, now) = (gone.entries().iter(), self.entries());
         replaced(old.map(|(jti, _)| *jti), |jti| now.get(jti).is_some(), now.iter().map(|(k, v)| (*k, *v))).collect()

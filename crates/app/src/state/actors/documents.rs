@@ -22,7 +22,7 @@ pub struct ApplyDocuments(pub Vec<Task<DocumentCommand>>);
 pub struct Applied {
     /// Outcomes and reports.
     pub decided: Decided,
-    /// Whether any document changed.
+    /// Whether a document changed that decisions depend on.
     pub changed: bool,
     /// Changes for [`policy_sets::PolicySetsActor`].
     pub policy: Vec<DocumentChange>,
@@ -52,6 +52,7 @@ impl DocumentsActor {
                 Some(entry) => view.insert(key.clone(), entry.clone()).cloned(),
                 None => view.remove(&key).cloned(),
             };
+            self.views.resize(former.as_deref().map_or(0, memory_of), now.as_deref().map_or(0, memory_of));
             if key.kind == Kind::Realm {
                 self.views.realms.changed(&key.id, former.as_deref().map(Entry::json), now.as_deref().map(Entry::json));
             }
@@ -93,6 +94,11 @@ impl DocumentsActor {
     }
 }
 
+/// Returns the estimated memory of a document, with its indexes and parsed forms, in bytes.
+fn memory_of(entry: &Entry) -> u64 {
+    600 + 3 * entry.document.body.len() as u64
+}
+
 impl Actor for DocumentsActor {
     type Context = Context<Self>;
 }
@@ -104,7 +110,7 @@ impl Handler<ApplyDocuments> for DocumentsActor {
         let mut changed = Vec::new();
         let decided = run(&mut self.state, tasks, &mut changed);
         let policy = changed.iter().filter(|(key, _)| policy_sets::concerns(key)).cloned().collect();
-        let any = !changed.is_empty();
+        let any = changed.iter().any(|(key, _)| !key.kind.is_bookkeeping());
         self.publish(changed);
         MessageResult(Applied { decided, changed: any, policy })
     }

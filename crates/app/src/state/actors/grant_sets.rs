@@ -23,6 +23,10 @@ impl Published for GrantSets {
         }
     }
 
+    fn memory(&self) -> u64 {
+        self.bytes()
+    }
+
     fn instead_of(&self, gone: &Self) -> Vec<GrantChange> {
         let (access, codes, revoked) = (self.access(), self.codes(), self.revoked());
         let tokens = replaced(

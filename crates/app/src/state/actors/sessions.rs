@@ -6,19 +6,37 @@ use actix::{AsyncContext, Handler, Message, MessageResult, fut::wrap_future};
 use quorate_raft::{DocumentKey, RealmPath, Session, Sessions, TokenHash, sessions::SessionChange};
 use std::sync::Arc;
 
+/// Estimated memory of a session without its properties, and of a property without its text, in bytes.
+const SESSION_BYTES: usize = 800;
+const PROPERTY_BYTES: usize = 100;
+
+fn memory_of(session: &Session) -> u64 {
+    let properties = session.data.properties.iter().map(|(name, value)| PROPERTY_BYTES + name.len() + value.len());
+    (SESSION_BYTES + properties.sum::<usize>()) as u64
+}
+
 impl Published for Sessions {
     fn publish(changed: Vec<SessionChange>, views: &Views) {
         let view = views.sessions.pin();
         for (hash, session) in changed {
             match session {
-                Some(session) => drop(view.insert(hash, session)),
+                Some(session) => {
+                    let memory = memory_of(&session);
+                    views.resize(view.insert(hash, session).map_or(0, |former| memory_of(former)), memory);
+                }
                 None => {
                     if let Some(session) = view.remove(&hash) {
+                        views.resize(memory_of(session), 0);
                         views.session_ended(hash, session);
                     }
                 }
             }
         }
+    }
+
+    /// Ended sessions are kept for a short time, and count with a typical size. `publish` counts the live ones.
+    fn memory(&self) -> u64 {
+        (self.ended().len() * (SESSION_BYTES + 20 * PROPERTY_BYTES)) as u64
     }
 
     fn instead_of(&self, gone: &Self) -> Vec<SessionChange> {

@@ -14,6 +14,12 @@ pub trait Published: ActorState<Command: 'static> + Unpin + 'static {
     /// Returns the changes that turn the published state of `gone` into this one: first removals, then all current
     /// entries. Entries in both are never removed, so readers always see them.
     fn instead_of(&self, gone: &Self) -> Vec<Self::Change>;
+
+    /// Returns the estimated memory that counts against the budget of the state, in bytes. A part with a small, fixed
+    /// limit reports none.
+    fn memory(&self) -> u64 {
+        0
+    }
 }
 
 /// State with the views that publish it. Only this actor can access the state.
@@ -21,11 +27,13 @@ pub struct StateActor<S> {
     state: S,
     views: Arc<Views>,
     next: NextExpiration,
+    /// Memory that was last reported to the views.
+    memory: u64,
 }
 
 impl<S: Published> StateActor<S> {
     pub(super) fn new(views: Arc<Views>, next: NextExpiration) -> Self {
-        Self { state: S::default(), views, next }
+        Self { state: S::default(), views, next, memory: 0 }
     }
 
     /// Returns the state, for read-only messages.
@@ -33,7 +41,9 @@ impl<S: Published> StateActor<S> {
         &self.state
     }
 
-    fn publish(&self, changed: Vec<S::Change>) {
+    fn publish(&mut self, changed: Vec<S::Change>) {
+        let memory = self.state.memory();
+        self.views.resize(std::mem::replace(&mut self.memory, memory), memory);
         S::publish(changed, &self.views);
         self.next.set(self.state.next_expiration());
     }

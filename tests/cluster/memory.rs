@@ -1,0 +1,87 @@
+//! Quotas and memory budgets (G8).
+
+use crate::harness::Cluster;
+use reqwest::{Method, StatusCode};
+use serde_json::json;
+use std::path::Path;
+
+async fn start(nodes: usize, setting: &str, value: &str) -> (Cluster, String) {
+    let cluster = Cluster::with(nodes, &[(setting, Path::new(value))]).await;
+    let admin = cluster.admin(0).await;
+    for client in ["greedy", "modest"] {
+        cluster.register(0, &admin, "root", client, json!({})).await;
+    }
+    (cluster, admin)
+}
+
+#[tokio::test]
+async fn a_quota_holds_across_nodes_and_restarts_and_affects_one_client() {
+    let (mut cluster, _) = start(3, "QUORATE_LIMITS_CLIENT_TOKENS", "10").await;
+    let results = futures_util::future::join_all((0..30).map(|n| cluster.issue(n % 3, "greedy"))).await;
+    assert_eq!(results.iter().flatten().count(), 10, "{results:?}");
+
+    cluster.nodes[1].kill();
+    cluster.nodes[1].start_with(&[("QUORATE_LIMITS_CLIENT_TOKENS", Path::new("10"))]);
+    cluster.ready(1).await;
+    let error = cluster.issue(1, "greedy").await.expect_err("the quota");
+    assert!(error.starts_with("429") && error.contains("limits.client_tokens"), "{error}");
+    assert!(cluster.metrics(1).await.contains(r#"quorate_memory_rejections_total{reason="client_tokens"} 1"#));
+    assert!(cluster.nodes[1].log_text().contains("id=greedy"), "the log names the client");
+    cluster.issue(1, "modest").await.expect("another client is served");
+    for token in results.iter().flatten() {
+        assert_eq!(cluster.is_active(1, "greedy", token).await, Ok(true));
+    }
+}
+
+#[tokio::test]
+async fn above_the_budget_reads_revocations_and_administration_continue() {
+    let (cluster, admin) = start(1, "QUORATE_LIMITS_STATE_BYTES", "2000000").await;
+    let user = json!({"username": "ada", "userpassword": "a long password"});
+    cluster.administer(0, &admin, Method::POST, "/json/users?_action=create", user).await;
+    let open = json!({"clientDynamicRegistrationConfig": {"allowDynamicRegistration": true}});
+    cluster.administer(0, &admin, Method::POST, "/json/realm-config/services/oauth-oidc?_action=create", open).await;
+    let register = async || {
+        let request = cluster.request(0, Method::POST, "/oauth2/register");
+        request.json(&json!({"redirect_uris": ["https://app.example/cb"]})).send().await.expect("a response").status()
+    };
+    let token = cluster.issue(0, "modest").await.expect("a token");
+    let large = json!({"uuid": "large", "name": "large", "description": "x".repeat(700_000), "patterns": ["*"],
+        "actions": {"GET": true}});
+    cluster.administer(0, &admin, Method::POST, "/json/resourcetypes?_action=create", large).await;
+
+    let error = cluster.issue(0, "modest").await.expect_err("the budget");
+    assert!(error.starts_with("503") && error.contains("limits.state_bytes"), "{error}");
+    assert_eq!(cluster.login(0, "root", "ada", "a long password").await, None);
+    assert_eq!(register().await, StatusCode::SERVICE_UNAVAILABLE);
+    assert_eq!(cluster.is_active(0, "modest", &token).await, Ok(true));
+    cluster.revoke(0, "modest", &token).await.expect("revokes");
+    assert_eq!(cluster.is_active(0, "modest", &token).await, Ok(false));
+
+    let admin = cluster.admin(0).await;
+    cluster.register(0, &admin, "root", "new", json!({})).await;
+    cluster.administer(0, &admin, Method::DELETE, "/json/resourcetypes/large", json!({})).await;
+    cluster.issue(0, "new").await.expect("there is room again");
+    assert!(cluster.login(0, "root", "ada", "a long password").await.is_some());
+    assert_eq!(register().await, StatusCode::CREATED);
+}
+
+#[tokio::test]
+async fn anonymous_device_requests_have_their_own_budget() {
+    let (cluster, admin) = start(1, "QUORATE_LIMITS_STATE_BYTES", "3200000").await;
+    let grant_types = json!({"grantTypes": ["client_credentials", "urn:ietf:params:oauth:grant-type:device_code"]});
+    let provider = json!({"advancedOAuth2Config": grant_types});
+    cluster
+        .administer(0, &admin, Method::POST, "/json/realm-config/services/oauth-oidc?_action=create", provider)
+        .await;
+    let public = json!({"coreOAuth2ClientConfig": {"clientType": "Public"}, "advancedOAuth2ClientConfig":
+        {"grantTypes": [grant_types["grantTypes"][1]], "tokenEndpointAuthMethod": "none"}});
+    cluster.register(0, &admin, "root", "tv", public).await;
+
+    let (nonce, mut statuses) = ("n".repeat(2000), Vec::new());
+    for _ in 0..11 {
+        let response = cluster.form(0, "/oauth2/device/code", &[("client_id", "tv"), ("nonce", &nonce)]).await;
+        statuses.push(response.expect("a response").0.as_u16());
+    }
+    assert_eq!(statuses, [&[200; 9][..], &[429; 2]].concat());
+    cluster.issue(0, "modest").await.expect("tokens are not affected");
+}
