@@ -49,6 +49,8 @@ class Node:
     """`quorate serve` with its data in `directory/quorate-data`. As a context manager, it is ready inside the block
     and must shut down cleanly at its end."""
 
+    peer_host = "127.0.0.1"
+
     def __init__(
         self,
         program: Sequence[str | Path],
@@ -58,7 +60,7 @@ class Node:
     ):
         self.port, peer = ports or free_ports()
         self.log = directory / "node.log"
-        addresses = ["--http", f"127.0.0.1:{self.port}", "--peer", f"127.0.0.1:{peer}"]
+        addresses = ["--http", f"127.0.0.1:{self.port}", "--peer", f"{self.peer_host}:{peer}"]
         with self.log.open("wb") as log:
             command = [*program, "serve", "--data-dir", "quorate-data", *addresses]
             self.process = subprocess.Popen(command, cwd=directory, env=environment(settings), stdout=log, stderr=log)

@@ -1,0 +1,131 @@
+"""The topologies of docs/operations/multi-site.md, with real processes on a delayed and partitioned network.
+
+    python3 -m tests.network.check BINARY [CHECK …]
+
+Needs root, `ip` and /dev/net/tun. Time limits are checked by the simulation in cluster/tests.
+"""
+
+import json
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from threading import Event
+
+from tests.harness.node import TIMEOUT_SECONDS, CheckFailedError, Node, require
+from tests.network.cluster import Cluster
+from tests.network.wan import address
+
+
+def three_zones(cluster: Cluster) -> None:
+    """Five voters. One is down, and the leader reaches only one other: the remaining three take over."""
+    cluster.wan.round_trip_seconds = 0.002
+    cluster.create(1, 2, 3, 4, 5)
+    leader = cluster.leader(1)
+    token = cluster.nodes[leader].token()
+    down, bridge, *others = (node for node in cluster.nodes if node != leader)
+    cluster.nodes[down].kill()
+    cluster.wan.cut([leader], others)
+    for node in (cluster.nodes[number] for number in (bridge, *others)):
+        node.wait_until("it serves", node.serves)
+    require(node.is_active(token) and node.post("token/revoke", token=token)[0] == 200, "the revocation failed")
+    require(not cluster.nodes[leader].is_active(token), "the former leader accepts a revoked token")
+
+
+def three_regions(cluster: Cluster) -> None:
+    """The preferred node leads, and the cluster survives the loss of its region."""
+    cluster.wan.round_trip_seconds = 0.150
+    cluster.settings["QUORATE_RAFT_PREFERRED_LEADERS"] = "3"
+    cluster.create(1, 2, 3)
+    first, preferred = cluster.nodes[1], cluster.nodes[3]
+    first.wait_until("node 3 leads", lambda: cluster.leader(1) == 3)
+    members = json.loads(cluster.command(1, "status", "--json"))["members"]
+    require(all(member["roundTripMs"] >= 150 for member in members[1:]), f"round trips: {members}")
+    require('quorate_member_round_trip_seconds{member="3"}' in first.request("GET", "/metrics")[1], "no metric")
+    token = preferred.token()
+    cluster.wan.cut([3], [1, 2])
+    first.wait_until("it serves", first.serves)
+    require(first.is_active(token), "an acknowledged token was lost")
+    require(not preferred.is_ready(), "the isolated node is ready")
+    cluster.wan.lost.clear()
+    preferred.wait_until("it serves again", preferred.serves)
+
+
+def stop(node: Node) -> None:
+    node.process.terminate()
+    require(node.process.wait(TIMEOUT_SECONDS) == 0, f"unclean shutdown: {node.state()}")
+
+
+def rolling_restart(cluster: Cluster) -> None:
+    """Each node restarts in an idle cluster, and again while clients use the others. No request fails."""
+    cluster.wan.round_trip_seconds = 0.080
+    cluster.create(1, 2, 3)
+
+    def use(node: int, done: Event) -> None:
+        while not done.is_set():
+            require(cluster.nodes[node].serves(), f"a request failed: {cluster.nodes[node].state()}")
+
+    for clients in (0, 4):
+        for number in (1, 2, 3):
+            done = Event()
+            with ThreadPoolExecutor(8) as pool:
+                loads = [pool.submit(use, other, done) for other in [*cluster.nodes] * clients if other != number]
+                try:
+                    stop(cluster.nodes[number])
+                    node = cluster.start(number)
+                    node.wait_until("it is ready", node.is_ready)
+                finally:
+                    done.set()
+            for load in loads:
+                load.result()
+    require(all(node.serves() for node in cluster.nodes.values()), "a restarted node does not serve")
+
+
+def standby(cluster: Cluster) -> None:
+    """A learner serves at a second site, and becomes a new cluster when the first site is lost."""
+    cluster.wan.round_trip_seconds = 0.030
+    cluster.create(1, 2, 3)
+    cluster.list_members(1, 2, 3, 4)
+    learner = cluster.start(4, QUORATE_JOIN="true")
+    learner.wait_until("it runs", lambda: "serving" in learner.log.read_text())
+    cluster.command(1, "add", "4", f"{address(4)}:8090")
+    learner.wait_until("it is ready", learner.is_ready)
+    token = learner.token()
+    require(cluster.nodes[1].is_active(token), "the learner does not serve")
+
+    cluster.wan.cut([4], [1, 2, 3])
+    learner.wait_until("it is not ready", lambda: not learner.is_ready())
+    require(cluster.nodes[1].serves(), "the first site depends on the standby")
+    for number in (1, 2, 3):
+        cluster.nodes[number].kill()
+    stop(learner)
+    (cluster.directory / "4/quorate-data").rename(cluster.directory / "4/old")
+    cluster.list_members(4, 5)
+    cluster.command(4, "restore", "old", "--node-id", "4", "--data-dir", "quorate-data")
+    restored, added = cluster.start(4), cluster.start(5)
+    restored.wait_until("it is ready", restored.is_ready)
+    cluster.command(4, "replace", "5")
+    added.wait_until("it is ready", added.is_ready)
+    require(added.serves() and added.is_active(token) is False, "the client must exist, and its old token must not")
+
+
+CHECKS = {check.__name__: check for check in (three_zones, three_regions, rolling_restart, standby)}
+
+
+def main(binary: str, *names: str) -> None:
+    for name in names or CHECKS:
+        started = time.monotonic()
+        with TemporaryDirectory() as directory, closing(Cluster(Path(binary).resolve(), Path(directory))) as cluster:
+            try:
+                CHECKS[name](cluster)
+            except CheckFailedError as error:
+                sys.exit(f"FAILED {name}: {error}")
+        print(f"ok {name} ({time.monotonic() - started:.0f} s)", flush=True)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) < 2:
+        sys.exit(__doc__)
+    main(*sys.argv[1:])

@@ -1,0 +1,83 @@
+"""Hosts in network namespaces, connected by a relay that delays and drops IP packets.
+
+Each namespace has only its loopback and one TUN device, so no packet leaves the test. TCP and TLS are the real ones.
+"""
+
+import ctypes
+import fcntl
+import os
+import select
+import struct
+import subprocess
+import time
+from collections import deque
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from threading import Thread
+
+CLONE_NEWNET = 0x40000000
+TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
+LIBC = ctypes.CDLL(None, use_errno=True)
+
+
+def address(host: int) -> str:
+    return f"192.0.2.{host}"
+
+
+def current_namespace() -> int:
+    return os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+
+
+@contextmanager
+def enter(namespace: int | None) -> Iterator[None]:
+    """Moves this thread to a namespace, or to a new one. Sockets and processes stay where they were created."""
+    original = current_namespace()
+    try:
+        if LIBC.unshare(CLONE_NEWNET) if namespace is None else LIBC.setns(namespace, CLONE_NEWNET):
+            raise OSError(ctypes.get_errno(), "cannot enter a network namespace: run this check as root")
+        yield
+    finally:
+        LIBC.setns(original, CLONE_NEWNET)
+        os.close(original)
+
+
+class Wan:
+    """Call `close` in any case."""
+
+    def __init__(self, hosts: Iterable[int]):
+        self.round_trip_seconds = 0.0
+        self.lost: set[tuple[int, int]] = set()
+        self.namespaces: dict[int, int] = {}
+        self.devices: dict[int, int] = {}
+        for host in hosts:
+            with enter(None):
+                self.namespaces[host] = current_namespace()
+                self.devices[host] = os.open("/dev/net/tun", os.O_RDWR)
+                fcntl.ioctl(self.devices[host], TUNSETIFF, struct.pack("16sH22x", b"wan", IFF_TUN | IFF_NO_PI))
+                for command in ("link set lo up", f"address add {address(host)}/24 dev wan", "link set wan up"):
+                    subprocess.run(["ip", *command.split()], check=True)
+        self.is_open = True
+        self.thread = Thread(target=self.relay, daemon=True)
+        self.thread.start()
+
+    def cut(self, some: Iterable[int], others: list[int]) -> None:
+        self.lost |= {link for one in some for other in others for link in ((one, other), (other, one))}
+
+    def relay(self) -> None:
+        in_flight: deque[tuple[float, int, bytes]] = deque()
+        while self.is_open:
+            timeout = max(0, in_flight[0][0] - time.monotonic()) if in_flight else 0.1
+            for device in select.select(self.devices.values(), [], [], timeout)[0]:
+                packet = os.read(device, 2048)
+                version, sender, receiver = packet[0] >> 4, packet[15], packet[19]
+                if version == 4 and receiver in self.devices and (sender, receiver) not in self.lost:
+                    in_flight.append((time.monotonic() + self.round_trip_seconds / 2, receiver, packet))
+            while in_flight and in_flight[0][0] <= time.monotonic():
+                _, receiver, packet = in_flight.popleft()
+                os.write(self.devices[receiver], packet)
+
+    def close(self) -> None:
+        self.is_open = False
+        self.thread.join()
+        for descriptor in (*self.devices.values(), *self.namespaces.values()):
+            os.close(descriptor)
