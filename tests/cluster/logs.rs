@@ -1,6 +1,10 @@
 //! Log messages for operators, and metadata that is the same on all nodes.
 
 use crate::harness::Cluster;
+use quorate_raft::{
+    ActorState, Committed, LogPosition, Outcome, ProposalId, Timestamp,
+    actors::{Task, run},
+};
 use reqwest::Method;
 use serde_json::json;
 use std::time::{Duration, Instant};
@@ -91,4 +95,46 @@ async fn all_nodes_publish_the_same() {
         }
         assert!(found[0].len() > 100 && found[0] == found[1] && found[1] == found[2], "{path}: {found:?}");
     }
+}
+
+/// No real command is known to panic, so this state stands in for one.
+#[derive(Default)]
+struct Fragile;
+
+impl ActorState for Fragile {
+    type Command = bool;
+    type Change = ();
+
+    fn apply(&mut self, committed: Committed<bool>, _: &mut Vec<()>) -> Outcome {
+        assert!(committed.command, "a bug");
+        Outcome::Done
+    }
+
+    fn advance(&mut self, _: Timestamp, _: &mut Vec<()>) {}
+
+    fn now(&self) -> Timestamp {
+        Timestamp(0)
+    }
+
+    fn next_expiration(&self) -> Option<Timestamp> {
+        None
+    }
+
+    fn frozen(&self) -> Self {
+        Self
+    }
+}
+
+#[test]
+fn the_log_names_an_entry_that_panics() {
+    let tasks = [(4711, true), (4712, false), (4713, true)].map(|(index, command)| {
+        let (log_position, at) = (LogPosition::new(index, 3), Timestamp(0));
+        Task::Do(0, Committed { log_position, at, id: ProposalId(0), deadline: at, command })
+    });
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    let subscriber = tracing_subscriber::fmt().with_writer(file.reopen().expect("opens")).finish();
+    let apply = || std::panic::catch_unwind(|| run(&mut Fragile, tasks.into(), &mut Vec::new()));
+    assert!(tracing::subscriber::with_default(subscriber, apply).is_err());
+    let log = std::fs::read_to_string(file.path()).expect("reads");
+    assert!(log.lines().count() == 1 && log.contains("entry 4712 cannot") && log.contains("--up-to 4711"), "{log}");
 }

@@ -81,6 +81,22 @@ fn a_distant_follower_becomes_ready_again_without_writes() {
 }
 
 #[test]
+fn a_connection_opens_although_its_handshakes_take_longer_than_a_request_may() {
+    let hasty = |settings: &mut Settings| {
+        let timing = &mut settings.timing;
+        [timing.heartbeat, timing.election_min, timing.election_max] = [30, 90, 110].map(Duration::from_millis);
+    };
+    for mut world in worlds(3, hasty) {
+        world.network().round_trip = FAR;
+        world.run(SECOND * 15);
+        let (_, followers) = world.roles();
+        world.kill(followers[0]);
+        world.boot(followers[0]);
+        world.expect_service(&followers, IN_TIME);
+    }
+}
+
+#[test]
 fn a_leader_without_a_quorum_does_not_block_its_successor() {
     for round_trip in [Duration::ZERO, FAR] {
         for mut world in worlds(5, defaults) {

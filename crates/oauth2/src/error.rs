@@ -224,6 +224,8 @@ enum Head {
     RetryAfter(u32),
     /// 429 with `Retry-After`, seconds.
     Paused(u32),
+    /// The same, because of a quota.
+    OverQuota(u32),
     /// 405 with the allowed methods.
     Allow(&'static str),
     /// 413.
@@ -390,9 +392,9 @@ impl Error {
         &self.description
     }
 
-    /// Whether the status is 503: no decision was made.
+    /// Whether the request cannot be served now: no decision was made, or a quota is reached.
     pub fn is_unavailable(&self) -> bool {
-        self.status() == StatusCode::SERVICE_UNAVAILABLE
+        self.status() == StatusCode::SERVICE_UNAVAILABLE || matches!(self.head, Head::OverQuota(_))
     }
 
     /// The HTTP status.
@@ -401,7 +403,7 @@ impl Error {
             (Head::Challenge(_), Code::InvalidClient) => StatusCode::UNAUTHORIZED,
             (Head::Unproved { at_resource: true, .. }, _) => StatusCode::UNAUTHORIZED,
             (Head::TooLarge, _) => StatusCode::PAYLOAD_TOO_LARGE,
-            (Head::Paused(_), _) => StatusCode::TOO_MANY_REQUESTS,
+            (Head::Paused(_) | Head::OverQuota(_), _) => StatusCode::TOO_MANY_REQUESTS,
             (_, code) => code.status(),
         }
     }
@@ -418,14 +420,16 @@ impl Error {
     /// Notes its cause for metrics.
     pub fn amend(&self, response: &mut HttpResponse) {
         let cause = match self.head {
-            Head::Paused(_) | Head::TooLarge => Cause::of(self.status().as_u16()),
+            Head::Paused(_) | Head::OverQuota(_) | Head::TooLarge => Cause::of(self.status().as_u16()),
             _ => Cause(self.code.name()),
         };
         response.extensions_mut().insert(cause);
         let (name, value) = match &self.head {
             Head::Plain | Head::TooLarge => return,
             Head::Challenge(challenge) => (header::WWW_AUTHENTICATE, HeaderValue::from_str(challenge)),
-            Head::RetryAfter(seconds) | Head::Paused(seconds) => (header::RETRY_AFTER, Ok(HeaderValue::from(*seconds))),
+            Head::RetryAfter(seconds) | Head::Paused(seconds) | Head::OverQuota(seconds) => {
+                (header::RETRY_AFTER, Ok(HeaderValue::from(*seconds)))
+            }
             Head::Unproved { nonce, at_resource } => {
                 let nonce = nonce.as_deref().and_then(|nonce| HeaderValue::from_str(nonce).ok());
                 if let Some(nonce) = nonce {
@@ -470,7 +474,7 @@ impl From<Unavailable> for Error {
             _ => Self::of(Code::TemporarilyUnavailable),
         };
         let head = match unavailable {
-            Unavailable::Memory(limit) if limit.is_caused_by_caller() => Head::Paused,
+            Unavailable::Memory(limit) if limit.is_caused_by_caller() => Head::OverQuota,
             _ => Head::RetryAfter,
         };
         Self { head: head(unavailable.retry_after()), ..error }

@@ -244,7 +244,7 @@ impl<'r> Reads<'r> {
 pub(crate) enum Unconfirmed {
     /// The request must be handled again, behind the read barrier.
     NeedsBarrier,
-    /// The cluster made no decision. A second attempt would only delay the same error.
+    /// The cluster made no decision, or a quota is reached. A second attempt would only delay the same error.
     Unavailable(Error),
 }
 

@@ -21,6 +21,7 @@ const MOVED: &[(&str, &str)] = &[
     ("quorate_authn", "quorate::authn"),
     ("quorate_cluster::auto_membership", "quorate_cluster::turnover"),
     ("quorate_cluster::disk_space", "quorate_cluster::room"),
+    ("quorate_cluster::connection", "quorate_cluster::peers"),
     ("quorate_cluster::fast_failover", "quorate_cluster::succession"),
     ("quorate_cluster::maintenance", "quorate_cluster::upkeep"),
     ("quorate_crest", "quorate::crest"),
