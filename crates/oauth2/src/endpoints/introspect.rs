@@ -108,18 +108,19 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     }
     let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
     let provider = Provider::of(app, &request.realm);
+    // Access tokens first: they are the common case, and each attempt verifies the signature of a JWT.
+    let found =
+        active::find(app, request.http, token)?.filter(|token| may_introspect(request, &provider, &client, token));
+    if let Some(token) = found {
+        return respond(request, &provider, &client, &of_access_token(&provider, &token)).await;
+    }
     if let Some((refresh, caveats)) = refresh_token(request, &client, token)? {
         let Some(scope) = Box::pin(refreshable_scope(request, &refresh, &caveats)).await? else {
             return respond(request, &provider, &client, &Inactive { active: false }).await;
         };
         return respond(request, &provider, &client, &of_refresh_token(&refresh, &scope, caveats, &provider)).await;
     }
-    let found =
-        active::find(app, request.http, token)?.filter(|token| may_introspect(request, &provider, &client, token));
-    match found {
-        Some(token) => respond(request, &provider, &client, &of_access_token(&provider, &token)).await,
-        None => respond(request, &provider, &client, &Inactive { active: false }).await,
-    }
+    respond(request, &provider, &client, &Inactive { active: false }).await
 }
 
 /// Response as a JWT (RFC 9701 §5).
