@@ -105,9 +105,10 @@ impl MemorySettings {
         Some(Self { state_bytes: state_bytes?, client_bytes: client_bytes?, client_tokens: client_tokens? })
     }
 
-    /// Returns the limits for a process that may use `available` bytes. A third is left for snapshots and the allocator.
+    /// Returns the limits for a process that may use `available` bytes. The state gets half, because a node that
+    /// receives a snapshot holds the old and the new state at once.
     pub fn limits(self, available: Option<u64>) -> MemoryLimits {
-        let derived = (available.unwrap_or(u64::MAX).saturating_sub(Self::OVERHEAD) / 3 * 2).max(Self::LEAST);
+        let derived = (available.unwrap_or(u64::MAX).saturating_sub(Self::OVERHEAD) / 2).max(Self::LEAST);
         let state = self.state_bytes.map_or(derived, u64::from);
         MemoryLimits::new(
             state,

@@ -569,7 +569,7 @@ pub const SETTINGS: &[Setting] = &[
         Number,
         Some("0"),
         None,
-        "estimated memory of the replicated state from which writes that add data get 503; 0: two thirds of the memory limit, after subtracting 128 MiB",
+        "estimated memory of the replicated state from which writes that add data get 503; 0: half of the memory limit, after subtracting 128 MiB",
     ),
     setting(
         "limits.client_bytes",
