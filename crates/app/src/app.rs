@@ -15,8 +15,8 @@ pub mod retries;
 pub mod rules;
 pub mod site;
 pub mod staged;
+pub mod staging_copy;
 pub mod tls;
-pub mod trial;
 pub mod usage;
 pub mod web_client;
 
@@ -54,6 +54,7 @@ use quorate_raft::{
 use retries::{Retries, RetryQueues};
 use rules::EvaluationState;
 use site::SiteSettings;
+use staging_copy::StagingCopies;
 use std::{
     hash::Hash,
     io,
@@ -62,7 +63,6 @@ use std::{
         atomic::{AtomicU64, Ordering},
     },
 };
-use trial::StagingCopies;
 use web_client::WebClient;
 
 /// Application state, shared by all workers; cheap to clone.

@@ -46,7 +46,7 @@ use redact::{Allowed, Denied, Redactor};
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 
 /// Reserved space in the queue for all events of one command or request: either all of them are recorded, or none.
-type Room<'q> = queue::QueuePermit<'q, Vec<Event>>;
+type EventPermit<'q> = queue::QueuePermit<'q, Vec<Event>>;
 
 /// Audit settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -254,7 +254,7 @@ impl Topics {
         self.ids.next()
     }
 
-    pub fn reserve(&self, topic: Topic) -> Result<Option<Room<'_>>, Full> {
+    pub fn reserve(&self, topic: Topic) -> Result<Option<EventPermit<'_>>, Full> {
         self.queue.reserve(topic.name())
     }
 }

@@ -22,7 +22,7 @@ use quorate_app::{
     app::{
         AppState,
         consistent::Consistent,
-        directory::{Failure, Notice, Person, Refusal, Verdict},
+        directory::{Failure, Notice, PasswordRejection, Person, Verdict},
     },
     identity::caller::is_active,
     state::{
@@ -204,7 +204,7 @@ pub async fn change(
     person: &Person,
     old: &str,
     new: &str,
-) -> Result<Option<Refusal>, LoginError> {
+) -> Result<Option<PasswordRejection>, LoginError> {
     let (old, new) = (spelling::password(old), spelling::password(new));
     Ok(app.directories().change(&source.directory, &person.dn, &old, &new).await?)
 }

@@ -180,17 +180,17 @@ impl Talk {
             match message.kind {
                 Kind::Ask => {
                     // This stays the answer if the caller stops waiting.
-                    self.unsent = Message::encode(Kind::Refusal, &["The request has ended"])?.into();
+                    self.unsent = Message::encode(Kind::Error, &["The request has ended"])?.into();
                     let answer = match host.ask(message.part(0), serde_json::from_str(message.part(1))?).await {
                         Ok(answer) => Message::encode(Kind::Answer, &[&serde_json::to_string(&answer)?]),
-                        Err(error) => Message::encode(Kind::Refusal, &[&error]),
+                        Err(error) => Message::encode(Kind::Error, &[&error]),
                     };
                     self.unsent = answer?.into();
                 }
                 Kind::Log => host.log(Level::parse(message.part(0)), message.part(1)),
                 Kind::Done => return ended(Ok(serde_json::from_str(message.part(0))?)),
                 Kind::Failed => return ended(Err(serde_json::from_str(message.part(0))?)),
-                Kind::Run | Kind::Attempt | Kind::Compile | Kind::Rego | Kind::Answer | Kind::Refusal => {
+                Kind::Run | Kind::Attempt | Kind::Compile | Kind::Rego | Kind::Answer | Kind::Error => {
                     return Err(io::Error::other("the worker sent no result"));
                 }
             }

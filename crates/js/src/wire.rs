@@ -23,7 +23,7 @@ pub enum Kind {
     /// To the worker: the answer, as JSON.
     Answer = 3,
     /// To the worker: an error instead of an answer.
-    Refusal = 4,
+    Error = 4,
     /// From the worker: level and text of a log line.
     Log = 5,
     /// From the worker: the result, as JSON, and [`LAST`] if the worker ends now.
@@ -44,7 +44,7 @@ impl Kind {
         Self::Run,
         Self::Ask,
         Self::Answer,
-        Self::Refusal,
+        Self::Error,
         Self::Log,
         Self::Done,
         Self::Failed,

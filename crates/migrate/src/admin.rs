@@ -8,7 +8,7 @@ pub mod transport;
 
 use clap::Args;
 use quorate_app::{
-    app::trial::{ENDED as TRIAL_ENDED, PATH as TRIALS, Purpose},
+    app::staging_copy::{ENDED as TRIAL_ENDED, PATH as TRIALS, Purpose},
     state::principal::ADMINISTRATOR,
 };
 use quorate_authn::settings::ADMIN_SERVICE;

@@ -93,7 +93,7 @@ enum Stopped {
     #[error("the value cannot be read: {0}")]
     Value(#[from] io::Error),
     #[error("{name}: {why}")]
-    Refused { name: String, why: String },
+    Rejected { name: String, why: String },
 }
 
 /// Runs the command.
@@ -157,7 +157,7 @@ impl Environment {
     /// Sends a request that must succeed.
     fn demand(&mut self, method: &str, name: &str, below: &str, body: Option<&Value>) -> Result<Reply, Stopped> {
         let reply = self.ask(method, below, body)?;
-        if reply.is_ok() { Ok(reply) } else { Err(Stopped::Refused { name: name.to_owned(), why: reply.message() }) }
+        if reply.is_ok() { Ok(reply) } else { Err(Stopped::Rejected { name: name.to_owned(), why: reply.message() }) }
     }
 }
 
@@ -227,10 +227,10 @@ fn delete(place: &EsvTarget, name: &str) -> Result<(), Stopped> {
         match reply.status {
             404 if !reply.has_no_endpoint() => {}
             _ if reply.is_ok() => return Ok(()),
-            _ => return Err(Stopped::Refused { name: name.to_owned(), why: reply.message() }),
+            _ => return Err(Stopped::Rejected { name: name.to_owned(), why: reply.message() }),
         }
     }
-    Err(Stopped::Refused {
+    Err(Stopped::Rejected {
         name: name.to_owned(),
         why: format!("realm {} has no variable or secret with this name", place.realm),
     })

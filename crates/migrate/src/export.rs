@@ -54,7 +54,7 @@ enum Stopped {
     #[error("there is no realm {0}")]
     NoRealm(Realm),
     #[error("{what} cannot be read: {why}")]
-    Refused { what: String, why: String },
+    Rejected { what: String, why: String },
     #[error(transparent)]
     Unwritable(#[from] Unwritable),
 }
@@ -134,7 +134,7 @@ fn of_cluster(session: &mut Session, global: &mut Object) -> Result<(), Stopped>
         let found = match reply.status {
             200 => results(&reply),
             404 | 501 => continue,
-            _ => return Err(Stopped::Refused { what: path, why: reply.message() }),
+            _ => return Err(Stopped::Rejected { what: path, why: reply.message() }),
         };
         let by_id: Object =
             found.into_iter().filter_map(|one| Some((id_of(kind, &one)?, Value::Object(one)))).collect();
@@ -208,7 +208,7 @@ impl Reader<'_> {
         match reply.status {
             200 => Ok(reply.json.as_object().map(without_revision)),
             404 | 501 => Ok(None),
-            _ => Err(Stopped::Refused { what: path.to_owned(), why: reply.message() }),
+            _ => Err(Stopped::Rejected { what: path.to_owned(), why: reply.message() }),
         }
     }
 
@@ -220,7 +220,7 @@ impl Reader<'_> {
         match reply.status {
             200 => Ok(results(&reply)),
             404 | 501 => Ok(Vec::new()),
-            _ => Err(Stopped::Refused { what: path, why: reply.message() }),
+            _ => Err(Stopped::Rejected { what: path, why: reply.message() }),
         }
     }
 
@@ -246,7 +246,7 @@ impl Reader<'_> {
                     continue;
                 }
                 404 | 501 => return Ok(()),
-                _ => return Err(Stopped::Refused { what: path, why: reply.message() }),
+                _ => return Err(Stopped::Rejected { what: path, why: reply.message() }),
             }
             let found = results(&reply);
             let count = found.len();

@@ -10,7 +10,7 @@
 //! Nothing is deleted. If an object fails, the others are still imported. Each object has an entry in the report,
 //! printed as soon as its result is known. A second run finds nothing to do.
 //!
-//! `--dry-run` does the same on a temporary copy of the server's documents ([`quorate_app::app::trial`]).
+//! `--dry-run` does the same on a temporary copy of the server's documents ([`quorate_app::app::staging_copy`]).
 
 pub mod journeys;
 pub mod order;
@@ -27,7 +27,7 @@ use crate::{
     },
 };
 use clap::Args;
-use quorate_app::app::trial::Purpose;
+use quorate_app::app::staging_copy::Purpose;
 use quorate_base::exit::Exit;
 use serde_json::Value;
 use sources::{FileOptions, Sources};

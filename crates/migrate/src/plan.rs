@@ -26,7 +26,7 @@ use crate::{
     transfer::{Contents, Realm, Shape, frodo::path_of_realm, realm_named},
 };
 use clap::{Args, builder::NonEmptyStringValueParser};
-use quorate_app::app::trial::Purpose;
+use quorate_app::app::staging_copy::Purpose;
 use quorate_base::exit::Exit;
 use realm::{RealmFiles, Removal};
 use record::Scope;

@@ -75,7 +75,7 @@ pub enum Error {
     NoMatch,
     /// The policy forbids the exchange. Final.
     #[error("{0}")]
-    Refused(String),
+    Rejected(String),
     /// The policy cannot be evaluated now, or is wrong. Final: another back end might allow what this one forbids.
     /// The message is for the log.
     #[error("{0}")]
@@ -171,7 +171,7 @@ impl Terms {
     /// Merges the rules that match a request. Their order has no influence.
     ///
     /// # Errors
-    /// [`Error::NoMatch`] without rules, [`Error::Refused`] if rules give a claim different values.
+    /// [`Error::NoMatch`] without rules, [`Error::Rejected`] if rules give a claim different values.
     pub fn merge<'a>(rules: impl IntoIterator<Item = &'a Rule>) -> Result<Self, Error> {
         let mut scopes = BTreeMap::<&str, BTreeSet<&String>>::new();
         let (mut lifetime, mut actors, mut claims) = (None::<u32>, None::<BTreeSet<String>>, Map::new());
@@ -184,7 +184,7 @@ impl Terms {
             };
             for (name, value) in &rule.claims {
                 if claims.get(name).is_some_and(|other| other != value) {
-                    return Err(Error::Refused(format!("rules disagree about the claim '{}'", excerpt(name))));
+                    return Err(Error::Rejected(format!("rules disagree about the claim '{}'", excerpt(name))));
                 }
                 claims.insert(name.clone(), value.clone());
             }

@@ -1,4 +1,4 @@
-//! `/json/global-config/trials`: tries configuration changes on a copy of the state ([`quorate_app::app::trial`]). AM has no
+//! `/json/global-config/trials`: tries configuration changes on a copy of the state ([`quorate_app::app::staging_copy`]). AM has no
 //! such API.
 //!
 //! | request                        | response                                                                  |
@@ -25,7 +25,7 @@ use quorate_app::{
     app::{
         AppState, WriteError,
         staged::MAX_STAGED_BYTES,
-        trial::{ENDED, NotBegun, PATH, Purpose, StagingState},
+        staging_copy::{ENDED, NotBegun, PATH, Purpose, StagingState},
     },
     identity::caller::{Caller, SessionStorage},
     state::{applied, consensus::Unavailable},

@@ -110,12 +110,12 @@ async fn journeys_write_what_users_may_write_themselves() {
             let mut values = draft(values);
             values.values.insert("sn".into(), "Changed".into());
             let written = patch(context, &user().await, &values).await.expect("a decision");
-            assert_eq!(written, Written::Refused(reason.to_owned()));
+            assert_eq!(written, Written::Rejected(reason.to_owned()));
             assert_eq!(server.profile("ann"), before);
         }
         let administrator = find(context, "userName", "amAdmin").await.expect("a search").expect("a user");
         let written = patch(context, &administrator, &draft(json!({"mail": "x@example.com"}))).await;
-        assert!(matches!(written, Ok(Written::Refused(_))));
+        assert!(matches!(written, Ok(Written::Rejected(_))));
 
         let values = json!({"mail": "ann@example.com", "sn": "", "userName": "Ann", "accountStatus": "active",
             "employeeType": "staff", "aliasList": [], "password": CURRENT, "preferences": {"marketing": false}});
@@ -135,7 +135,7 @@ async fn journeys_write_what_users_may_write_themselves() {
     in_context(&server, async |context| {
         let asleep = find(context, "userName", "asleep").await.expect("a search").expect("a user");
         let written = patch(context, &asleep, &draft(json!({"password": "a new password"}))).await;
-        assert_eq!(written.expect("a decision"), Written::Refused("This account is not active.".to_owned()));
+        assert_eq!(written.expect("a decision"), Written::Rejected("This account is not active.".to_owned()));
     })
     .await;
 }
@@ -146,7 +146,7 @@ async fn new_users_have_a_name_of_their_own() {
     server.put(Kind::OAuth2Client, "shop", &json!({})).await;
     in_context(&server, async |context| {
         let written = async |values: Value| create(context, &draft(values)).await.expect("a decision");
-        let refused = |reason: &str| Written::Refused(reason.to_owned());
+        let refused = |reason: &str| Written::Rejected(reason.to_owned());
         for (values, reason) in [
             (json!({}), "A user name is needed."),
             (json!({"userName": " x"}), "A user name is needed."),

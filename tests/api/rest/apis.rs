@@ -8,7 +8,7 @@ use crate::support::{
     oauth2::{SECRET, merged},
 };
 use futures_util::future::join_all;
-use quorate_app::{app::trial::PATH as TRIALS, audit::TopicSettings};
+use quorate_app::{app::staging_copy::PATH as TRIALS, audit::TopicSettings};
 use quorate_crest::REVISION_HEADER;
 use quorate_raft::{Kind, Precondition, Write, formats};
 use serde_json::{Value, json};

@@ -1,5 +1,5 @@
 use crate::support::TestServer;
-use quorate_app::app::trial::{ENDED, PATH};
+use quorate_app::app::staging_copy::{ENDED, PATH};
 use serde_json::{Value, json};
 
 async fn begin(server: &TestServer) -> String {

@@ -6,7 +6,7 @@ use crate::support::{
     oauth2::{CALLBACK, FORM, form},
 };
 use quorate::server::http;
-use quorate_app::app::trial;
+use quorate_app::app::staging_copy;
 use quorate_crest::{
     Operation, Shape, Version,
     describe::{Description, Exchange},
@@ -280,7 +280,7 @@ fn plain(base: &Probe, exchanges: &[Exchange], actions: &BTreeSet<&str>) -> Vec<
 
 /// Returns the requests below `/json` that are handled before the table of routes: trials and API descriptors.
 fn beside_rest_routes() -> Vec<Probe> {
-    let trials = Probe::rest(&format!("/am/json{}", trial::PATH));
+    let trials = Probe::rest(&format!("/am/json{}", staging_copy::PATH));
     let users = Probe::rest("/am/json/realms/root/users");
     let mut probes = vec![
         trials.with("POST", "?_action=create", true),

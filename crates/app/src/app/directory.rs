@@ -20,7 +20,7 @@ mod pool;
 pub mod verdict;
 mod wire;
 
-pub use verdict::{Notice, Refusal, Verdict};
+pub use verdict::{Notice, PasswordRejection, Verdict};
 
 use ldap3::{Ldap, LdapError, LdapResult, Scope, SearchEntry, SearchOptions, exop::PasswordModify, ldap_escape};
 use pool::Pool;
@@ -206,7 +206,7 @@ impl From<LdapError> for ServerFailure {
 /// Task for a server.
 trait Job: Send + Sync + 'static {
     /// Result.
-    type Answer: Send + 'static;
+    type Output: Send + 'static;
 
     /// Whether it needs a connection with the rights of the service account. Otherwise, it gets one that is used for
     /// nothing but passwords.
@@ -217,7 +217,7 @@ trait Job: Send + Sync + 'static {
         &self,
         directory: &Directory,
         client: &mut Ldap,
-    ) -> impl Future<Output = Result<Self::Answer, ServerFailure>> + Send;
+    ) -> impl Future<Output = Result<Self::Output, ServerFailure>> + Send;
 }
 
 /// Finds people by name.
@@ -242,7 +242,7 @@ impl Directory {
 }
 
 impl Job for Find {
-    type Answer = Vec<Person>;
+    type Output = Vec<Person>;
     const SEARCHES: bool = true;
 
     async fn run(&self, directory: &Directory, client: &mut Ldap) -> Result<Vec<Person>, ServerFailure> {
@@ -292,7 +292,7 @@ fn is_nothing(password: &str) -> bool {
 }
 
 impl Job for Verify {
-    type Answer = Verdict;
+    type Output = Verdict;
     const SEARCHES: bool = false;
 
     async fn run(&self, directory: &Directory, client: &mut Ldap) -> Result<Verdict, ServerFailure> {
@@ -307,13 +307,13 @@ struct Change {
 }
 
 impl Job for Change {
-    type Answer = Option<Refusal>;
+    type Output = Option<PasswordRejection>;
     const SEARCHES: bool = false;
 
-    async fn run(&self, directory: &Directory, client: &mut Ldap) -> Result<Option<Refusal>, ServerFailure> {
+    async fn run(&self, directory: &Directory, client: &mut Ldap) -> Result<Option<PasswordRejection>, ServerFailure> {
         match self.old.bind(directory, client).await? {
             Verdict::Right(_) | Verdict::MustChange if !is_nothing(&self.new) => {}
-            _ => return Ok(Some(Refusal::Weak)),
+            _ => return Ok(Some(PasswordRejection::Weak)),
         }
         if directory.policy {
             client.with_controls(verdict::policy_wanted());
@@ -362,7 +362,7 @@ impl Directories {
         dn: &str,
         old: &str,
         new: &str,
-    ) -> Result<Option<Refusal>, Failure> {
+    ) -> Result<Option<PasswordRejection>, Failure> {
         let old = Verify { dn: dn.to_owned(), password: Zeroizing::new(old.to_owned()) };
         self.0.ask(directory, Change { old, new: Zeroizing::new(new.to_owned()) }).await
     }

@@ -72,7 +72,7 @@ pub enum Failure {
     Unreachable(String),
     /// The server has refused the letter or the login.
     #[error("the mail server refused with code {code}")]
-    Refused {
+    Rejected {
         /// Code of the reply (RFC 5321 §4.2).
         code: String,
         /// Whether a later attempt may succeed.
@@ -94,7 +94,7 @@ impl Failure {
     pub const fn is_temporary(&self) -> bool {
         match self {
             Self::Unreachable(_) | Self::Late => true,
-            Self::Refused { is_temporary, .. } => *is_temporary,
+            Self::Rejected { is_temporary, .. } => *is_temporary,
             Self::Invalid(_) | Self::NotAllowed | Self::Unclear | Self::NotClaimed => false,
         }
     }
@@ -122,7 +122,7 @@ impl Failure {
         if error.is_client() {
             return Some(Self::Invalid("the mail server lacks an extension that the mail needs"));
         }
-        error.status().map(|code| Self::Refused { code: code.to_string(), is_temporary: error.is_transient() })
+        error.status().map(|code| Self::Rejected { code: code.to_string(), is_temporary: error.is_transient() })
     }
 }
 

@@ -11,7 +11,7 @@
 //! Requests for health and metrics are frequent and not relevant for audits, so they are not recorded.
 
 use super::{
-    Audit, Body, Component, Event, Head, Room, Topic,
+    Audit, Body, Component, Event, EventPermit, Head, Topic,
     context::{self, Arrival, Client, Context},
     redact::{self, Redactor, bounded},
 };
@@ -295,7 +295,7 @@ fn realm_of(below: &str) -> Option<Arc<str>> {
 }
 
 fn record(
-    room: Option<Room<'_>>,
+    room: Option<EventPermit<'_>>,
     name: &'static str,
     component: Component,
     context: &Context,

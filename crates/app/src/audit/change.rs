@@ -16,7 +16,7 @@
 //! records the change, so there is one event in the cluster.
 
 use super::{
-    Audit, Body, Component, Event, Full, Head, Room, Topic, Topics,
+    Audit, Body, Component, Event, EventPermit, Full, Head, Topic, Topics,
     context::{self, Context, INTERNAL},
     redact::Redactor,
 };
@@ -178,7 +178,7 @@ struct SessionOwner {
 pub struct Pending<'a> {
     context: Option<Arc<Context>>,
     topics: &'a Topics,
-    room: Option<Room<'a>>,
+    room: Option<EventPermit<'a>>,
     drafts: Vec<Draft>,
 }
 

@@ -74,7 +74,7 @@ pub struct QueuePermit<'q, E> {
 
 impl<E> fmt::Debug for QueuePermit<'_, E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Room").finish_non_exhaustive()
+        f.debug_struct("QueuePermit").finish_non_exhaustive()
     }
 }
 

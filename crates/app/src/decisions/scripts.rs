@@ -69,7 +69,7 @@ struct Results {
 /// Result of a script, as the library for scripts returns it.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Answer {
+struct ScriptOutput {
     authorized: bool,
     /// Epoch milliseconds; `None` means no limit.
     ttl: Option<f64>,
@@ -83,7 +83,7 @@ fn outcome(result: Result<Value, NoResult>, id: &str) -> Result<Outcome, Fault> 
         NoResult::Unknown => Fault::ScriptNotLoaded(policy::error::excerpt(id)),
         NoResult::Failed(failure) => failed(failure.to_string()),
     })?;
-    let answer: Answer = serde_json::from_value(value).map_err(|error| failed(error.to_string()))?;
+    let answer: ScriptOutput = serde_json::from_value(value).map_err(|error| failed(error.to_string()))?;
     Ok(Outcome {
         advices: answer.advice,
         attributes: answer.response_attributes,

@@ -24,7 +24,7 @@ pub const ALGORITHM: &str = "softwareStatementSigningAlgorithm";
 
 /// Reason why a statement does not count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refused {
+pub enum Rejected {
     /// It is no statement, is not valid now, or nobody with the publisher's keys has signed it.
     #[error("the software statement is not valid")]
     Invalid,
@@ -45,11 +45,11 @@ fn algorithm(views: &Views, publisher: &Entry) -> Option<SignatureAlgorithm> {
 ///
 /// # Errors
 /// If it does not count.
-pub async fn verified(app: &AppState, realm: &RealmPath, whole: &str) -> Result<Map<String, Value>, Refused> {
-    let signed = UnverifiedJwt::parse(whole).ok_or(Refused::Invalid)?;
-    let issuer = signed.registered_claims().iss.value().ok_or(Refused::Invalid)?;
+pub async fn verified(app: &AppState, realm: &RealmPath, whole: &str) -> Result<Map<String, Value>, Rejected> {
+    let signed = UnverifiedJwt::parse(whole).ok_or(Rejected::Invalid)?;
+    let issuer = signed.registered_claims().iss.value().ok_or(Rejected::Invalid)?;
     let views = app.views();
-    let publisher = agents::by_unique(views, realm, PUBLISHER, issuer).ok_or(Refused::Unapproved)?;
+    let publisher = agents::by_unique(views, realm, PUBLISHER, issuer).ok_or(Rejected::Unapproved)?;
     let claims = match algorithm(views, &publisher).filter(|algorithm| *algorithm == signed.algorithm) {
         Some(SignatureAlgorithm::Key(algorithm)) => {
             let keys = PartyKeys::of_agent(views, &publisher).keys_for(app, &signed).await;
@@ -61,7 +61,7 @@ pub async fn verified(app: &AppState, realm: &RealmPath, whole: &str) -> Result<
         }
         None => None,
     };
-    let claims = claims.ok_or(Refused::Invalid)?;
-    let validity = RegisteredClaims::of(claims).validity().ok_or(Refused::Invalid)?;
-    validity.contains(views.now().unix_secs()).then(|| claims.clone()).ok_or(Refused::Invalid)
+    let claims = claims.ok_or(Rejected::Invalid)?;
+    let validity = RegisteredClaims::of(claims).validity().ok_or(Rejected::Invalid)?;
+    validity.contains(views.now().unix_secs()).then(|| claims.clone()).ok_or(Rejected::Invalid)
 }

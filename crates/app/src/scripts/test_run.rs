@@ -176,7 +176,7 @@ impl TestRun<'_> {
             limits: Limits::default(),
             depth: self.depth,
         };
-        let answers = Answers { test: self, log: RefCell::default(), requests: RefCell::default() };
+        let answers = TestHost { test: self, log: RefCell::default(), requests: RefCell::default() };
         let began = Instant::now();
         let ended = self.engine.run(&job, &answers).await;
         Report { ended, log: answers.log.take(), requests: answers.requests.take(), time: began.elapsed() }
@@ -232,13 +232,13 @@ impl TestRun<'_> {
 }
 
 /// Answers a script's questions with what the test gives.
-struct Answers<'t> {
+struct TestHost<'t> {
     test: &'t TestRun<'t>,
     log: RefCell<Vec<(Level, String)>>,
     requests: RefCell<Vec<Value>>,
 }
 
-impl Host for Answers<'_> {
+impl Host for TestHost<'_> {
     async fn ask(&self, name: &str, input: Value) -> Result<Value, String> {
         let TestInput { bindings, http, variables, secrets, libraries } = self.test.given;
         let text = |name: &str| input.get(name).and_then(Value::as_str).unwrap_or_default();

@@ -230,7 +230,7 @@ impl Exchanger<'_> {
             record.detail(error.to_string());
             match error {
                 policy::Error::NoMatch => Error::of(Code::InvalidTarget),
-                policy::Error::Refused(cause) => {
+                policy::Error::Rejected(cause) => {
                     tracing::info!(realm = %request.realm, "token exchange denied by policy: {cause}");
                     record.reject("a policy refuses its token exchange")
                 }

@@ -57,7 +57,7 @@ pub async fn handle(request: &Request<'_>, receiver: &Receiver, poll: Poll) -> R
         poll.ack.iter().chain(poll.set_errs.keys()).for_each(|jti| taken.add(id, jti));
         reader.acknowledge(taken).await?;
         push::count(Delivery::Taken, poll.ack.len());
-        push::count(Delivery::Refused, poll.set_errs.len());
+        push::count(Delivery::Rejected, poll.set_errs.len());
     }
     let most = poll.max_events.unwrap_or(MAX_EVENTS).min(MAX_EVENTS);
     let patience = if poll.return_immediately || most == 0 { Duration::ZERO } else { LONGEST_WAIT };

@@ -49,14 +49,14 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 pub(super) enum Delivery {
     Taken,
     /// The receiver has it, and calls it invalid.
-    Refused,
+    Rejected,
     Failed,
 }
 
 pub(super) fn count(delivery: Delivery, events: usize) {
     let outcome = match delivery {
         Delivery::Taken => "taken",
-        Delivery::Refused => "refused",
+        Delivery::Rejected => "refused",
         Delivery::Failed => "failed",
     };
     metrics::counter!(SIGNALS, label::OUTCOME => outcome).increment(events as u64);
@@ -224,7 +224,7 @@ impl Sender<'_> {
         let (stream, receiver) = (self.reader.id, &*self.reader.stream.receiver.id);
         match delivery {
             Delivery::Taken => {}
-            Delivery::Refused => {
+            Delivery::Rejected => {
                 tracing::warn!(
                     receiver, %stream, cause,
                     "a receiver rejected an event as invalid; it will not be retried"
@@ -259,8 +259,8 @@ impl Sender<'_> {
         match response.status().as_u16() {
             200..300 => (Delivery::Taken, String::new()),
             // Keys, credentials and settings of the receiver can be put right, so other errors are no reason to give up.
-            400 if parsed()["err"] == "invalid_request" => (Delivery::Refused, "invalid_request".into()),
-            400 if parsed()["err"] == "invalid_state" => (Delivery::Refused, "invalid_state".into()),
+            400 if parsed()["err"] == "invalid_request" => (Delivery::Rejected, "invalid_request".into()),
+            400 if parsed()["err"] == "invalid_state" => (Delivery::Rejected, "invalid_state".into()),
             status => (Delivery::Failed, format!("it answered {status}")),
         }
     }

@@ -15,7 +15,7 @@ use crate::{
     },
 };
 use quorate_app::{
-    app::trial::Purpose,
+    app::staging_copy::Purpose,
     state::applied::{self, EditedDocument, LastApply, PATH as APPLIED},
 };
 use quorate_crest::Object;

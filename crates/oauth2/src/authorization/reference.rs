@@ -86,7 +86,7 @@ impl Reference {
         until: Timestamp,
         params: impl Iterator<Item = (&'p str, &'p str)>,
     ) -> Result<String> {
-        let sealed = Sealed {
+        let sealed = EncryptedRequest {
             realm: realm.as_str().into(),
             client: client.into(),
             once: self.once.as_deref().map(Cow::Borrowed),
@@ -116,7 +116,7 @@ impl Reference {
 
 /// Content of a `request_uri`.
 #[derive(Serialize, Deserialize)]
-struct Sealed<'s> {
+struct EncryptedRequest<'s> {
     realm: Cow<'s, str>,
     client: Cow<'s, str>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -130,7 +130,7 @@ struct Sealed<'s> {
     params: Pairs<'s>,
 }
 
-impl Sealed<'_> {
+impl EncryptedRequest<'_> {
     /// Decrypts a reference; `None` unless it is valid now, for this client of this realm.
     fn open(app: &AppState, realm: &RealmPath, client: &str, uri: &str) -> Option<Self> {
         let content = aead::decrypt(&app.ring().ok()?, LABEL, uri.strip_prefix(PREFIX)?)?;
@@ -148,7 +148,8 @@ pub fn open(
     client: &str,
     request_uri: &str,
 ) -> Option<(Params<'static>, Reference)> {
-    let Sealed { once, end, signed: is_signed, params, .. } = Sealed::open(app, realm, client, request_uri)?;
+    let EncryptedRequest { once, end, signed: is_signed, params, .. } =
+        EncryptedRequest::open(app, realm, client, request_uri)?;
     let reference = Reference { once: once.map(Cow::into_owned), end, is_signed };
     Some((Params::of(params), reference))
 }

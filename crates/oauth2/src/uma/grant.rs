@@ -86,7 +86,7 @@ pub async fn handle(asked: &TokenRequest<'_>) -> Result<HttpResponse> {
     }
     assessed.retain(|it| !it.missing().is_empty());
     if !settings.takes_requests || assessed.is_empty() {
-        record(store, &assessed, SharingEventType::Refused, &user).await?;
+        record(store, &assessed, SharingEventType::Rejected, &user).await?;
         return Ok(error_response(
             StatusCode::FORBIDDEN,
             "request_denied",

@@ -96,7 +96,7 @@ pub enum SharingEventType {
     Granted,
     /// A party got no RPT, and the owner was not asked.
     #[serde(rename = "Authorisation_Denied")]
-    Refused,
+    Rejected,
     /// The owner approved a request.
     #[serde(rename = "Authorisation_Request_Approved")]
     Approved,
@@ -191,7 +191,7 @@ impl ProtectedResource {
     pub fn record(&mut self, r#type: SharingEventType, party: &str, at: u64) {
         let last = self.history.iter().rfind(|event| event.party.as_deref() == Some(party));
         let repeats = last.is_some_and(|last| last.r#type == r#type && at < last.at + REPEAT_MS);
-        if repeats && matches!(r#type, SharingEventType::Granted | SharingEventType::Refused) {
+        if repeats && matches!(r#type, SharingEventType::Granted | SharingEventType::Rejected) {
             return;
         }
         let number = self.history.last().map_or(0, |last| last.number + 1);

@@ -51,7 +51,7 @@ impl Names {
     /// Converts the response attributes of one policy to rules: one for each audience. `subject` is the verified subject.
     ///
     /// # Errors
-    /// [`Error::Refused`] if the policy names another subject, [`Error::Undecided`] for wrong or missing attributes.
+    /// [`Error::Rejected`] if the policy names another subject, [`Error::Undecided`] for wrong or missing attributes.
     pub fn rules(&self, attributes: &ValueSets, subject: &str) -> Result<Vec<Rule>, Error> {
         self.check_subject(attributes, subject)?;
         let mut rule = Map::new();
@@ -83,7 +83,7 @@ impl Names {
     fn check_subject(&self, attributes: &ValueSets, subject: &str) -> Result<(), Error> {
         match attributes.get(&self.subject) {
             Some(named) if named.iter().any(|name| name != subject) => {
-                Err(Error::Refused("a policy names another subject".into()))
+                Err(Error::Rejected("a policy names another subject".into()))
             }
             _ => Ok(()),
         }

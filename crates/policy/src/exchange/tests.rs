@@ -42,7 +42,7 @@ fn every_matching_rule_restricts_the_token() {
 fn rules_that_disagree_refuse_and_no_rule_passes_on() {
     let [gold, basic] =
         ["gold", "basic"].map(|tier| rule(json!({"audience": "a", "additionalClaims": {"tier": tier}})));
-    assert!(matches!(Terms::merge([&gold, &basic]), Err(Error::Refused(_))));
+    assert!(matches!(Terms::merge([&gold, &basic]), Err(Error::Rejected(_))));
     assert_eq!(Terms::merge([]), Err(Error::NoMatch));
 }
 

@@ -8,15 +8,15 @@ use proptest::prelude::*;
 enum Says {
     Yes,
     No,
-    Refused,
+    Rejected,
 }
-use Says::{No, Refused, Yes};
+use Says::{No, Rejected, Yes};
 
 fn says(pattern: &str, resource: &str) -> Says {
     match (Pattern::parse(pattern), Resource::parse(resource)) {
         (Ok(pattern), Ok(resource)) if pattern.matches(&resource) => Yes,
         (Ok(_), Ok(_)) => No,
-        _ => Refused,
+        _ => Rejected,
     }
 }
 
@@ -84,7 +84,7 @@ const CASES: [(u8, &str, &str, Says); 127] = [
     (56, "https://-*-.acme.test/x", "https://a.b.acme.test/x", Yes),
     (57, "https://pay.acme.test/-*-", "https://pay.acme.test/a?q=1", No),
     (58, "https://pay.acme.test/x/-*-?-*-", "https://pay.acme.test/x/y?q=1", Yes),
-    (59, "https://pay.acme.test/*/-*-", "https://pay.acme.test/a/b", Refused),
+    (59, "https://pay.acme.test/*/-*-", "https://pay.acme.test/a/b", Rejected),
     // D. Scheme, host and port wildcards
     (60, "*://*:*/*", "https://pay.acme.test/a/b", Yes),
     (61, "*://*:*/*", "http://pay.acme.test", No),
@@ -107,8 +107,8 @@ const CASES: [(u8, &str, &str, Says); 127] = [
     (78, "*://pay.acme.test:443/*", "https://pay.acme.test/a", No),
     (79, "http://*/a", "http://pay.acme.test/a", Yes),
     (80, "http://*", "http://pay.acme.test/a", No),
-    (81, "http://pay.acme.test:x/a", "http://pay.acme.test/a", Refused),
-    (82, "http://[2001:db8::1]/a", "http://[2001:db8::1]/a", Refused),
+    (81, "http://pay.acme.test:x/a", "http://pay.acme.test/a", Rejected),
+    (82, "http://[2001:db8::1]/a", "http://[2001:db8::1]/a", Rejected),
     // E. Query strings
     (83, "https://pay.acme.test/s*", "https://pay.acme.test/s?x=1", No),
     (84, "https://pay.acme.test/*", "https://pay.acme.test/a?x=1", No),
@@ -380,7 +380,7 @@ fn expected(pattern: &str, resource: &str) -> Says {
     match naive::matches(pattern, resource) {
         Some(true) => Yes,
         Some(false) => No,
-        None => Refused,
+        None => Rejected,
     }
 }
 

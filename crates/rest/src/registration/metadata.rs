@@ -107,8 +107,8 @@ enum Open {
     Allowed,
     /// Ignored: the client could look like another one, or outlive the realm's lifetimes.
     Ignored,
-    /// Refused: the server would send requests to any address that a stranger names.
-    Refused,
+    /// Rejected: the server would send requests to any address that a stranger names.
+    Rejected,
 }
 
 /// Member of client metadata.
@@ -128,7 +128,7 @@ const fn ignored(name: &'static str, place: AttributePath, form: Form) -> Member
 }
 
 const fn refused(name: &'static str, place: AttributePath, form: Form) -> Member {
-    Member { name, place, form, open: Open::Refused }
+    Member { name, place, form, open: Open::Rejected }
 }
 
 /// All members. Where two members have the same attribute, the first one that a request contains counts.
@@ -349,7 +349,7 @@ impl Profile {
             let is_known = form.read(known, name).as_ref() == Some(&value);
             match open {
                 Open::Ignored if by == Registrant::Anyone && !is_known => continue,
-                Open::Refused
+                Open::Rejected
                     if by == Registrant::Anyone
                         && given
                             .get(*name)

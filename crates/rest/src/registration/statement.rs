@@ -8,7 +8,7 @@
 //! | AM              | the realm may demand a statement, and what it attests            | [`Statement::of`]   |
 
 use super::Registrant;
-use quorate_app::identity::software_statement::{Refused, verified};
+use quorate_app::identity::software_statement::{Rejected, verified};
 use quorate_crest::Object;
 use quorate_oauth2::{
     error::{Code, Error, Result},
@@ -45,8 +45,8 @@ impl Statement {
             Some(whole) => whole.as_str().ok_or_else(invalid)?,
         };
         let claims = verified(request.app, &request.realm, whole).await.map_err(|refused| match refused {
-            Refused::Invalid => invalid(),
-            Refused::Unapproved => Error::of(Code::UnapprovedSoftwareStatement),
+            Rejected::Invalid => invalid(),
+            Rejected::Unapproved => Error::of(Code::UnapprovedSoftwareStatement),
         })?;
         if let Some(name) = rules.attested.iter().find(|name| !claims.contains_key(&***name)) {
             let says = format!("The software statement does not contain {name}.");

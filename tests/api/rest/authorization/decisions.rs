@@ -559,7 +559,7 @@ async fn decisions_are_recorded() {
     let dry = heard.recv().expect("an event");
     assert_eq!(dry.purpose.name(), "whatif");
     assert_ne!((dry.subject(), dry.version), (first.subject(), first.version));
-    // Refused requests are not logged as decisions.
+    // Rejected requests are not logged as decisions.
     service.evaluate(&json!({"resources": []})).await;
     service
         .send(
@@ -655,7 +655,7 @@ async fn dry_runs_are_bounded() {
     let user = service.user("mona").await;
     for action in ["explain", "whatif", "explain"] {
         assert_eq!(service.send("POST", &format!("policies?_action={action}"), &body).await.status, 200);
-        // Refused callers do not use up the limit.
+        // Rejected callers do not use up the limit.
         let path = format!("policies?_action={action}");
         assert_eq!(service.session_as(Some(&user), "POST", &path, &body).await.status, 403);
     }

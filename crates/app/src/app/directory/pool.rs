@@ -108,7 +108,7 @@ impl Pool {
         self: &Arc<Self>,
         directory: &Arc<Directory>,
         job: J,
-    ) -> Result<J::Answer, Failure> {
+    ) -> Result<J::Output, Failure> {
         let (pool, directory) = (self.clone(), directory.clone());
         let end = Instant::now() + self.settings.total_time;
         let span = trace::child_span!("directory", "client");
@@ -128,7 +128,7 @@ impl Pool {
         answer
     }
 
-    async fn ask_in_order<J: Job>(&self, directory: &Directory, job: &J) -> Result<J::Answer, Failure> {
+    async fn ask_in_order<J: Job>(&self, directory: &Directory, job: &J) -> Result<J::Output, Failure> {
         for server in &directory.servers {
             let known = self.known(server, directory.security);
             // Those who wait for a place learn here that the server has failed in the meantime.
@@ -174,7 +174,7 @@ impl Pool {
         server: &Server,
         directory: &Directory,
         job: &J,
-    ) -> Result<J::Answer, ServerFailure> {
+    ) -> Result<J::Output, ServerFailure> {
         let rights = if J::SEARCHES { Rights::Search(directory.login.clone()) } else { Rights::Person };
         loop {
             let unused = known.take(&rights);

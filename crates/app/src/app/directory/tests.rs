@@ -94,8 +94,11 @@ async fn a_password_is_changed_by_its_owner() {
     let (client, directory) = (asking(directory_settings()), Arc::new(directory(&[&server])));
     let ada = format!("uid=ada,{PEOPLE}");
     assert_eq!(client.verify(&directory, &ada, PASSWORD).await, Ok(Verdict::MustChange));
-    assert_eq!(client.change(&directory, &ada, PASSWORD, "short").await, Ok(Some(Refusal::Short)));
-    assert_eq!(client.change(&directory, &ada, "wrong", "another long password").await, Ok(Some(Refusal::Weak)));
+    assert_eq!(client.change(&directory, &ada, PASSWORD, "short").await, Ok(Some(PasswordRejection::Short)));
+    assert_eq!(
+        client.change(&directory, &ada, "wrong", "another long password").await,
+        Ok(Some(PasswordRejection::Weak))
+    );
     assert_eq!(client.verify(&directory, &ada, PASSWORD).await, Ok(Verdict::MustChange));
     assert_eq!(client.change(&directory, &ada, PASSWORD, "another long password").await, Ok(None));
     assert_eq!(client.verify(&directory, &ada, PASSWORD).await, Ok(Verdict::Wrong));

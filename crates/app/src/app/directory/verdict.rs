@@ -36,7 +36,7 @@ pub enum Notice {
 
 /// Reason why a directory refuses a new password.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Refusal {
+pub enum PasswordRejection {
     /// It does not meet the directory's rules.
     Weak,
     /// It is too short.
@@ -127,14 +127,14 @@ pub(super) fn of_bind(result: &LdapResult) -> Result<Verdict, ServerFailure> {
 ///
 /// # Errors
 /// If the directory has not decided.
-pub(super) fn of_change(result: &LdapResult) -> Result<Option<Refusal>, ServerFailure> {
+pub(super) fn of_change(result: &LdapResult) -> Result<Option<PasswordRejection>, ServerFailure> {
     Ok(match (result.rc, Policy::of(result).error) {
         (0, _) => None,
-        (_, Some(6)) => Some(Refusal::Short),
-        (_, Some(7)) => Some(Refusal::Young),
-        (_, Some(8)) => Some(Refusal::Used),
+        (_, Some(6)) => Some(PasswordRejection::Short),
+        (_, Some(7)) => Some(PasswordRejection::Young),
+        (_, Some(8)) => Some(PasswordRejection::Used),
         // Constraint violation, unwilling to perform.
-        (19 | 53, _) | (_, Some(3..=5)) => Some(Refusal::Weak),
+        (19 | 53, _) | (_, Some(3..=5)) => Some(PasswordRejection::Weak),
         _ => return Err(ServerFailure::refused("a new password", result)),
     })
 }
@@ -189,11 +189,11 @@ mod tests {
         let error = |number| element(0x81, &[number]);
         for (result, expected) in [
             (result(0, "", None), None),
-            (result(19, "", Some(&error(5))), Some(Refusal::Weak)),
-            (result(19, "", Some(&error(6))), Some(Refusal::Short)),
-            (result(19, "", Some(&error(7))), Some(Refusal::Young)),
-            (result(19, "", Some(&error(8))), Some(Refusal::Used)),
-            (result(53, "", None), Some(Refusal::Weak)),
+            (result(19, "", Some(&error(5))), Some(PasswordRejection::Weak)),
+            (result(19, "", Some(&error(6))), Some(PasswordRejection::Short)),
+            (result(19, "", Some(&error(7))), Some(PasswordRejection::Young)),
+            (result(19, "", Some(&error(8))), Some(PasswordRejection::Used)),
+            (result(53, "", None), Some(PasswordRejection::Weak)),
         ] {
             assert_eq!(of_change(&result).ok(), Some(expected), "{result:?}");
         }

@@ -71,7 +71,7 @@ async fn connections_are_encrypted_as_configured() {
 
 #[actix_web::test]
 async fn failures_tell_whether_to_try_again() {
-    let refused = |code: &str, is_temporary| Err(Failure::Refused { code: code.into(), is_temporary });
+    let refused = |code: &str, is_temporary| Err(Failure::Rejected { code: code.into(), is_temporary });
     for (overrides, expected) in [
         (vec![("CONNECT", None)], Err(Failure::Late)),
         (vec![("EHLO", None)], Err(Failure::Late)),

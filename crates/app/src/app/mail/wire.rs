@@ -106,7 +106,10 @@ pub(super) async fn start_tls(tcp: &mut TcpStream, hello: &str) -> Result<(), Fa
         };
         said = reply.await.map_err(|error| Failure::Unreachable(error.to_string()))?;
         if !said.starts_with(code) {
-            return Err(Failure::Refused { code: said.chars().take(3).collect(), is_temporary: said.starts_with('4') });
+            return Err(Failure::Rejected {
+                code: said.chars().take(3).collect(),
+                is_temporary: said.starts_with('4'),
+            });
         }
     }
     // Somebody in between could answer the commands that follow, before they are encrypted.

@@ -60,14 +60,14 @@ impl Backend for PolicySet {
                 // The decision also has the denials of policies with a fault, which are reported below.
                 let mut applying = by_policy.keys().filter_map(|name| set.get(name));
                 if applying.any(|policy| policy.action_values.values().any(|allowed| !allowed)) {
-                    return Err(Error::Refused("a policy forbids it".into()));
+                    return Err(Error::Rejected("a policy forbids it".into()));
                 }
                 // It might have forbidden the exchange, or named fewer actors.
                 if let Some((policy, fault)) = decision.faults.first_key_value() {
                     return Err(Error::Undecided(format!("the policy {policy} cannot be evaluated: {fault}")));
                 }
                 if !decision.advices.is_empty() {
-                    return Err(Error::Refused("a policy asks the subject to authenticate again".into()));
+                    return Err(Error::Rejected("a policy asks the subject to authenticate again".into()));
                 }
                 for attributes in by_policy.values().filter(|attributes| !attributes.is_empty()) {
                     rules.extend(self.attributes.rules(attributes, subject)?);

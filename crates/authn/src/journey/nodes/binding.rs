@@ -164,7 +164,7 @@ fn stored(body: &Value) -> Vec<BoundDevice> {
 enum Added {
     Stored,
     TooMany,
-    Refused,
+    Rejected,
 }
 
 impl BoundDevice {
@@ -196,9 +196,9 @@ impl BoundDevice {
         let most = if most == 0 { MAX_DEVICES } else { most.min(MAX_DEVICES) };
         let added = amend(app, key, |body| {
             let devices = body.entry(BOUND_DEVICES).or_insert_with(|| json!([]));
-            let Value::Array(devices) = devices else { return Amended::Kept(Added::Refused) };
+            let Value::Array(devices) = devices else { return Amended::Kept(Added::Rejected) };
             if devices.iter().any(|known| device_id(known) == Some(&self.id)) {
-                return Amended::Kept(Added::Refused);
+                return Amended::Kept(Added::Rejected);
             }
             if devices.len() >= most {
                 return Amended::Kept(Added::TooMany);
@@ -206,7 +206,7 @@ impl BoundDevice {
             devices.push(json!(self));
             Amended::Changed { value: Added::Stored, ends: false }
         });
-        Ok(added.await?.unwrap_or(Added::Refused))
+        Ok(added.await?.unwrap_or(Added::Rejected))
     }
 
     /// Notes that the app has signed something. Returns whether the user still has it.

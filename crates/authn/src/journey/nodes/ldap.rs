@@ -15,7 +15,7 @@ use crate::{
     },
 };
 use quorate_app::{
-    app::directory::{Notice, Person, Refusal},
+    app::directory::{Notice, PasswordRejection, Person},
     state::principal::{is_administrator, universal_id, user_key},
 };
 use quorate_base::text::spelling;
@@ -163,10 +163,10 @@ impl LdapDecision {
         };
         let refusal = directory::change(app, &source, &person, old, new).await?;
         let refusal = refusal.map(|refusal| match refusal {
-            Refusal::Weak => "This password is not allowed. Choose another one.",
-            Refusal::Short => "The password is too short.",
-            Refusal::Young => "The password was changed a short time ago. Try again later.",
-            Refusal::Used => "You had this password before. Choose another one.",
+            PasswordRejection::Weak => "This password is not allowed. Choose another one.",
+            PasswordRejection::Short => "The password is too short.",
+            PasswordRejection::Young => "The password was changed a short time ago. Try again later.",
+            PasswordRejection::Used => "You had this password before. Choose another one.",
         });
         if let Some(refusal) = refusal {
             return self.ask(Message::Error, refusal);

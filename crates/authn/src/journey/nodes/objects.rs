@@ -50,7 +50,7 @@ fn note(visit: &mut NodeContext<'_, '_>, written: Written) -> bool {
             visit.journey.identified = Some(key.id.to_string());
             true
         }
-        Written::Refused(reason) => {
+        Written::Rejected(reason) => {
             visit.journey.state.put_shared("errorMessage", reason);
             false
         }
@@ -160,7 +160,7 @@ impl Node for ProvisionDynamicAccount {
             }
         }
         match create(visit.context, &draft).await? {
-            Written::Refused(reason) => Err(NodeError::of(format!("the user was not created: {reason}"))),
+            Written::Rejected(reason) => Err(NodeError::of(format!("the user was not created: {reason}"))),
             written => {
                 note_new(visit, written);
                 Step::done()

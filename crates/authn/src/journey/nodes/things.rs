@@ -64,7 +64,7 @@ enum RejectionReason {
     #[error("no trusted CA has issued its certificate, or not for this thing")]
     Certificate,
     #[error(transparent)]
-    Statement(#[from] software_statement::Refused),
+    Statement(#[from] software_statement::Rejected),
     #[error("the name cannot be that of a thing")]
     Name,
     #[error("the name belongs to an identity that is not a thing")]

@@ -6,18 +6,18 @@
 //! | `WebAuthnAuthenticationNode`                                    | [`authentication`] |
 //! | `WebAuthnDeviceStorageNode`                                     | [`storage`]        |
 //! | callbacks, as data or as a script                               | [`question`]       |
-//! | answers of browsers and apps                                    | [`answer`]         |
+//! | responses of browsers and apps                                  | [`response`]       |
 //! | devices in the user's document, and their counters              | [`device`]         |
 //! | one challenge per attempt, which no second answer can use       | [`Ceremony`]       |
 //! | only pages of this realm, or those that the node names, may ask | [`Ceremony`]       |
 //!
 //! Failures are not counted as those of other second factors are: nobody can guess a signature.
 
-pub mod answer;
 pub mod authentication;
 pub mod device;
 pub mod question;
 pub mod registration;
+pub mod response;
 pub mod storage;
 
 use crate::journey::{
@@ -26,11 +26,11 @@ use crate::journey::{
     node_error::NodeError,
     state::NodeState,
 };
-use answer::{ClientError, CredentialResponse};
 use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
 use quorate_app::identity::{base_url::BaseUrl, origin::outside, realms};
 use quorate_base::{host, text::web::Origin};
 use quorate_crypto::webauthn::{Expected, VerificationError, authenticator::Flags};
+use response::{ClientError, CredentialResponse};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 

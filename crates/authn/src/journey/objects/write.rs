@@ -89,7 +89,7 @@ pub enum Written {
         ends: bool,
     },
     /// Nothing is written, for a reason that the user may read.
-    Refused(String),
+    Rejected(String),
 }
 
 /// Reason for a refusal.
@@ -300,19 +300,19 @@ pub async fn patch(
 ) -> Result<Written, NodeError> {
     let key = &user.key;
     if is_administrator(key) {
-        return Ok(Written::Refused("This account cannot be changed here.".to_owned()));
+        return Ok(Written::Rejected("This account cannot be changed here.".to_owned()));
     }
     let current = user_profile::PASSWORD.hash(user.entry.json());
     let secrets = match Secrets::of(context, &draft.values, current).await? {
         Ok(secrets) => secrets,
-        Err(reason) => return Ok(Written::Refused(reason)),
+        Err(reason) => return Ok(Written::Rejected(reason)),
     };
     let settings = UserSettings::of(context.app, context.realm);
     let known = user.entry.json().as_object().map(linked).unwrap_or_default();
     let new: Vec<String> =
         draft.accounts.iter().filter(|account| !known.iter().any(|known| known == *account)).cloned().collect();
     if !can_link(context, &new, key).await? {
-        return Ok(Written::Refused(LINKED.to_owned()));
+        return Ok(Written::Rejected(LINKED.to_owned()));
     }
     let written = amend(context.app, key, |body| {
         if user_profile::STATUS.get(body) != Status::Active {
@@ -333,7 +333,7 @@ pub async fn patch(
     let written = written.await?.ok_or_else(|| NodeError::of("the user is deleted"))?;
     Ok(match written {
         Ok(ends) => Written::Done { key: key.clone(), ends },
-        Err(reason) => Written::Refused(reason),
+        Err(reason) => Written::Rejected(reason),
     })
 }
 
@@ -342,7 +342,7 @@ pub async fn patch(
 /// # Errors
 /// If no decision was possible.
 pub async fn create(context: &JourneyContext<'_>, draft: &ObjectChanges) -> Result<Written, NodeError> {
-    let refused = |reason: &str| Ok(Written::Refused(reason.to_owned()));
+    let refused = |reason: &str| Ok(Written::Rejected(reason.to_owned()));
     let name = draft.values.get(USER_NAME).and_then(Value::as_str).unwrap_or_default();
     let new_name = match NewName::parse(name) {
         Ok(name) => name,

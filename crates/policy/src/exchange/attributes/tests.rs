@@ -32,8 +32,8 @@ fn a_policy_cannot_name_another_subject_or_leave_out_the_audience() {
     let rules = |policy: &[(&str, &[&str])]| {
         Names { expires_in: Some("ttl".into()), ..Names::default() }.rules(&attributes(policy), "alice")
     };
-    assert!(matches!(rules(&[("aud", &["a"]), ("uid", &["eve"])]), Err(Error::Refused(_))));
-    assert!(matches!(rules(&[("aud", &["a"]), ("uid", &["alice", "eve"])]), Err(Error::Refused(_))));
+    assert!(matches!(rules(&[("aud", &["a"]), ("uid", &["eve"])]), Err(Error::Rejected(_))));
+    assert!(matches!(rules(&[("aud", &["a"]), ("uid", &["alice", "eve"])]), Err(Error::Rejected(_))));
     assert!(matches!(rules(&[("scp", &["read"])]), Err(Error::Undecided(_))));
     assert!(matches!(rules(&[("aud", &["a"]), ("sub", &["eve"])]), Err(Error::Undecided(_))));
     assert!(matches!(rules(&[("aud", &["a"]), ("ttl", &["soon"])]), Err(Error::Undecided(_))));

@@ -106,7 +106,7 @@ impl Node for DeviceBinding {
         match device.add(visit.context.app, &key, self.max_saved_devices).await? {
             Added::Stored => Step::to("success"),
             Added::TooMany if self.max_saved_devices > 0 => Step::to("exceedDeviceLimit"),
-            Added::TooMany | Added::Refused => {
+            Added::TooMany | Added::Rejected => {
                 report(visit, RejectionReason::Device);
                 Step::to("failure")
             }

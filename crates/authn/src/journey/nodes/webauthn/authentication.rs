@@ -1,13 +1,13 @@
 //! `WebAuthnAuthenticationNode`: verifies a passkey or security key.
 
 use super::{
-    Ceremony,
-    answer::CredentialResponse,
-    declined,
+    Ceremony, declined,
     device::{self, Counted, Device},
     facts, new_challenge,
     question::{Common, CredentialRequest, callback_index},
-    report, take_challenge,
+    report,
+    response::CredentialResponse,
+    take_challenge,
 };
 use crate::{
     Identities,

@@ -49,7 +49,7 @@ pub enum Added {
     /// The user has too many.
     TooMany,
     /// The user does not exist, or somebody has this credential already.
-    Refused,
+    Rejected,
 }
 
 /// Result of comparing a counter.
@@ -95,9 +95,9 @@ impl Device {
     pub async fn add(&self, app: &AppState, key: &DocumentKey, most: usize) -> Result<Added, WriteError> {
         let added = amend(app, key, |body| {
             let devices = body.entry(WEBAUTHN_DEVICES).or_insert_with(|| json!([]));
-            let Value::Array(devices) = devices else { return Amended::Kept(Added::Refused) };
+            let Value::Array(devices) = devices else { return Amended::Kept(Added::Rejected) };
             if devices.iter().any(|known| known.get("credentialId") == Some(&json!(self.credential_id))) {
-                return Amended::Kept(Added::Refused);
+                return Amended::Kept(Added::Rejected);
             }
             if devices.len() >= most.min(MAX_DEVICES) {
                 return Amended::Kept(Added::TooMany);
@@ -105,7 +105,7 @@ impl Device {
             devices.push(json!(self));
             Amended::Changed { value: Added::Stored, ends: false }
         });
-        Ok(added.await?.unwrap_or(Added::Refused))
+        Ok(added.await?.unwrap_or(Added::Rejected))
     }
 
     /// Notes a signature with this counter. Returns `None` if the user has the device no more.

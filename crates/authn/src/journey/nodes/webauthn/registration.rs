@@ -1,13 +1,12 @@
 //! `WebAuthnRegistrationNode`: registers a passkey or security key.
 
 use super::{
-    Ceremony,
-    answer::CredentialResponse,
-    declined,
+    Ceremony, declined,
     device::{self, Device},
     facts, new_challenge,
     question::{Common, CredentialRequest, Registration},
     report,
+    response::CredentialResponse,
     storage::{POSTPONED, store},
 };
 use crate::journey::{

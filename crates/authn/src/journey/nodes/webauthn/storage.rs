@@ -42,7 +42,7 @@ pub async fn store(
     match device.add(visit.context.app, &key, if most == 0 { usize::MAX } else { most }).await? {
         Added::Stored => {}
         Added::TooMany if most > 0 => return Step::to("exceedDeviceLimit"),
-        Added::TooMany | Added::Refused => {
+        Added::TooMany | Added::Rejected => {
             report(visit, &"the user does not exist, has too many, or has this one already");
             return Step::to("failure");
         }

@@ -1,4 +1,4 @@
-//! Answers of browsers and apps: text, or JSON that contains the same text.
+//! Responses of browsers and apps: text, or JSON that contains the same text.
 //!
 //! | answer                                                                               | meaning                 |
 //! |--------------------------------------------------------------------------------------|-------------------------|
@@ -39,7 +39,7 @@ fn bytes(numbers: &str) -> Option<Vec<u8>> {
     numbers.split(',').map(|number| number.trim().parse::<i8>().ok().map(i8::cast_unsigned)).collect()
 }
 
-/// Answer to check.
+/// Response to check.
 #[derive(Debug, PartialEq, Eq)]
 pub struct CredentialResponse {
     text: String,
