@@ -6,7 +6,15 @@ use std::{
 
 /// Attributes that are only stored, but share their name with something that these files read.
 const HOMONYMS: &[(&str, &[&str])] = &[
-    ("jwkStoreCacheMissCacheTime", &["crates/app/src/identity/party_keys/config.rs"]), // of a client
+    // Of a client, and of a workload issuer.
+    (
+        "jwkStoreCacheMissCacheTime",
+        &[
+            "crates/app/src/identity/party_keys/config.rs",
+            "crates/app/src/identity/workloads/config.rs",
+            "crates/rest/src/workload_issuers/schema.rs",
+        ],
+    ),
     // Of nodes of journeys.
     (
         "usernameAttribute",
