@@ -27,11 +27,9 @@
 //! framework runs the operation again, unless the caller asked for a certain revision.
 //!
 //! ```
-//! use quorate::{
-//!     app,
-//!     crest::{Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Shape, Totals, Version},
-//!     text::percent,
-//! };
+//! use quorate_app::app;
+//! use quorate_base::text::percent;
+//! use quorate_crest::{Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Shape, Totals, Version};
 //! use quorate_raft::{DocumentKey, Kind, Precondition};
 //! use serde_json::Value;
 //!
