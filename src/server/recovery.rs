@@ -12,6 +12,7 @@ use quorate_app::{
     app::{AppState, WriteError, put},
     state::{
         attributes::stamped,
+        credentials,
         principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
         user_profile::{self, Status},
     },
@@ -131,7 +132,7 @@ async fn set(app: &AppState, verifier: &str) -> Result<(), WriteError> {
     let entry = app.views().entry(&key);
     let mut body = entry.as_ref().and_then(|entry| entry.json().as_object().cloned()).unwrap_or_default();
     user_profile::USERNAME.set(&mut body, ADMINISTRATOR);
-    user_profile::PASSWORD.set_hash(&mut body, verifier.to_owned());
+    credentials::replace_password(&mut body, verifier.to_owned());
     user_profile::STATUS.set(&mut body, Status::Active);
     stamped(&mut body);
     // If the cluster is not set up yet, this fails: the setup creates the administrator.

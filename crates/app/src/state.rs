@@ -7,6 +7,8 @@ pub mod applied;
 pub mod attributes;
 pub mod authentication;
 pub mod consensus;
+pub mod credentials;
+pub mod email;
 pub mod groups;
 pub mod history;
 pub mod inheritance;

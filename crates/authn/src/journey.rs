@@ -212,6 +212,7 @@ async fn begin(context: &JourneyContext<'_>, request: &HttpRequest, body: &Objec
         identified: None,
         login_name: None,
         confirmed: None,
+        confirmed_addresses: Vec::new(),
         attribution: Attribution::default(),
         elsewhere: ProviderState::default(),
         logins: 0,

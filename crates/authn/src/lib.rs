@@ -7,6 +7,8 @@
 //! | passwords of LDAP directories                     | [`directory`]       |
 //! | credentials in headers                            | [`zero_page`]       |
 //! | authentication settings of a realm                | [`settings`]        |
+//! | rules for new passwords                           | [`password_policy`] |
+//! | verification of email addresses                   | [`email`]           |
 //! | account lockout                                   | [`lockout`]         |
 //! | security questions                                | [`questions`]       |
 //! | authentication data in a user's document          | [`profile`]         |
@@ -17,10 +19,12 @@
 
 pub mod attempts;
 pub mod directory;
+pub mod email;
 pub mod events;
 pub mod journey;
 pub mod lockout;
 pub mod mail;
+pub mod password_policy;
 pub mod profile;
 pub mod providers;
 pub mod questions;
@@ -31,8 +35,7 @@ pub mod zero_page;
 use crate::attempts::{Attempt, AttemptError};
 use quorate_app::{
     app::AppState,
-    identity::agents,
-    identity::secret_digests,
+    identity::{agents, secret_digests},
     state::{principal::user_key, privileges, user_profile, views::Entry},
 };
 use quorate_base::host;

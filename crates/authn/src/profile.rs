@@ -10,16 +10,12 @@ use quorate_app::{
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection};
 use serde_json::{Map, Value};
 
+pub use quorate_app::state::credentials::{BOUND_DEVICES, OATH_DEVICES, WEBAUTHN_DEVICES};
+
 /// Consecutive failed authentications.
 pub const INVALID_ATTEMPTS: &str = "_invalidAttempts";
 /// Number of retries per node (`RetryLimitDecisionNode`).
 pub const RETRIES: &str = "_retryLimitNodeCount";
-/// Registered devices for one-time passwords.
-pub const OATH_DEVICES: &str = "_oathDeviceProfiles";
-/// Registered passkeys and security keys.
-pub const WEBAUTHN_DEVICES: &str = "_webauthnDeviceProfiles";
-/// Apps on registered phones that sign with keys of their own.
-pub const BOUND_DEVICES: &str = "_boundDeviceProfiles";
 /// Profiles that devices have sent.
 pub const DEVICE_PROFILES: &str = "_deviceProfiles";
 

@@ -147,6 +147,18 @@ pub fn is_long_enough(password: &str) -> bool {
     spelling::password(password).chars().count() >= MIN_PASSWORD
 }
 
+/// Whether the whole password is among the first that attackers try: a leaked password or dictionary word, also with
+/// capitals or substitutions, a keyboard pattern, a repetition, a date, or the user's name (NIST SP 800-63B §5.1.1.2).
+pub fn is_common(password: &str, username: &str) -> bool {
+    // The estimate takes too long for longer input, and no listed password is longer.
+    const MAX_CHARS: usize = 24;
+    const MIN_GUESSES: u64 = 1_000_000;
+    password.chars().count() <= MAX_CHARS && {
+        let estimate = zxcvbn::zxcvbn(password, &[username]);
+        estimate.sequence().len() == 1 && estimate.guesses() < MIN_GUESSES
+    }
+}
+
 /// Hashes `password` as a PHC string. Slow: do not call it on a thread that serves requests.
 pub fn hash_now(password: &str) -> Option<String> {
     let salt = host::random::<16>();

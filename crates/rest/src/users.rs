@@ -41,15 +41,21 @@ use futures_util::TryFutureExt;
 use profile::{Changes, PASSWORD, Profiles, is_administrator, own, shown, text};
 use quorate_app::{
     app::{WriteError, delete, put},
-    identity::{caller::Role, names::Named, origin},
+    identity::{caller::Role, names, names::Named, origin},
     state::{
         attributes::{self, stamped},
+        credentials,
+        email::Source,
         principal::{user_id, user_key},
         privileges::Endpoint,
         user_profile::{self, Status},
     },
 };
-use quorate_authn::attempts::{self, Attempt};
+use quorate_authn::{
+    attempts::{self, Attempt},
+    email,
+    password_policy::{self, ChosenBy},
+};
 use quorate_crest::{
     ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query,
     Resource, Returned, Shape, Totals, Verb, Version,
@@ -71,12 +77,10 @@ pub struct Confirmation(pub String);
 /// The resource `users`.
 pub struct Users;
 
-/// Checks the length of a new password.
-fn check_password(password: &str) -> Result<(), Error> {
-    match is_long_enough(password) {
-        true => Ok(()),
-        false => Err(Error::bad_request(format!("Minimum password length is {MIN_PASSWORD}."))),
-    }
+/// Checks a new password of the user at `key` against the realm's policy.
+fn check_password(call: &Call<'_>, key: &DocumentKey, password: &str, by: ChosenBy) -> Result<(), Error> {
+    password_policy::check(call.app, call.realm, &key.id, password, by)
+        .map_err(|violation| Error::bad_request(violation.to_string()))
 }
 
 pub(super) fn not_found() -> Error {
@@ -308,10 +312,10 @@ impl Resource for Users {
         let required = || Error::bad_request(format!("{PASSWORD} is required"));
         let password = changes.password;
         if has_password {
-            check_password(password.ok_or_else(required)?)?;
+            check_password(call, &key, password.ok_or_else(required)?, ChosenBy::Administrator)?;
         }
         let mut body = attributes::of_new_user(new_name);
-        changes.apply(&mut body)?;
+        changes.apply(&mut body, Source::Trusted)?;
         if let Some(password) = password {
             user_profile::PASSWORD.set_hash(&mut body, call.app.passwords().verifier(password).await?);
         }
@@ -356,11 +360,17 @@ impl Resource for Users {
                 "Cannot update user password via PUT. Use POST with _action=changePassword or _action=forgotPassword.",
             ));
         }
+        let is_trusted = call.signed_in()?.administers(call.realm);
+        if is_trusted {
+            changes.verify_addresses();
+        }
+        let temporary = changes.get(user_profile::PASSWORD_RESET.name).filter(|flag| **flag != json!([])).cloned();
         changes.differing(&stored.body);
         self.may_write(call, &stored, &changes).await?;
         let Stored { key, mut body, .. } = stored;
         let before = user_profile::STATUS.stored(&body).cloned();
-        changes.apply(&mut body)?;
+        let is_new_address = !is_trusted && changes.get(user_profile::MAIL.name).is_some();
+        changes.apply(&mut body, if is_trusted { Source::Trusted } else { Source::User { confirmed: &[] } })?;
         body.entry(user_profile::STATUS.name).or_insert_with(|| Status::Active.to_json());
         let turned = user_profile::STATUS.stored(&body).cloned() != before;
         if turned && is_administrator(&key) {
@@ -368,16 +378,20 @@ impl Resource for Users {
         }
         let mut new_generation = turned;
         if let Some(password) = password {
-            check_password(password)?;
+            check_password(call, &key, password, ChosenBy::Administrator)?;
             let passwords = call.app.passwords();
             if !passwords.is_unchanged(user_profile::PASSWORD.hash(&body), password).await? {
-                user_profile::PASSWORD.set_hash(&mut body, passwords.verifier(password).await?);
+                credentials::replace_password(&mut body, passwords.verifier(password).await?);
+                body.extend(temporary.map(|flag| (user_profile::PASSWORD_RESET.name.to_owned(), flag)));
                 new_generation = true;
             }
         }
         stamped(&mut body);
         let write = put(key.clone(), when, &Value::Object(body.clone()), Vec::new(), new_generation);
         let mut item = shown(&key, call.write(write).await?, &body);
+        if is_new_address && let Err(error) = Box::pin(email::send_link(call.state()?, call.request, &key)).await {
+            tracing::warn!(%error, "no verification link was sent; the user can request one on the account page");
+        }
         if let Some(caller) = call.caller.filter(|_| is_own) {
             own(&mut item, caller, &body);
         }
@@ -405,7 +419,7 @@ impl Resource for Users {
             unchanged(when, id, revision)?;
             removal::of_user(call.app, &key).await?;
             let mut writes = groups::leaving(call, &key);
-            writes.push(vec![delete(key.clone(), when.precondition())]);
+            writes.push(vec![delete(key.clone(), when.precondition()), names::tombstone(&key, &body)]);
             // Usually one log entry. If the groups are too large for one, the user leaves some groups in earlier
             // entries.
             match groups::roster::store_all(call, writes).await {

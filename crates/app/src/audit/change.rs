@@ -20,12 +20,15 @@ use super::{
     context::{self, Context, INTERNAL},
     redact::Redactor,
 };
-use crate::state::{
-    applied::is_edits,
-    groups::group_id,
-    history::is_history,
-    principal::universal_id,
-    views::{EndedSession, Entry, Object, Views},
+use crate::{
+    identity::names,
+    state::{
+        applied::is_edits,
+        groups::group_id,
+        history::is_history,
+        principal::universal_id,
+        views::{EndedSession, Entry, Object, Views},
+    },
 };
 use quorate_base::host;
 use quorate_raft::{
@@ -277,7 +280,12 @@ impl Pending<'_> {
 
     fn document(&mut self, views: &Views, key: &DocumentKey, change: &DocumentChange) -> Result<(), Full> {
         let (topic, name, component) = place(key.kind);
-        if !self.topics.records(topic) || is_history(key) || is_edits(key) || key.kind.is_bookkeeping() {
+        if !self.topics.records(topic)
+            || is_history(key)
+            || is_edits(key)
+            || names::is_tombstone(key)
+            || key.kind.is_bookkeeping()
+        {
             return Ok(());
         }
         let before = views.entry(key);

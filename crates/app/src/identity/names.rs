@@ -3,8 +3,18 @@
 //! Tokens identify their subject by the plain name, so a client named like a user could pass for that user, and vice
 //! versa. Clients and agents share one namespace.
 
-use crate::state::{principal::user_id, views::Views};
+use crate::{
+    app::put,
+    state::{
+        principal::user_id,
+        user_profile::{self, Document},
+        views::Views,
+    },
+};
+use quorate_base::text::hex;
+use quorate_crypto::secrets::sha256;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write, documents::Change};
+use serde_json::json;
 
 /// Document kinds whose ids are names of clients and agents. They share one namespace per realm.
 pub const AGENT_KINDS: [Kind; 3] = [Kind::OAuth2Client, Kind::IdentityGateway, Kind::Agent];
@@ -42,4 +52,29 @@ pub fn is_taken(views: &Views, realm: &RealmPath, name: &str, wanted: Named) -> 
 /// Returns a condition for other writes: there is no document with this key.
 pub fn absent(key: &DocumentKey) -> Write {
     Write { key: key.clone(), when: Precondition::Absent, change: Change::Keep }
+}
+
+/// Prefix of the documents that remember deleted users, by a digest of their id.
+const DELETED: &str = "deleted-user/";
+
+fn tombstone_key(user: &DocumentKey) -> DocumentKey {
+    let digest = hex::encode(&sha256(user_id(&user.id).as_bytes()));
+    DocumentKey::new(&user.realm, Kind::Settings, &format!("{DELETED}{digest}"))
+}
+
+/// Whether a document remembers a deleted user.
+pub fn is_tombstone(key: &DocumentKey) -> bool {
+    key.kind == Kind::Settings && key.id.starts_with(DELETED)
+}
+
+/// Returns the write that accompanies the deletion of a user.
+pub fn tombstone(user: &DocumentKey, profile: &impl Document) -> Write {
+    let body = json!({ "thing": user_profile::THING_TYPE.stored(profile).is_some() });
+    put(tombstone_key(user), Precondition::Any, &body, Vec::new(), false)
+}
+
+/// Whether self-registration must reject a name because a deleted user had it. The name is the claim `sub`, which is
+/// never reassigned (OpenID Connect Core §2). A thing may register again under the name of a deleted thing.
+pub fn is_retired(views: &Views, user: &DocumentKey, is_thing: bool) -> bool {
+    views.entry(&tombstone_key(user)).is_some_and(|tombstone| !is_thing || tombstone.json()["thing"] != true)
 }

@@ -2,6 +2,8 @@
 //! profile may be. [`user_profile`] declares the known attributes.
 
 use super::{
+    credentials,
+    email::{self, Source},
     principal::NewName,
     user_profile::{self, Status, WrittenBy},
 };
@@ -78,9 +80,10 @@ pub fn stored(name: &str, value: &Value) -> Option<Value> {
 }
 
 /// Writes attributes in their stored form into a user's document, and removes empty ones. Returns whether the profile
-/// is small enough.
+/// is small enough. Every write of attributes comes here, so this also tracks which email addresses are verified.
 #[must_use]
-pub fn apply(body: &mut Map<String, Value>, attributes: Vec<(String, Value)>) -> bool {
+pub fn apply(body: &mut Map<String, Value>, attributes: Vec<(String, Value)>, source: Source<'_>) -> bool {
+    let verified: Vec<String> = email::verified(body).map(str::to_owned).collect();
     for (name, value) in attributes {
         let stored = body.keys().find(|key| key.eq_ignore_ascii_case(&name)).cloned().unwrap_or(name);
         if value.as_array().is_some_and(Vec::is_empty) {
@@ -89,6 +92,10 @@ pub fn apply(body: &mut Map<String, Value>, attributes: Vec<(String, Value)>) ->
             body.insert(stored, value);
         }
     }
+    email::after_write(body, &verified, source);
+    credentials::unlink_if(body, |user, address| {
+        address.is_some_and(|address| !email::verified(user).any(|own| email::is_same(own, address)))
+    });
     let texts = body.values().flat_map(|value| value.as_array().into_iter().flatten()).filter_map(Value::as_str);
     texts.map(str::len).sum::<usize>() <= MAX_PROFILE_BYTES
 }

@@ -22,6 +22,30 @@ const FIXED_STORAGE: &str = "lockouts are always stored with the user, in fixed 
 const OWN_KEYS: &str = "the cluster's own keys are used";
 const ZERO_PAGE: &str = "the Zero Page Login Collector node has its own settings";
 
+crate::settings_enum! {
+    /// Who needs a second factor.
+    pub enum MfaPolicy {
+        /// Each journey decides.
+        Off = "off",
+        /// Users who have one.
+        Optional = "optional",
+        /// All users.
+        Required = "required",
+    }
+}
+
+crate::settings_enum! {
+    /// Handling of new passwords that are common.
+    pub enum CommonPasswords {
+        /// Accepted.
+        Allow = "allow",
+        /// Accepted from administrators only.
+        RejectForUsers = "rejectForUsers",
+        /// Rejected.
+        Reject = "reject",
+    }
+}
+
 /// Name of a journey or chain. `[Empty]` is read as a name that nothing has, so it never falls back to the default.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServiceName(String);
@@ -141,10 +165,13 @@ settings_group! {
         /// Whether new sessions are client-based: the token contains the session.
         stateless_sessions_enabled: bool = false
             => "statelessSessionsEnabled", "Use Client-Side Sessions";
-        /// Whether users must use a second factor.
+        /// Who needs a second factor, whatever the journey. With optional, users who have one. With required, all users;
+        /// those without one enrol at their next login. With off, each journey decides.
+        mfa_policy: MfaPolicy = "off" => "mfaPolicy", "MFA Policy";
+        /// Whether users of AM's OATH and push modules can skip registration.
         two_factor_required: bool = false
             => "twoFactorRequired", "Two Factor Authentication Mandatory",
-            no_effect("the journey decides whether a second factor is required");
+            no_effect("set general.mfaPolicy to required instead");
         /// Authentication level of modules that have none.
         default_auth_level: u32 = 0
             => "defaultAuthLevel", "Default Authentication Level", no_effect("nodes and modules set the level");
@@ -159,9 +186,18 @@ settings_group! {
     /// Restrictions for callers.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub struct Security("security", "Security") {
-        /// Whether a request may select a single module with authIndexType=module.
+        /// Whether a request may select a single module, by name or by authentication level.
         module_based_auth_enabled: bool = true
             => "moduleBasedAuthEnabled", "Module Based Authentication";
+        /// Whether common passwords are rejected: never, when users choose them, or also when administrators set them.
+        /// New realms start with rejectForUsers.
+        common_passwords: CommonPasswords = "allow" => "commonPasswords", "Common Passwords";
+        /// Whether the session cookie has SameSite=Lax while the node's cookie_same_site is unset. New realms start
+        /// with true.
+        same_site_lax: bool = false => "sameSiteLax", "SameSite=Lax on the Session Cookie";
+        /// Whether scripts of all realms can read a new secret of the top-level realm unless it says otherwise. New
+        /// clusters start with false.
+        share_new_secrets: bool = true => "shareNewSecrets", "Share New Secrets with Other Realms";
         /// Alias of the key that encrypts persistent cookies.
         key_alias: Option<String>
             => "keyAlias", "Persistent Cookie Encryption Certificate Alias", no_effect(OWN_KEYS);

@@ -85,6 +85,8 @@ user_attributes! {
     PREFERRED_LOCALE: Texts = "preferredlocale", User;
     /// Time zone, and the claim `zoneinfo`.
     PREFERRED_TIME_ZONE: Texts = "preferredtimezone", User;
+    /// With `true`, the password is temporary: the user must replace it at the next login.
+    PASSWORD_RESET: Texts = "pwdReset", Administrator;
     /// Room number.
     ROOM_NUMBER: Texts = "roomNumber", Administrator;
     /// Last name, and the claim `family_name`. A new user gets the user name.
@@ -111,6 +113,8 @@ user_attributes! {
     TITLE: Texts = "title", Administrator;
     /// User id. A new user gets the user name.
     UID: Texts = "uid", Administrator;
+    /// Values of `mail` that the user has entered and not yet confirmed. They identify nobody.
+    UNVERIFIED_MAIL: Texts = "unverifiedMail", Administrator;
     /// Name with which the user signs in, as it was spelled at creation.
     USERNAME: Name = "username", Creation;
     /// Password. Only its hash is stored, and it is never returned.

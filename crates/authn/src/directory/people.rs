@@ -21,6 +21,7 @@ use quorate_app::{
     identity::names::{self, Named},
     state::{
         attributes::{self, stamped, stored},
+        email,
         principal::{NewName, is_administrator, user_key},
         privileges, user_profile,
         views::{Entry, Views},
@@ -116,7 +117,7 @@ pub async fn user(
     let own =
         source.attributes(person).filter_map(|(name, values)| Some((name.clone(), stored(&name, &json!(values))?)));
     let own: Vec<_> = own.chain([(user_profile::ALIASES.name.to_owned(), json!([alias(person)]))]).collect();
-    if !attributes::apply(&mut body, own) {
+    if !attributes::apply(&mut body, own, email::Source::Trusted) {
         return Err(wrong("the profile of a person of the directory would become too large"));
     }
     stamped(&mut body);

@@ -29,7 +29,7 @@ use quorate_app::{
         caller::{self, Caller},
         sessions::{self, New, NotStarted, Started, settings},
     },
-    state::{principal::universal_id, user_profile, views::Entry},
+    state::{email, principal::universal_id, user_profile, views::Entry},
 };
 use quorate_raft::{DocumentKey, DurationMs, Kind};
 use serde_json::{Map, Value};
@@ -167,6 +167,7 @@ pub async fn succeed(context: &JourneyContext<'_>, journey: Journey) -> Result<S
     let started = started?;
     let mut cookies = persistent::cookies(context, &journey, &key, &entry);
     reset_failure_counts(context, &journey, &key, &entry).await;
+    confirm_addresses(context, &journey, &key, &entry).await;
     let principal = universal_id(context.realm, &key);
     let (service, session) = (journey.service.name(), started.is_some());
     record(context.app, context.realm, AuthenticationEvent::Succeeded { service, principal: &principal, session });
@@ -201,6 +202,15 @@ async fn start(
         upgraded: former,
     };
     sessions::start(context.app, new).await.map_err(told)
+}
+
+/// Marks the user's addresses as verified at which this journey's links or codes have arrived.
+async fn confirm_addresses(context: &JourneyContext<'_>, journey: &Journey, key: &DocumentKey, entry: &Entry) {
+    for address in journey.confirmed_addresses.iter().filter(|address| email::is_unverified(entry.json(), address)) {
+        if let Err(error) = Box::pin(crate::email::confirm(context.app, key, address)).await {
+            tracing::warn!(realm = %context.realm, %error, "failed to mark an email address as verified");
+        }
+    }
 }
 
 /// Counts the login in the user's profile if a node has asked for it. A login is not refused because it was not counted.

@@ -17,7 +17,7 @@ pub mod settings;
 pub mod write;
 
 use super::{context::JourneyContext, node::NodeContext, node_error::NodeError, state::NodeState};
-use crate::{profile::MANAGED, questions::QUESTIONS};
+use crate::{email, profile::MANAGED, questions::QUESTIONS};
 use quorate_app::state::{
     attributes::{self, canonical},
     principal::user_key,
@@ -175,9 +175,7 @@ pub async fn find(
         return Ok(views.entry(&key).map(|entry| ManagedUser { key, entry }));
     }
     let name = canonical(attribute).ok_or_else(|| NodeError::of(format!("users cannot be found by {attribute}")))?;
-    let rows = context.app.rows(context.realm, Kind::User);
-    let found = scan::with_text(rows, &name, value, 2).await;
-    let found = found.map_err(|_| NodeError::of("the search for a user failed"))?;
+    let found = email::users_with(context.app, context.realm, &name, value).await?;
     Ok(match found.as_slice() {
         [only] => {
             let key = DocumentKey::new(context.realm, Kind::User, &only.id);
@@ -213,6 +211,9 @@ impl NodeContext<'_, '_> {
     /// Notes that the caller reads the mails of this address. That shows who the caller is if the journey has identified
     /// its owner.
     pub fn confirm_mailbox(&mut self, address: &str) {
+        if !self.journey.confirmed_addresses.iter().any(|known| known == address) {
+            self.journey.confirmed_addresses.push(address.to_owned());
+        }
         let Some(id) = self.journey.identified.clone() else { return };
         let entry = self.context.app.document(self.context.realm, Kind::User, &id);
         let is_address = |known: &str| known.eq_ignore_ascii_case(address);

@@ -303,6 +303,9 @@ pub struct Journey {
     /// Id of the user whose device, mailbox or answers the caller has shown to have, without a password.
     #[serde(default)]
     pub confirmed: Option<String>,
+    /// Email addresses at which the caller has received a link or a code.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub confirmed_addresses: Vec<String>,
     /// User to whom the results so far belong.
     #[serde(default)]
     pub attribution: Attribution,

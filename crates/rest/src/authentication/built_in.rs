@@ -14,7 +14,14 @@ use super::{
     modules::MODULES,
     trees::{self, FAILURE, SUCCESS},
 };
-use quorate_app::app::put;
+use quorate_app::{
+    app::put,
+    state::{
+        authentication::{CommonPasswords, Security},
+        layers::AUTHENTICATION,
+        settings::SettingsGroup,
+    },
+};
 use quorate_crest::{Object, schema::LeftOut};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write};
 use serde_json::{Value, json};
@@ -131,6 +138,18 @@ fn module(of_type: &str) -> Value {
     Value::Object(read.map(|read| read.stored).unwrap_or_default())
 }
 
+/// Returns the settings in which new realms differ from those of earlier releases.
+fn safer_defaults(realm: &RealmPath) -> Value {
+    let mut security = json!({
+        (Security::common_passwords().name()): CommonPasswords::RejectForUsers.name(),
+        (Security::same_site_lax().name()): true,
+    });
+    if *realm == RealmPath::root() {
+        security[Security::share_new_secrets().name()] = false.into();
+    }
+    json!({ (Security::SECTION.name): security })
+}
+
 /// Returns the writes that create trees, chains and modules of a new realm.
 pub fn writes(realm: &RealmPath) -> Vec<Write> {
     let first = |kind, id: &str, body: &Value| {
@@ -147,5 +166,6 @@ pub fn writes(realm: &RealmPath) -> Vec<Write> {
                 .map(|(of_type, id)| first(Kind::AuthenticationModule, &format!("{of_type}/{id}"), &module(of_type))),
         )
         .chain(chains.map(|(id, name)| first(Kind::Chain, id, &chain(name))))
+        .chain([first(Kind::Service, AUTHENTICATION, &safer_defaults(realm))])
         .collect()
 }

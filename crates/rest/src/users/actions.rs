@@ -18,12 +18,14 @@ use quorate_app::{
     identity::{base_url::BaseUrl, origin},
     state::{
         attributes::stamped,
+        credentials,
         user_profile::{self, Declaration, Form, Status},
     },
 };
 use quorate_authn::{
     attempts::{self, Attempt},
     journey::goto,
+    password_policy::ChosenBy,
 };
 use quorate_crest::{Call, Error, Object, Version};
 use quorate_crypto::passwords::is_secret;
@@ -76,8 +78,8 @@ async fn change_password(call: &Call<'_>, id: &str, content: &Object) -> Result<
     if !is_secret(new) {
         return Err(Error::invalid_value(PASSWORD));
     }
-    check_password(new)?;
-    user_profile::PASSWORD.set_hash(&mut body, call.app.passwords().hash(new).await?);
+    check_password(call, &key, new, ChosenBy::User)?;
+    credentials::replace_password(&mut body, call.app.passwords().hash(new).await?);
     stamped(&mut body);
     // Write only if the revision is the one that was checked, so that of two concurrent changes only one succeeds.
     call.write(put(key, Precondition::Revision(revision), &Value::Object(body), Vec::new(), true)).await?;

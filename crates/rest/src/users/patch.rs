@@ -16,10 +16,14 @@ use quorate_app::{
     app::put,
     state::{
         attributes::stamped,
+        credentials,
         user_profile::{self, Status},
     },
 };
-use quorate_authn::questions::{self, MAX_QUESTIONS, QUESTIONS as KBA};
+use quorate_authn::{
+    password_policy::ChosenBy,
+    questions::{self, MAX_QUESTIONS, QUESTIONS as KBA},
+};
 use quorate_crest::{Call, Error, Item, Match, Object, Version, unchanged};
 use quorate_crypto::passwords::is_secret;
 use serde_json::Value;
@@ -87,8 +91,8 @@ pub async fn apply(call: &Call<'_>, id: &str, replacements: &[Replacement<'_>], 
     for replacement in replacements {
         match replacement {
             Replacement::Password(password) => {
-                check_password(password)?;
-                user_profile::PASSWORD.set_hash(&mut body, call.app.passwords().verifier(password).await?);
+                check_password(call, &key, password, ChosenBy::Administrator)?;
+                credentials::replace_password(&mut body, call.app.passwords().verifier(password).await?);
                 new_generation = true;
             }
             Replacement::Questions(given) => {

@@ -13,6 +13,7 @@ use quorate_app::{
     identity::caller::{Caller, Role},
     state::{
         attributes::{self, MAX_PROFILE_BYTES, canonical},
+        email::Source,
         principal::{ADMINISTRATOR_ID, universal_id, user_dn},
         privileges::Privilege,
         user_profile::{self, WrittenBy},
@@ -110,6 +111,20 @@ impl<'c> Changes<'c> {
         Ok(changes)
     }
 
+    /// Returns the new value of an attribute.
+    pub fn get(&self, name: &str) -> Option<&Value> {
+        self.attributes.iter().find(|(known, _)| known == name).map(|(_, value)| value)
+    }
+
+    /// Marks the email addresses in the content as verified, unless the content says which are not. So a profile that
+    /// an administrator reads and writes back keeps its state.
+    pub fn verify_addresses(&mut self) {
+        let unverified = user_profile::UNVERIFIED_MAIL.name;
+        if self.get(user_profile::MAIL.name).is_some() && self.get(unverified).is_none() {
+            self.attributes.push((unverified.to_owned(), json!([])));
+        }
+    }
+
     /// Removes the attributes whose values equal those in `body`.
     pub fn differing(&mut self, body: &Object) {
         let none = json!([]);
@@ -137,8 +152,8 @@ impl<'c> Changes<'c> {
     ///
     /// # Errors
     /// 400 if the profile becomes too large.
-    pub fn apply(self, body: &mut Object) -> Result<(), Error> {
-        match attributes::apply(body, self.attributes) {
+    pub fn apply(self, body: &mut Object, source: Source<'_>) -> Result<(), Error> {
+        match attributes::apply(body, self.attributes, source) {
             true => Ok(()),
             false => Err(Error::bad_request(format!("A profile cannot hold more than {MAX_PROFILE_BYTES} bytes"))),
         }

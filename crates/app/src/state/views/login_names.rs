@@ -38,13 +38,20 @@ fn attributes(views: &Views, realm: &RealmPath) -> Vec<String> {
 
 /// Returns the entries of one user for the index.
 fn pairs(attributes: &[String], id: &Arc<str>, user: &Members) -> Vec<(String, Arc<str>)> {
+    let values = |attribute: &str| -> Vec<String> {
+        let text = |value| match value {
+            Scalar::Ascii(text) | Scalar::Text { whole: text, .. } => Some(user_id(&String::from_utf8_lossy(text))),
+            Scalar::Other | Scalar::Bool(_) | Scalar::Number(_) => None,
+        };
+        user.get(attribute).into_iter().flatten().filter_map(text).collect()
+    };
+    let unverified = values(user_profile::UNVERIFIED_MAIL.name);
     let mut pairs = Vec::new();
     for attribute in attributes {
-        for value in user.get(attribute).into_iter().flatten() {
-            let (Scalar::Ascii(text) | Scalar::Text { whole: text, .. }) = value else { continue };
-            // People edit their own address. It must not pass for the name of somebody whom only a directory knows.
-            if attribute != user_profile::MAIL.name || text.contains(&b'@') {
-                pairs.push((user_id(&String::from_utf8_lossy(text)), id.clone()));
+        for value in values(attribute) {
+            // An address must not pass for the name of a user whom only a directory knows.
+            if attribute != user_profile::MAIL.name || (value.contains('@') && !unverified.contains(&value)) {
+                pairs.push((value, id.clone()));
             }
         }
     }

@@ -12,6 +12,7 @@ use crate::{
         objects::{COLLECTED, USER_NAME},
         state::Inputs,
     },
+    password_policy::{self, ChosenBy, Violation},
     verify_password, zero_page,
 };
 use quorate_crypto::passwords::{MIN_PASSWORD, is_long_enough};
@@ -150,8 +151,11 @@ impl Default for ValidatedPassword {
 impl Node for ValidatedPassword {
     async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let given = visit.answers.first();
-        let is_short = self.validate_input && given.is_some_and(|answer| !is_long_enough(answer.text()));
-        match given.filter(|answer| !answer.flag(1) && !is_short) {
+        let (context, name) = (visit.context, visit.journey.username().unwrap_or_default());
+        let violation = given.filter(|_| self.validate_input).and_then(|answer| {
+            password_policy::check(context.app, context.realm, name, answer.text(), ChosenBy::User).err()
+        });
+        match given.filter(|answer| !answer.flag(1) && violation.is_none()) {
             Some(answer) => {
                 let state = &mut visit.journey.state;
                 state.put_transient("password", answer.text());
@@ -159,8 +163,13 @@ impl Node for ValidatedPassword {
                 Step::done()
             }
             None if self.validate_input => {
-                let failed = json!({"policyRequirement": "MIN_LENGTH", "params": {"minLength": MIN_PASSWORD}});
-                let failed = is_short.then(|| failed.to_string()).into_iter().collect();
+                let failed = violation.map(|violation| match violation {
+                    Violation::Length => {
+                        json!({"policyRequirement": "MIN_LENGTH", "params": {"minLength": MIN_PASSWORD}})
+                    }
+                    Violation::Common => json!({"policyRequirement": "DICTIONARY"}),
+                });
+                let failed = failed.iter().map(ToString::to_string).collect();
                 let validation = Validation { failed, ..Validation::default() };
                 Step::ask(vec![Callback::validated_password("Password", false, validation)])
             }

@@ -35,6 +35,13 @@ fn draft(visit: &NodeContext<'_, '_>) -> ObjectChanges {
         values: state.members(COLLECTED),
         terms: state.shared("termsAccepted").cloned(),
         accounts: visit.journey.elsewhere.accounts.clone(),
+        confirmed_addresses: visit
+            .journey
+            .confirmed_addresses
+            .iter()
+            .chain(&visit.journey.elsewhere.mail)
+            .cloned()
+            .collect(),
     }
 }
 

@@ -19,16 +19,22 @@
 use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, merged, settings::UserSettings};
 use crate::{
     journey::{context::JourneyContext, node_error::NodeError},
+    password_policy::{self, ChosenBy},
     profile::{Amended, MANAGED, TERMS_ACCEPTED, amend},
     providers::accounts,
     questions::{self, MAX_QUESTIONS, QUESTIONS},
 };
 use quorate_app::{
     app::{WriteError, put},
-    identity::names::{self, Named},
+    identity::{
+        caller::account_state,
+        names::{self, Named},
+    },
     state::{
         attributes::{self, canonical, is_own, stamped},
         consensus::Unavailable,
+        credentials,
+        email::{self, Source},
         principal::{NameError, NewName, is_administrator, user_id, user_key},
         user_profile::{self, Status},
     },
@@ -76,6 +82,8 @@ pub struct ObjectChanges {
     pub terms: Option<Value>,
     /// Accounts at other providers in which the caller has signed in.
     pub accounts: Vec<String>,
+    /// Email addresses that the caller has proved to own.
+    pub confirmed_addresses: Vec<String>,
 }
 
 /// Result of writing an object.
@@ -189,7 +197,7 @@ fn fill(
     if let Some(terms) = &draft.terms {
         body.insert(TERMS_ACCEPTED.into(), terms.clone());
     }
-    match attributes::apply(body, attributes) {
+    match attributes::apply(body, attributes, Source::User { confirmed: &draft.confirmed_addresses }) {
         true => Ok(*body != before),
         false => Err("The profile would become too large.".to_owned()),
     }
@@ -228,10 +236,11 @@ impl Secrets {
     /// Hashes the secrets of a draft. `current` is the hash of the password that the user has.
     async fn of(
         context: &JourneyContext<'_>,
+        user: &DocumentKey,
         values: &Map<String, Value>,
         current: Option<&str>,
     ) -> Result<Result<Self, Reason>, NodeError> {
-        let password = match verifier(context, values, current).await? {
+        let password = match verifier(context, user, values, current).await? {
             Ok(password) => password,
             Err(reason) => return Ok(Err(reason)),
         };
@@ -260,7 +269,7 @@ impl Secrets {
     /// Writes them into a document.
     fn write(&self, body: &mut Map<String, Value>) {
         if let Some(hash) = &self.password {
-            user_profile::PASSWORD.set_hash(body, hash.clone());
+            credentials::replace_password(body, hash.clone());
         }
         body.extend(self.questions.clone().map(|questions| (QUESTIONS.to_owned(), questions)));
     }
@@ -269,6 +278,7 @@ impl Secrets {
 /// Returns the hash of a new password; `None` if there is none, or it is the one that the user has.
 async fn verifier(
     context: &JourneyContext<'_>,
+    user: &DocumentKey,
     values: &Map<String, Value>,
     current: Option<&str>,
 ) -> Result<Result<Option<String>, Reason>, NodeError> {
@@ -279,8 +289,8 @@ async fn verifier(
     if current.is_some() && passwords.verify(current, password).await.map_err(Unavailable::from)? {
         return Ok(Ok(None));
     }
-    if !is_secret(password) || !is_long_enough(password) {
-        return Ok(Err(format!("Minimum password length is {MIN_PASSWORD}.")));
+    if let Err(violation) = password_policy::check(context.app, context.realm, &user.id, password, ChosenBy::User) {
+        return Ok(Err(violation.to_string()));
     }
     match passwords.hash(password).await {
         Ok(hash) => Ok(Ok(Some(hash))),
@@ -303,7 +313,7 @@ pub async fn patch(
         return Ok(Written::Rejected("This account cannot be changed here.".to_owned()));
     }
     let current = user_profile::PASSWORD.hash(user.entry.json());
-    let secrets = match Secrets::of(context, &draft.values, current).await? {
+    let secrets = match Secrets::of(context, key, &draft.values, current).await? {
         Ok(secrets) => secrets,
         Err(reason) => return Ok(Written::Rejected(reason)),
     };
@@ -314,14 +324,25 @@ pub async fn patch(
     if !can_link(context, &new, key).await? {
         return Ok(Written::Rejected(LINKED.to_owned()));
     }
+    let views = context.app.views();
+    let generation = account_state(views, key, &user.entry).generation;
+    let by_mailbox = email::verified(user.entry.json())
+        .find(|own| draft.confirmed_addresses.iter().any(|it| email::is_same(own, it)));
     let written = amend(context.app, key, |body| {
         if user_profile::STATUS.get(body) != Status::Active {
             return Amended::Kept(Err("This account is not active.".to_owned()));
+        }
+        // Hashing takes time, in which an administrator may have replaced the password.
+        if views.entry(key).is_none_or(|now| account_state(views, key, &now).generation != generation) {
+            return Amended::Kept(Err("The account has changed. Start again.".to_owned()));
         }
         let filled = fill(body, draft, &settings, false);
         let ends = secrets.password.is_some();
         secrets.write(body);
         let is_linked = filled.is_ok() && link(body, &new);
+        for account in &new {
+            credentials::record_link(body, account, by_mailbox);
+        }
         match filled {
             Ok(changed) if changed || is_linked || secrets.is_some() => {
                 stamped(body);
@@ -351,14 +372,17 @@ pub async fn create(context: &JourneyContext<'_>, draft: &ObjectChanges) -> Resu
     };
     let views = context.app.views();
     let key = user_key(views, context.realm, name);
-    if views.entry(&key).is_some() || names::is_taken(views, context.realm, name, Named::User) {
+    if views.entry(&key).is_some()
+        || names::is_taken(views, context.realm, name, Named::User)
+        || names::is_retired(views, &key, false)
+    {
         return refused(NAME_TAKEN);
     }
     let mut body = attributes::of_new_user(new_name);
     if let Err(reason) = fill(&mut body, draft, &UserSettings::of(context.app, context.realm), true) {
         return refused(&reason);
     }
-    match Secrets::of(context, &draft.values, None).await? {
+    match Secrets::of(context, &key, &draft.values, None).await? {
         Ok(secrets) => secrets.write(&mut body),
         Err(reason) => return refused(&reason),
     }

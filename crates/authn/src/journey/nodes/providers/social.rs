@@ -17,6 +17,7 @@ use super::{
     journey::{Progress, ProviderLogin, rejected},
 };
 use crate::{
+    email,
     journey::{
         model::module_setting,
         node::{Node, NodeContext, Step},
@@ -161,8 +162,7 @@ impl Social {
                 let key = user_key(app.views(), realm, value);
                 return Ok(app.views().entry(&key).map(|entry| (key, entry)));
             }
-            let found = scan::with_text(app.rows(realm, Kind::User), attribute, value, 2).await;
-            let found = found.map_err(|_| NodeError::of("the search for a user failed"))?;
+            let found = email::users_with(app, realm, attribute, value).await?;
             if let [only] = found.as_slice() {
                 return Ok(Some((DocumentKey::new(realm, Kind::User, &only.id), only.entry.clone())));
             }

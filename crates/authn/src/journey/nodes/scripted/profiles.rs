@@ -6,6 +6,7 @@ use crate::{
 };
 use quorate_app::state::{
     attributes::{self, canonical, stamped},
+    email::Source,
     principal::{is_administrator, named_user, user_key},
     user_profile,
 };
@@ -46,7 +47,10 @@ pub async fn write(context: &JourneyContext<'_>, change: ProfileChange) -> Resul
         return Err(NodeError::of("scripts cannot change the administrator"));
     }
     let attributes = attributes.iter().map(|(name, value)| stored(name, value)).collect::<Result<Vec<_>, _>>()?;
-    let written = amend(context.app, &key, |body| match attributes::apply(body, attributes.clone()) {
+    // A script that writes `unverifiedMail` decides itself which addresses are verified.
+    let decides = attributes.iter().any(|(name, _)| name == user_profile::UNVERIFIED_MAIL.name);
+    let source = if decides { Source::Trusted } else { Source::User { confirmed: &[] } };
+    let written = amend(context.app, &key, |body| match attributes::apply(body, attributes.clone(), source) {
         true => {
             stamped(body);
             Amended::Changed { value: true, ends: false }

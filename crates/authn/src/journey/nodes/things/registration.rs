@@ -37,6 +37,7 @@ use quorate_app::{
     },
     state::{
         attributes::{self, canonical, stamped},
+        email::Source,
         principal::{NewName, is_name, user_key},
     },
 };
@@ -276,7 +277,7 @@ impl IotRegistration {
         let Some(keys) = things::stored(&evidence.keys) else { return Ok(Err(RejectionReason::Key)) };
         given.push((KEYS.to_owned(), keys));
         let mut body = attributes::of_new_user(new_name);
-        if !attributes::apply(&mut body, given) {
+        if !attributes::apply(&mut body, given, Source::User { confirmed: &[] }) {
             return Ok(Err(RejectionReason::Attribute));
         }
         stamped(&mut body);
@@ -319,7 +320,7 @@ impl IotRegistration {
             }
         }
         let changed = !given.is_empty();
-        match attributes::apply(body, given) {
+        match attributes::apply(body, given, Source::User { confirmed: &[] }) {
             true => Ok(changed),
             false => Err(RejectionReason::Attribute),
         }

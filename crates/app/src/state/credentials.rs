@@ -1,0 +1,69 @@
+//! A user's password, second factors and linked provider accounts, as the user's document stores them.
+
+use super::user_profile::{ALIASES, Document, PASSWORD, PASSWORD_RESET};
+use serde_json::{Map, Value, json};
+
+/// Registered devices for one-time passwords.
+pub const OATH_DEVICES: &str = "_oathDeviceProfiles";
+/// Registered passkeys and security keys.
+pub const WEBAUTHN_DEVICES: &str = "_webauthnDeviceProfiles";
+/// Apps on registered phones that sign with keys of their own.
+pub const BOUND_DEVICES: &str = "_boundDeviceProfiles";
+/// All fields that hold second factors.
+pub const SECOND_FACTORS: [&str; 3] = [OATH_DEVICES, WEBAUTHN_DEVICES, BOUND_DEVICES];
+
+/// Provider accounts that the user has linked, each with the email address that proved the right to do so, or `null`.
+/// The account that created the user, and those that administrators have linked, are not listed.
+const SELF_LINKED: &str = "_selfLinkedAccounts";
+
+/// Returns the devices in one of the [`SECOND_FACTORS`].
+pub fn devices<'u>(user: &'u impl Document, field: &str) -> &'u [Value] {
+    user.field(field).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default()
+}
+
+/// Whether the user has a second factor.
+pub fn is_enrolled(user: &impl Document) -> bool {
+    SECOND_FACTORS.iter().any(|field| !devices(user, field).is_empty())
+}
+
+/// Whether the user must replace the password at the next login.
+pub fn has_temporary_password(user: &impl Document) -> bool {
+    PASSWORD_RESET.first(user).is_some_and(|flag| flag.eq_ignore_ascii_case("true"))
+}
+
+/// Replaces a user's password. The write must start a new generation. Whoever knew the previous password may have
+/// linked a provider account with it, so those links end.
+pub fn replace_password(user: &mut Map<String, Value>, hash: String) {
+    PASSWORD.set_hash(user, hash);
+    user.remove(PASSWORD_RESET.name);
+    unlink_if(user, |_, _| true);
+}
+
+/// Records that the user has linked `account`. `address` is the mailbox that identified the user, if no login did.
+pub fn record_link(user: &mut Map<String, Value>, account: &str, address: Option<&str>) {
+    if let Value::Object(links) = user.entry(SELF_LINKED).or_insert_with(|| json!({})) {
+        links.insert(account.to_owned(), address.into());
+    }
+}
+
+/// Removes the link to a provider account.
+pub fn unlink(user: &mut Map<String, Value>, account: &str) {
+    if let Some(Value::Object(links)) = user.get_mut(SELF_LINKED) {
+        links.remove(account);
+    }
+    let others: Vec<String> = ALIASES.all(user).filter(|alias| *alias != account).map(str::to_owned).collect();
+    if others.is_empty() {
+        user.remove(ALIASES.name);
+    } else {
+        ALIASES.set(user, others);
+    }
+}
+
+/// Removes the user's own links for which `has_ended` holds. It gets the profile and the address behind the link.
+pub(super) fn unlink_if(user: &mut Map<String, Value>, has_ended: impl Fn(&Map<String, Value>, Option<&str>) -> bool) {
+    for (account, address) in user.get(SELF_LINKED).and_then(Value::as_object).cloned().unwrap_or_default() {
+        if has_ended(user, address.as_str()) {
+            unlink(user, &account);
+        }
+    }
+}
