@@ -67,6 +67,7 @@ fn run(command: Command) -> Exit {
         Command::Backups(command) => cli::backups::run(&command),
         Command::Config(command) => cli::config::run(&command),
         Command::Certs(command) => cli::certs::run(&command),
+        Command::Doctor(doctor) => doctor.run(),
         Command::ResetPassword(reset) => cli::reset_password::run(&reset),
         Command::Import(import) => quorate_migrate::import::run(&import),
         Command::Export(export) => quorate_migrate::export::run(&export),

@@ -11,6 +11,7 @@
 //! | none, `oauth2c/OAuthProxy.jsp` | where the login leads without `goto`            | `home`         |
 //! | `oauth2/client/form_post/…` | takes what other providers post                    | [`login::social_login`] |
 //! | `account`                   | profile, password, sessions, devices, applications | [`account`]    |
+//! | `account/verify-email`      | GET asks, POST verifies an email address           | [`verify_email`] |
 //! | `account/approvals`         | POST answers a backchannel request                 | [`approvals`]  |
 //! | `console`, `console/…`      | the administration console, or the account page    | `console`      |
 //! | `assets/{hash}/…`           | scripts and styles of the console                  | `asset`        |
@@ -28,6 +29,7 @@ pub mod passkey;
 mod preview;
 pub mod xui;
 
+use account::verify_email;
 use actix_web::{
     HttpRequest, HttpResponse,
     guard::fn_guard,
@@ -47,6 +49,7 @@ use quorate_app::{
     },
     state::consensus::Unavailable,
 };
+use quorate_authn::email;
 use quorate_base::text::web::reading;
 use quorate_crest::body;
 use quorate_oauth2::response;
@@ -69,6 +72,11 @@ pub fn configure(config: &mut web::ServiceConfig) {
         .service(web::resource("/UI/Logout").route(reading().to(logout::ask)).route(web::post().to(logout::end)))
         .service(web::resource("/XUI{tail:(/.*)?}").route(reading().to(xui::forward)))
         .service(web::resource(["", "/", "/oauth2c/OAuthProxy.jsp"]).route(reading().to(home)))
+        .service(
+            web::resource(email::PAGE)
+                .route(reading().to(verify_email::handle))
+                .route(web::post().to(verify_email::handle)),
+        )
         .service(web::resource("/account/approvals").route(web::post().to(approvals::answer)))
         .service(web::resource("/account").route(reading().to(account::show)).route(web::post().to(account::change)))
         .service(web::resource("/console{screen:(/.*)?}").route(reading().to(console)))

@@ -25,16 +25,19 @@ pub mod backups;
 pub mod certs;
 pub mod config;
 pub mod demo;
+pub mod doctor;
 pub mod manual;
 pub mod reset_password;
 pub mod script;
 
 pub use backups::Backups;
 pub use manual::{Completions, Manual};
-pub use quorate_migrate::esv::Esv;
-pub use quorate_migrate::export::Export;
-pub use quorate_migrate::import::Import;
-pub use quorate_migrate::plan::{Directory, Plan};
+pub use quorate_migrate::{
+    esv::Esv,
+    export::Export,
+    import::Import,
+    plan::{Directory, Plan},
+};
 pub use script::Script;
 
 use crate::server::config::{
@@ -104,6 +107,9 @@ pub enum Command {
     /// Create a cluster CA and node certificates for mutual TLS between nodes
     #[command(subcommand)]
     Certs(Certs),
+    /// List the unsafe settings of a running cluster, each with its fix.
+    #[command(after_long_help = "Exit status: 0 no findings, 3 findings, 1 the review failed, 2 wrong usage.")]
+    Doctor(doctor::Doctor),
     /// Reset a lost amAdmin password
     ///
     /// Run it on the machine of a healthy node, as a user with write access to its data directory. The change is
@@ -208,6 +214,9 @@ pub struct ResetPassword {
     /// File with the new password, - for standard input; without it, one is generated and printed once
     #[arg(long, value_name = "FILE")]
     pub password_file: Option<PathBuf>,
+    /// Also remove amAdmin's second factors, after a lost device.
+    #[arg(long)]
+    pub remove_mfa: bool,
 }
 
 /// `quorate demo`

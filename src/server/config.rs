@@ -25,6 +25,7 @@ mod auditing;
 pub mod backups;
 pub mod bounds;
 pub mod directories;
+mod findings;
 mod kubernetes;
 pub mod mail;
 mod members;
@@ -56,18 +57,19 @@ use std::{
 };
 use tracing_subscriber::EnvFilter;
 
-pub use self::backups::Backups;
-pub use self::bounds::{Limits, RaftTiming};
-pub use self::directories::Directories;
-pub use self::mail::Mail;
-pub use self::peers::{Bootstrap, Member, PeerAddress, PeerSecurity, Peers};
-use self::reader::Reader;
-pub use self::scripts::Scripts;
-pub use self::site::Site;
-use self::source::MergedSettings;
-pub use self::source::{Invalid, Sources};
-pub use self::tls::{ClientTls, HttpTls, PeerTls};
-pub use self::traces::Traces;
+pub use self::{
+    backups::Backups,
+    bounds::{Limits, RaftTiming},
+    directories::Directories,
+    mail::Mail,
+    peers::{Bootstrap, Member, PeerAddress, PeerSecurity, Peers},
+    scripts::Scripts,
+    site::Site,
+    source::{Invalid, Sources},
+    tls::{ClientTls, HttpTls, PeerTls},
+    traces::Traces,
+};
+use self::{reader::Reader, source::MergedSettings};
 pub use quorate_base::secret::{MasterKey, MasterKeySource, Secret};
 
 /// Validated configuration.
@@ -196,6 +198,7 @@ impl Config {
         let redirect_schemes_without_dot = reader.switch("compat.redirect_schemes_without_dot");
         let tokeninfo_query_token = reader.switch("compat.tokeninfo_query_token");
         let auth_chain_any = reader.switch("compat.auth_chain_any");
+        let cross_realm_rights = reader.switch("compat.cross_realm_rights");
         let pkce_plain = reader.switch("compat.pkce_plain");
         let backchannel_to_loopback = reader.switch("compat.backchannel_to_loopback");
         let scripts = Scripts::read(reader);
@@ -232,6 +235,7 @@ impl Config {
             compat: Compat {
                 redirect_schemes_without_dot: redirect_schemes_without_dot?,
                 pkce_plain: pkce_plain?,
+                cross_realm_rights: cross_realm_rights?,
                 auth_chain_any: auth_chain_any?,
                 tokeninfo_query_token: tokeninfo_query_token?,
                 backchannel_to_loopback: backchannel_to_loopback?,

@@ -48,6 +48,9 @@ const INTERVAL: Duration = Duration::from_secs(1);
 pub struct Request {
     verifier: String,
     until: u64,
+    /// Whether the second factors are removed as well.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub removes_mfa: bool,
 }
 
 /// Returns the path of a request.
@@ -58,7 +61,11 @@ pub fn path(data_dir: &Path) -> PathBuf {
 impl Request {
     /// Creates a request for a password; `None` if it cannot be hashed.
     pub fn new(password: &str) -> Option<Self> {
-        Some(Self { verifier: passwords::hash_now(password)?, until: host::now().0.saturating_add(LIFETIME.0) })
+        Some(Self {
+            verifier: passwords::hash_now(password)?,
+            until: host::now().0.saturating_add(LIFETIME.0),
+            removes_mfa: false,
+        })
     }
 
     /// Writes the request to the data directory, replacing an earlier one. The file gets the same owner as the
@@ -116,7 +123,7 @@ async fn look(app: &AppState, data_dir: &Path) {
             return remove(data_dir).await;
         }
     };
-    match set(app, &request.verifier).await {
+    match set(app, &request).await {
         Ok(()) => {
             tracing::warn!("{ADMINISTRATOR} has a new password, by `quorate reset-password` on this machine");
             remove(data_dir).await;
@@ -126,13 +133,16 @@ async fn look(app: &AppState, data_dir: &Path) {
 }
 
 /// Sets the administrator's password and ends the existing sessions.
-async fn set(app: &AppState, verifier: &str) -> Result<(), WriteError> {
+async fn set(app: &AppState, request: &Request) -> Result<(), WriteError> {
     app.read_barrier().await?;
     let key = DocumentKey::new(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID);
     let entry = app.views().entry(&key);
     let mut body = entry.as_ref().and_then(|entry| entry.json().as_object().cloned()).unwrap_or_default();
     user_profile::USERNAME.set(&mut body, ADMINISTRATOR);
-    credentials::replace_password(&mut body, verifier.to_owned());
+    credentials::replace_password(&mut body, request.verifier.clone());
+    if request.removes_mfa {
+        body.retain(|field, _| !credentials::SECOND_FACTORS.contains(&field.as_str()));
+    }
     user_profile::STATUS.set(&mut body, Status::Active);
     stamped(&mut body);
     // If the cluster is not set up yet, this fails: the setup creates the administrator.

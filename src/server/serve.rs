@@ -230,6 +230,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
             console: config.site.console,
             compat: config.compat,
             kubernetes: config.kubernetes.clone(),
+            findings: config.findings(),
         },
         audit_process: host::random_id(),
         audit_counter: AtomicU64::new(1),

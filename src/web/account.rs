@@ -8,10 +8,14 @@
 //! | `sessions`    | ends all others                      | (none for users)                   |
 //! | `device`      | removes an app or a passkey          | `users/{user}/devices/2fa/…`       |
 //! | `codes`       | new recovery codes                   | (none)                             |
+//! | `unlink`      | removes a linked provider account    | (none)                             |
+//! | `verify`      | sends a link to the email address    | (none)                             |
 //! | `sharing`     | shares, withdraws, answers a request | as `users/{user}/uma/…`            |
 //! | `application` | revokes the tokens of an application | `users/{user}/oauth2/applications` |
 
+mod factors;
 mod sharing;
+pub mod verify_email;
 
 use super::{Fields, Visit, signed_in};
 use actix_web::{HttpMessage, HttpRequest, HttpResponse, http::StatusCode, web};
@@ -20,12 +24,15 @@ use quorate_app::{
     app::{AppState, consistent::Consistent},
     identity::{
         caller::{Caller, Role, SessionStorage},
+        mfa,
         sessions::{self, properties, settings::SessionSettings},
     },
-    state::{actors::sessions::SessionSelection, user_profile},
+    state::{actors::sessions::SessionSelection, authentication::MfaPolicy, credentials, user_profile},
 };
 use quorate_authn::{
+    email,
     journey::nodes::recovery,
+    password_policy,
     profile::{OATH_DEVICES, WEBAUTHN_DEVICES},
 };
 use quorate_base::text::locales::Locales;
@@ -92,6 +99,11 @@ pub async fn change(app: web::Data<AppState>, http: HttpRequest, payload: web::P
     }
 }
 
+fn to_login(visit: &Visit) -> HttpResponse {
+    let account = format!("{}/account", visit.app.site().context_path);
+    visit.leave(&visit.link("UI/Login", &[("goto", &account)]))
+}
+
 fn decision(caller: &Caller) -> Decision<'_> {
     Decision { form: "account", session: &caller.hash, about: "" }
 }
@@ -107,10 +119,12 @@ enum Change {
     Device,
     Codes,
     Application,
+    Unlink,
+    Verify,
 }
 
 impl Change {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 10] = [
         Self::Profile,
         Self::Sharing,
         Self::Password,
@@ -119,6 +133,8 @@ impl Change {
         Self::Device,
         Self::Codes,
         Self::Application,
+        Self::Unlink,
+        Self::Verify,
     ];
 
     const fn name(self) -> &'static str {
@@ -131,6 +147,8 @@ impl Change {
             Self::Device => "device",
             Self::Codes => "codes",
             Self::Application => "application",
+            Self::Unlink => "unlink",
+            Self::Verify => "verify",
         }
     }
 
@@ -146,6 +164,8 @@ impl Change {
             Self::Session | Self::Sessions => Some(Text::DoneSessions),
             Self::Device => Some(Text::DoneDevice),
             Self::Application => Some(Text::DoneApplication),
+            Self::Unlink => Some(Text::DoneUnlink),
+            Self::Verify => Some(Text::DoneLink),
             Self::Password | Self::Codes => None,
         }
     }
@@ -169,15 +189,15 @@ impl<'a> AccountVisit<'a> {
     async fn of(app: &'a web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
         let visit = Visit::of(app.clone(), http).await?;
         match signed_in(app, &visit.http).await {
+            Ok(Some((_, caller))) if !mfa::is_satisfied(app.views(), &caller.session.data) => {
+                Err(to_login(&visit.of_caller(&caller)))
+            }
             Ok(Some((state, caller))) if caller.role != Role::Agent => {
                 // A query for everything.
                 let params = Params::parse("_queryFilter=true").unwrap_or_default();
                 Ok(Self { state, visit: visit.of_caller(&caller), caller, params })
             }
-            Ok(_) => {
-                let account = format!("{}/account", visit.app.site().context_path);
-                Err(visit.leave(&visit.link("UI/Login", &[("goto", &account)])))
-            }
+            Ok(_) => Err(to_login(&visit)),
             Err(unavailable) => Err(visit.unavailable(unavailable)),
         }
     }
@@ -211,24 +231,6 @@ impl<'a> AccountVisit<'a> {
         Applications { user: self.user().to_owned() }
     }
 
-    fn devices(&self, member: &'static str) -> Devices {
-        Devices { user: self.user().to_owned(), member: Some(member) }
-    }
-
-    /// Returns the user's second factors.
-    async fn factors(&self) -> Result<Vec<Device>, Error> {
-        let mut all = Vec::new();
-        for (member, kind) in [(OATH_DEVICES, Text::AuthenticatorApp), (WEBAUTHN_DEVICES, Text::Passkey)] {
-            for item in self.all(&self.devices(member)).await? {
-                let name = item.content.get("deviceName").and_then(Value::as_str).unwrap_or_default();
-                // All apps have the same name.
-                let name = if member == OATH_DEVICES { "" } else { name };
-                all.push(Device { kind: self.visit.frame.say(kind), name: name.to_owned(), id: item.id });
-            }
-        }
-        Ok(all)
-    }
-
     async fn all(&self, resource: &impl Resource) -> Result<Vec<Item>, Error> {
         let call = self.call(Version(1, 1));
         let verb = Verb::Query(Query::parse(&self.params)?);
@@ -243,12 +245,13 @@ impl<'a> AccountVisit<'a> {
         let call = self.call(Version(4, 1));
         let texts = |name: &str| form.get(name).map(str::trim).filter(|text| !text.is_empty()).into_iter().collect();
         let object = |value: Value| value.as_object().cloned().unwrap_or_default();
+        self.visit.http.extensions_mut().insert(Confirmation(current.to_owned()));
         match change {
             Change::Profile => {
                 let (name, mail): (Vec<&str>, Vec<&str>) = (texts("name"), texts("mail"));
                 let content: Object =
                     object(json!({ (user_profile::COMMON_NAME.name): name, (user_profile::MAIL.name): mail }));
-                self.visit.http.extensions_mut().insert(Confirmation(current.to_owned()));
+
                 Users.update(&call, self.user(), &content, &Match::Any).await?;
             }
             Change::Sharing => self.change_sharing(form).await?,
@@ -261,20 +264,25 @@ impl<'a> AccountVisit<'a> {
             }
             Change::Session => self.end(id).await?,
             Change::Sessions => sessions::end_others(call.app, &self.caller).await?,
-            Change::Device => {
-                users::confirm(&call, current).await?;
-                match self.devices(OATH_DEVICES).delete(&call, id, &Match::Any).await {
-                    Err(error) if error.code() == 404 => {
-                        self.devices(WEBAUTHN_DEVICES).delete(&call, id, &Match::Any).await?;
-                    }
-                    app => drop(app?),
+            Change::Device => match self.devices(OATH_DEVICES).delete(&call, id, &Match::Any).await {
+                Err(error) if error.code() == 404 => {
+                    self.devices(WEBAUTHN_DEVICES).delete(&call, id, &Match::Any).await?;
                 }
-            }
+                app => drop(app?),
+            },
             Change::Codes => {
-                users::confirm(&call, current).await?;
+                users::confirm(&call).await?;
                 let key = &self.caller.session.data.subject;
                 let codes = recovery::renew(call.app, key, id).await?;
                 return codes.ok_or_else(Error::not_found);
+            }
+            Change::Unlink => self.unlink(&call, id).await?,
+            Change::Verify => {
+                if !email::send_link(self.state, call.request, &self.caller.session.data.subject).await? {
+                    return Err(Error::bad_request(
+                        "No link was sent. Try again in an hour, or contact an administrator.",
+                    ));
+                }
             }
             // An application may have saved consent and no tokens.
             Change::Application => match self.applications().delete(&call, id, &Match::Any).await {
@@ -313,6 +321,7 @@ impl<'a> AccountVisit<'a> {
             _ if error.message().starts_with("Old password") || error.message().starts_with("Must provide a valid") => {
                 frame.say(Text::WrongCurrentPassword)
             }
+            _ if error.message() == password_policy::TOO_COMMON => frame.say(Text::CommonPassword),
             _ => format!("{} {}", frame.say(Text::NotSaved), error.message()),
         }
     }
@@ -390,6 +399,11 @@ impl<'a> AccountVisit<'a> {
             has_unlisted_sessions: self.caller.kept == SessionStorage::ByClient
                 || SessionSettings::of(app, self.caller.realm()).client_based,
             devices: self.factors().await?,
+            unverified_mail: first(user_profile::UNVERIFIED_MAIL.name),
+            enrolments: self.enrolments(),
+            linked_accounts: self.linked_accounts(),
+            is_mfa_off: mfa::policy(app.views(), self.caller.realm()) == MfaPolicy::Off,
+            needs_password: !mfa::has_second_factor(&self.caller.session.data),
             applications,
             codes,
             sign_out: self.visit.link("UI/Logout", &[]),

@@ -287,7 +287,9 @@ impl<'a> Login<'a> {
                 let problem = former.and_then(|former| self.asks_again(former, &reply));
                 self.show(reply, problem, None).await
             }
-            Err(failure) => self.failed(&failure, name(form).or(former.and_then(Journey::username)), form).await,
+            Err(failure) => {
+                self.failed(&failure, name(form).or(former.and_then(Journey::visible_username)), form).await
+            }
         }
     }
 
@@ -298,7 +300,8 @@ impl<'a> Login<'a> {
         let next = auth_id::open(app, realm, auth_id, app.views().now()).ok()?.journey;
         let waits = prompt.callbacks.iter().any(|callback| callback.kind() == Kind::PollingWait);
         let is_code = prompt.callbacks.iter().any(|callback| callback.purpose().is_code());
-        let is_same = next.at == former.at && next.asked == former.asked && !next.at.is_empty();
+        let is_same = (&next.at, &next.asked, next.required_step) == (&former.at, &former.asked, former.required_step)
+            && (is_code || !next.at.is_empty());
         let asks = prompt.callbacks.iter().any(|callback| callback.initial().is_some());
         (is_same && asks && !waits).then(|| frame.say(if is_code { Text::WrongCode } else { Text::WrongAnswer }))
     }
@@ -320,10 +323,10 @@ impl<'a> Login<'a> {
         let Visit { app, http, realm, frame, .. } = &self.visit;
         let Ok(csrf) = self.proof() else { return self.unsigned() };
         let journey = auth_id::open(app, realm, auth_id, app.views().now()).ok().map(|opened| opened.journey);
-        let username = journey.as_ref().and_then(Journey::username);
+        let username = journey.as_ref().and_then(Journey::visible_username);
         let asked = questions(prompt);
         let mut fields = vec![("authId", auth_id), ("csrf", &csrf), ("asked", &asked)];
-        if username.is_none() {
+        if journey.as_ref().and_then(Journey::username).is_none() {
             fields.push(("first", "true"));
         }
         let action = self.address();

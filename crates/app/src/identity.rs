@@ -6,6 +6,7 @@ pub mod agents;
 pub mod base_url;
 pub mod caller;
 pub mod issuers;
+pub mod mfa;
 pub mod names;
 pub mod origin;
 pub mod party_keys;

@@ -115,6 +115,7 @@ pub fn site_settings() -> SiteSettings {
         cookie_name: "iPlanetDirectoryPro".into(),
         cookie_secure: CookieSecure::Auto,
         cookie_same_site: None,
+        findings: Vec::new(),
         valid_hosts: Vec::new(),
         trust_transaction_ids: false,
         base_url_from_request: false,

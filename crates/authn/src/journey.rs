@@ -21,11 +21,14 @@
 //! | persistent cookies                          | [`persistent`]           |
 //! | the engine for trees, and a journey's state | [`engine`], [`state`]    |
 //! | results that belong to one user             | [`attribution`]          |
+//! | changes of the account during a journey     | [`account_binding`]      |
+//! | steps that the realm adds to every journey  | [`required`]             |
 //! | chains                                      | [`chain`]                |
 //! | journeys that wait for a link in a mail     | [`suspended`]            |
 //! | journeys that run without a browser         | [`unattended`]           |
 //! | journeys whose browser is somewhere else    | [`parked`]               |
 
+pub mod account_binding;
 pub mod advice;
 pub mod attribution;
 pub mod auth_id;
@@ -48,6 +51,7 @@ pub mod parked;
 pub mod persistent;
 pub mod prompt;
 pub mod reply;
+pub mod required;
 pub mod state;
 pub mod suspended;
 pub mod unattended;
@@ -72,12 +76,13 @@ use quorate_app::{
     app::{AppState, consistent::Consistent},
     identity::{
         caller::{Accept, Caller},
-        realms,
+        mfa, realms,
         request_filter::RequestFilter,
     },
 };
 use quorate_crest::{Object, Params};
 use quorate_raft::RealmPath;
+use required::{rules, step::Enrolment};
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -176,7 +181,10 @@ async fn begin(context: &JourneyContext<'_>, request: &HttpRequest, body: &Objec
     let params = &context.request.params;
     let Index { wanted, told } = Index::of(context, params)?;
     let existing = existing(context, request)?;
-    let forced = params.get("ForceAuth") == Some("true");
+    let enrolment = params.get(Enrolment::PARAMETER).and_then(Enrolment::parse);
+    let is_too_weak =
+        existing.as_ref().is_some_and(|(caller, _)| !mfa::is_satisfied(context.app.views(), &caller.session.data));
+    let forced = params.get("ForceAuth") == Some("true") || enrolment.is_some() || is_too_weak;
     // It becomes a session property, which scripts read.
     let in_body =
         || body.get("goto")?.as_str().filter(|url| RequestFilter::new(*context.app, context.realm).allows(url));
@@ -212,6 +220,9 @@ async fn begin(context: &JourneyContext<'_>, request: &HttpRequest, body: &Objec
         identified: None,
         login_name: None,
         confirmed: None,
+        account: None,
+        required_step: None,
+        enrolment,
         confirmed_addresses: Vec::new(),
         attribution: Attribution::default(),
         elsewhere: ProviderState::default(),
@@ -305,18 +316,47 @@ async fn run(
     mut journey: Journey,
     given: Vec<CallbackResponse>,
 ) -> Result<Reply, Failure> {
-    let halt = match journey.service {
-        Service::Tree(_) => engine::run(context, &mut journey, given).await,
-        Service::Chain(_) | Service::Module(_) => chain::run(context, &mut journey, given).await,
-    };
+    if journey.is_outdated(context.app.views(), context.realm) {
+        return Err(finish::outdated(context, &journey));
+    }
+    let halt = proceed(context, &mut journey, given).await;
     conclude(context, journey, halt).await
 }
 
+/// Passes the answers to the required step or to the service, whichever has asked.
+async fn proceed(
+    context: &JourneyContext<'_>,
+    journey: &mut Journey,
+    mut given: Vec<CallbackResponse>,
+) -> Result<Halt, NodeError> {
+    if journey.required_step.is_some() {
+        match Box::pin(required::run(context, journey, std::mem::take(&mut given))).await? {
+            Some(prompt) => return Ok(Halt::Asks(prompt)),
+            None if journey.at.is_empty() => return Ok(Halt::Ends(true)),
+            None => {}
+        }
+    }
+    match journey.service {
+        Service::Tree(_) => engine::run(context, journey, given).await,
+        Service::Chain(_) | Service::Module(_) => chain::run(context, journey, given).await,
+    }
+}
+
+/// Turns the result of a request into its reply. Every journey succeeds here, and only once nothing more is required.
 async fn conclude(
     context: &JourneyContext<'_>,
-    journey: Journey,
-    halt: Result<Halt, NodeError>,
+    mut journey: Journey,
+    mut halt: Result<Halt, NodeError>,
 ) -> Result<Reply, Failure> {
+    journey.bind(context.app.views(), context.realm);
+    while matches!(halt, Ok(Halt::Ends(true)))
+        && let Some(step) = rules::after_success(context, &journey)
+    {
+        finish::identified(context, &journey)?;
+        journey.required_step = Some(step);
+        let prompt = Box::pin(required::run(context, &mut journey, Vec::new())).await;
+        halt = prompt.map(|prompt| prompt.map_or(Halt::Ends(true), Halt::Asks));
+    }
     match halt {
         Ok(Halt::Asks(prompt)) => ask(context, journey, prompt),
         Ok(Halt::Suspended(prompt)) => Ok(Reply::Suspended(prompt)),
@@ -335,9 +375,11 @@ async fn conclude(
 
 fn ask(context: &JourneyContext<'_>, journey: Journey, prompt: Prompt) -> Result<Reply, Failure> {
     match auth_id::seal(context.app, context.realm, &journey) {
-        Ok(auth_id) => {
-            Ok(Reply::Step { auth_id, prompt, chain: journey.service.is_chain() && journey.offered.is_empty() })
-        }
+        Ok(auth_id) => Ok(Reply::Step {
+            auth_id,
+            prompt,
+            chain: journey.service.is_chain() && journey.offered.is_empty() && journey.required_step.is_none(),
+        }),
         Err(error @ AuthIdError::TooLarge) => {
             tracing::warn!(realm = %context.realm, service = journey.service.name(), %error, "a journey failed");
             Err(finish::node_failure(context, &journey))

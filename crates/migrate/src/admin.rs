@@ -11,7 +11,7 @@ use quorate_app::{
     app::staging_copy::{ENDED as TRIAL_ENDED, PATH as TRIALS, Purpose},
     state::principal::ADMINISTRATOR,
 };
-use quorate_authn::settings::ADMIN_SERVICE;
+use quorate_authn::{journey::required::CHOOSE_FACTOR, settings::ADMIN_SERVICE};
 use quorate_base::secret::Secret;
 use remote::{Remote, TlsOptions};
 use serde_json::{Value, json};
@@ -246,6 +246,7 @@ impl Session {
             Some(login) if login.status != 400 => login,
             _ => authenticate("")?,
         };
+        let login = if login.json["authId"].is_string() { self.second_factor(login)? } else { login };
         match login.json.get("tokenId").and_then(Value::as_str).filter(|token| !token.is_empty()) {
             Some(token) => {
                 self.token = token.to_owned();
@@ -253,6 +254,41 @@ impl Session {
             }
             None => Err(Unreachable::LoginRejected { user, url: self.url(), message: login.message() }),
         }
+    }
+
+    /// Answers the realm's request for a second factor with a code of the user's authenticator app.
+    fn second_factor(&mut self, mut step: Reply) -> Result<Reply, Unreachable> {
+        let asks = |step: &Reply, prompt: &str| {
+            step.json.pointer("/callbacks/0/output/0/value").is_some_and(|it| it == prompt)
+        };
+        let (user, url) = (self.user.clone(), self.url());
+        let rejected = |message: &str| Unreachable::LoginRejected {
+            user: user.clone(),
+            url: url.clone(),
+            message: message.to_owned(),
+        };
+        let mut submit = |step: &Reply| {
+            self.request(
+                "POST",
+                "/json/realms/root/authenticate",
+                &[("Accept-API-Version", "protocol=1.0,resource=2.0")],
+                Some(&step.json),
+            )
+        };
+        // The authenticator app is the default choice.
+        if asks(&step, CHOOSE_FACTOR) {
+            step = submit(&step)?;
+        }
+        let is_code = asks(&step, "Enter verification code");
+        let input = step.json.pointer_mut("/callbacks/0/input/0/value").filter(|_| is_code);
+        let input = input.ok_or_else(|| {
+            rejected("the login needs more than a password and an authenticator app: complete it in a browser first")
+        })?;
+        let code = std::env::var("QUORATE_ADMIN_OTP").or_else(|_| prompt("one-time code"));
+        *input = code.map_err(|_| rejected("a one-time code is required: set QUORATE_ADMIN_OTP"))?.trim().into();
+        Some(submit(&step)?)
+            .filter(|reply| reply.json["authId"].is_null())
+            .ok_or_else(|| rejected("the one-time code is wrong, or was used before"))
     }
 
     /// Switches to a new trial: [`send`](Self::send) then works on a copy of the server's documents and changes nothing.

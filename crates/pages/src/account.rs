@@ -27,6 +27,16 @@ pub struct Account<'a> {
     pub has_unlisted_sessions: bool,
     /// Second factors.
     pub devices: Vec<Device>,
+    /// Label and URL of each way to add a second factor.
+    pub enrolments: Vec<(String, String)>,
+    /// Whether the realm has no MFA policy.
+    pub is_mfa_off: bool,
+    /// Whether changes of second factors and linked accounts need the current password.
+    pub needs_password: bool,
+    /// Accounts at other providers.
+    pub linked_accounts: Vec<String>,
+    /// Email address that is not verified yet; empty if there is none.
+    pub unverified_mail: String,
     /// Applications with access.
     pub applications: Vec<Application>,
     /// New recovery codes, shown once.

@@ -14,6 +14,7 @@
 //! | `global-config/secrets/stores/…`                                | keys and their purposes                             | [`stores`]         |
 //! | `global-config/trials[/…]`                                      | the same API on a copy of the state, to try changes | [`trials`]         |
 //! | `{realm}/realm-config/applied`                                  | the last `quorate apply`, and changes since         | [`applied`]        |
+//! | `global-config/security-review`                                 | unsafe settings, each with its fix                  | [`security_review`] |
 //! | `global-config/cluster`                                         | state of the nodes                                  | [`cluster`]        |
 //! | `{realm}/realm-audit/trail`                                     | search in the audit files of all nodes              | [`trail`]          |
 //! | `{realm}/apis/{name}/usage`, `{realm}/api-usage`                | issued scopes and denials of APIs, from all nodes   | [`api_usage`]      |
@@ -70,6 +71,7 @@ pub mod realms;
 pub mod registration;
 pub mod routes;
 pub mod scripts;
+pub mod security_review;
 pub mod serverinfo;
 pub mod services;
 pub mod sessions;
@@ -127,6 +129,7 @@ pub fn routes() -> Routes {
         .resource(Scope::Realm, "groups", groups::Groups)
         .resource(Scope::Realm, "apis", apis::Apis)
         .resource(Scope::Global, "global-config/cluster", cluster::ClusterState)
+        .resource(Scope::Global, "global-config/security-review", security_review::SecurityReview)
         .resource(Scope::Realm, quorate_app::state::applied::PATH, applied::Applied)
         .resource(Scope::Realm, "realm-audit/trail", trail::AuditTrail)
         .below(Scope::Realm, "applications/{set}/questions", |ids| authorization::SavedQuestions(ids.concat()))

@@ -41,7 +41,7 @@ use futures_util::TryFutureExt;
 use profile::{Changes, PASSWORD, Profiles, is_administrator, own, shown, text};
 use quorate_app::{
     app::{WriteError, delete, put},
-    identity::{caller::Role, names, names::Named, origin},
+    identity::{caller::Role, mfa, names, names::Named, origin},
     state::{
         attributes::{self, stamped},
         credentials,
@@ -198,9 +198,7 @@ impl Users {
                  '{new}'"
             ))
         };
-        let header = call.request.headers().get(CURRENT_PASSWORD).and_then(|header| header.to_str().ok());
-        let typed = call.request.extensions().get::<Confirmation>().map(|Confirmation(given)| given.clone());
-        let given = typed.or(header.map(str::to_owned)).filter(|given| is_secret(given)).ok_or_else(wrong)?;
+        let given = current_password(call).ok_or_else(wrong)?;
         if is_password(call, stored, &given).await? { Ok(()) } else { Err(wrong()) }
     }
 }
@@ -212,15 +210,32 @@ async fn is_password(call: &Call<'_>, stored: &Stored, given: &str) -> Result<bo
     Ok(attempts::guarded(call.state()?, &attempt, call.app.passwords().verify(verifier, given).err_into()).await?)
 }
 
-/// Checks the caller's own password before a change that the session alone must not be enough for.
+/// Returns the current password that a request carries.
+fn current_password(call: &Call<'_>) -> Option<String> {
+    let header = call.request.headers().get(CURRENT_PASSWORD).and_then(|header| header.to_str().ok());
+    let typed = call.request.extensions().get::<Confirmation>().map(|Confirmation(given)| given.clone());
+    typed.or(header.map(str::to_owned)).filter(|given| is_secret(given))
+}
+
+/// Checks that callers may change their own second factors or linked accounts. This needs the current password or a
+/// session with a second factor, and the latter if the realm's MFA policy applies to them.
 ///
 /// # Errors
-/// 400 for a wrong password, 401 without a session, 429 after too many attempts.
-pub async fn confirm(call: &Call<'_>, given: &str) -> Result<(), Error> {
-    let stored = find(call, &call.signed_in()?.session.data.subject.id).ok_or_else(not_found)?;
-    match is_password(call, &stored, given).await? {
-        true => Ok(()),
-        false => Err(Error::bad_request("Old password is incorrect.")),
+/// 400 for a wrong password, 401 without a session, 403 without either proof, 429 after too many attempts.
+pub async fn confirm(call: &Call<'_>) -> Result<(), Error> {
+    let session = &call.signed_in()?.session.data;
+    if !mfa::is_satisfied(call.app.views(), session) {
+        return Err(Error::new(403, "Sign in with a second factor first."));
+    }
+    match current_password(call) {
+        Some(given) => {
+            match is_password(call, &find(call, &session.subject.id).ok_or_else(not_found)?, &given).await? {
+                true => Ok(()),
+                false => Err(Error::bad_request("Old password is incorrect.")),
+            }
+        }
+        None if mfa::has_second_factor(session) => Ok(()),
+        None => Err(Error::new(403, "Send the header currentpassword, or sign in with a second factor.")),
     }
 }
 

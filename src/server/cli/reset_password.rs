@@ -22,7 +22,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Sends the request to the node and waits until it is done.
 pub fn run(args: &ResetPassword) -> Exit {
-    let ResetPassword { config: file, data_dir, password_file } = args;
+    let ResetPassword { config: file, data_dir, password_file, remove_mfa } = args;
     let flags = data_dir.iter().map(|dir| ("data_dir", dir.clone())).collect();
     let config = match Config::load(&Sources { file: file.clone(), flags, ..Sources::of_process() }) {
         Ok(config) => config,
@@ -36,7 +36,7 @@ pub fn run(args: &ResetPassword) -> Exit {
             return Exit::Misused;
         }
     };
-    match ask(&config.data_dir, &password) {
+    match ask(&config.data_dir, &password, *remove_mfa) {
         Ok(()) if is_generated => println!("{ADMINISTRATOR}'s password is {} (shown once)", password.expose()),
         Ok(()) => println!("{ADMINISTRATOR} has the new password"),
         Err(error) => {
@@ -58,14 +58,15 @@ fn given(file: &Path) -> io::Result<Secret> {
     }
 }
 
-fn ask(data_dir: &Path, password: &Secret) -> io::Result<()> {
+fn ask(data_dir: &Path, password: &Secret, removes_mfa: bool) -> io::Result<()> {
     let about = |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", data_dir.display()));
     if !data_dir.join("LOCK").exists() {
         let text =
             "not a node's data directory: pass the directory with --data-dir, or the node's settings with --config";
         return Err(about(io::Error::other(text)));
     }
-    let request = Request::new(password.expose()).ok_or_else(|| io::Error::other("cannot hash the password"))?;
+    let mut request = Request::new(password.expose()).ok_or_else(|| io::Error::other("cannot hash the password"))?;
+    request.removes_mfa = removes_mfa;
     request.leave(data_dir).map_err(about)?;
     let (file, start) = (recovery::path(data_dir), Instant::now());
     while start.elapsed() < PATIENCE {

@@ -326,6 +326,13 @@ pub const SETTINGS: &[Setting] = &[
         "let `auth_chain` of the password grant name any journey or chain, also one that is weaker than the default",
     ),
     setting(
+        "compat.cross_realm_rights",
+        Switch,
+        Some("false"),
+        None,
+        "as in AM, let any realm's agents evaluate policies, and its clients with the scope am-introspect-all-tokens-any-realm introspect tokens, in sibling and parent realms",
+    ),
+    setting(
         "compat.backchannel_to_loopback",
         Switch,
         Some("false"),

@@ -3,9 +3,13 @@
 //! The names of the fields are those of the JSON (`IDToken1`), so a form says the same as an SDK.
 
 use quorate_app::state::user_profile;
-use quorate_authn::journey::{
-    callback::{Callback, Kind, Purpose},
-    nodes::providers::LOCAL,
+use quorate_authn::{
+    journey::{
+        callback::{Callback, Kind, Purpose},
+        nodes::providers::LOCAL,
+        required,
+    },
+    password_policy,
 };
 use quorate_pages::{Frame, i18n::Text, link::Href, qr};
 use serde_json::Value;
@@ -318,7 +322,7 @@ impl Asking<'_> {
     }
 
     fn message(&self) -> Control {
-        let text = self.text("message");
+        let text = spoken(self.frame, &self.text("message"));
         if self.callback.purpose() == Purpose::NewRecoveryCodes {
             let codes = text.lines().skip(1).map(str::to_owned).collect();
             return Control::Codes { text: self.frame.say(Text::KeepCodes), codes };
@@ -413,6 +417,14 @@ fn spoken(frame: &Frame, text: &str) -> String {
         "Enter Recovery Code" => Text::RecoveryCode,
         "Use Recovery Code" => Text::UseRecoveryCode,
         "Choose how to sign in" => Text::ChooseService,
+        required::CHOOSE_FACTOR => Text::ChooseFactor,
+        required::CHOOSE_ENROLMENT => Text::ChooseEnrolment,
+        required::AUTHENTICATOR_APP => Text::AuthenticatorApp,
+        required::PASSKEY => Text::Passkey,
+        required::password::TEMPORARY => Text::TemporaryPassword,
+        required::password::MISMATCH => Text::PasswordMismatch,
+        password_policy::TOO_COMMON => Text::CommonPassword,
+        "Add the account to your authenticator app, then go on" => Text::ScanCode,
         "Email Address" => Text::Mail,
         "First Name" => Text::FirstName,
         "Last Name" => Text::LastName,
@@ -436,6 +448,7 @@ fn requirement(frame: &Frame, failed: &str) -> String {
         Some("REQUIRED") => frame.say(Text::Required),
         Some("MIN_LENGTH") => frame.speech.tell(Text::TooShort, &[("length", number("minLength").into())]),
         Some("MAX_LENGTH") => frame.speech.tell(Text::TooLong, &[("length", number("maxLength").into())]),
+        Some("DICTIONARY") => frame.say(Text::CommonPassword),
         Some("UNIQUE") => frame.say(Text::Taken),
         _ => frame.say(Text::NotAccepted),
     }

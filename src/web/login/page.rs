@@ -63,7 +63,23 @@ struct Page<'p> {
     focus: String,
 }
 
-impl Step<'_> {
+impl<'s> Step<'s> {
+    /// Creates a step that has only a text and a button.
+    pub const fn confirmation(action: &'s str, prompt: &'s Prompt) -> Self {
+        Self {
+            action,
+            fields: Vec::new(),
+            prompt,
+            client: None,
+            username: None,
+            name: None,
+            problem: None,
+            again: None,
+            restart: action,
+            cancel: None,
+        }
+    }
+
     /// Returns the page.
     pub fn page(&self, frame: &Frame) -> HttpResponse {
         let controls = control::of(frame, &self.prompt.callbacks, self.name);

@@ -23,7 +23,7 @@ impl Login<'_> {
     /// Asks whether to go on.
     pub(super) fn ask_to_go_on(&self, id: &str, problem: Option<Text>) -> HttpResponse {
         let frame = &self.visit.frame;
-        if !suspended::is_pending(self.state, id) {
+        if !suspended::is_pending(self.state, &self.visit.realm, id) {
             let anew = self.visit.link("UI/Login", &[]);
             let again = Some((frame.say(Text::SignIn), &*anew));
             return frame.note(StatusCode::OK, Text::LinkOverTitle, Text::LinkOver, again);
@@ -35,18 +35,8 @@ impl Login<'_> {
             ..Prompt::default()
         };
         let action = self.visit.http.uri().path_and_query().map(|address| address.as_str()).unwrap_or_default();
-        let step = Step {
-            action,
-            fields: vec![("csrf", &csrf)],
-            prompt: &prompt,
-            client: None,
-            username: None,
-            name: None,
-            problem: problem.map(|problem| frame.say(problem)),
-            again: None,
-            restart: action,
-            cancel: None,
-        };
+        let problem = problem.map(|problem| frame.say(problem));
+        let step = Step { fields: vec![("csrf", &csrf)], problem, ..Step::confirmation(action, &prompt) };
         self.with_proof(step.page(frame))
     }
 

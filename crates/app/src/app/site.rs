@@ -1,6 +1,7 @@
 //! External appearance of a deployment: paths, cookies and hosts.
 
 use actix_web::cookie::SameSite;
+use quorate_raft::RealmPath;
 use std::path::PathBuf;
 use url::Url;
 
@@ -27,6 +28,21 @@ pub struct SiteSettings {
     pub compat: Compat,
     /// The Kubernetes cluster in which the node runs, if workload issuers may fetch its keys with the pod's credentials.
     pub kubernetes: Option<OwnKubernetes>,
+    /// Unsafe settings of this node.
+    pub findings: Vec<Finding>,
+}
+
+/// An unsafe setting.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+pub struct Finding {
+    /// Name of the setting.
+    pub setting: &'static str,
+    /// Realm that has it; `None` for a setting of the node.
+    pub realm: Option<String>,
+    /// What can go wrong.
+    pub risk: String,
+    /// What to change.
+    pub fix: &'static str,
 }
 
 /// The Kubernetes cluster in which a node runs.
@@ -39,6 +55,11 @@ pub struct OwnKubernetes {
 }
 
 impl SiteSettings {
+    /// Whether a right that was granted in the realm `granted` counts in `realm` (G15).
+    pub fn right_extends(&self, granted: &RealmPath, realm: &RealmPath) -> bool {
+        realm.is_within(granted) || self.compat.cross_realm_rights
+    }
+
     /// Whether this server may call an address that others have chosen: by https, unless it is set up for trials.
     pub fn may_call(&self, url: &str) -> bool {
         url.starts_with("https://") || self.compat.backchannel_to_loopback
@@ -69,4 +90,7 @@ pub struct Compat {
     pub auth_chain_any: bool,
     /// Sends logout tokens also to addresses of this machine and of the local link, and fetches keys from there.
     pub backchannel_to_loopback: bool,
+    /// Lets agents evaluate policies, and clients with the scope for any realm introspect tokens, outside of their own
+    /// realm and those below it.
+    pub cross_realm_rights: bool,
 }

@@ -23,6 +23,7 @@ use self::{
     properties::{AUTH_TYPE, joined_auth_types},
     settings::{OwnLimits, SessionSettings},
 };
+use super::mfa;
 use crate::{
     app::AppState,
     identity::caller::{self, Caller, SessionStorage},
@@ -93,6 +94,9 @@ pub enum NotStarted {
     /// The session to upgrade has ended.
     #[error("the session to be upgraded has ended")]
     Ended,
+    /// The realm's MFA policy requires a second factor, and none was verified.
+    #[error("a second factor is required")]
+    SecondFactor,
     /// The session properties set by journeys are too large.
     #[error("the session's properties are too large")]
     TooLarge,
@@ -114,6 +118,9 @@ pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
         quota.limit = limit;
     }
     let mut data = describe(app, &new, &settings);
+    if !mfa::is_satisfied(app.views(), &data) {
+        return Err(NotStarted::SecondFactor);
+    }
     let kept = |kept: SessionStorage| new.upgraded.as_ref().filter(|former| former.kept == kept);
     // Clients wait for the end of a stored copy. So its successor is stored, too, and takes them over.
     let copy = kept(SessionStorage::ByClient).and_then(|former| app.views().session(&former.hash));

@@ -292,19 +292,20 @@ impl RequestedService {
                 service(context, &context.settings.core.admin_auth_module, confirming)
             }
             Self::Service(name) => service(context, name, confirming),
-            Self::Module(_) if !context.settings.security.module_based_auth_enabled => {
+            Self::Module(_) | Self::Level(_) if !context.settings.security.module_based_auth_enabled => {
                 Err(Failure::plain(Code::ModulesNotAllowed))
             }
             Self::Module(name) => match model::module(context.app, context.realm, name) {
-                Some(module) if module.kind == "datastore" => Ok(vec![Service::Module(name.clone())]),
+                Some(module) if module.can_run() => Ok(vec![Service::Module(name.clone())]),
                 Some(_) => Err(Failure::plain(Code::NoConfiguration)),
                 None => Err(Failure::plain(Code::NoModule)),
             },
             Self::Level(level) => {
                 let stored = context.app.rows(context.realm, Kind::AuthenticationModule);
-                let names = stored.iter().filter_map(|row| row.id.strip_prefix("datastore/").map(str::to_owned));
+                let names = stored.iter().filter_map(|row| row.id.split_once('/').map(|(_, name)| name.to_owned()));
                 let gives = |name: &String| {
-                    model::module(context.app, context.realm, name).is_some_and(|module| module.level >= *level)
+                    model::module(context.app, context.realm, name)
+                        .is_some_and(|module| module.can_run() && module.level >= *level)
                 };
                 Ok(names.filter(gives).take(MAX_ADVICES).map(Service::Module).collect())
             }

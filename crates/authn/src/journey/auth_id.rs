@@ -98,9 +98,12 @@ pub(super) fn seal_as(
     journey: &Journey,
     otk: String,
 ) -> Result<String, AuthIdError> {
-    let state = serde_json::to_vec(journey).map_err(|_| KeyError::Crypto)?;
+    let mut state = serde_json::to_vec(journey).map_err(|_| KeyError::Crypto)?;
     if state.len() > MAX_STATE_BYTES {
         return Err(AuthIdError::TooLarge);
+    }
+    if journey.subject.is_none() && app.views().login_names.are_used(realm) {
+        state.resize(state.len() + padding(journey), b' ');
     }
     let encrypted = direct::encrypt(&*state_key(app, realm, &otk)?, &state)?;
     let (auth_index_type, auth_index_value) = journey.index.clone().unzip();
@@ -114,6 +117,17 @@ pub(super) fn seal_as(
         iat: journey.started,
     };
     Ok(jws::sign_hs256(&*mac_key(app, realm)?, &claims)?)
+}
+
+/// Returns the number of spaces that give the state the same length whether or not a typed login name has an account.
+fn padding(journey: &Journey) -> usize {
+    /// Longest user name that is hidden completely, bytes.
+    const NAME_BYTES: usize = 100;
+    let Some(typed) = journey.typed_username() else { return 0 };
+    let field = r#""login_name":["",""],"#.len();
+    let login_name = journey.login_name.as_ref().map_or(0, |(typed, owner)| field + typed.len() + owner.len());
+    let names: usize = [journey.username(), journey.attribution.user_id()].into_iter().flatten().map(str::len).sum();
+    (field + 3 * NAME_BYTES + typed.len().min(2 * NAME_BYTES)).saturating_sub(login_name + names)
 }
 
 /// Verifies and decrypts `auth_id` at time `now`.

@@ -8,8 +8,9 @@ use crate::{
 use actix_web::{HttpRequest, http::header::HeaderMap};
 use quorate_app::{
     app::consistent::Consistent,
-    identity::{base_url::BaseUrl, origin, request_filter::RequestFilter, sessions::cookies},
+    identity::{base_url::BaseUrl, origin, realms, request_filter::RequestFilter, sessions::cookies},
     scripts::Runner,
+    state::layers::Layers,
 };
 use quorate_base::text::locales::Locales;
 use quorate_crest::Params;
@@ -111,6 +112,19 @@ impl JourneyContext<'_> {
             http: &self.request.http,
             policies: Some(quorate_app::decisions::for_scripts::access(*self.app)),
         }
+    }
+
+    /// Returns the name under which authenticators list the account: `configured`, unless that is empty or AM's default.
+    /// Then it is the name on the realm's pages, the realm's own name, or the host.
+    pub fn issuer_name(&self, configured: &str) -> String {
+        let (pages, base) = (Layers::of(self.app.views(), self.realm, "pages"), self.base_url());
+        let names = [
+            Some(configured).filter(|name| *name != "ForgeRock"),
+            pages.value("", "name").and_then(Value::as_str),
+            self.realm.as_str().rsplit('/').next(),
+            base.origin().split_once("://").map(|(_, authority)| realms::bare_host(authority)),
+        ];
+        names.into_iter().flatten().find(|name| !name.is_empty()).unwrap_or_default().to_owned()
     }
 
     /// Whether cookies for the caller have the attribute `Secure`.

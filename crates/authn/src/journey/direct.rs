@@ -3,7 +3,7 @@
 //! The journey runs as usual, so its rules and limits apply. The credentials answer it like those of a request with
 //! headers ([`headers`](super::headers)). No session is started.
 
-use super::{context::JourneyRequest, failure::Failure, finish::Identified, handle, reply::Reply};
+use super::{auth_id, context::JourneyRequest, failure::Failure, finish::Identified, handle, reply::Reply};
 use crate::zero_page;
 use actix_web::{
     HttpRequest,
@@ -38,6 +38,11 @@ pub async fn identify(
     }
     match handle(state, realm, request, incoming, &Default::default()).await? {
         Reply::Success(success) => Ok(Some(success.identity)),
+        Reply::Step { auth_id, .. }
+            if auth_id::open(app, realm, &auth_id, app.views().now())?.journey.required_step.is_some() =>
+        {
+            Err(Failure::new(401, "The user needs a second factor or a new password: use the authorization code grant"))
+        }
         Reply::Step { .. } | Reply::Suspended(_) | Reply::Kept(_) | Reply::Unconfirmed(_) => Ok(None),
     }
 }

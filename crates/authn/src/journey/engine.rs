@@ -17,6 +17,7 @@ use super::{
     node_error::NodeError,
     nodes::{self, NodeConfig},
     prompt::Prompt,
+    required::{self, rules, step::RequiredStep},
     state::{Frame, Inputs, Journey},
     suspended,
 };
@@ -103,6 +104,18 @@ pub async fn run(
             FAILURE => Some(false),
             _ => None,
         };
+        let changes_credentials =
+            || config(context, &frame).is_ok_and(|node| node.changes_credentials(context.app, context.realm));
+        if end.is_none()
+            && answers.is_empty()
+            && changes_credentials()
+            && rules::must_verify_before_change(context, journey)
+        {
+            journey.required_step = Some(RequiredStep::ChooseFactor);
+            if let Some(prompt) = Box::pin(required::run(context, journey, Vec::new())).await? {
+                return Ok(Halt::Asks(prompt));
+            }
+        }
         let step = match end {
             Some(well) => {
                 journey.at.pop();

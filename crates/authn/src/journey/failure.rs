@@ -141,6 +141,7 @@ impl From<NotStarted> for Failure {
             // AM's table has 400 for this code, but that applies to chains; here the upgrade is denied with 401.
             NotStarted::OtherSubject => Self { status: 401, ..Self::coded(Code::OtherUser) },
             NotStarted::Ended => Self::timed_out(false),
+            NotStarted::SecondFactor => Self::login(),
             NotStarted::TooLarge => Self::coded(Code::NoSession),
             NotStarted::Unavailable(unavailable) => unavailable.into(),
         }

@@ -12,10 +12,12 @@
 //! | logins are counted if a node asks for it                       | `count_login`         |
 
 use super::{
+    account_binding::AccountBinding,
     chain,
     context::JourneyContext,
     failure::{Code, Failure},
     persistent,
+    required::rules,
     state::{CustomCookie, Journey},
 };
 use crate::{
@@ -29,7 +31,12 @@ use quorate_app::{
         caller::{self, Caller},
         sessions::{self, New, NotStarted, Started, settings},
     },
-    state::{email, principal::universal_id, user_profile, views::Entry},
+    state::{
+        email,
+        principal::{is_administrator, universal_id},
+        user_profile,
+        views::Entry,
+    },
 };
 use quorate_raft::{DocumentKey, DurationMs, Kind};
 use serde_json::{Map, Value};
@@ -129,6 +136,9 @@ pub fn identified(context: &JourneyContext<'_>, journey: &Journey) -> Result<(Do
             "another provider has told a name or a mail address, which does not prove who somebody is here: ask for a \
              password, a code or a link in a mail as well",
         ),
+        Some(key) if is_administrator(&key) && !rules::may_be_administrator(context, journey) => {
+            Err(rules::NOT_ADMINISTRATOR)
+        }
         found => found.ok_or("nobody was identified"),
     };
     let key = found.map_err(|cause| {
@@ -145,6 +155,10 @@ pub fn identified(context: &JourneyContext<'_>, journey: &Journey) -> Result<(Do
             failure.message = message.to_owned();
         }
         return Err(reject(context, journey, failure));
+    }
+    let now = AccountBinding::new(context.app.views(), &key, Some(&entry));
+    if !journey.account.as_ref().is_some_and(|bound| bound.matches(&now)) {
+        return Err(outdated(context, journey));
     }
     Ok((key, entry))
 }
@@ -274,6 +288,13 @@ pub fn reject(context: &JourneyContext<'_>, journey: &Journey, mut failure: Fail
     record(context.app, context.realm, AuthenticationEvent::Failed { service, principal, message: &failure.message });
     let url = failure_url(context, journey);
     failure.with_redirect(url)
+}
+
+/// Returns the error for a journey whose account has changed. To the caller, the journey has expired.
+pub fn outdated(context: &JourneyContext<'_>, journey: &Journey) -> Failure {
+    let (service, cause) = (journey.service.name(), "the account has changed since the journey began");
+    record(context.app, context.realm, AuthenticationEvent::Fault { service, node: "", cause });
+    reject(context, journey, Failure::timed_out(false))
 }
 
 /// Returns the error after a node has failed. It looks like any other failure, but is not counted as a failed login.

@@ -121,6 +121,13 @@ pub struct Module {
     pub level: i32,
 }
 
+impl Module {
+    /// Whether chains can run the module. Amster's keys are verified by a node.
+    pub fn can_run(&self) -> bool {
+        self.kind != "amster"
+    }
+}
+
 fn typed<T: serde::de::DeserializeOwned + Send + Sync + 'static>(entry: &Entry) -> Option<Arc<T>> {
     let compiled = entry.typed(|json| T::deserialize(json).map(Arc::new).map_err(|error| error.to_string()));
     compiled.as_ref().as_ref().ok().cloned()

@@ -8,6 +8,7 @@ use super::{
     context::JourneyContext,
     node_error::NodeError,
     prompt::Prompt,
+    required::rules,
     state::{Inputs, Journey},
     suspended::Suspension,
 };
@@ -15,7 +16,10 @@ use crate::{
     Identities,
     attempts::{self, Attempt, AttemptError},
 };
-use quorate_app::state::{principal::universal_id, views::Entry};
+use quorate_app::state::{
+    principal::{is_administrator, universal_id},
+    views::Entry,
+};
 use quorate_raft::{DocumentKey, Kind};
 use serde::de::DeserializeOwned;
 use std::{borrow::Cow, sync::Arc};
@@ -122,20 +126,48 @@ impl NodeContext<'_, '_> {
     pub fn confirm(&mut self, is_right: bool) -> bool {
         if is_right && let Some(user) = self.subject().ok().filter(|key| key.kind == Kind::User) {
             self.journey.confirmed = Some(user.id.to_string());
+            self.note_key();
         }
         is_right
     }
 
-    /// Fails if only another provider has told who the user is. Whoever signs in there with somebody's mail address
-    /// would get that person's account. Nodes that change a user or add a device call this first.
+    /// Notes that the caller has proved possession of a device or key of the journey's user.
+    pub fn note_key(&mut self) {
+        if let Some((bound, _)) = self.journey.bind(self.context.app.views(), self.context.realm) {
+            bound.has_key = true;
+        }
+    }
+
+    /// Notes that this node has started a new generation of the account, which does not end this journey.
+    pub fn note_new_generation(&mut self) {
+        if let Some((bound, now)) = self.journey.bind(self.context.app.views(), self.context.realm) {
+            bound.accept_generation(now);
+        }
+    }
+
+    /// Checks that the caller may change the user. Nodes that write a profile or add a device call this first.
     ///
     /// # Errors
-    /// If nothing has proved that the caller is the user.
-    pub fn check_verified(&self) -> Result<(), NodeError> {
-        match self.journey.relies_on_unverified_claim() {
-            true => Err(NodeError::of("only a provider has told who the user is: ask for a password or a code before")),
-            false => Ok(()),
-        }
+    /// If the account has changed, or if the caller has not proved enough.
+    pub fn check_verified(&mut self) -> Result<(), NodeError> {
+        let (context, journey) = (self.context, &mut *self.journey);
+        let views = context.app.views();
+        let user = journey.identity(views, context.realm);
+        // Whoever signs in at a provider with somebody's email address would get that user's account.
+        let cause = if journey.relies_on_unverified_claim() {
+            "only a provider has told who the user is: ask for a password or a code before"
+        } else if journey.bind(views, context.realm).is_some_and(|(bound, now)| !bound.matches(&now)) {
+            "the account has changed since the journey began"
+        } else if user.as_ref().is_some_and(|user| journey.attribution.depends_on_other_user(&user.id)) {
+            "the journey has verified another user than the one whom this node would change"
+        } else if rules::must_verify_before_change(context, journey) {
+            "the user has a second factor: verify it before this node"
+        } else if user.is_some_and(|user| is_administrator(&user)) && !rules::may_be_administrator(context, journey) {
+            rules::NOT_ADMINISTRATOR
+        } else {
+            return Ok(());
+        };
+        Err(NodeError::of(cause))
     }
 
     /// Makes an identity the one that has authenticated, without a password. If it does not exist, the journey fails in

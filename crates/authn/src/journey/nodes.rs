@@ -69,7 +69,7 @@ pub mod things;
 pub mod webauthn;
 
 use super::{
-    attribution,
+    attribution, model,
     model::without_nulls,
     node::{Node, NodeContext, Step},
     node_error::NodeError,
@@ -80,7 +80,7 @@ use quorate_app::app::AppState;
 use quorate_raft::{Kind, RealmPath};
 use serde::Deserialize;
 use serde_json::Value;
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 /// Runs a node in memory of its own. Otherwise, each step of a journey would need the stack for all types of nodes.
 fn apart<'f>(node: &'f impl Node, visit: &'f mut NodeContext<'_, '_>) -> LocalBoxFuture<'f, Result<Step, NodeError>> {
@@ -104,13 +104,37 @@ pub fn is_supported(node_type: &str) -> bool {
 }
 
 impl NodeConfig {
+    /// Whether the node, or one on its page, writes the user's password, email address or second factors.
+    pub fn changes_credentials(&self, app: &AppState, realm: &RealmPath) -> bool {
+        let writes = |node: &Self| {
+            matches!(
+                node,
+                Self::PatchObject(_)
+                    | Self::OathRegistration(_)
+                    | Self::WebAuthnRegistration(_)
+                    | Self::WebAuthnDeviceStorage(_)
+                    | Self::DeviceBinding(_)
+                    | Self::DeviceBindingStorage(_)
+            )
+        };
+        match self {
+            Self::Page(page) => page.children(app, realm).any(|child| writes(&child)),
+            node => writes(node),
+        }
+    }
+
     /// Runs the node, in a tree, on a page or with the configuration of a script.
     ///
     /// # Errors
     /// See [`NodeError`].
     pub async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let before = Box::new(attribution::before_visit(visit, self)?);
+        let (views, realm) = (visit.context.app.views(), visit.context.realm);
+        let was_current = visit.journey.bind(views, realm).is_none_or(|(bound, now)| bound.matches(&now));
         let step = self.dispatch(visit).await;
+        if let Some((bound, now)) = visit.journey.bind(views, realm).filter(|_| was_current) {
+            bound.accept_details(now);
+        }
         attribution::after_visit(visit, self, &before, step.as_ref().ok())?;
         step
     }
@@ -282,6 +306,25 @@ nodes! {
 pub fn find(app: &AppState, realm: &RealmPath, node_type: &str, id: &str) -> Option<Arc<NodeConfig>> {
     let entry = app.document(realm, Kind::Node, &format!("{node_type}/{id}"))?;
     Some(entry.typed(|json| NodeConfig::parse(node_type, json)))
+}
+
+/// Returns the types of the nodes in a tree, on its pages and in its inner trees; none for a chain.
+pub fn types_in(app: &AppState, realm: &RealmPath, service: &str) -> BTreeSet<String> {
+    let (mut types, mut seen, mut left) = (BTreeSet::new(), BTreeSet::new(), vec![service.to_owned()]);
+    while let Some(name) = left.pop() {
+        let Some(tree) = model::tree(app, realm, &name).filter(|_| seen.insert(name.clone())) else { continue };
+        for (id, place) in &tree.nodes {
+            match find(app, realm, &place.node_type, id).as_deref() {
+                Some(NodeConfig::InnerTree(inner)) => left.push(inner.tree.clone()),
+                Some(NodeConfig::Page(page)) => {
+                    types.extend(page.children(app, realm).filter_map(|child| child.node_type()).map(str::to_owned))
+                }
+                _ => {}
+            }
+            types.insert(place.node_type.clone());
+        }
+    }
+    types
 }
 
 #[cfg(test)]

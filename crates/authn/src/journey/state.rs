@@ -3,7 +3,12 @@
 //! The client stores shared and secure state for the server, encrypted ([`super::auth_id`]). Transient state exists
 //! during one request only. When the journey pauses, transient values that later nodes need become secure state.
 
-use super::{attribution::state::Attribution, callback::SentCallback};
+use super::{
+    account_binding::AccountBinding,
+    attribution::state::Attribution,
+    callback::SentCallback,
+    required::step::{Enrolment, RequiredStep},
+};
 use crate::providers::Request;
 use quorate_app::{
     identity::sessions::properties::{AUTH_TYPE, joined_auth_types},
@@ -306,6 +311,15 @@ pub struct Journey {
     /// Email addresses at which the caller has received a link or a code.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub confirmed_addresses: Vec<String>,
+    /// State of the user's account on which the results so far depend.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub account: Option<AccountBinding>,
+    /// Step of the realm that interrupts or follows the service.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub required_step: Option<RequiredStep>,
+    /// Second factor that the user wants to add after the login.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub enrolment: Option<Enrolment>,
     /// User to whom the results so far belong.
     #[serde(default)]
     pub attribution: Attribution,
@@ -369,6 +383,30 @@ impl Journey {
             (None, Some(id)) => Some(DocumentKey::new(realm, Kind::User, id)),
             (None, None) => Some(user_key(views, realm, self.username()?)),
         }
+    }
+
+    /// Binds the journey to the account of its identity, unless it is bound to that one already. Returns the binding and
+    /// the account's current state.
+    pub fn bind(&mut self, views: &Views, realm: &RealmPath) -> Option<(&mut AccountBinding, AccountBinding)> {
+        let now = AccountBinding::current(views, &self.identity(views, realm)?);
+        self.account.take_if(|bound| !bound.is_same_user(&now));
+        Some((self.account.get_or_insert_with(|| now.clone()), now))
+    }
+
+    /// Whether the account existed and has changed since the journey named it.
+    pub fn is_outdated(&mut self, views: &Views, realm: &RealmPath) -> bool {
+        self.bind(views, realm).is_some_and(|(bound, now)| bound.exists() && !bound.matches(&now))
+    }
+
+    /// Whether the journey has verified a credential that only `amAdmin` could have set for `amAdmin`.
+    pub fn has_own_credential(&self) -> bool {
+        self.account.as_ref().is_some_and(|account| account.has_password || account.has_key)
+    }
+
+    /// Returns the name that a page may show: what the caller typed, or that of a user whom the caller has proved to be.
+    pub fn visible_username(&self) -> Option<&str> {
+        let is_only_found = self.subject.is_none() && self.identified.is_some() && self.identified != self.confirmed;
+        self.typed_username().filter(|_| !is_only_found)
     }
 
     /// Whether the caller has signed in at another provider, and that says nothing about the user whom this journey has

@@ -193,13 +193,7 @@ async fn store_for_script(context: &JourneyContext<'_>, suspend: Suspend) -> Res
 pub async fn resume(context: &JourneyContext<'_>, id: &str) -> Result<Journey, Failure> {
     let JourneyContext { app, realm, .. } = *context;
     let over = || Failure::timed_out(false);
-    let hash = Presented::parse(HandleKind::Journey, id).ok_or_else(over)?.hash;
-    let stored = app.views().suspended_journey(&hash).ok_or_else(over)?;
-    let opened = || {
-        let state = direct::decrypt(&*key(app, realm, id).ok()?, std::str::from_utf8(&stored.state).ok()?)?;
-        serde_json::from_slice::<Journey>(&state).ok()
-    };
-    let mut journey = opened().ok_or_else(over)?;
+    let (hash, mut journey) = open(*app, realm, id).ok_or_else(over)?;
     match app.propose(Command::Resume(Resume(hash))).await? {
         Outcome::Done => {}
         Outcome::Rejected(Rejection::UnknownToken | Rejection::Replayed) => return Err(over()),
@@ -213,8 +207,16 @@ pub async fn resume(context: &JourneyContext<'_>, id: &str) -> Result<Journey, F
     Ok(journey)
 }
 
-/// Whether the link with this id still leads on.
-pub fn is_pending(state: Consistent<'_>, id: &str) -> bool {
-    let presented = Presented::parse(HandleKind::Journey, id);
-    presented.is_some_and(|presented| state.views().suspended_journey(&presented.hash).is_some())
+/// Returns the key and the journey of a link, unless it was used, has expired, or its account has changed.
+fn open(state: Consistent<'_>, realm: &RealmPath, id: &str) -> Option<(TokenHash, Journey)> {
+    let hash = Presented::parse(HandleKind::Journey, id)?.hash;
+    let stored = state.views().suspended_journey(&hash)?;
+    let text = direct::decrypt(&*key(&state, realm, id).ok()?, std::str::from_utf8(&stored.state).ok()?)?;
+    let mut journey: Journey = serde_json::from_slice(&text).ok()?;
+    (!journey.is_outdated(state.views(), realm)).then_some((hash, journey))
+}
+
+/// Whether the link with this id is still valid.
+pub fn is_pending(state: Consistent<'_>, realm: &RealmPath, id: &str) -> bool {
+    open(state, realm, id).is_some()
 }

@@ -44,16 +44,7 @@ pub enum UserChannel {
 impl UserChannel {
     /// Looks at the nodes of the journey `service`, and at those of its inner trees.
     pub fn of(app: &AppState, realm: &RealmPath, service: &str) -> Self {
-        let (mut types, mut seen, mut left) = (BTreeSet::new(), BTreeSet::new(), vec![service.to_owned()]);
-        while let Some(name) = left.pop() {
-            let Some(tree) = model::tree(app, realm, &name).filter(|_| seen.insert(name.clone())) else { continue };
-            for (id, place) in &tree.nodes {
-                if let Some(NodeConfig::InnerTree(inner)) = nodes::find(app, realm, &place.node_type, id).as_deref() {
-                    left.push(inner.tree.clone());
-                }
-                types.insert(place.node_type.clone());
-            }
-        }
+        let types = nodes::types_in(app, realm, service);
         let has = |names: [&str; 2]| names.iter().any(|name| types.contains(*name));
         if has(push::TYPES) {
             Self::OnAccountPage

@@ -19,7 +19,10 @@ use super::{
     settings::MicroserviceSettings,
 };
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_app::decisions::{DecisionSubject, exchange::Exchange};
+use quorate_app::{
+    decisions::{DecisionSubject, exchange::Exchange},
+    identity::mfa,
+};
 use quorate_crypto::secrets;
 use quorate_oauth2::{
     client_auth::authenticated::AuthenticatedClient,
@@ -156,6 +159,9 @@ fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Re
     if let Some(caller) = session.filter(|caller| caller.session.data.realm == *realm) {
         if caller.session.data.subject.kind != Kind::User {
             return Ok(Some(Err("the session is not that of a user")));
+        }
+        if !mfa::is_satisfied(app.views(), &caller.session.data) {
+            return Ok(Some(Err("the session lacks the second factor that the realm requires")));
         }
         let claims =
             Map::from_iter([("sub".to_owned(), json!(caller.name())), ("realm".to_owned(), json!(realm.as_str()))]);

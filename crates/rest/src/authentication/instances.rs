@@ -19,9 +19,14 @@ use crate::{routes::PlainCall, typed, warnings};
 use actix_web::HttpResponse;
 use quorate_app::{
     app::{WriteError, delete, put},
+    identity::caller::Role,
     state::principal::is_name,
 };
-use quorate_authn::journey::{model::module_key, nodes::designed, unsupported};
+use quorate_authn::journey::{
+    model::module_key,
+    nodes::{amster, designed},
+    unsupported,
+};
 use quorate_crest::{
     Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
     schema::LeftOut, unchanged,
@@ -224,6 +229,10 @@ impl OfType {
                 stored
             }
         };
+        let signs_in_as_administrator = self.name == amster::TYPE && *call.realm == RealmPath::root();
+        if signs_in_as_administrator && former != Some(&stored) && call.signed_in()?.role != Role::Administrator {
+            return Err(Error::new(403, "The keys of this node can sign in as amAdmin, so only amAdmin can change it"));
+        }
         let label = self.known.map_or(&*self.name, |known| known.name);
         Error::at_most(label, stored.len(), MAX_ATTRIBUTES, "attributes")?;
         Error::at_most(label, Value::Object(stored.clone()).to_string().len(), MAX_BYTES, "bytes")?;

@@ -5,7 +5,10 @@ use super::{
     catalogue::{ConfigType, ORDINARY, Outcomes, attributes},
     instances::Family,
 };
-use quorate_crest::{Version, schema::Attribute as A};
+use quorate_crest::{
+    Version,
+    schema::{Attribute as A, Schema},
+};
 use quorate_raft::Kind;
 
 /// Authentication modules.
@@ -16,6 +19,9 @@ pub static MODULES: Family = Family {
     versions: &[Version(1, 0), Version(2, 0)],
     nodes: false,
 };
+
+/// AM keeps the attributes of these modules in sections, which are stored as they are.
+const SOCIAL: Schema = attributes![A::secret("clientSecret", "Client Secret")];
 
 const TYPES: &[ConfigType] = &[
     ConfigType {
@@ -56,6 +62,24 @@ const TYPES: &[ConfigType] = &[
             A::flag("createAccount", "Create account if it does not exist", true),
             A::int("authenticationLevel", "Authentication Level", 0, 0),
         ],
+        open: true,
+        ..ORDINARY
+    },
+    ConfigType {
+        id: "authSocialOAuth2",
+        name: "Social Auth OAuth2",
+        help: "Authenticates users at another provider.",
+        outcomes: Outcomes::None,
+        schema: SOCIAL,
+        open: true,
+        ..ORDINARY
+    },
+    ConfigType {
+        id: "authSocialOpenID",
+        name: "Social Auth OpenID",
+        help: "Authenticates users at another provider.",
+        outcomes: Outcomes::None,
+        schema: SOCIAL,
         open: true,
         ..ORDINARY
     },

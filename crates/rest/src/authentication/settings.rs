@@ -10,12 +10,13 @@
 //! The document only holds attributes that were set explicitly. Secrets are encrypted.
 
 use super::secrets;
+use crate::{security_review, warnings};
 use quorate_app::{
     app::{AppState, put},
     state::{
-        authentication::{SECTIONS, Security},
+        authentication::{General, MfaPolicy, SECTIONS, Security},
         layers::{self, Layers},
-        settings::Key,
+        settings::{Key, SettingsGroup},
     },
 };
 use quorate_crest::{
@@ -24,7 +25,7 @@ use quorate_crest::{
     unchanged,
 };
 use quorate_crypto::encrypted_attribute::{EncryptedAttribute, encrypted_name};
-use quorate_raft::{DocumentKey, LogPosition, Precondition, RealmPath};
+use quorate_raft::{DocumentKey, LogPosition, Precondition, RealmPath, formats::FormatLevel};
 use serde_json::{Value, json};
 
 /// Id of the settings document, both of a realm and of the cluster.
@@ -154,6 +155,11 @@ impl Resource for SettingsScope {
         let mut groups = self.groups(content)?;
         let secret = secrets::taken(&mut groups, Some(SECRET.section), SECRET.name(), SECRET.attribute.label)?;
         let mut said = read(&groups, &former)?;
+        let policy = General::of_document(&Value::Object(said.clone())).mfa_policy;
+        if policy != MfaPolicy::Off && call.app.format_level() < FormatLevel::L4 {
+            return Err(Error::new(409, "Older nodes would ignore mfaPolicy: run `quorate cluster upgrade` first"));
+        }
+        warnings::of_settings(call.request, &SCHEMA, &groups, &said, |place, value| SCHEMA.ineffective(place, value));
         if let Some(secret) = secret {
             let place = EncryptedAttribute { key: &key, attribute: SECRET.name() };
             let Value::Object(security) = said.entry(SECRET.section).or_insert_with(|| json!({})) else {
@@ -165,6 +171,7 @@ impl Resource for SettingsScope {
             );
         }
         let revision = call.write(put(key, when, &Value::Object(said.clone()), Vec::new(), false)).await?;
+        security_review::warn_of_mfa_bypass(call);
         Ok(self.to_response(call, Some(revision), &said))
     }
 

@@ -12,7 +12,7 @@
 //!
 //! A document holds the tree as it is shown, without `_id`, `_rev` and `_type`.
 
-use crate::warnings;
+use crate::{security_review, warnings};
 use quorate_app::{
     app::{delete, put},
     scripts,
@@ -346,6 +346,7 @@ impl Resource for Trees {
         warn(call, &tree);
         let write = put(key(call, id), Precondition::Absent, &Value::Object(tree.clone()), Vec::new(), false);
         let revision = call.write(write).await.map_err(|error| create.refused(call, error, EXISTS))?;
+        security_review::warn_of_mfa_bypass(call);
         Ok(Item::new(id, Some(revision), tree))
     }
 
@@ -360,6 +361,7 @@ impl Resource for Trees {
         warn(call, &tree);
         let write = put(key(call, id), when.precondition(), &Value::Object(tree.clone()), Vec::new(), false);
         let revision = call.write(write).await?;
+        security_review::warn_of_mfa_bypass(call);
         Ok(Item::new(id, Some(revision), tree))
     }
 

@@ -12,7 +12,7 @@
 //! shown, never a shared secret (G5) or a recovery code.
 
 use super::{Stored, change, find, not_found, owner_or_administrator};
-use quorate_app::state::{principal::named_user, privileges::Endpoint};
+use quorate_app::state::{credentials::SECOND_FACTORS, principal::named_user, privileges::Endpoint};
 use quorate_authn::profile::{BOUND_DEVICES, DEVICE_PROFILES, OATH_DEVICES, WEBAUTHN_DEVICES, device_id};
 use quorate_crest::{
     ActionDescription, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
@@ -79,6 +79,13 @@ impl Devices {
         stored.map(Vec::as_slice).unwrap_or_default()
     }
 
+    /// Checks that a session alone does not remove its own user's second factor.
+    async fn check_removal(&self, call: &Call<'_>) -> Result<(), Error> {
+        let is_own = find(call, &self.name(call)).is_some_and(|user| call.is_user(&user.key.id));
+        let is_factor = self.member.is_some_and(|member| SECOND_FACTORS.contains(&member));
+        if is_own && is_factor { super::confirm(call).await } else { Ok(()) }
+    }
+
     /// Removes the devices that `is_meant` selects.
     fn take(&self, body: &mut Object, is_meant: impl Fn(&Value) -> bool) {
         let Some(member) = self.member else { return };
@@ -118,6 +125,8 @@ impl Resource for Devices {
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
+        self.read(call, id).await?;
+        self.check_removal(call).await?;
         let (gone, _) = change(call, &self.name(call), |stored| {
             let device = self.of(&stored.body).iter().find(|device| device_id(device) == Some(id));
             let gone =
@@ -141,6 +150,7 @@ impl Resource for Devices {
             (None, "reset") => {
                 let Stored { body, .. } = find(call, &self.name(call)).ok_or_else(not_found)?;
                 if !self.of(&body).is_empty() {
+                    self.check_removal(call).await?;
                     change(call, &self.name(call), |stored| {
                         self.take(&mut stored.body, |_| true);
                         Ok(())

@@ -59,6 +59,11 @@ fn pairs(attributes: &[String], id: &Arc<str>, user: &Members) -> Vec<(String, A
 }
 
 impl LoginNames {
+    /// Whether users of a realm can sign in by other values than their names.
+    pub fn are_used(&self, realm: &RealmPath) -> bool {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).contains_key(realm)
+    }
+
     /// Returns the id of the only user who has this value; `None` if several have it.
     pub fn owner(&self, realm: &RealmPath, typed: &str) -> Option<Arc<str>> {
         let realms = self.0.read().unwrap_or_else(PoisonError::into_inner);

@@ -66,6 +66,22 @@ impl Attribution {
         }
     }
 
+    /// Whether the journey has verified nothing but the means of a password reset.
+    pub fn has_only_recovery_factors(&self) -> bool {
+        let is_recovery = |factor: &Factor| matches!(factor, Factor::Mailbox | Factor::Questions);
+        self.factors.iter().any(is_recovery) && !self.factors.contains(&Factor::Password)
+    }
+
+    /// Whether the current position depends on a factor of another user than the one with this id.
+    pub fn depends_on_other_user(&self, id: &str) -> bool {
+        !self.factors.is_empty() && self.user_id() != Some(id)
+    }
+
+    /// Returns the id of the user to whom the results belong.
+    pub fn user_id(&self) -> Option<&str> {
+        self.user.as_ref().map(|(_, id)| id.as_str())
+    }
+
     fn add_open(&mut self, position: u32) {
         if self.open.len() < MAX_OPEN_POSITIONS {
             self.open.insert(position);

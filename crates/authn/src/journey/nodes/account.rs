@@ -56,13 +56,15 @@ impl Node for AccountLockout {
             // Unlocking also ends a lockout that has a time limit.
             let is_freed = self.lock_action == LockAction::Unlock && body.remove(INVALID_ATTEMPTS).is_some();
             if user_profile::STATUS.get(body) == wanted {
-                return if is_freed { Amended::Changed { value: (), ends: false } } else { Amended::Kept(()) };
+                return if is_freed { Amended::Changed { value: false, ends: false } } else { Amended::Kept(false) };
             }
             user_profile::STATUS.set(body, wanted);
-            Amended::Changed { value: (), ends: true }
+            Amended::Changed { value: true, ends: true }
         });
-        if amended.await?.is_none() {
-            simulate_write(visit.context.app).await?;
+        match amended.await? {
+            None => simulate_write(visit.context.app).await?,
+            Some(true) => visit.note_new_generation(),
+            Some(false) => {}
         }
         Step::done()
     }

@@ -9,6 +9,7 @@ use crate::{
         callback::Callback,
         node::{Node, NodeContext, Step},
         node_error::NodeError,
+        nodes::{self, NodeConfig},
     },
 };
 use quorate_base::host;
@@ -16,6 +17,8 @@ use quorate_crypto::{jose::UnverifiedJwt, ssh};
 use serde::Deserialize;
 use uuid::Uuid;
 
+/// Type of the node.
+pub const TYPE: &str = "AmsterJwtDecisionNode";
 /// State key of the challenge.
 const CHALLENGE: &str = "amster.nonce";
 
@@ -61,6 +64,11 @@ impl Node for AmsterJwtDecision {
         visit.identify(Identities::Users, &name);
         if before.is_some() && before != visit.journey.subject {
             return Err(NodeError::of("the key is that of somebody else"));
+        }
+        // Only `amAdmin` stores such a node in the top-level realm. Others could configure one with a script.
+        let stored = nodes::find(visit.context.app, visit.context.realm, TYPE, visit.id);
+        if matches!(stored.as_deref(), Some(NodeConfig::AmsterJwtDecision(stored)) if stored == self) {
+            visit.note_key();
         }
         Step::decided(true)
     }

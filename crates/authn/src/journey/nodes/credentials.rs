@@ -6,6 +6,7 @@
 use crate::{
     Identities, Verdict,
     journey::{
+        account_binding::AccountBinding,
         callback::{Callback, Validation},
         node::{Node, NodeContext, Step},
         node_error::NodeError,
@@ -213,6 +214,9 @@ pub async fn check(visit: &mut NodeContext<'_, '_>, identities: Identities) -> R
     match verify_password(context.app, context.realm, identities, &name, &password, context.request.from).await? {
         Verdict::Right(proved) => {
             let key = proved.key;
+            let verified = AccountBinding::new(context.app.views(), &key, Some(&proved.entry));
+            visit.journey.account.take_if(|bound| !bound.is_same_user(&verified) || !bound.exists());
+            visit.journey.account.get_or_insert(verified).has_password = true;
             let universal_id = quorate_app::state::principal::universal_id(context.realm, &key);
             visit.journey.state.put_shared("universalId", universal_id);
             visit.journey.subject = Some((key.kind, key.id.to_string()));

@@ -282,10 +282,10 @@ impl OathRegistration {
                 value.map_or_else(|| visit.username(), |value| Ok(value.to_owned()))?
             }
         };
-        let mut uri = format!("otpauth://{kind}/{}:{}", percent::encode(&self.issuer), percent::encode(&account));
+        let issuer = visit.context.issuer_name(&self.issuer);
+        let mut uri = format!("otpauth://{kind}/{}:{}", percent::encode(&issuer), percent::encode(&account));
         let digits = if self.password_length == Length::Six { 6 } else { 8 };
-        let _ =
-            write!(uri, "?secret={}&issuer={}&digits={digits}", base32::encode(&secret), percent::encode(&self.issuer));
+        let _ = write!(uri, "?secret={}&issuer={}&digits={digits}", base32::encode(&secret), percent::encode(&issuer));
         let _ = match self.algorithm {
             Basis::Totp => write!(uri, "&period={}&algorithm={}", algorithm.interval, algorithm.digest.name()),
             Basis::Hotp => write!(uri, "&counter=0&algorithm={}", algorithm.digest.name()),
@@ -374,6 +374,7 @@ impl OathTokenVerifier {
     async fn verify(&self, visit: &mut NodeContext<'_, '_>, key: &DocumentKey, code: &str) -> Result<bool, NodeError> {
         let (app, now) = (visit.context.app, visit.context.now.unix_secs());
         if let Some(mut device) = postponed(visit).filter(|device| self.fits(device)) {
+            visit.check_verified()?;
             let secret = device.secret(app, key)?;
             let accepted = device.accept(&secret, code, self.window(), now);
             let fits = visit.guarded(async { Ok(accepted && store(app, key, &device).await?) }).await?;

@@ -55,6 +55,9 @@ fn note(visit: &mut NodeContext<'_, '_>, written: Written) -> bool {
                 visit.journey.upgrades = None;
             }
             visit.journey.identified = Some(key.id.to_string());
+            if ends {
+                visit.note_new_generation();
+            }
             true
         }
         Written::Rejected(reason) => {
@@ -119,7 +122,7 @@ impl Node for PatchObject {
         if !visit.has_identity(&self.identity_attribute) {
             return Step::to("FAILURE");
         }
-        let user = visit.object(&self.identity_attribute).await?;
+        let user = visit.pinned_object(&self.identity_attribute).await?;
         let user = user.ok_or_else(|| NodeError::of("there is no such user to change"))?;
         visit.check_verified()?;
         let mut draft = draft(visit);

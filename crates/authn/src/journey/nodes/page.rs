@@ -9,9 +9,11 @@ use crate::journey::{
     prompt::Prompt,
     state::{self, Inputs},
 };
+use quorate_app::app::AppState;
+use quorate_raft::RealmPath;
 use serde::Deserialize;
 use serde_json::{Map, Value};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Largest number of nodes on a page.
 pub const MAX_CHILDREN: usize = 50;
@@ -29,6 +31,11 @@ pub struct Page {
 }
 
 impl Page {
+    /// Returns the nodes of the page.
+    pub(super) fn children(&self, app: &AppState, realm: &RealmPath) -> impl Iterator<Item = Arc<nodes::NodeConfig>> {
+        self.nodes.iter().filter_map(|child| nodes::find(app, realm, &child.node_type, &child.id))
+    }
+
     async fn child(
         &self,
         visit: &mut NodeContext<'_, '_>,

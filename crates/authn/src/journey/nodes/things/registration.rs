@@ -267,7 +267,7 @@ impl IotRegistration {
             return Ok(Err(RejectionReason::NotCreated));
         }
         let Ok(new_name) = NewName::parse(name) else { return Ok(Err(RejectionReason::Name)) };
-        if names::is_taken(app.views(), realm, name, Named::User) {
+        if names::is_taken(app.views(), realm, name, Named::User) || names::is_retired(app.views(), key, true) {
             return Ok(Err(RejectionReason::NoThing));
         }
         let mut given = match self.attributes(&evidence.claims) {

@@ -121,6 +121,7 @@ impl WebAuthnAuthentication {
         if visit.journey.subject.is_none() {
             visit.identify(Identities::Users, &name);
         }
+        visit.note_key();
         let state = &mut visit.journey.state;
         state.put_shared("webauthnDeviceUuid", device.id);
         state.put_shared("webauthnDeviceName", device.device_name);

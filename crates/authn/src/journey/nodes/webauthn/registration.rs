@@ -176,7 +176,7 @@ impl WebAuthnRegistration {
             devices: if self.exclude_credentials { &devices } else { &[] },
         };
         let registration = Registration {
-            relying_party_name: &self.relying_party_name,
+            relying_party_name: &visit.context.issuer_name(&self.relying_party_name),
             user_id: &user_id,
             user_name: &name,
             display_name: &display_name,

@@ -1,0 +1,146 @@
+//! `global-config/security-review`: the unsafe settings of this node and of all realms, each with its fix.
+
+use crate::warnings;
+use quorate_app::{
+    app::{AppState, site::Finding},
+    identity::mfa,
+    scripts::variables::{self, Stored},
+    state::authentication::{CommonPasswords, MfaPolicy},
+};
+use quorate_authn::{
+    journey::{model, nodes},
+    settings::AuthenticationSettings,
+};
+use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape};
+use quorate_oauth2::settings::{client::Client, grant_type::GrantType, provider::Provider};
+use quorate_raft::{Kind, RealmPath};
+use serde_json::json;
+
+/// Most names in one finding.
+const MAX_NAMES: usize = 5;
+const SET_POLICY: &str = "Set general.mfaPolicy to optional or required in the realm's authentication settings.";
+
+/// The resource.
+pub struct SecurityReview;
+
+impl Resource for SecurityReview {
+    fn shape(&self) -> Shape {
+        Shape::Singleton
+    }
+
+    fn describe(&self) -> Description {
+        Description::of(Shape::Singleton)
+            .titled("Security review", "Unsafe settings, each with its fix")
+            .can([Operation::Read])
+    }
+
+    async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
+        let (mut findings, below) = (call.app.site().findings.clone(), call.app.rows(&RealmPath::root(), Kind::Realm));
+        for realm in [RealmPath::root()].into_iter().chain(below.iter().map(|row| RealmPath(row.id.clone()))) {
+            findings.extend(of_realm(call.app, &realm));
+            actix_web::rt::task::yield_now().await;
+        }
+        Ok(Item::new("security-review", None, Object::from_iter([("findings".to_owned(), json!(findings))])))
+    }
+}
+
+/// Returns `text` followed by some of the names; `None` if there are none.
+fn naming(text: &str, names: impl Iterator<Item = impl ToString>) -> Option<String> {
+    let mut names: Vec<String> = names.take(MAX_NAMES + 1).map(|name| name.to_string()).collect();
+    if let Some(last) = names.get_mut(MAX_NAMES) {
+        "and others".clone_into(last);
+    }
+    (!names.is_empty()).then(|| format!("{text}: {}.", names.join(", ")))
+}
+
+/// Names the services that take a password alone although the default journey has a second factor.
+fn mfa_bypass(app: &AppState, realm: &RealmPath) -> Option<String> {
+    let has = |service: &str, wanted: &[&str]| {
+        nodes::types_in(app, realm, service).iter().any(|it| wanted.contains(&it.as_str()))
+    };
+    let settings = AuthenticationSettings::of(app, realm);
+    if mfa::policy(app.views(), realm) != MfaPolicy::Off || !has(&settings.core.org_config, &mfa::SECOND_FACTOR_NODES) {
+        return None;
+    }
+    let (trees, chains) = (app.rows(realm, Kind::Tree), app.rows(realm, Kind::Chain));
+    let trees = trees.iter().map(|row| &*row.id).filter(|name| {
+        model::tree(app, realm, name).is_some_and(|tree| !tree.inner_tree_only)
+            && has(name, &["DataStoreDecisionNode", "IdentityStoreDecisionNode", "LdapDecisionNode"])
+            && !has(name, &mfa::SECOND_FACTOR_NODES)
+    });
+    let runs = |link: &model::Link| model::module(app, realm, &link.module).is_some_and(|module| module.can_run());
+    let chains = chains.iter().map(|row| &*row.id).filter(|name| {
+        !model::tree_exists(app, realm, name)
+            && model::chain(app, realm, name).is_some_and(|chain| chain.auth_chain_configuration.iter().any(runs))
+    });
+    let modules = settings.security.module_based_auth_enabled.then_some("single modules");
+    naming("The default journey has a second factor, but these services have none", trees.chain(chains).chain(modules))
+}
+
+/// Adds a warning to the response if the default journey's second factor can be bypassed.
+pub fn warn_of_mfa_bypass(call: &Call<'_>) {
+    if let Some(risk) = mfa_bypass(call.app, call.realm) {
+        warnings::warn(call.request, format!("{risk} {SET_POLICY}"));
+    }
+}
+
+fn of_realm(app: &AppState, realm: &RealmPath) -> impl Iterator<Item = Finding> {
+    let when = |applies: bool, risk: &str| applies.then(|| risk.to_owned());
+    let (security, is_top) = (AuthenticationSettings::of(app, realm).security, *realm == RealmPath::root());
+    let (provider, clients) = (Provider::of(app, realm), app.rows(realm, Kind::OAuth2Client));
+    let with_old_grants = clients.iter().filter(|row| {
+        let (client, _) = Client::of(app.views(), realm, &row.entry);
+        [GrantType::Password, GrantType::Implicit]
+            .into_iter()
+            .any(|grant| provider.grant_types.contains(grant) && client.grant_types.contains(grant))
+    });
+    let secrets = variables::all(app, realm).into_iter();
+    let shared =
+        secrets.filter(|(.., stored)| is_top && matches!(&**stored, Stored::Secret(secret) if secret.is_shared));
+    let checks = [
+        (
+            "general.mfaPolicy",
+            mfa_bypass(app, realm).or(when(
+                mfa::policy(app.views(), realm) == MfaPolicy::Off,
+                "A password alone can be enough to sign in.",
+            )),
+            SET_POLICY,
+        ),
+        (
+            "security.moduleBasedAuthEnabled",
+            when(security.module_based_auth_enabled, "A request can choose a single module instead of a journey."),
+            "Set it to false in the realm's authentication settings.",
+        ),
+        (
+            "security.commonPasswords",
+            when(security.common_passwords == CommonPasswords::Allow, "Users can choose common passwords."),
+            "Set it to reject in the realm's authentication settings.",
+        ),
+        (
+            "security.sameSiteLax",
+            when(
+                !security.same_site_lax && app.site().cookie_same_site.is_none(),
+                "The session cookie has no SameSite attribute.",
+            ),
+            "Set it to true, unless applications on other sites renew tokens in an iframe.",
+        ),
+        (
+            "ownKeys",
+            when(!is_top && !app.has_own_keys(realm), "The realm signs tokens with the same keys as other realms."),
+            "Set ownKeys on the realm. APIs that verify JWTs themselves then need new tokens.",
+        ),
+        (
+            "grantTypes",
+            naming("These clients have the password or implicit grant", with_old_grants.map(|row| &row.id)),
+            "Move them to the authorization code grant with PKCE.",
+        ),
+        (
+            "shared",
+            naming("Scripts of every realm can read these secrets", shared.map(|(name, ..)| name)),
+            "Run `quorate esv share NAME false` for those that only the top-level realm needs.",
+        ),
+    ];
+    checks
+        .into_iter()
+        .filter_map(|(setting, risk, fix)| Some(Finding { setting, realm: Some(realm.to_string()), risk: risk?, fix }))
+}

@@ -1,0 +1,88 @@
+//! The unsafe settings of a node, for `quorate doctor` and the console.
+
+use super::{Config, MasterKeySource};
+use quorate_app::app::site::{Compat, CookieSecure, Finding};
+
+const TURN_OFF: &str = "Set it to false once no client depends on it.";
+
+impl Config {
+    /// Returns the settings that are unsafe in production.
+    pub fn findings(&self) -> Vec<Finding> {
+        let Compat {
+            redirect_schemes_without_dot,
+            pkce_plain,
+            tokeninfo_query_token,
+            auth_chain_any,
+            backchannel_to_loopback,
+            cross_realm_rights,
+        } = self.compat;
+        let has_variables = std::env::vars_os().any(|(name, _)| name.as_encoded_bytes().starts_with(b"ESV_"));
+        let checks = [
+            (
+                !self.base_url().starts_with("https:"),
+                "base_url",
+                "Passwords and tokens are sent without TLS.",
+                "Set an https base_url, with tls.cert or a reverse proxy that terminates TLS.",
+            ),
+            (
+                self.site.cookie_secure == CookieSecure::Never,
+                "cookie_secure",
+                "Browsers send the session cookie over plain HTTP.",
+                "Set it to auto.",
+            ),
+            (
+                self.management.is_none(),
+                "management",
+                "Anybody who reaches the HTTP port can read /metrics and /readyz.",
+                "Set it to an address on an internal network.",
+            ),
+            (
+                matches!(self.master_key, MasterKeySource::KeyFile { .. }),
+                "master_key",
+                "The master key is in a generated file beside the data that it protects.",
+                "Move the key to your secret manager, and pass it as QUORATE_MASTER_KEY_FILE.",
+            ),
+            (
+                self.backups.is_none(),
+                "backups.place",
+                "No backups are scheduled.",
+                "Set it to a directory or an S3 bucket.",
+            ),
+            (
+                self.outbound.private_networks,
+                "outbound.private_networks",
+                "URLs that clients and realms supply can reach private networks.",
+                "Set it to false, and list internal hosts in outbound.allowed_hosts.",
+            ),
+            (
+                has_variables,
+                "ESV_*",
+                "Scripts of every realm can read these environment variables.",
+                "Store secrets in their realm with `quorate esv set-secret`.",
+            ),
+            (
+                redirect_schemes_without_dot,
+                "compat.redirect_schemes_without_dot",
+                "Other apps can easily claim such a redirect URI.",
+                TURN_OFF,
+            ),
+            (pkce_plain, "compat.pkce_plain", "A plain code challenge reveals the code verifier.", TURN_OFF),
+            (tokeninfo_query_token, "compat.tokeninfo_query_token", "Access tokens in URLs end up in logs.", TURN_OFF),
+            (auth_chain_any, "compat.auth_chain_any", "Clients can choose the weakest journey.", TURN_OFF),
+            (
+                backchannel_to_loopback,
+                "compat.backchannel_to_loopback",
+                "Clients can direct requests at this machine and at metadata services.",
+                TURN_OFF,
+            ),
+            (
+                cross_realm_rights,
+                "compat.cross_realm_rights",
+                "A realm's administrator can read decisions and tokens of all realms.",
+                TURN_OFF,
+            ),
+        ];
+        let found = checks.into_iter().filter(|(applies, ..)| *applies);
+        found.map(|(_, setting, risk, fix)| Finding { setting, realm: None, risk: risk.to_owned(), fix }).collect()
+    }
+}

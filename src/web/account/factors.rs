@@ -1,0 +1,79 @@
+//! Second factors and linked provider accounts on the account page.
+
+use super::AccountVisit;
+use quorate_app::state::{
+    attributes::stamped,
+    credentials::{self, OATH_DEVICES, WEBAUTHN_DEVICES},
+    user_profile,
+};
+use quorate_authn::{
+    journey::required::step::Enrolment,
+    profile::{Amended, amend},
+};
+use quorate_crest::{Call, Error};
+use quorate_oauth2::authorization::login::journey;
+use quorate_pages::{account::Device, i18n::Text};
+use quorate_rest::users::{self, devices::Devices};
+use serde_json::Value;
+
+impl AccountVisit<'_> {
+    pub(super) fn devices(&self, member: &'static str) -> Devices {
+        Devices { user: self.user().to_owned(), member: Some(member) }
+    }
+
+    /// Returns the user's second factors.
+    pub(super) async fn factors(&self) -> Result<Vec<Device>, Error> {
+        let mut all = Vec::new();
+        for (member, kind) in [(OATH_DEVICES, Text::AuthenticatorApp), (WEBAUTHN_DEVICES, Text::Passkey)] {
+            for item in self.all(&self.devices(member)).await? {
+                let name = item.content.get("deviceName").and_then(Value::as_str).unwrap_or_default();
+                // All apps have the same name.
+                let name = if member == OATH_DEVICES { "" } else { name };
+                all.push(Device { kind: self.visit.frame.say(kind), name: name.to_owned(), id: item.id });
+            }
+        }
+        Ok(all)
+    }
+
+    fn has_password(&self) -> bool {
+        let user = self.state.views().entry(&self.caller.session.data.subject);
+        user.is_some_and(|user| user_profile::PASSWORD.hash(user.json()).is_some())
+    }
+
+    /// Returns label and URL of each enrolment. It is a new login with a further step, so a stolen session cannot add a
+    /// factor. Users without a password repeat the journey of their session.
+    pub(super) fn enrolments(&self) -> Vec<(String, String)> {
+        let (account, service) = (self.path(), (!self.has_password()).then(|| ("service", journey(&self.caller))));
+        let link = |(kind, label): (Enrolment, Text)| {
+            let parameters: Vec<_> =
+                [(Enrolment::PARAMETER, kind.name()), ("goto", &account)].into_iter().chain(service).collect();
+            (self.visit.frame.say(label), self.visit.link("UI/Login", &parameters))
+        };
+        [(Enrolment::Totp, Text::AddApp), (Enrolment::Passkey, Text::AddPasskey)].map(link).into()
+    }
+
+    /// Returns the user's accounts at providers. Entries of directories are not the user's to remove.
+    pub(super) fn linked_accounts(&self) -> Vec<String> {
+        let user = self.state.views().entry(&self.caller.session.data.subject);
+        let aliases = user.iter().flat_map(|user| user_profile::ALIASES.all(user.json()));
+        aliases.filter(|alias| !alias.trim_end_matches('=').contains('=')).map(str::to_owned).collect()
+    }
+
+    /// Removes a linked account, unless the user could not sign in without it.
+    pub(super) async fn unlink(&self, call: &Call<'_>, account: &str) -> Result<(), Error> {
+        let linked = self.linked_accounts();
+        if !linked.iter().any(|known| known == account) {
+            return Err(Error::not_found());
+        }
+        if linked.len() == 1 && !self.has_password() {
+            return Err(Error::bad_request("You could not sign in without this account."));
+        }
+        users::confirm(call).await?;
+        let unlinked = amend(call.app, &self.caller.session.data.subject, |user| {
+            credentials::unlink(user, account);
+            stamped(user);
+            Amended::Changed { value: (), ends: false }
+        });
+        unlinked.await?.ok_or_else(Error::not_found)
+    }
+}
