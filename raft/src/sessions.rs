@@ -49,6 +49,21 @@ pub struct SessionData {
     pub properties: BTreeMap<Arc<str>, Arc<str>>,
 }
 
+/// Property of a session that has replaced others of the same login: the key of the first of them, in hexadecimal.
+/// Clients know the session by that key. It is written from format level 4 on.
+pub const FIRST_SESSION: &str = "am.protected.firstSession";
+
+impl SessionData {
+    /// Returns the value of [`FIRST_SESSION`].
+    pub fn first_session(&self) -> Option<TokenHash> {
+        let (digits, mut key) = (self.properties.get(FIRST_SESSION)?, [0; 32]);
+        for (n, byte) in key.iter_mut().enumerate() {
+            *byte = u8::from_str_radix(digits.get(2 * n..2 * n + 2)?, 16).ok()?;
+        }
+        Some(TokenHash(key))
+    }
+}
+
 /// A live session.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Session {
@@ -420,8 +435,11 @@ impl Sessions {
     }
 
     fn report(&mut self, session: TokenHash, data: &SessionData, cause: Ending) {
-        let whose = Whose::of(&data.subject, data.name.clone());
-        self.reports.push(Report::of(&data.subject.realm, Fact::SessionEnded { whose, session, cause }));
+        let first = data.first_session().filter(|_| cause != Ending::Replaced);
+        for session in first.into_iter().chain([session]) {
+            let whose = Whose::of(&data.subject, data.name.clone());
+            self.reports.push(Report::of(&data.subject.realm, Fact::SessionEnded { whose, session, cause }));
+        }
     }
 
     fn remember(&mut self, hash: TokenHash, session: Arc<Session>, forget: Timestamp) {

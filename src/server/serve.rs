@@ -42,7 +42,7 @@ use quorate_app::{
     bootstrap,
     identity::{
         base_url::{BaseUrl, ClusterSettings},
-        secret_digests,
+        secret_digests, sessions,
     },
     scripts::http::{HttpClient, outgoing::Outgoing},
     state::{actors::Actors, views::Views},
@@ -252,6 +252,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     };
     actix_web::rt::spawn(outbox::run(app.clone(), leads.clone()));
     let digests = actix_web::rt::spawn(secret_digests::run(app.clone(), leads.clone()));
+    let invalidating = actix_web::rt::spawn(sessions::invalidated::run(app.clone(), leads.clone()));
     let pushing = actix_web::rt::spawn(signals::push::run(app.clone(), leads.clone()));
     // Every node notices the end of a session; only the leader records a timeout.
     let logouts = Deliveries::start(app.clone(), trusted.clone());
@@ -357,6 +358,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     sweeping.abort();
     backchannel.abort();
     pushing.abort();
+    invalidating.abort();
     digests.abort();
     // Writes the remaining audit events, whatever the reason for stopping.
     app.audit().settle(Duration::from_secs(1));

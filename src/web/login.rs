@@ -15,7 +15,7 @@
 
 use super::{Fields, Visit, destination::Destination};
 use actix_web::{
-    HttpRequest, HttpResponse,
+    HttpMessage, HttpRequest, HttpResponse,
     cookie::{Cookie, SameSite},
     http::{StatusCode, header},
     web,
@@ -33,7 +33,7 @@ use quorate_authn::journey::{
     self, auth_id,
     callback::{Kind, Purpose, SentCallback, filled},
     failure::Failure,
-    finish::Success,
+    finish::{BrowserLogin, Success},
     nodes::providers::NOT_SIGNED_IN,
     objects::write::NAME_TAKEN,
     prompt::Prompt,
@@ -162,6 +162,7 @@ struct Login<'a> {
 
 impl<'a> Login<'a> {
     async fn of(app: &'a web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
+        http.extensions_mut().insert(BrowserLogin);
         let mut visit = Visit::of(app.clone(), http).await?;
         let state = app.read_barrier().await.map_err(|unavailable| visit.unavailable(unavailable))?;
         let Visit { app, http, query, .. } = &visit;

@@ -45,6 +45,7 @@ async fn login(server: &TestServer, name: &str) -> String {
         max_life: None,
         max_idle: None,
         upgraded: None,
+        is_reauthentication: false,
     };
     sessions::start(&server.app, new).await.expect("starts").reveal()
 }

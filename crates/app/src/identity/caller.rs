@@ -97,6 +97,11 @@ impl Caller {
         &self.session.data.realm
     }
 
+    /// Returns the key by which clients know the session. It stays the same when the user authenticates again.
+    pub fn login_key(&self) -> TokenHash {
+        self.session.data.first_session().unwrap_or(self.hash)
+    }
+
     /// Whether the caller may administer `realm`.
     pub fn administers(&self, realm: &RealmPath) -> bool {
         self.may(Endpoint::Configuration, Right::Modify, realm)

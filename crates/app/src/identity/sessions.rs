@@ -15,6 +15,7 @@
 pub mod browser_state;
 pub mod client_based;
 pub mod cookies;
+pub mod invalidated;
 pub mod properties;
 pub mod settings;
 pub mod token;
@@ -34,14 +35,15 @@ use crate::{
         views::Entry,
     },
 };
-use quorate_base::host;
+use quorate_base::{host, text::hex};
 use quorate_crypto::secrets::{HandleKind, Minted};
 use quorate_raft::{
     Command, DocumentKey, DurationMs, Kind, Outcome, RealmPath, Rejection, SessionData, Timestamp, TokenHash,
     blacklist::BlacklistJti,
     events::{Ending, Event, Fact, Revocation, Whose},
+    formats::FormatLevel,
     limits::MAX_PROPERTY_BYTES,
-    sessions::{DestroySession, DestroySessionsOf, StartSession},
+    sessions::{DestroySession, DestroySessionsOf, FIRST_SESSION, StartSession},
 };
 use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
 
@@ -68,6 +70,15 @@ pub struct New {
     pub max_idle: Option<DurationMs>,
     /// Session that this one replaces. It ends when the new one starts.
     pub upgraded: Option<Caller>,
+    /// Whether the user has authenticated anew. The session then inherits only the clients of the one that it replaces.
+    pub is_reauthentication: bool,
+}
+
+impl New {
+    /// Whether the session takes this property from the one that it replaces.
+    fn inherits(&self, property: &str) -> bool {
+        !self.is_reauthentication || property.starts_with(properties::LOGOUT_CLIENT)
+    }
 }
 
 /// New session. Its token is available once.
@@ -122,13 +133,20 @@ pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
         return Err(NotStarted::SecondFactor);
     }
     let kept = |kept: SessionStorage| new.upgraded.as_ref().filter(|former| former.kept == kept);
+    if let Some(former) = kept(SessionStorage::ByClient).filter(|_| new.is_reauthentication) {
+        client_based::store_copy(app, former).await?;
+    }
     // Clients wait for the end of a stored copy. So its successor is stored, too, and takes them over.
     let copy = kept(SessionStorage::ByClient).and_then(|former| app.views().session(&former.hash));
-    for (name, value) in copy.iter().flat_map(|copy| &copy.data.properties) {
+    for (name, value) in copy.iter().flat_map(|copy| &copy.data.properties).filter(|(name, _)| new.inherits(name)) {
         data.properties.entry(name.clone()).or_insert_with(|| value.clone());
     }
     data.properties.remove(client_based::COPY);
     let replaces = new.upgraded.as_ref().filter(|former| former.kept == SessionStorage::ByCluster || copy.is_some());
+    data.properties.remove(FIRST_SESSION);
+    if let Some(former) = replaces.filter(|_| app.format_level() >= FormatLevel::L4) {
+        data.properties.insert(FIRST_SESSION.into(), hex::encode(&former.login_key().0).into());
+    }
     let size: usize = data.properties.iter().map(|(name, value)| name.len() + value.len()).sum();
     if size > MAX_PROPERTY_BYTES {
         return Err(NotStarted::TooLarge);
@@ -162,8 +180,15 @@ pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
         Outcome::Rejected(Rejection::Full) => return Err(Unavailable::Overloaded.into()),
         Outcome::Rejected(_) | Outcome::Done | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
     }
-    if let Some(former) = kept(SessionStorage::ByClient) {
-        end(app, former).await?;
+    match kept(SessionStorage::ByClient) {
+        // The replacement of the copy was the event. Only the token is left to revoke.
+        Some(former) if copy.is_some() => {
+            let until = client_based::SessionLife::of(&former.session).remembered_until();
+            commit(app, Command::BlacklistJti(BlacklistJti { jti: former.hash, until })).await?;
+            app.audit().client_session_ended(&former.hash, &former.session.data);
+        }
+        Some(former) => drop(end(app, former).await?),
+        None => {}
     }
     Ok(Started { token: minted.reveal() })
 }
@@ -282,7 +307,7 @@ pub async fn end_others(app: &AppState, owner: &Caller) -> Result<(), Unavailabl
         client_based::end_others(app, owner).await?;
     } else {
         app.propose(Command::Tick).await?;
-        end_client_based(app, subject, Some(owner.hash)).await?;
+        end_client_based(app, subject, Some(owner.login_key())).await?;
     }
     let stored = app.sessions_of(SessionSelection::Subject(subject.clone()), AT_ONCE).await?;
     for (hash, _) in stored.iter().filter(|(hash, _)| *hash != owner.hash) {
@@ -311,9 +336,10 @@ fn describe(app: &AppState, new: &New, settings: &SessionSettings) -> SessionDat
     let former = new.upgraded.as_ref().map(|former| &former.session.data);
     let text = |(name, value): (&str, &str)| (Arc::from(name), Arc::from(value));
     let mut properties: BTreeMap<Arc<str>, Arc<str>> = BTreeMap::new();
-    for (name, value) in former.into_iter().flat_map(|data| &data.properties) {
+    for (name, value) in former.into_iter().flat_map(|data| &data.properties).filter(|(name, _)| new.inherits(name)) {
         properties.insert(name.clone(), value.clone());
     }
+    let former = former.filter(|_| !new.is_reauthentication);
     properties.extend(new.properties.iter().map(|(name, value)| text((name, value))));
     if let (Some(before), Some(now)) =
         (former.and_then(|data| data.properties.get(AUTH_TYPE)), new.properties.get(AUTH_TYPE))

@@ -4,6 +4,7 @@
 mod access_tokens;
 mod apis;
 mod devices;
+mod invalidated;
 mod login_names;
 mod members;
 mod ordered;
@@ -13,6 +14,7 @@ mod remembered;
 pub use access_tokens::AccessTokens;
 pub use apis::{Apis, DeclaredApi, OwnScopes};
 pub use devices::Devices;
+pub use invalidated::InvalidatedSubjects;
 pub use login_names::{LOGIN_ATTRIBUTES, LoginNames};
 pub use members::{Members, Scalar, Values};
 pub use ordered::{Ordered, Row};
@@ -171,6 +173,10 @@ pub struct Views {
     pub blacklist: HashView<Timestamp>,
     /// Valid sessions.
     pub sessions: HashView<Arc<Session>>,
+    /// Key and expiry of sessions that have replaced others, by the key of the first one.
+    pub(super) successors: HashView<(TokenHash, Timestamp)>,
+    /// Users whose stored sessions may have become invalid.
+    pub invalidated: InvalidatedSubjects,
     /// Counters of failed attempts.
     pub attempts: HashView<Counter>,
     /// Transactions that users have to confirm or have confirmed.
@@ -326,6 +332,11 @@ impl Views {
     pub fn session(&self, hash: &TokenHash) -> Option<Arc<Session>> {
         let now = self.log_time();
         self.sessions.pin().get(hash).filter(|session| session.expires() > now).cloned()
+    }
+
+    /// Returns the key of the live session that continues the one with the key `first`, after a re-authentication.
+    pub fn successor(&self, first: &TokenHash) -> Option<TokenHash> {
+        self.successors.pin().get(first).filter(|(_, expires)| *expires > self.log_time()).map(|(key, _)| *key)
     }
 
     /// Returns a version that changes with every change of [`attempts`](Self::attempts).

@@ -25,10 +25,11 @@ use crate::{
     lockout::{self, Counted},
     profile::{Amended, LOGIN_COUNT, RETRIES, amend},
 };
+use actix_web::HttpMessage;
 use futures_util::future::join;
 use quorate_app::{
     identity::{
-        caller::{self, Caller},
+        caller::{self, Accept, Caller},
         sessions::{self, New, NotStarted, Started, settings},
     },
     state::{
@@ -41,6 +42,10 @@ use quorate_app::{
 use quorate_raft::{DocumentKey, DurationMs, Kind};
 use serde_json::{Map, Value};
 use std::{collections::BTreeMap, sync::Arc};
+
+/// In the extensions of a request whose response replaces the browser's session cookie. If that cookie has a session of
+/// the same user, the new session continues it.
+pub struct BrowserLogin;
 
 /// Result of a successful journey.
 pub struct Success {
@@ -202,6 +207,10 @@ async fn start(
 ) -> Result<Started, Failure> {
     let told = |refused: NotStarted| reject(context, journey, refused.into());
     let former = upgraded(context, journey).map_err(told)?;
+    let http = &context.request.http;
+    let is_in_browser = former.is_none() && http.extensions().contains::<BrowserLogin>();
+    let renewed = is_in_browser.then(|| context.app.authenticate(http, Accept::PassiveSession)).flatten();
+    let renewed = renewed.filter(|caller| caller.session.data.subject == *key);
     let minutes = |minutes: u64| DurationMs::from_secs(minutes.saturating_mul(60));
     let new = New {
         realm: context.realm.clone(),
@@ -213,7 +222,8 @@ async fn start(
         from: context.request.from,
         max_life: journey.max_session.map(minutes),
         max_idle: journey.max_idle.map(minutes),
-        upgraded: former,
+        is_reauthentication: renewed.is_some(),
+        upgraded: former.or(renewed),
     };
     sessions::start(context.app, new).await.map_err(told)
 }

@@ -24,7 +24,8 @@ use quorate_oauth2::{
 };
 use quorate_raft::{
     DocumentKey, Kind,
-    events::{Fact, StreamId, Whose},
+    events::{Ending, Fact, StreamId, Whose},
+    formats::FormatLevel,
     signals::Stream,
 };
 use serde_json::Value;
@@ -144,6 +145,10 @@ impl Receiver {
                 may_get() && (self.sees_all_tokens || client.as_str() == self.id())
             }
             Fact::TokensRevoked(Whose::User(_)) => self.sees_all_tokens,
+            // For a client the login goes on. An agent has to forget the token.
+            Fact::SessionEnded { cause: Ending::Replaced, .. } => {
+                may_get() && (self.client.is_none() || app.format_level() < FormatLevel::L4)
+            }
             Fact::PolicyChanged { set, .. } => {
                 self.sees_policies
                     || app.views().apis.with_id(&self.key.realm, set).is_some_and(|api| self.enforces(&api))

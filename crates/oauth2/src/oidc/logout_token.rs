@@ -20,7 +20,7 @@ use quorate_app::{
     app::AppState,
     identity::{
         caller::{Caller, SessionStorage},
-        sessions::client_based::store_copy,
+        sessions::{client_based::store_copy, properties},
     },
     state::{actors::sessions::SessionSelection, consensus::Unavailable, views::EndedSession},
 };
@@ -31,7 +31,7 @@ use serde_json::{Value, json};
 use std::{collections::BTreeMap, ops::Bound, sync::Arc};
 
 /// Prefix of the properties that name clients. The value consists of `sid` and issuer of the last ID token.
-const PROPERTY: &str = "am.protected.backchannel.";
+const PROPERTY: &str = properties::LOGOUT_CLIENT;
 
 /// Largest number of a user's sessions that are looked at.
 const MAX_SESSIONS: usize = 1000;
@@ -114,6 +114,11 @@ impl LogoutNotification {
     /// # Errors
     /// If the sessions of the user cannot be listed.
     pub async fn is_replaced(&self, app: &AppState) -> std::result::Result<bool, Unavailable> {
+        let first = self.ended.session.data.first_session().unwrap_or(self.ended.hash);
+        if app.views().successor(&first).is_some() {
+            return Ok(true);
+        }
+        // Below format level 4, a successor does not name the session that it replaces.
         let name = format!("{PROPERTY}{}", self.client);
         let others =
             app.sessions_of(SessionSelection::Subject(self.ended.session.data.subject.clone()), MAX_SESSIONS).await?;

@@ -47,7 +47,7 @@ impl SessionReference {
     /// Returns the reference to the caller's session.
     pub fn of(caller: &Caller) -> Self {
         Self {
-            hash: caller.hash,
+            hash: caller.login_key(),
             life: (caller.kept == SessionStorage::ByClient).then(|| SessionLife::of(&caller.session)),
         }
     }
@@ -97,15 +97,16 @@ impl SessionReference {
 
     /// Whether this is the caller's session.
     pub fn is_of(&self, caller: &Caller) -> bool {
-        self.hash == caller.hash
+        self.hash == caller.login_key()
     }
 
     /// Whether the session has not ended, according to the local views.
     pub fn is_live(&self, app: &AppState) -> bool {
-        match self.life {
+        let is_live = match self.life {
             None => app.views().session(&self.hash).is_some(),
             Some(life) => !life.has_ended(app, &self.hash),
-        }
+        };
+        is_live || app.views().successor(&self.hash).is_some()
     }
 
     /// Ends the session. Returns whether this call ended it. `owner` is needed for the event of a client-based session.
@@ -113,6 +114,9 @@ impl SessionReference {
     /// # Errors
     /// Without a decision, the session may still be valid.
     pub async fn end(&self, app: &AppState, owner: (&RealmPath, Whose)) -> Result<bool, Unavailable> {
+        if let Some(successor) = app.views().successor(&self.hash) {
+            return sessions::end_by_key(app, successor).await;
+        }
         match self.life {
             None => sessions::end_by_key(app, self.hash).await,
             Some(life) => sessions::end_kept_by_client(app, self.hash, life.remembered_until(), owner).await,

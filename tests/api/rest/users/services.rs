@@ -32,6 +32,7 @@ fn new(server: &TestServer, max_life: Option<DurationMs>) -> New {
         max_life,
         max_idle: None,
         upgraded: None,
+        is_reauthentication: false,
     }
 }
 

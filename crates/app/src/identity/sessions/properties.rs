@@ -2,7 +2,7 @@
 //!
 //! Properties that follow from the session itself are not stored; they are computed on request.
 
-use quorate_raft::Session;
+use quorate_raft::{Session, sessions::FIRST_SESSION};
 use std::{borrow::Cow, collections::BTreeMap};
 
 /// Properties that every session has. They are set by the server, and journeys cannot change them.
@@ -36,8 +36,11 @@ const DEFAULTS: [&str; 24] = [
 /// Property with the types of the nodes and the names of the modules that the user has passed, separated by `|`.
 pub const AUTH_TYPE: &str = "AuthType";
 
+/// Prefix of the properties that name the clients which get a logout token when the session ends.
+pub const LOGOUT_CLIENT: &str = "am.protected.backchannel.";
+
 /// Further properties that cannot be set over REST.
-const INTERNAL: [&str; 2] = ["SessionHandle", "TokenRestriction"];
+const INTERNAL: [&str; 3] = ["SessionHandle", "TokenRestriction", FIRST_SESSION];
 
 fn is_among(names: &[&str], name: &str) -> bool {
     names.iter().any(|known| known.eq_ignore_ascii_case(name))

@@ -52,6 +52,7 @@ fn new(app: &AppState, subject: &DocumentKey) -> New {
         max_life: None,
         max_idle: None,
         upgraded: None,
+        is_reauthentication: false,
     }
 }
 

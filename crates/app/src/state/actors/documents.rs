@@ -53,6 +53,10 @@ impl DocumentsActor {
                 None => view.remove(&key).cloned(),
             };
             self.views.resize(former.as_deref().map_or(0, memory_of), now.as_deref().map_or(0, memory_of));
+            let generation = |entry: &Option<Arc<Entry>>| entry.as_ref().map(|entry| entry.document.generation);
+            if former.is_some() && generation(&former) != generation(&now) {
+                self.views.invalidated.note(&key);
+            }
             if key.kind == Kind::Realm {
                 self.views.realms.changed(&key.id, former.as_deref().map(Entry::json), now.as_deref().map(Entry::json));
             }

@@ -17,7 +17,15 @@ fn memory_of(session: &Session) -> u64 {
 
 impl Published for Sessions {
     fn publish(changed: Vec<SessionChange>, views: &Views) {
-        let view = views.sessions.pin();
+        let (view, successors) = (views.sessions.pin(), views.successors.pin());
+        // First, so that a login is never without a session while one replaces another.
+        for (hash, session) in &changed {
+            if let Some(session) = session
+                && let Some(first) = session.data.first_session()
+            {
+                successors.insert(first, (*hash, session.expires()));
+            }
+        }
         for (hash, session) in changed {
             match session {
                 Some(session) => {
@@ -27,6 +35,11 @@ impl Published for Sessions {
                 None => {
                     if let Some(session) = view.remove(&hash) {
                         views.resize(memory_of(session), 0);
+                        if let Some(first) = session.data.first_session()
+                            && successors.get(&first).is_some_and(|(last, _)| *last == hash)
+                        {
+                            successors.remove(&first);
+                        }
                         views.session_ended(hash, session);
                     }
                 }
