@@ -76,7 +76,7 @@ pub async fn change(app: web::Data<AppState>, http: HttpRequest, payload: web::P
     };
     let form = Fields::receive(payload).await;
     let Visit { app, frame, .. } = &mine.visit;
-    if !decision(&mine.caller).is_proved(app, form.get("csrf").unwrap_or_default()) {
+    if !decision(&mine.caller).is_proved(app, &mine.visit.http, form.get("csrf").unwrap_or_default()) {
         return mine.page(Some((false, frame.say(Text::FormExpired))), Vec::new()).await;
     }
     let Some(change) = form.get("change").and_then(Change::parse) else {

@@ -6,7 +6,7 @@ use quorate_app::{app::AppState, identity::caller::Caller};
 use quorate_base::text::locales::Locales;
 use quorate_crypto::keys::KeyError;
 use quorate_oauth2::{
-    authorization::{authorization_details, consent},
+    authorization::{authorization_details, consent, requirements::Requirements},
     endpoints::backchannel::approval::Approval,
     settings::provider::Provider,
 };
@@ -21,7 +21,9 @@ pub(super) fn waiting(visit: &Visit, caller: &Caller) -> Result<Vec<WaitingReque
     let app = &visit.app;
     let locales = Locales::of(visit.http.headers(), Some(visit.frame.speech.language().tag));
     let account = format!("{}/account", app.site().context_path);
-    let login = |journey| visit.link("UI/Login", &[("service", journey), ("arg", "newsession"), ("goto", &account)]);
+    let login = |required: Requirements| {
+        visit.link("UI/Login", &required.login_parameters().chain([("goto", &*account)]).collect::<Vec<_>>())
+    };
     let all = Approval::all(app, caller);
     let mut shown = Vec::new();
     for approval in &all {
@@ -38,7 +40,7 @@ pub(super) fn waiting(visit: &Visit, caller: &Caller) -> Result<Vec<WaitingReque
             message: request.contents.message.clone(),
             asks,
             until: moment(request.record.expires),
-            login: approval.needs_login().map(login),
+            login: approval.needs_login(app).map(login),
         });
     }
     Ok(shown)
@@ -60,7 +62,7 @@ pub async fn answer(app: web::Data<AppState>, http: HttpRequest, payload: web::P
     let Visit { app, http, frame, .. } = &visit.of_caller(&caller);
     let note = |status, title, text| frame.note(status, title, text, Some((frame.say(Text::AccountTitle), &account)));
     let [id, csrf, answer] = ["id", "csrf", "decision"].map(|name| form.get(name).unwrap_or_default());
-    if !decision(&caller, id).is_proved(app, csrf) {
+    if !decision(&caller, id).is_proved(app, http, csrf) {
         return note(StatusCode::BAD_REQUEST, Text::ApprovalNotTaken, Text::FormExpired);
     }
     let allows = answer == "allow";

@@ -105,7 +105,7 @@ pub async fn answer(app: web::Data<AppState>, http: HttpRequest, payload: web::P
     };
     let form = Fields::receive(payload).await;
     let Visit { app, http, realm, .. } = &login.visit;
-    if !login.browser.is_proved(app, http, realm.as_str(), form.get("csrf").unwrap_or_default()) {
+    if !Browser::is_proved(app, http, realm.as_str(), form.get("csrf").unwrap_or_default()) {
         let problem = if login.browser.is_known() { Text::FormExpired } else { Text::CookiesNeeded };
         return match login.link() {
             Some(id) => login.ask_to_go_on(id, Some(problem)),
@@ -194,8 +194,9 @@ impl<'a> Login<'a> {
     fn waiting(&self) -> Option<(String, Journey)> {
         let Visit { app, http, realm, query, .. } = &self.visit;
         query.get(AGAIN)?;
-        let auth_id = http.cookie(WAITING_COOKIE)?.value().to_owned();
-        let journey = auth_id::open(app, realm, &auth_id, app.views().now()).ok()?.journey;
+        let open =
+            |auth_id: String| Some((auth_id::open(app, realm, &auth_id, app.views().now()).ok()?.journey, auth_id));
+        let (journey, auth_id) = cookies::values(http, WAITING_COOKIE).find_map(open)?;
         let waits = journey.asked.iter().any(|asked| asked.kind() == Kind::PollingWait.name());
         waits.then_some((auth_id, journey))
     }
@@ -369,7 +370,7 @@ impl<'a> Login<'a> {
         let former = self.is_fresh.then(|| self.state.authenticate(http, Accept::PassiveSession)).flatten();
         let mut cookies: Vec<_> = customs.into_iter().map(custom).collect();
         if let Some(session) = session {
-            cookies.extend(cookies::grant(app, http, &session.reveal()));
+            cookies.extend(cookies::grant(app, http, &self.visit.realm, &session.reveal()));
             cookies.extend(Browser::renewed().cookie(app, http));
             // The browser forgets the token of the former session, so nobody could end it any more.
             if let Some(former) = former

@@ -11,7 +11,9 @@ use quorate_app::{
     },
 };
 use quorate_authn::journey::goto;
+use quorate_oauth2::response;
 use quorate_pages::{
+    csrf,
     csrf::{Browser, Decision},
     i18n::Text,
     logout,
@@ -27,13 +29,19 @@ pub async fn ask(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 
 /// Ends the session.
 pub async fn end(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
+    if csrf::may_have_withheld_cookie(&app, &http) {
+        return response::redirect(
+            StatusCode::SEE_OTHER,
+            &format!("{}/UI/Logout?{}", app.site().context_path, http.query_string()),
+        );
+    }
     let leaving = match LogoutVisit::of(app, http).await {
         Ok(leaving) => leaving,
         Err(page) => return page,
     };
     let form = Fields::receive(payload).await;
     let LogoutVisit { visit, caller } = &leaving;
-    if !decision(caller).is_proved(&visit.app, form.get("csrf").unwrap_or_default()) {
+    if !decision(caller).is_proved(&visit.app, &visit.http, form.get("csrf").unwrap_or_default()) {
         return leaving.ask();
     }
     if let Err(unavailable) = sessions::end(&visit.app, caller).await {

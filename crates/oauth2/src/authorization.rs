@@ -30,6 +30,7 @@ pub mod reference;
 pub mod remote_consent;
 pub mod request_object;
 pub mod request_uri;
+pub mod requirements;
 pub mod resources;
 pub mod response_type;
 pub mod saved_consent;

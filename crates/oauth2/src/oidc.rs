@@ -1,6 +1,5 @@
 //! OpenID Connect: ID tokens, claims, logout tokens and signed responses.
 
-pub mod acr;
 pub mod claims;
 pub mod id_token;
 pub mod logout_token;

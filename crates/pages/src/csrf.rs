@@ -5,17 +5,19 @@
 //! | before a session | MAC of a random cookie, which changes when a session begins or ends | [`Browser`]  |
 //! | in a session     | JWT with the session and the decision, valid for ten minutes        | [`Decision`] |
 //!
-//! All keys come from the cluster's key ring, so any node can check the page of another.
+//! The browser must also say that the form comes from this origin. All keys come from
+//! the cluster's key ring, so any node can check the page of another.
 
 use actix_web::{
     HttpRequest,
     cookie::{Cookie, SameSite},
+    http::{Method, header},
 };
 use aws_lc_rs::hmac;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
     app::AppState,
-    identity::{request_filter::FORM_COOKIE, sessions::cookies},
+    identity::{base_url::BaseUrl, caller, origin::outside, request_filter::FORM_COOKIE, sessions::cookies},
 };
 use quorate_base::host;
 use quorate_crypto::{
@@ -63,13 +65,27 @@ impl Decision<'_> {
     }
 
     /// Whether `sent` proves that the decision was made on a page of this server.
-    pub fn is_proved(&self, app: &AppState, sent: &str) -> bool {
-        let Some(claims) = app.ring().ok().and_then(|ring| keys::verify(&ring, sent)) else { return false };
-        let Ok(proof) = Proof::deserialize(&claims) else { return false };
-        proof.form == self.form
-            && proof.exp > app.views().now().secs()
-            && secrets::equal(proof.session.as_bytes(), self.session_name().as_bytes())
-            && secrets::equal(proof.request.as_bytes(), self.digest().as_bytes())
+    pub fn is_proved(&self, app: &AppState, request: &HttpRequest, sent: &str) -> bool {
+        is_same_origin(app, request) && self.is_proved_from_anywhere(app, sent)
+    }
+
+    /// Like [`is_proved`](Self::is_proved), for a proof that another site was given to return.
+    pub fn is_proved_from_anywhere(&self, app: &AppState, sent: &str) -> bool {
+        self.read(app, sent).is_some_and(|proof| {
+            proof.exp > app.views().now().secs()
+                && secrets::equal(proof.session.as_bytes(), self.session_name().as_bytes())
+        })
+    }
+
+    /// Whether this server has shown this form, at whatever time and in whatever session. If it is not proved, it has
+    /// expired, and the user gets a fresh one.
+    pub fn was_shown(&self, app: &AppState, request: &HttpRequest, sent: &str) -> bool {
+        is_same_origin(app, request) && self.read(app, sent).is_some()
+    }
+
+    fn read(&self, app: &AppState, sent: &str) -> Option<Proof<'static>> {
+        let proof = Proof::deserialize(keys::verify(&app.ring().ok()?, sent)?).ok()?;
+        (proof.form == self.form && secrets::equal(proof.request.as_bytes(), self.digest().as_bytes())).then_some(proof)
     }
 
     fn session_name(&self) -> String {
@@ -82,8 +98,45 @@ impl Decision<'_> {
     }
 }
 
-/// Length of the value of [`FORM_COOKIE`]: 16 bytes in base64.
-const COOKIE_LENGTH: usize = 22;
+/// Whether nothing in a request says that it comes from a page of another origin.
+fn is_same_origin(app: &AppState, request: &HttpRequest) -> bool {
+    let text = |name: &str| request.headers().get(name).map(|value| value.to_str().unwrap_or_default());
+    match (text("Sec-Fetch-Site"), text("Origin")) {
+        (Some(site), _) => site == "same-origin",
+        // Browsers send only `Origin` without TLS. Reverse proxies often drop the port from the host.
+        (None, Some(origin)) => {
+            origin == BaseUrl::of(app).origin()
+                || url::Url::parse(origin).is_ok_and(|url| {
+                    let port = text("Host").and_then(|host| host.rsplit_once(':')?.1.parse::<u16>().ok());
+                    url.host_str().map(|host| host.trim_matches(['[', ']'])) == Some(&outside::host(app, request))
+                        && port.is_none_or(|port| url.port().is_none_or(|own| own == port))
+                })
+        }
+        (None, None) => true,
+    }
+}
+
+/// Whether a browser has posted another site's form without the session cookie. That does not prove that it has no
+/// session: it sends cookies with `SameSite=Lax` to other sites only with GET.
+pub fn may_have_withheld_cookie(app: &AppState, request: &HttpRequest) -> bool {
+    let headers = request.headers();
+    let wants_page = || headers.get(header::ACCEPT).is_some_and(|accept| accept.as_bytes().starts_with(b"text/html"));
+    request.method() == Method::POST
+        && headers.get("Sec-Fetch-Mode").map_or_else(wants_page, |mode| mode == "navigate")
+        && !is_same_origin(app, request)
+        && !caller::has_token(app, request)
+}
+
+/// Returns a value of [`FORM_COOKIE`]. Its checksum tells it from other applications' cookies of that name.
+fn cookie_value(random: &[u8; 12]) -> String {
+    URL_SAFE_NO_PAD.encode([random, &secrets::sha256(random)[..4]].concat())
+}
+
+fn is_own_cookie(value: &str) -> bool {
+    URL_SAFE_NO_PAD
+        .decode(value)
+        .is_ok_and(|bytes| bytes.first_chunk().is_some_and(|random| cookie_value(random) == value))
+}
 
 /// A browser without a session. An old form is worth nothing after somebody has signed in or out, because the browser has
 /// another cookie by then: nobody can send the password of whoever used it before.
@@ -96,13 +149,13 @@ pub struct Browser {
 impl Browser {
     /// Recognizes the browser by its cookie, or gives it a new one.
     pub fn of(request: &HttpRequest) -> Self {
-        let known = request.cookie(FORM_COOKIE).filter(|cookie| cookie.value().len() == COOKIE_LENGTH);
-        known.map_or_else(Self::renewed, |cookie| Self { cookie: cookie.value().to_owned(), is_new: false })
+        let known = cookies::values(request, FORM_COOKIE).find(|value| is_own_cookie(value));
+        known.map_or_else(Self::renewed, |cookie| Self { cookie, is_new: false })
     }
 
     /// Gives the browser a new cookie, because a session begins or ends.
     pub fn renewed() -> Self {
-        Self { cookie: URL_SAFE_NO_PAD.encode(host::random::<16>()), is_new: true }
+        Self { cookie: cookie_value(&host::random()), is_new: true }
     }
 
     /// Whether the browser has sent the cookie.
@@ -122,21 +175,18 @@ impl Browser {
     /// # Errors
     /// [`KeyError`] if this node has no usable keys.
     pub fn sign(&self, app: &AppState, what: &str) -> Result<String, KeyError> {
-        Ok(URL_SAFE_NO_PAD.encode(hmac::sign(&key(app)?, self.about(what).as_bytes())))
+        Ok(URL_SAFE_NO_PAD.encode(hmac::sign(&key(app)?, Self::about(&self.cookie, what).as_bytes())))
     }
 
     /// Whether `sent` proves that this browser got the form from this server.
-    pub fn is_proved(&self, app: &AppState, request: &HttpRequest, what: &str, sent: &str) -> bool {
-        let site = request.headers().get("Sec-Fetch-Site");
-        let verifies = || {
-            let (key, sent) = (key(app).ok()?, URL_SAFE_NO_PAD.decode(sent).ok()?);
-            hmac::verify(&key, self.about(what).as_bytes(), &sent).ok()
-        };
-        self.is_known() && site.is_none_or(|site| site == "same-origin") && verifies().is_some()
+    pub fn is_proved(app: &AppState, request: &HttpRequest, what: &str, sent: &str) -> bool {
+        let (Ok(key), Ok(sent)) = (key(app), URL_SAFE_NO_PAD.decode(sent)) else { return false };
+        let verifies = |cookie: String| hmac::verify(&key, Self::about(&cookie, what).as_bytes(), &sent).is_ok();
+        is_same_origin(app, request) && cookies::values(request, FORM_COOKIE).any(verifies)
     }
 
-    fn about(&self, what: &str) -> String {
-        format!("{} {what}", self.cookie)
+    fn about(cookie: &str, what: &str) -> String {
+        format!("{cookie} {what}")
     }
 }
 

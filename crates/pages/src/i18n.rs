@@ -10,7 +10,10 @@
 use crate::theme::{self, Edition};
 use actix_web::{HttpRequest, cookie::Cookie};
 use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentBundle};
-use quorate_app::{app::AppState, identity::sessions::settings};
+use quorate_app::{
+    app::AppState,
+    identity::sessions::{cookies, settings},
+};
 use quorate_base::text::locales::Locales;
 use quorate_raft::RealmPath;
 use std::{collections::BTreeMap, sync::LazyLock};
@@ -64,8 +67,8 @@ pub struct Translator {
 impl Translator {
     /// Chooses the language for `request`; `asked` holds the languages that its parameters name, best first.
     pub fn of(app: &AppState, realm: &RealmPath, request: &HttpRequest, asked: &[Option<&str>]) -> Self {
-        let chosen = request.cookie(COOKIE);
-        let wanted = asked.iter().copied().chain([chosen.as_ref().map(Cookie::value)]);
+        let chosen = cookies::values(request, COOKIE).find(|tag| LANGUAGES.iter().any(|language| language.tag == tag));
+        let wanted = asked.iter().copied().chain([chosen.as_deref()]);
         let wanted = wanted.flatten().collect::<Vec<_>>().join(" ");
         Self::choose(app, realm, Locales::of(request.headers(), Some(&wanted)))
     }

@@ -146,7 +146,7 @@ fn succeeded(call: &PlainCall, version: Version, success: Success) -> HttpRespon
         None => drop(body.insert("message".into(), "Authentication Successful".into())),
         Some(session) => {
             let token = session.reveal();
-            for cookie in cookies::grant(&call.app, &call.request, &token) {
+            for cookie in cookies::grant(&call.app, &call.request, &success.identity.key.realm, &token) {
                 response.cookie(cookie);
             }
             body.insert("tokenId".into(), token.into());

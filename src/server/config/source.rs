@@ -59,7 +59,7 @@ impl Sources {
 }
 
 /// Variables with our prefix that are no settings; the command line reads them.
-const FOR_THE_COMMAND_LINE: &[&str] = &["QUORATE_CONFIG", "QUORATE_URL"];
+const FOR_THE_COMMAND_LINE: &[&str] = &["QUORATE_CONFIG", "QUORATE_URL", "QUORATE_ADMIN_OTP"];
 
 /// Maximum size of the configuration file, in bytes.
 const LARGEST_SETTINGS_FILE: u64 = 1 << 20;

@@ -74,8 +74,8 @@ fn cookie_name(state: &str) -> String {
 
 /// Returns the journey to which an answer belongs.
 fn awaited(app: &AppState, http: &HttpRequest, query: &Fields) -> Option<Parked> {
-    let cookie = http.cookie(&cookie_name(query.get("state").filter(|_| is_answer(query))?))?;
-    parked::fetch(app, cookie.value())
+    let name = cookie_name(query.get("state").filter(|_| is_answer(query))?);
+    cookies::values(http, &name).find_map(|value| parked::fetch(app, &value))
 }
 
 /// Sends a browser that comes from a provider to the login page at which its journey began. `None` if it does not come from
@@ -144,16 +144,10 @@ impl Login<'_> {
             return Some(self.unsigned());
         };
         let mut response = self.visit.leave(url);
-        let away: Vec<String> = http.cookies().map_or_else(
-            |_| Vec::new(),
-            |cookies| {
-                cookies
-                    .iter()
-                    .map(|it| it.name().to_owned())
-                    .filter(|name| name.starts_with(PARKED_COOKIE_PREFIX))
-                    .collect()
-            },
-        );
+        let away: Vec<String> = cookies::received(http)
+            .map(|(name, _)| name)
+            .filter(|name| name.starts_with(PARKED_COOKIE_PREFIX))
+            .collect();
         let over =
             away.into_iter().rev().skip(MAX_AWAY - 1).map(|name| self.cookie(name, String::new(), Duration::ZERO));
         for cookie in over.chain([self.cookie(cookie_name(&state), parked, LIFE)]) {

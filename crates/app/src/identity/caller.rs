@@ -176,14 +176,20 @@ pub fn account_state(views: &Views, key: &DocumentKey, entry: &Entry) -> Account
 /// Returns the tokens of a request: from headers with the name of the session cookie, or else from cookies.
 fn presented(app: &AppState, request: &HttpRequest) -> Vec<String> {
     let name = app.site().cookie_name.as_str();
-    let tokens: Vec<String> = match request.headers().contains_key(name) {
+    let mut tokens: Vec<String> = match request.headers().contains_key(name) {
         true => request.headers().get_all(name).filter_map(|value| value.to_str().ok().map(str::to_owned)).collect(),
-        false => match request.cookies() {
-            Ok(cookies) => cookies.iter().filter(|it| it.name() == name).map(|it| it.value().to_owned()).collect(),
-            Err(_) => Vec::new(),
-        },
+        false => sessions::cookies::values(request, name).collect(),
     };
-    tokens.into_iter().filter(|token| !token.is_empty()).take(MAX_TOKENS).collect()
+    tokens.retain(|token| !token.is_empty());
+    if tokens.len() > MAX_TOKENS {
+        // Foreign cookies with the same name must not push ours out.
+        let is_stored = |token: &str| {
+            Presented::parse(HandleKind::Session, token).is_some_and(|it| app.views().session(&it.hash).is_some())
+        };
+        tokens.sort_by_cached_key(|token| (!is_stored(token), !client_based::looks_like(token)));
+        tokens.truncate(MAX_TOKENS);
+    }
+    tokens
 }
 
 /// Whether a request carries a session token. One that does not can be rejected without a read barrier.

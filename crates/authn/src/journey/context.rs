@@ -43,7 +43,7 @@ impl JourneyRequest {
     /// Reads a request to `realm`.
     pub fn of(state: Consistent<'_>, realm: &RealmPath, request: &HttpRequest, mut params: Params) -> Self {
         let filter = RequestFilter::new(state, realm);
-        let mut cookies = cookies_of(request);
+        let mut cookies: Vec<_> = cookies::received(request).collect();
         cookies.retain(|(name, value)| filter.allows_cookie(name, value));
         let upgrade_token = params.get("sessionUpgradeSSOTokenId").map(str::to_owned);
         params.retain(|name, value| filter.allows_parameter(name, value));
@@ -55,7 +55,7 @@ impl JourneyRequest {
 
     /// Returns the values of the cookies with this name, also of withheld ones. They must not be copied anywhere.
     pub fn unfiltered_cookies(&self, name: &str) -> Vec<String> {
-        cookies_of(&self.http).into_iter().filter(|(known, _)| known == name).map(|(_, value)| value).collect()
+        cookies::values(&self.http, name).collect()
     }
 
     /// Returns the best of `texts`, which are keyed by locale; `default` if there is none.
@@ -72,11 +72,6 @@ impl JourneyRequest {
     pub fn choose<'t>(&self, texts: &'t Map<String, Value>) -> Option<&'t str> {
         choose(&self.locales, texts)
     }
-}
-
-fn cookies_of(request: &HttpRequest) -> Vec<(String, String)> {
-    let Ok(cookies) = request.cookies() else { return Vec::new() };
-    cookies.iter().map(|cookie| (cookie.name().to_owned(), cookie.value().to_owned())).collect()
 }
 
 fn choose<'t>(locales: &Locales, texts: &'t Map<String, Value>) -> Option<&'t str> {

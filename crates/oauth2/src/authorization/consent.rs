@@ -29,7 +29,9 @@ use quorate_app::{
 };
 use quorate_base::text::locales::Locales;
 use quorate_crypto::secrets;
-use quorate_pages::{Frame, consent::Consent, csrf, error::Report, i18n::Text, redirect_page::onward};
+use quorate_pages::{
+    Frame, consent::Consent, csrf, error::Report, form_post::form_post, i18n::Text, redirect_page::onward,
+};
 use quorate_raft::{RealmPath, TokenHash};
 use serde_json::Value;
 use std::sync::Arc;
@@ -53,7 +55,25 @@ pub fn is_authentic(request: &Request<'_>, token: Option<&str>) -> Option<Origin
         return Some(Origin::Headless);
     }
     let session = request.reads.consistent()?.lookup_session(token)?.hash;
-    decision(&session, &canonical_params(request)).is_proved(request.app, csrf).then_some(Origin::Page)
+    decision(&session, &canonical_params(request)).is_proved(request.app, request.http, csrf).then_some(Origin::Page)
+}
+
+/// Whether the request is this server's consent form for it, sent too late or after its session.
+pub fn has_expired(request: &Request<'_>, token: Option<&str>) -> bool {
+    let was_shown =
+        |csrf| decision(&TokenHash::default(), &canonical_params(request)).was_shown(request.app, request.http, csrf);
+    request.params.get("csrf").is_some_and(was_shown) && is_authentic(request, token).is_none()
+}
+
+/// Lets the browser repeat another site's POST in a way that includes the session cookie, if it may have withheld one.
+pub fn repeat_with_cookie(request: &Request<'_>, endpoint: Endpoint) -> Option<HttpResponse> {
+    csrf::may_have_withheld_cookie(request.app, request.http).then(|| {
+        let location = response::with_query(request.path(endpoint), fields(request));
+        match location.len() <= MAX_LINK_BYTES {
+            true => response::redirect(StatusCode::SEE_OTHER, &location),
+            false => form_post(&frame(request), &request.path(endpoint), &fields(request).collect::<Vec<_>>()),
+        }
+    })
 }
 
 fn decision<'d>(session: &'d TokenHash, about: &'d str) -> csrf::Decision<'d> {

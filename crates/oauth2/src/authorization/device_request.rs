@@ -1,6 +1,7 @@
 //! Stored device authorization requests (RFC 8628): their parameters and the decision of the user. Backchannel requests
 //! are stored in the same way.
 
+use super::requirements::Requirements;
 use crate::error::{Result, unexpected};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::app::AppState;
@@ -19,7 +20,10 @@ use std::sync::Arc;
 pub struct DeviceParameters {
     /// Requested scope.
     pub scope: Vec<Arc<str>>,
-    /// Resource indicators of declared APIs.
+    /// Requirements for the login.
+    #[serde(default)]
+    pub requirements: Requirements,
+    /// Resource indicators.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub resources: Vec<Arc<str>>,
     /// OpenID Connect `nonce`.

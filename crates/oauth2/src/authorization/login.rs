@@ -6,7 +6,6 @@
 //! | another login page, if the provider names one                     | [`login_template`] |
 //! | `goto` lacks `prompt=login`, to avoid a redirect loop             | [`redirect`]       |
 //! | on return, the session must be newer than the request             | [`Marker`]         |
-//! | `max_age`; `max_age=0` means the same as `prompt=login`           | [`Freshness`]      |
 //! | `login_hint` reaches the login page in a cookie                   | `remember_hint`    |
 //!
 //! The marker is a signed JWT, so no node has to remember the request. It contains the log time of the login request. A
@@ -16,6 +15,7 @@ use super::{
     login_template,
     own_parameters::{self, MARKER},
     request_uri,
+    requirements::Requirements,
 };
 use crate::{
     error::{Code, Error, Result},
@@ -70,45 +70,18 @@ impl Marker<'_> {
     }
 }
 
-/// Required freshness of a session.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Freshness {
-    /// Any valid session is accepted.
-    Any,
-    /// Maximum age, seconds (`max_age`).
-    Within(u64),
-    /// Created after the first request (`prompt=login`, `max_age=0`).
-    New,
-}
-
-impl Freshness {
-    /// Whether `session` is recent enough. `after` is the time in the [`Marker`]; a session created later comes from
-    /// the login that this request asked for, and is always accepted.
-    pub fn accepts(self, session: &Session, after: Option<Timestamp>, now: Timestamp) -> bool {
-        let returned = after.is_some_and(|after| session.created > after);
-        match self {
-            Self::Any => true,
-            Self::New => returned,
-            Self::Within(seconds) => returned || now.secs().saturating_sub(session.created.secs()) < seconds,
-        }
-    }
-}
-
-/// Requirements for a login.
-#[derive(Clone, Copy, Debug)]
-pub struct LoginRequirements<'d> {
-    /// How recent the session has to be.
-    pub freshness: Freshness,
-    /// Journey that the login must use; `None` leaves it to the request and the realm.
-    pub journey: Option<&'d str>,
-}
-
 /// Redirects the browser to the login page, which then sends it back to this request.
 ///
 /// # Errors
 /// `server_error` if the marker cannot be signed, or if the provider's template for the URL is wrong.
-pub fn redirect(request: &Request<'_>, provider: &Provider, demand: LoginRequirements<'_>) -> Result<HttpResponse> {
-    let without_login = |prompt: &str| prompt.split(' ').filter(|word| *word != "login").collect::<Vec<_>>().join(" ");
+pub fn redirect(request: &Request<'_>, provider: &Provider, requirements: &Requirements) -> Result<HttpResponse> {
+    let without_login = |prompt: &str| {
+        prompt
+            .split(' ')
+            .filter(|word| !["login", "select_account"].iter().any(|done| word.eq_ignore_ascii_case(done)))
+            .collect::<Vec<_>>()
+            .join(" ")
+    };
     // Consent decisions and markers are valid for one round trip only. The realm is in the path.
     let asked = request.params.iter().filter(|(name, _)| own_parameters::is_from_client(name));
     let asked = asked.map(|(name, value)| match name {
@@ -118,8 +91,7 @@ pub fn redirect(request: &Request<'_>, provider: &Provider, demand: LoginRequire
     let mut repeated: Vec<_> = asked.filter(|(_, value)| !value.is_empty()).collect();
     // An existing session is not enough: either it is too old, or it was started by another journey. The login page sees
     // the marker, too, and then ignores that session.
-    let is_new = demand.freshness != Freshness::Any || demand.journey.is_some();
-    if is_new {
+    if requirements.need_new_session() {
         repeated.push((MARKER.into(), Marker::sign(request)?.into()));
     }
     let repeated = request_uri::repeated(request, repeated)?;
@@ -127,7 +99,7 @@ pub fn redirect(request: &Request<'_>, provider: &Provider, demand: LoginRequire
     let goto = response::with_query(format!("{}/authorize", request.issuer()), repeated);
     let sent = |name: &str| request.params.get(name);
     let locale = sent("ui_locales").or_else(|| sent("locale"));
-    let journey = match demand.journey {
+    let journey = match requirements.journey.as_deref() {
         Some(journey) => Some(("service", journey)),
         None => ["module", "service"].into_iter().find_map(|name| Some((name, sent(name)?))),
     };
@@ -176,7 +148,7 @@ fn remember_hint(request: &Request<'_>, response: &mut HttpResponse) {
 
 /// Deletes the cookie with the hint after the login.
 pub fn forget_hint(request: &Request<'_>, response: &mut HttpResponse) {
-    if request.http.cookie(HINT).is_some() {
+    if cookies::values(request.http, HINT).next().is_some() {
         let mut gone = cookie(request, String::new());
         gone.make_removal();
         let _ = response.add_cookie(&gone);

@@ -14,13 +14,15 @@ pub struct Prompt {
     pub login: bool,
     /// Ask for consent, even if it was given before.
     pub consent: bool,
+    /// Let the user choose an account.
+    pub select_account: bool,
 }
 
 impl Prompt {
     /// Parses the parameter.
     ///
     /// # Errors
-    /// `bad_request` for other values, and for `none` together with others.
+    /// `invalid_request` for other values, and for `none` together with others.
     pub fn parse(sent: Option<&str>) -> Result<Self> {
         let mut prompt = Self::default();
         let Some(sent) = sent else {
@@ -28,17 +30,22 @@ impl Prompt {
         };
         let invalid = || {
             let echo = if sent.len() <= MAX_ECHO_BYTES { sent } else { "" };
-            Error::new(Code::BadRequest, format!("Prompt parameter {echo} is invalid or unsupported"))
+            Error::new(Code::InvalidRequest, format!("Prompt parameter {echo} is invalid or unsupported"))
         };
         for word in sent.split(' ').filter(|word| !word.is_empty()) {
             match word.to_ascii_lowercase().as_str() {
                 "none" => prompt.none = true,
                 "login" => prompt.login = true,
                 "consent" => prompt.consent = true,
+                "select_account" => prompt.select_account = true,
                 _ => return Err(invalid()),
             }
         }
-        if prompt.none && (prompt.login || prompt.consent) { Err(invalid()) } else { Ok(prompt) }
+        if prompt.none && (prompt.login || prompt.consent || prompt.select_account) {
+            Err(invalid())
+        } else {
+            Ok(prompt)
+        }
     }
 }
 

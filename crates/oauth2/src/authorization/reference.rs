@@ -49,19 +49,39 @@ pub struct Reference {
     /// Time after which the request can no longer be answered.
     pub(super) end: Timestamp,
     is_signed: bool,
+    object: Option<ObjectId>,
 }
+
+/// Digest of a request object's `jti`, and the time until which it could be presented.
+pub type ObjectId = (String, Timestamp);
 
 impl Reference {
     /// Creates the reference to a pushed request, which the client may have signed. It gets one response.
     pub fn pushed(app: &AppState, lifetime: DurationMs, is_signed: bool) -> Self {
         let once = URL_SAFE_NO_PAD.encode(host::random::<16>());
-        Self { once: Some(once), end: app.views().now() + lifetime + PATIENCE, is_signed }
+        Self { once: Some(once), end: app.views().now() + lifetime + PATIENCE, is_signed, object: None }
     }
 
     /// Creates the reference to a request that came with the browser, signed by the client. It may get several
     /// responses, as the signed request itself.
     pub fn signed(app: &AppState) -> Self {
-        Self { once: None, end: app.views().now() + PATIENCE, is_signed: true }
+        Self { once: None, end: app.views().now() + PATIENCE, is_signed: true, object: None }
+    }
+
+    /// Adds the id of the request object, if it has one.
+    #[must_use]
+    pub fn of_object(self, object: Option<ObjectId>) -> Self {
+        Self { object, ..self }
+    }
+
+    /// Records that the request is granted. Returns false if its request object has a `jti` that was granted before.
+    ///
+    /// # Errors
+    /// Without a decision.
+    pub async fn consume_object(&self, app: &AppState, http: &HttpRequest) -> Result<bool> {
+        let Some((id, until)) = &self.object else { return Ok(true) };
+        let hash = secrets::hash(HandleKind::PushedRequest, id);
+        Ok(single_use::consume(app, http, hash, (*until).max(self.end) + PATIENCE).await?)
     }
 
     /// Whether the client has signed the request.
@@ -91,6 +111,7 @@ impl Reference {
             client: client.into(),
             once: self.once.as_deref().map(Cow::Borrowed),
             signed: self.is_signed,
+            object: self.object.clone(),
             until,
             end: self.end,
             params: params.map(|(name, value)| (name.into(), value.into())).collect(),
@@ -124,6 +145,8 @@ struct EncryptedRequest<'s> {
     /// Whether the client has signed the request.
     #[serde(default)]
     signed: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    object: Option<ObjectId>,
     /// Time until which the browser may present it.
     until: Timestamp,
     end: Timestamp,
@@ -148,8 +171,8 @@ pub fn open(
     client: &str,
     request_uri: &str,
 ) -> Option<(Params<'static>, Reference)> {
-    let EncryptedRequest { once, end, signed: is_signed, params, .. } =
+    let EncryptedRequest { once, end, signed: is_signed, params, object, .. } =
         EncryptedRequest::open(app, realm, client, request_uri)?;
-    let reference = Reference { once: once.map(Cow::into_owned), end, is_signed };
+    let reference = Reference { once: once.map(Cow::into_owned), end, is_signed, object };
     Some((Params::of(params), reference))
 }

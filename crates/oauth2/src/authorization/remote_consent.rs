@@ -159,7 +159,7 @@ impl ConsentResponse {
         let (id, csrf) = claim("csrf").as_str().and_then(|csrf| csrf.split_once('.')).unwrap_or_default();
         let echoed = [("clientId", asked.client_id), ("client_id", asked.client_id), ("username", owner.name())];
         let is_echo = echoed.into_iter().all(|(name, value)| claim(name).is_null() || claim(name) == value);
-        if !is_echo || !proof(&owner, &about(asked, id)).is_proved(app, csrf) {
+        if !is_echo || !proof(&owner, &about(asked, id)).is_proved_from_anywhere(app, csrf) {
             return Err(refused("it is for another session or request, or too late; start again in the application"));
         }
         let details = serde_json::from_value(claim("authorization_details").clone());

@@ -13,7 +13,7 @@
 //! | OIDC Core §6.1 | mode `OIDC`: what stands in the object wins                        | `Object::params` |
 //! | OIDC Core §6.1 | mode `OIDC`: `response_type` is repeated outside, and the same     | `Object::check`  |
 
-use super::{own_parameters, unstored_client};
+use super::{own_parameters, reference::ObjectId, unstored_client};
 use crate::{
     error::{Code, Error, Result},
     params::{Params, REPEATABLE},
@@ -24,11 +24,16 @@ use crate::{
     },
 };
 use quorate_app::{app::AppState, identity::base_url::BaseUrl};
-use quorate_crypto::jose::{
-    RegisteredClaims, UnverifiedJwt,
-    jwe::Encryption,
-    validity::{SKEW, Validity},
+use quorate_base::text::hex;
+use quorate_crypto::{
+    jose::{
+        RegisteredClaims, UnverifiedJwt,
+        jwe::Encryption,
+        validity::{SKEW, Validity},
+    },
+    secrets,
 };
+use quorate_raft::DurationMs;
 use serde_json::{Map, Value};
 use url::Url;
 
@@ -69,7 +74,7 @@ fn refused(reason: &str) -> Error {
 /// # Errors
 /// `invalid_client`; `request_not_supported` if it is not signed; `invalid_request_object` if it is not signed by the
 /// client, or not for this realm and this moment.
-pub async fn resolve(request: &Request<'_>) -> Result<Option<Params<'static>>> {
+pub async fn resolve(request: &Request<'_>) -> Result<Option<(Params<'static>, Option<ObjectId>)>> {
     let Request { app, realm, params, .. } = request;
     let (object, uri) = (params.get("request"), params.get("request_uri"));
     if object.is_none() && uri.is_none() {
@@ -96,7 +101,7 @@ pub async fn resolve(request: &Request<'_>) -> Result<Option<Params<'static>>> {
     let object = Object { request, client_id, claims, rules: &rules };
     object.check()?;
     check_times(&rules, claims, app.views().now().unix_secs())?;
-    object.params().map(Some)
+    Ok(Some((object.params()?, object.id())))
 }
 
 /// Fetches an object from an address that the client has registered.
@@ -144,6 +149,15 @@ struct Object<'o> {
 }
 
 impl Object<'_> {
+    /// Returns the id of an object with `jti`. It is remembered until the object expires, for a day at most.
+    fn id(&self) -> Option<ObjectId> {
+        const DAY: u64 = 24 * 3600;
+        let (claims, now) = (RegisteredClaims::of(self.claims), self.request.app.views().now());
+        let id = serde_json::json!([self.request.realm, self.client_id, claims.jti.value()?]).to_string();
+        let left = claims.validity()?.end.map_or(DAY, |end| end.saturating_sub(now.unix_secs()).min(DAY));
+        Some((hex::encode(&secrets::sha256(id.as_bytes())), now + DurationMs::from_secs(left + SKEW)))
+    }
+
     fn check(&self) -> Result<()> {
         let Self { request, client_id, claims, rules } = *self;
         let is = |name: &str, expected: &str| claims.get(name).is_none_or(|value| *value == *expected);

@@ -7,6 +7,7 @@ use super::{
     fapi, pkce,
     prompt::Prompt,
     reference::Reference,
+    requirements::Requirements,
     resources::{self, Parameter},
     response_type::ResponseTypes,
 };
@@ -43,6 +44,7 @@ pub struct ValidatedRequest<'r> {
     /// Key for ID tokens, if the client gets any.
     pub signer: Option<Signer>,
     pub(crate) prompt: Prompt,
+    pub(crate) requirements: Requirements,
 }
 
 impl ValidatedRequest<'_> {
@@ -73,7 +75,7 @@ pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Resu
         let description = "Request must have a 'request' parameter the value of which must be a signed jwt";
         return Err(Error::invalid_request(description).into());
     }
-    let prompt = Prompt::parse(params.get("prompt")).map_err(Failure::Page)?;
+    let prompt = Prompt::parse(params.get("prompt"))?;
     let nonce = params.get("nonce").filter(|nonce| nonce.len() <= MAX_NONCE_BYTES);
     if nonce != params.get("nonce") {
         return Err(Error::invalid_request("Invalid parameter: nonce").into());
@@ -105,5 +107,6 @@ pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Resu
         // A subject that cannot be issued must not fail later, after a code exists.
         asked.client.subject(&asked.provider, "")?;
     }
-    Ok(ValidatedRequest { types, scope, claims, challenge, details, audience, nonce, signer, prompt })
+    let requirements = Requirements::resolve(params, &asked.client, &asked.provider)?;
+    Ok(ValidatedRequest { requirements, types, scope, claims, challenge, details, audience, nonce, signer, prompt })
 }

@@ -8,10 +8,10 @@
 //! | Multiple Response Types | `response_type`, `response_mode`                     | [`ResponseTypes`]               |
 //! | RFC 7636 §4.3           | the challenge                                        | [`pkce::challenge`]             |
 //! | RFC 6749 §3.3           | scope                                                | [`scope::resolve`]              |
-//! | OIDC Core §3.1.2.1      | `prompt`, `max_age`, `nonce`                         | [`Prompt`], `freshness`         |
+//! | OIDC Core §3.1.2.1      | `prompt`, `max_age`, `nonce`                         | `requirements`                  |
 //! | OIDC Core §3.1.2.1      | `id_token_hint` must name the user who is logged in  | `is_expected`                   |
 //! | OIDC Core §5.5          | `claims`                                             | [`ClaimsRequest`]               |
-//! | OIDC Core §5.5.1.1      | `acr_values` choose the journey                      | [`acr`]                         |
+//! | OIDC Core §5.5.1.1      | `acr_values` choose the journey                      | `requirements`                  |
 //! | RFC 9126 §4             | a request that was pushed before                     | [`request_uri::resolve`]        |
 //! | RFC 9126 §5, §6         | or has to be                                         | [`handle`]                      |
 //! | RFC 9101, OIDC Core §6  | a request that the client has signed                 | [`request_object`]              |
@@ -44,7 +44,7 @@ use crate::{
         authorize_request::AuthorizeRequest,
         consent::{self, Origin},
         failure::Failure,
-        login::{self, Freshness, Marker, journey},
+        login::{self, Marker, journey},
         own_parameters,
         prompt::Prompt,
         reference::Reference,
@@ -53,21 +53,20 @@ use crate::{
         validation::check,
     },
     error::{Code, Error, Result},
-    oidc::{
-        acr::{self, RequestedClasses},
-        id_token::Hint,
-    },
-    request::Request,
+    oidc::id_token::Hint,
+    request::{Endpoint, Request},
     scope::scope_policy,
     scripts::response,
     tokens::token_subject::TokenSubject,
 };
 use actix_web::HttpResponse;
-use quorate_app::decisions::tokens::Login;
-use quorate_app::identity::{
-    caller::{Accept, Caller},
-    origin,
-    sessions::browser_state,
+use quorate_app::{
+    decisions::tokens::Login,
+    identity::{
+        caller::{Accept, Caller},
+        origin,
+        sessions::browser_state,
+    },
 };
 use quorate_raft::{Kind, Timestamp};
 use std::sync::Arc;
@@ -112,7 +111,9 @@ impl Decision {
 /// # Errors
 /// Errors to show on a page. All other errors are sent to the client.
 pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
-    if let Some(page) = remote_consent::fetch_cookies(request) {
+    if let Some(page) =
+        remote_consent::fetch_cookies(request).or_else(|| consent::repeat_with_cookie(request, Endpoint::Authorize))
+    {
         return Ok(page);
     }
     if let Some((params, reference)) = request_uri::resolve(request)? {
@@ -120,7 +121,9 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     }
     match request_object::resolve(request).await {
         Ok(None) => handle_resolved(request).await,
-        Ok(Some(params)) => handle_resolved(&request.with(&params, &Reference::signed(request.app))).await,
+        Ok(Some((params, id))) => {
+            handle_resolved(&request.with(&params, &Reference::signed(request.app).of_object(id))).await
+        }
         Err(error) => match AuthorizeRequest::of(request).await {
             Ok(asked) if !error.is_unavailable() => asked.reject(&error),
             _ => Err(error),
@@ -150,46 +153,41 @@ async fn handle_resolved(request: &Request<'_>) -> Result<HttpResponse> {
 /// As [`handle`], and those that it sends to the client.
 pub async fn validate(request: &Request<'_>) -> Result<()> {
     let asked = AuthorizeRequest::of(request).await?;
-    let checked = check(&asked).await.map_err(Failure::into_error)?;
-    freshness(&asked, checked.prompt)?;
+    check(&asked).await.map_err(Failure::into_error)?;
     hint(&asked).map(drop)
 }
 
 async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpResponse, Failure> {
     let mut checked = check(asked).await?;
-    let (app, realm, params) = (asked.request.app, &asked.request.realm, asked.request.params);
+    let (app, realm) = (asked.request.app, &asked.request.realm);
     let prompt = checked.prompt;
 
     // A POST without a consent decision is treated like a GET (OpenID Connect Core §3.1.2.1).
     let token = asked.request.reads.consistent().and_then(|state| state.presented_token(asked.request.http));
-    let decision = Decision::of(asked, token.as_deref()).await.map_err(Failure::Page)?;
+    let has_expired = consent::has_expired(asked.request, token.as_deref());
+    let decision =
+        if has_expired { None } else { Decision::of(asked, token.as_deref()).await.map_err(Failure::Page)? };
+    // The consent page names the account, and offers another one.
+    let must_ask = prompt.consent || prompt.select_account || has_expired;
     // Consent is asked in a session only after the checks of its login, and the decision proves that.
     let was_checked = decision.as_ref().is_some_and(|decision| decision.was_asked);
 
     // The login page sends the browser back without `prompt=login`. If the parameter is present, the user has yet to
     // log in.
     let returned_after = if prompt.login { None } else { Marker::read(asked.request) };
-    let freshness = if was_checked { Freshness::Any } else { freshness(asked, prompt)? };
-    let hint = hint(asked)?;
-    let owner = session(asked, freshness, returned_after);
-    let classes = checked.claims.classes.take();
-    let wanted = RequestedClasses::of(classes, params.get("acr_values"), &asked.client, &asked.provider);
-    let login = owner.as_ref().map(|owner| acr::Login {
-        journey: journey(owner),
-        is_fresh: was_checked || returned_after.is_some_and(|after| owner.session.created > after),
-    });
-    let (acr, journey) = match wanted.map(|wanted| wanted.evaluate(&asked.provider, login)) {
-        None => (None, None),
-        Some(acr::Verdict::Reached(class)) => (Some(class), None),
-        Some(acr::Verdict::LogIn(journey)) => (None, Some(journey)),
-        Some(acr::Verdict::Impossible) => return Err(Error::of(Code::UnmetAuthenticationRequirements).into()),
-    };
-    let Some(owner) = owner.filter(|_| journey.is_none()) else {
+    let is_fresh = |owner: &Caller| was_checked || returned_after.is_some_and(|after| owner.session.created > after);
+    let (hint, owner) = (hint(asked)?, session(asked));
+    let mut requirements = checked.requirements.clone();
+    // On return from the login page, `prompt=login` is gone, but the marker remains.
+    requirements.max_age = requirements.max_age.or(returned_after.map(|_| 0));
+    if let Some(owner) = owner.as_ref().filter(|owner| is_fresh(owner)) {
+        requirements = requirements.after_login(owner)?;
+    }
+    let Some(owner) = owner.filter(|owner| requirements.are_met(app, owner, is_fresh(owner))) else {
         if prompt.none {
             return Err(Error::of(Code::LoginRequired).into());
         }
-        let login = login::LoginRequirements { freshness, journey: journey.as_deref() };
-        return login::redirect(asked.request, &asked.provider, login).map_err(Failure::Page);
+        return login::redirect(asked.request, &asked.provider, &requirements).map_err(Failure::Page);
     };
     if !is_expected(asked, hint.as_ref(), checked.claims.subject.as_deref(), &owner) {
         return Err(Error::of(Code::LoginRequired).into());
@@ -246,7 +244,7 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
             }
         }
         Some(_) => return Err(Error::of(Code::AccessDenied).into()),
-        None if !prompt.consent && (!asks_consent || is_saved()) => {}
+        None if !must_ask && (!asks_consent || is_saved()) => {}
         None if prompt.none => return Err(Error::of(Code::ConsentRequired).into()),
         None => {
             let shown = (&**shown, &*details.to_ask);
@@ -265,12 +263,19 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
             .map_err(Failure::Page);
         }
     }
-    let granted = Granted { owner: &owner, scope, details: details.allowed, acr };
+    let granted = Granted { owner: &owner, scope, details: details.allowed, acr: requirements.acr };
     let added = match asked.settings.response_data.script(asked.request) {
         Some(script) => response::parameters(asked.request, client, owner.name(), script).await?,
         None => Vec::new(),
     };
     asked.consume().await.map_err(Failure::Page)?;
+    if let Some(reference) = asked.request.reference
+        && !reference.consume_object(app, asked.request.http).await?
+    {
+        return asked
+            .reject(&Error::new(Code::InvalidRequestObject, "The request object was used before."))
+            .map_err(Failure::Page);
+    }
     let artifacts = artifacts::issue(asked, &checked, granted).await?;
     let mut parameters = artifacts.parameters(asked);
     let own = parameters.len();
@@ -304,30 +309,9 @@ fn is_expected(asked: &AuthorizeRequest<'_>, hint: Option<&Hint>, subject: Optio
     hint.is_none_or(|hint| hint.is_about(app, realm, &asked.provider, owner.name())) && subject.is_none_or(is_subject)
 }
 
-/// Determines how recent the session has to be.
-fn freshness(asked: &AuthorizeRequest<'_>, prompt: Prompt) -> Result<Freshness> {
-    let max_age = match asked.request.params.get("max_age") {
-        Some(sent) => Some(sent.parse::<u64>().map_err(|_| Error::invalid_request("Invalid parameter: max_age"))?),
-        None => asked.client.default_max_age,
-    };
-    Ok(match max_age {
-        _ if prompt.login => Freshness::New,
-        Some(0) => Freshness::New,
-        Some(seconds) => Freshness::Within(seconds.max(asked.provider.min_max_age)),
-        // On return from the login page, `prompt=login` is gone, but the marker remains.
-        None if Marker::read(asked.request).is_some() => Freshness::New,
-        None => Freshness::Any,
-    })
-}
-
-/// Returns the resource owner: a user of this realm whose session is valid and recent enough.
-fn session(asked: &AuthorizeRequest<'_>, freshness: Freshness, returned_after: Option<Timestamp>) -> Option<Caller> {
-    let Request { app, http, realm, reads, .. } = asked.request;
-    let is_owner = |caller: &Caller| {
-        let subject = &caller.session.data.subject;
-        subject.kind == Kind::User
-            && subject.realm == *realm
-            && freshness.accepts(&caller.session, returned_after, app.views().now())
-    };
+/// Returns the resource owner: a user of this realm with a valid session.
+fn session(asked: &AuthorizeRequest<'_>) -> Option<Caller> {
+    let Request { http, realm, reads, .. } = asked.request;
+    let is_owner = |caller: &Caller| caller.session.data.subject.kind == Kind::User && caller.realm() == realm;
     reads.consistent()?.authenticate(http, Accept::SessionIf(&is_owner))
 }

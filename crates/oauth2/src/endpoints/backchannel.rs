@@ -26,14 +26,12 @@ pub mod worker;
 use crate::{
     authorization::{
         authorization_details,
+        requirements::Requirements,
         resources::{self, Parameter},
     },
     client_auth::{authenticate, authenticated::AuthenticatedClient},
     error::{Code, Error, Result},
-    oidc::{
-        acr::{RequestedClasses, Verdict},
-        signer::Signer,
-    },
+    oidc::signer::Signer,
     params::Params,
     request::Request,
     response, scope,
@@ -110,7 +108,7 @@ async fn contents(request: &Request<'_>, provider: &Provider, asker: &Authentica
     }
     let user = hint::user(request, provider, asker).await?;
     let account_state = app.views().entry(&user).map(|entry| caller::account_state(app.views(), &user, &entry));
-    let (acr, journey) = class(params, client, provider);
+    let Requirements { acr, journey, max_age, .. } = Requirements::resolve(params, client, provider)?;
     Ok(Contents {
         user: user.id.to_string(),
         user_generation: account_state
@@ -120,6 +118,7 @@ async fn contents(request: &Request<'_>, provider: &Provider, asker: &Authentica
         details: authorization_details::requested(params, provider, client)?,
         audience: resources::named(request, client, &settings, &[Parameter::Resource])?,
         message: binding_message(params)?,
+        max_age,
         acr,
         journey: journey.map(|name| (UserChannel::of(app, &request.realm, &name), name)),
         issuer: request.issuer().into(),
@@ -127,19 +126,6 @@ async fn contents(request: &Request<'_>, provider: &Provider, asker: &Authentica
         notification_token: notification_token(params, client.backchannel.mode)?,
         auth_req_id: None,
     })
-}
-
-/// Returns the claim `acr`, and the journey that has to succeed for it.
-fn class(params: &Params<'_>, client: &Client, provider: &Provider) -> (Option<String>, Option<String>) {
-    let Some(wanted) = RequestedClasses::of(None, params.get("acr_values"), client, provider) else {
-        return (None, None);
-    };
-    match wanted.evaluate(provider, None) {
-        Verdict::Reached(class) => (Some(class), None),
-        Verdict::LogIn(_) | Verdict::Impossible => {
-            wanted.mapped(provider).map(|(class, journey)| (class.clone(), journey.to_owned())).unzip()
-        }
-    }
 }
 
 /// Returns the lifetime of the request. Clients can only shorten it.

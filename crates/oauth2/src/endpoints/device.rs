@@ -12,7 +12,10 @@
 use crate::{
     authorization::{
         device_request::{DeviceParameters, hint},
-        pkce, resources,
+        pkce,
+        requirements::Requirements,
+        resources,
+        resources::Parameter,
     },
     client_auth::authenticate,
     error::{Code, Error, Result, unexpected},
@@ -62,6 +65,9 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     if app.format_level() < FormatLevel::L2 {
         return Err(Error::upgrading());
     }
+    if params.get("authorization_details").is_some() {
+        return Err(Error::invalid_request("The device flow does not support authorization_details: use scopes"));
+    }
     let nonce = params.get("nonce");
     if nonce.is_some_and(|nonce| nonce.len() > MAX_NONCE_BYTES) {
         return Err(Error::invalid_request("Invalid parameter: nonce"));
@@ -73,7 +79,8 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let (profile, settings) = ((client.id.as_str(), &*client.client), provider.settings(&client.client));
     let wishes = DeviceParameters {
         scope: scope::requested(request, profile, &settings, Purpose::Authorization).await?,
-        resources: resources::of_apis(request),
+        resources: resources::named(request, &client.client, &settings, &[Parameter::Resource])?,
+        requirements: Requirements::resolve(params, &client.client, &provider)?,
         nonce: nonce.map(str::to_owned),
         challenge: challenge.map(|challenge| URL_SAFE_NO_PAD.encode(challenge.0)),
         issuer: request.issuer().into(),

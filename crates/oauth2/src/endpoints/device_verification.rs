@@ -13,6 +13,7 @@ use crate::{
     authorization::{
         consent,
         device_request::{self, DeviceParameters},
+        requirements::Requirements,
     },
     error::{Code, Error, Result},
     exchange::exchanged::Exchanged,
@@ -26,8 +27,7 @@ use crate::{
         config::{global::GlobalConfig, provider::DeviceConfig},
         provider::Provider,
     },
-    tokens::token_subject::TokenSubject,
-    tokens::{details::Details, new_authorization::without_redirect},
+    tokens::{details::Details, new_authorization::without_redirect, token_subject::TokenSubject},
 };
 use actix_web::{
     HttpResponse,
@@ -71,7 +71,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         if params.get("user_code").is_none() && asks_for_code_first(request) {
             return Ok(page::enter(&consent::frame(request), &request.path(Endpoint::DeviceUser), "", None));
         }
-        return Ok(login(request));
+        return Ok(login(request, &Requirements::default()));
     };
     let token = state.presented_token(request.http);
     let provider = Provider::of(app, &request.realm);
@@ -97,6 +97,9 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
     };
     let wishes = DeviceParameters::of(&device.request);
+    if !wishes.requirements.are_met(app, &caller, caller.session.created > device.opened) {
+        return Ok(login(request, &wishes.requirements));
+    }
     let address = origin::address(app, request.http);
     let asker = scope_policy::PolicySubject::Owner(&caller, address);
     let settings = provider.settings(&client);
@@ -112,7 +115,9 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let proof = csrf::Decision { form: "device", session: &caller.hash, about: &code };
     // A GET changes nothing, whatever it contains.
     let decision = params.get("decision").filter(|_| request.http.method() == Method::POST);
-    let Some(decision) = decision else {
+    let is_authentic = is_authentic(request, token.as_deref(), &proof);
+    let has_expired = !is_authentic && params.get("csrf").is_some_and(|sent| proof.was_shown(app, request.http, sent));
+    let Some(decision) = decision.filter(|_| !has_expired) else {
         let csrf = proof.sign(app)?;
         let locales = Locales::of(request.http.headers(), locale);
         let scopes = consent::descriptions(app, &request.realm, &client, &provider, &locales, &verdict.to_ask());
@@ -127,7 +132,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         };
         return Ok(page::confirm(&frame, &ask));
     };
-    if !is_authentic(request, token.as_deref(), &proof) {
+    if !is_authentic {
         return Err(Error::of(Code::BadRequest));
     }
     let allows = decision.eq_ignore_ascii_case("allow");
@@ -177,8 +182,13 @@ async fn find(
     let subject = &caller.session.data.subject;
     let account = DocumentKey::new(&subject.realm, subject.kind, &format!("{}\ndevice code", subject.id));
     let attempt = Attempt::new(account, origin::address(app, request.http));
-    let is_right = found.is_some();
-    attempts::guarded(state, &attempt, async move { Ok(is_right) }).await?;
+    if let Some(pause) = attempts::blocked(&state, &attempt) {
+        return Err(AttemptError::Paused(pause));
+    }
+    // Anybody can get a right code, so only time lowers the count.
+    if found.is_none() {
+        attempts::failed(app, &attempt).await?;
+    }
     Ok(found)
 }
 
@@ -186,7 +196,7 @@ async fn find(
 /// holds the SSO token.
 fn is_authentic(request: &Request<'_>, token: Option<&str>, proof: &csrf::Decision<'_>) -> bool {
     let (Some(sent), Some(token)) = (request.params.get("csrf"), token) else { return false };
-    secrets::equal(sent.as_bytes(), token.as_bytes()) || proof.is_proved(request.app, sent)
+    secrets::equal(sent.as_bytes(), token.as_bytes()) || proof.is_proved(request.app, request.http, sent)
 }
 
 fn authorize(
@@ -201,6 +211,7 @@ fn authorize(
     Authorization {
         challenge,
         nonce: wishes.nonce.map(Into::into),
+        acr: wishes.requirements.acr.map(Into::into),
         details,
         ..without_redirect(
             &request.realm,
@@ -214,10 +225,13 @@ fn authorize(
 }
 
 /// Redirects to the login page, which leads back here with the same code.
-fn login(request: &Request<'_>) -> HttpResponse {
+fn login(request: &Request<'_>, requirements: &Requirements) -> HttpResponse {
     let code = request.params.get("user_code").map(|code| ("user_code", code));
     let goto = response::with_query(format!("{}/{}", request.issuer(), Endpoint::DeviceUser.path()), code);
     let login = format!("{}/UI/Login", request.base_url().deployment());
-    let location = response::with_query(login, [("realm", request.realm.as_str()), ("goto", &goto)]);
+    let location = response::with_query(
+        login,
+        [("realm", request.realm.as_str()), ("goto", &goto)].into_iter().chain(requirements.login_parameters()),
+    );
     response::redirect(StatusCode::FOUND, &location)
 }

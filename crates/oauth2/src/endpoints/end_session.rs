@@ -10,7 +10,10 @@
 //! | AM                     | 204 without a redirect; browsers get a page                      | [`handle`]     |
 
 use crate::{
-    authorization::redirect::{ResponseMode, Target},
+    authorization::{
+        consent,
+        redirect::{ResponseMode, Target},
+    },
     error::{Code, Error, Result},
     oidc::id_token::Hint,
     request::{Endpoint, Request},
@@ -40,6 +43,9 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let hint = hint.transpose()?;
     let destination = destination(request, client_of(request, hint.as_ref())?)?;
 
+    if let Some(response) = consent::repeat_with_cookie(request, Endpoint::EndSession) {
+        return Ok(response);
+    }
     let browser = request.reads.consistent().and_then(|state| state.authenticate(http, Accept::PassiveSession));
     let browser = browser.filter(|caller| caller.realm() == realm);
     let hinted = hint.as_ref().and_then(|hint| hint.session);
@@ -47,7 +53,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     if let Some(caller) = &browser {
         let about = destination.as_deref().unwrap_or_default();
         let decision = Decision { form: "end_session_csrf", session: &caller.hash, about };
-        is_confirmed = params.get("csrf").is_some_and(|proof| decision.is_proved(app, proof));
+        is_confirmed = params.get("csrf").is_some_and(|proof| decision.is_proved(app, http, proof));
         if !is_confirmed && !hinted.is_some_and(|session| session.is_of(caller)) {
             let proof = decision.sign(app)?;
             let sent = params.iter().filter(|(name, value)| *name != "csrf" && !value.is_empty());

@@ -59,7 +59,8 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let lifetime = provider.pushed.lifetime;
     let reference = Reference::pushed(app, DurationMs::from_secs(lifetime), pushed.get("request").is_some());
     let signed = request_object::resolve(&request.with(&pushed, &reference)).await?;
-    let mut asked = signed.unwrap_or(pushed);
+    let (mut asked, object) = signed.unwrap_or((pushed, None));
+    let reference = reference.of_object(object);
     // A proof binds the code to its key (RFC 9449 §10.1).
     if let Some(proof) = Proof::present(app, realm, http, None, client.client.proofs_need_nonce).await? {
         let key = String::from(proof.key());

@@ -85,7 +85,9 @@ pub(super) async fn handle(request: &Request<'_>, settings: &UmaSettings) -> Res
     fields.push(("ticket", &copy));
     let Some(caller) = signed_in(request, settings) else { return Ok(login(request, settings, fields)) };
     let proof = csrf::Decision { form: "claims", session: &caller.hash, about: &about };
-    if !is_post {
+    let sent = params.get("csrf").unwrap_or_default();
+    let is_proved = proof.is_proved(app, request.http, sent);
+    if !is_post || (!is_proved && proof.was_shown(app, request.http, sent)) {
         let (csrf, parsed) = (proof.sign(app)?, Url::parse(address).ok());
         let page = Consent {
             action: request.http.path(),
@@ -103,7 +105,7 @@ pub(super) async fn handle(request: &Request<'_>, settings: &UmaSettings) -> Res
         };
         return Ok(page.page(&frame));
     }
-    if !proof.is_proved(app, params.get("csrf").unwrap_or_default()) {
+    if !is_proved {
         return Err(Error::of(Code::BadRequest));
     }
     if !ticket.consume(request).await? {

@@ -35,7 +35,7 @@ pub fn cookie(app: &AppState, request: &HttpRequest, value: String) -> Cookie<'s
 
 /// Returns the cookie that ends the state, if the browser has one. Send it whenever a session starts or ends.
 pub fn changed(app: &AppState, request: &HttpRequest) -> Option<Cookie<'static>> {
-    request.cookie(COOKIE)?;
+    super::cookies::values(request, COOKIE).next()?;
     let mut gone = cookie(app, request, String::new());
     gone.make_removal();
     Some(gone)

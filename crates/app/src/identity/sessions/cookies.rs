@@ -7,7 +7,7 @@
 //! | `Domain`   | none, or one cookie for each of `cookieDomains` (global service `platform`) that the request is for |
 //! | `Secure`   | setting `cookie_secure`; `auto`: if the client uses https                                           |
 //! | `HttpOnly` | always                                                                                              |
-//! | `SameSite` | setting `cookie_same_site`                                                                          |
+//! | `SameSite` | setting `cookie_same_site`, else the realm's `sameSiteLax`                                          |
 //! | logout     | an empty, expired value for the host and its domains; `Clear-Site-Data` if the realm configures it  |
 
 use super::{
@@ -17,11 +17,15 @@ use super::{
 use crate::{
     app::{AppState, site::CookieSecure},
     identity::origin::outside,
+    state::{
+        authentication::Security,
+        layers::{AUTHENTICATION, Layers},
+    },
 };
 use actix_web::{
     HttpMessage, HttpRequest, HttpResponse,
-    cookie::{Cookie, Expiration, time::OffsetDateTime},
-    http::header::{HeaderName, HeaderValue},
+    cookie::{Cookie, Expiration, SameSite, time::OffsetDateTime},
+    http::header::{COOKIE, HeaderName, HeaderValue},
 };
 use quorate_raft::RealmPath;
 use std::net::IpAddr;
@@ -29,10 +33,34 @@ use std::net::IpAddr;
 /// Cookie that load balancers for AM expect, with its value.
 const BALANCER: (&str, &str) = ("amlbcookie", "01");
 
+/// Returns names and values of a request's cookies, in order. Other applications on the domain can set any name and
+/// any bytes, so a cookie that cannot be read is skipped, and a name can occur more than once.
+pub fn received(request: &HttpRequest) -> impl Iterator<Item = (String, String)> {
+    let pairs = request.headers().get_all(COOKIE).flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+    let cookies = pairs.filter_map(|pair| Cookie::parse_encoded(str::from_utf8(pair).ok()?).ok());
+    cookies.map(|cookie| (cookie.name().to_owned(), cookie.value().to_owned()))
+}
+
+/// Returns the values of all cookies with this name. Callers use the one that is valid.
+pub fn values(request: &HttpRequest, name: &str) -> impl Iterator<Item = String> {
+    received(request).filter(move |(known, _)| known == name).map(|(_, value)| value)
+}
+
+/// Whether the realm wants `SameSite=Lax`. A browser would drop such a cookie if a script of another site signs in.
+fn is_lax(app: &AppState, request: &HttpRequest, realm: &RealmPath) -> bool {
+    let is = |name: &str, value: &str| request.headers().get(name).is_some_and(|sent| sent == value);
+    app.site().cookie_same_site.is_none()
+        && Layers::of(app.views(), realm, AUTHENTICATION).get(&Security::same_site_lax())
+        && (!is("Sec-Fetch-Site", "cross-site") || is("Sec-Fetch-Dest", "document"))
+}
+
 /// Returns the cookies that set a session token.
-pub fn grant(app: &AppState, request: &HttpRequest, token: &str) -> Vec<Cookie<'static>> {
+pub fn grant(app: &AppState, request: &HttpRequest, realm: &RealmPath, token: &str) -> Vec<Cookie<'static>> {
     let front = app.site();
     let mut cookies = cookie(app, request, &front.cookie_name, token);
+    if is_lax(app, request, realm) {
+        cookies.iter_mut().for_each(|cookie| cookie.set_same_site(SameSite::Lax));
+    }
     cookies.extend(cookie(app, request, BALANCER.0, BALANCER.1));
     cookies.extend(browser_state::changed(app, request));
     cookies

@@ -98,13 +98,12 @@ impl Node for PersistentCookieDecision {
         let name = self.cookie.name(visit)?;
         let node = format!("PersistentCookieDecisionNode/{}", visit.id);
         let cookies = visit.context.request.unfiltered_cookies(name);
-        // If there are two cookies with this name, an attacker may have set one of them.
-        let [cookie] = cookies.as_slice() else {
-            return Step::decided(false);
-        };
-        let Some(opened) = persistent::open(visit.context, &node, name, cookie)? else {
-            return Step::decided(false);
-        };
+        let mut valid = Vec::new();
+        for cookie in &cookies {
+            valid.extend(persistent::open(visit.context, &node, name, cookie)?);
+        }
+        // If two cookies with this name are valid, an attacker may have set one of them.
+        let Some(opened) = valid.pop().filter(|_| valid.is_empty()) else { return Step::decided(false) };
         let here = visit.context.request.from;
         if self.enforce_client_ip && (here.is_none() || here != opened.from) {
             return Step::decided(false);

@@ -10,7 +10,7 @@
 
 use super::stored::{BackchannelRequest, Milestone};
 use crate::{
-    authorization::login::journey,
+    authorization::{login::journey, requirements::Requirements},
     error::Result,
     exchange::exchanged::Exchanged,
     grants::basis::{self, Basis},
@@ -52,11 +52,18 @@ impl<'a> Approval<'a> {
         all.into_iter().filter_map(|request| Some(Self { client: request.client(app)?, request, caller })).collect()
     }
 
-    /// Returns the journey with which the caller has to sign in before allowing the request.
-    pub fn needs_login(&self) -> Option<&str> {
-        let (reaches, name) = self.request.contents.journey.as_ref()?;
-        let has_passed = journey(self.caller) == name && self.caller.session.created > self.request.record.opened;
-        (*reaches != UserChannel::OnAccountPage && !has_passed).then_some(name)
+    /// Returns the requirements of the login that the caller needs before allowing the request; `None` if the session
+    /// meets them.
+    pub fn needs_login(&self, app: &AppState) -> Option<Requirements> {
+        let contents = &self.request.contents;
+        let in_browser = contents.journey.as_ref().filter(|(channel, _)| *channel != UserChannel::OnAccountPage);
+        let requirements = Requirements {
+            journey: in_browser.map(|(_, name)| name.clone()),
+            max_age: in_browser.map(|_| 0).or(contents.max_age),
+            ..Requirements::default()
+        };
+        let is_fresh = self.caller.session.created > self.request.record.opened;
+        (!requirements.are_met(app, self.caller, is_fresh)).then_some(requirements)
     }
 
     /// Allows the request. Returns false if it no longer waits, or if the caller has to sign in first.
@@ -65,7 +72,7 @@ impl<'a> Approval<'a> {
     /// Without a decision.
     pub async fn allow(&self, app: &AppState, http: &HttpRequest) -> Result<bool> {
         let Self { request, client, caller } = self;
-        if self.needs_login().is_some() {
+        if self.needs_login(app).is_some() {
             return Ok(false);
         }
         if matches!(request.contents.journey, Some((UserChannel::OnAccountPage, _))) {

@@ -62,6 +62,9 @@ pub struct Contents {
     pub audience: Vec<Arc<str>>,
     /// Text that both devices show.
     pub message: Option<String>,
+    /// Maximum age of a login from before the request, seconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_age: Option<u64>,
     /// Value of the claim `acr`.
     pub acr: Option<String>,
     /// Journey that has to succeed.
