@@ -21,7 +21,7 @@ use super::{
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::{
     decisions::{DecisionSubject, exchange::Exchange},
-    identity::mfa,
+    identity::{consents, mfa},
 };
 use quorate_crypto::secrets;
 use quorate_oauth2::{
@@ -339,6 +339,12 @@ impl AllowedToken {
     /// Issues the token.
     async fn issue(self, asked: &TokenRequest<'_>, settings: &MicroserviceSettings) -> Result<issue::TokenResponse> {
         let (TokenRequest { http: request, client, provider, .. }, token) = (asked, self.subject);
+        let id = consents::new_grant(
+            request.app.views(),
+            &request.realm,
+            (client.id.as_str(), client.generation),
+            token.owner.user(),
+        );
         let grant = Grant {
             app: request.app,
             realm: &request.realm,
@@ -347,7 +353,7 @@ impl AllowedToken {
             settings: &asked.settings,
             owner: token.owner,
             admission: asked.admission(),
-            id: secrets::new_grant_id(client.generation),
+            id,
             content: self.content,
             issuer: settings.exchange_issuer.clone().unwrap_or_else(|| request.issuer().into()),
             auth_time: Some(token.auth_time),

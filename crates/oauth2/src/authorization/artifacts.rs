@@ -31,7 +31,7 @@ use crate::{
 };
 use quorate_app::{
     decisions::tokens::Login,
-    identity::{caller::Caller, origin},
+    identity::{caller::Caller, consents, origin},
 };
 use quorate_crypto::{
     secrets::{self, HandleKind, Minted},
@@ -176,7 +176,12 @@ fn authorization(
         owner_generation: owner.session.data.generation,
         scope: granted.scope.clone(),
         issuer: asked.issuer.as_str().into(),
-        grant: secrets::new_grant_id(asked.client_generation),
+        grant: consents::new_grant(
+            asked.request.app.views(),
+            &asked.request.realm,
+            (asked.client_id, asked.client_generation),
+            Some(owner.name()),
+        ),
         redirect_uri: asked.target.uri.as_str().into(),
         redirect_uri_sent: asked.target.sent,
         challenge: checked.challenge,

@@ -34,7 +34,7 @@ use actix_web::{
     http::{Method, StatusCode},
 };
 use quorate_app::{
-    app::consistent::Consistent,
+    app::{AppState, consistent::Consistent},
     decisions::tokens::Login,
     identity::{
         caller::{Accept, Caller},
@@ -144,7 +144,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     if allows && scope.iter().any(|scope| **scope == *"openid") {
         logout_token::remember(app, &caller, client_id, client.openid.backchannel.as_ref(), &wishes.issuer).await?;
     }
-    let authorization = allows.then(|| authorize(&caller, &device, wishes, scope, details));
+    let authorization = allows.then(|| authorize(app, &caller, &device, wishes, scope, details));
     if !device_request::decide(app, hash, &device, authorization).await? {
         return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
     }
@@ -200,6 +200,7 @@ fn is_authentic(request: &Request<'_>, token: Option<&str>, proof: &csrf::Decisi
 }
 
 fn authorize(
+    app: &AppState,
     caller: &Caller,
     device: &StoredDevice,
     wishes: DeviceParameters,
@@ -214,6 +215,7 @@ fn authorize(
         acr: wishes.requirements.acr.map(Into::into),
         details,
         ..without_redirect(
+            app,
             &request.realm,
             wishes.issuer,
             (request.client.clone(), request.client_generation),

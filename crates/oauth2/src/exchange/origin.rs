@@ -52,8 +52,14 @@ impl Origin {
     /// not live longer, so its expiry needs no check.
     pub fn is_live(&self, app: &AppState, realm: &RealmPath) -> bool {
         let owner = self.owner.as_ref().map(|(name, generation)| (name.as_str(), *generation));
+        let grant = match self.token {
+            Revocable::Opaque(hash) => app.views().access(&hash).map(|token| token.id.grant),
+            Revocable::ClientBased(_, grant) | Revocable::Id(grant) => Some(grant),
+            Revocable::Session => None,
+        };
         let stand = match &self.client {
-            Some((id, generation)) => principals::are_current(app, realm, (id.as_str(), *generation), owner),
+            Some((id, generation)) => grant
+                .is_some_and(|grant| principals::are_current(app, realm, (id.as_str(), *generation), owner, &grant)),
             None => owner.is_some_and(|owner| principals::is_user_current(app, realm, owner)),
         };
         stand && !self.is_revoked(app)

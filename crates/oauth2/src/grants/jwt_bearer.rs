@@ -60,6 +60,7 @@ pub async fn issue(
     let app = request.app;
     let (name, login) = (entry.user_name(&key.id), login(app));
     let authorization = Arc::new(without_redirect(
+        app,
         &request.realm,
         request.issuer().into(),
         (client.id.clone(), client.generation),

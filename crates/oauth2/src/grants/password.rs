@@ -62,6 +62,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let authorization = Arc::new(Authorization {
         details: Details { basis, exchanged, ..Details::default() }.to_text()?,
         ..without_redirect(
+            app,
             realm,
             request.issuer().into(),
             (client.id.clone(), client.generation),

@@ -35,6 +35,7 @@ use crate::{
         user_tokens::{self, UserTokens},
     },
 };
+use quorate_app::identity::consents;
 use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id};
 use quorate_raft::{
     DurationMs, FormatLevel, GrantId, LogPosition, OwnerId, grant_sets::Authorization, limits::PROPOSAL_WINDOW_MS,
@@ -116,7 +117,16 @@ impl Exchange<'_> {
             Owner::User(name, generation) if gets_id_token || client.client.exchange.outlives_subject => {
                 Box::pin(self.with_authorization((name, *generation), scope, exchanged)).await
             }
-            _ => self.access_token_alone(new_grant_id(client.generation), scope, exchanged).await,
+            owner => {
+                let request = self.asked.http;
+                let grant = consents::new_grant(
+                    request.app.views(),
+                    &request.realm,
+                    (client.id.as_str(), client.generation),
+                    owner.user(),
+                );
+                self.access_token_alone(grant, scope, exchanged).await
+            }
         }
     }
 
@@ -146,6 +156,7 @@ impl Exchange<'_> {
             details: details.to_text()?,
             acr: subject.acr.clone(),
             ..without_redirect(
+                request.app,
                 &request.realm,
                 request.issuer().into(),
                 (client.id.clone(), client.generation),

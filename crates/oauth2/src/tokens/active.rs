@@ -80,6 +80,7 @@ pub fn is_valid(app: &AppState, token: &AccessToken) -> bool {
         &template.realm,
         (template.client.as_str(), template.client_generation),
         template.owner_generation.map(|generation| (template.owner.as_str(), generation)),
+        &token.id.grant,
     );
     // Few tokens have such fields, and even fewer depend on a session or on other tokens.
     let depends = ["\"session\"", "\"origins\""].iter().any(|member| template.extra.contains(member));
@@ -106,6 +107,7 @@ fn is_active(app: &AppState, claims: &AccessClaims<'_>) -> bool {
             &RealmPath::from(&*claims.realm),
             (&claims.client_id, secrets::grant_generation(&grant)),
             claims.owner_generation().map(|generation| (&*claims.sub, generation)),
+            &grant,
         )
 }
 
@@ -113,6 +115,6 @@ fn is_active(app: &AppState, claims: &AccessClaims<'_>) -> bool {
 pub fn is_authorized(app: &AppState, authorization: &Authorization) -> bool {
     let client = (authorization.client.as_str(), authorization.client_generation);
     let owner = (authorization.owner.as_str(), authorization.owner_generation);
-    are_current(app, &authorization.realm, client, Some(owner))
+    are_current(app, &authorization.realm, client, Some(owner), &authorization.grant)
         && !Details::of(authorization).has_ended(app, &authorization.realm)
 }

@@ -23,7 +23,10 @@ use crate::{
     exchange::origin,
     request::{Reads, Request},
     scope,
-    settings::provider::{Format, Provider, TokenSettings},
+    settings::{
+        grant_type::GrantType,
+        provider::{Format, Provider, TokenSettings},
+    },
     single_use,
 };
 use quorate_app::{app::AppState, identity::issuers::RealmIssuers};
@@ -145,6 +148,11 @@ impl Grant<'_> {
             Prepared::Opaque(minted, access) => {
                 commit(self.app, Command::IssueAccess(self.command(minted, access))).await
             }
+            // Without a code, nothing else would show the user that this client has access. Nobody gets the secret.
+            Prepared::ClientBased(..) if self.admission.grant_type() == GrantType::Implicit => {
+                let (minted, access) = self.opaque();
+                commit(self.app, Command::IssueAccess(self.command(&minted, &access))).await
+            }
             // A client-based token is not stored; only its revocation would be.
             Prepared::ClientBased(..) => {
                 if !reads.are_confirmed() {
@@ -183,15 +191,7 @@ impl Grant<'_> {
         }
         match format {
             Format::Opaque => {
-                let minted = Minted::new(HandleKind::Access, self.hint());
-                let (audit_process, audit_counter) = self.app.next_audit();
-                let access = NewAccess {
-                    hash: minted.hash(),
-                    template: Arc::new(self.template(audit_process)),
-                    auth_time: self.auth_time.unwrap_or_else(|| self.app.views().now().unix_secs()),
-                    audit_counter,
-                    ttl: self.content.ttl,
-                };
+                let (minted, access) = self.opaque();
                 Ok(Prepared::Opaque(minted, access))
             }
             Format::ClientBased(None) => Err(Error::new(Code::ServerError, "Unknown Signing Algorithm")),
@@ -201,6 +201,20 @@ impl Grant<'_> {
                 Ok(Prepared::ClientBased(Minted::new(HandleKind::Jti, self.hint()), ring, algorithm))
             }
         }
+    }
+
+    /// Creates the secret and the record of an opaque token.
+    fn opaque(&self) -> (Minted, NewAccess) {
+        let minted = Minted::new(HandleKind::Access, self.hint());
+        let (audit_process, audit_counter) = self.app.next_audit();
+        let access = NewAccess {
+            hash: minted.hash(),
+            template: Arc::new(self.template(audit_process)),
+            auth_time: self.auth_time.unwrap_or_else(|| self.app.views().now().unix_secs()),
+            audit_counter,
+            ttl: self.content.ttl,
+        };
+        (minted, access)
     }
 
     /// Returns the format of the token. An API chooses it, and needs a public key to verify a JWT.

@@ -1,5 +1,6 @@
 //! Authorizations that are granted without a redirect to the client.
 
+use quorate_app::{app::AppState, identity::consents};
 use quorate_crypto::secrets::new_grant_id;
 use quorate_raft::{ClientId, LogPosition, OwnerId, RealmPath, grant_sets::Authorization};
 use std::sync::Arc;
@@ -7,6 +8,7 @@ use std::sync::Arc;
 /// Returns the authorization of a new grant that has no authorization request behind it, and so no redirect URI. Client
 /// and owner come with their generations. The optional fields are unset.
 pub(crate) fn without_redirect(
+    app: &AppState,
     realm: &RealmPath,
     issuer: Arc<str>,
     (client, client_generation): (ClientId, LogPosition),
@@ -14,6 +16,7 @@ pub(crate) fn without_redirect(
     scope: Vec<Arc<str>>,
     (auth_level, auth_time): (i32, u64),
 ) -> Authorization {
+    let grant = consents::new_grant(app.views(), realm, (client.as_str(), client_generation), Some(owner.as_str()));
     Authorization {
         realm: realm.clone(),
         client,
@@ -22,7 +25,7 @@ pub(crate) fn without_redirect(
         owner_generation,
         scope,
         issuer,
-        grant: new_grant_id(client_generation),
+        grant,
         redirect_uri: "".into(),
         redirect_uri_sent: false,
         challenge: None,

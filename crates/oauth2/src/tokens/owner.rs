@@ -12,3 +12,13 @@ pub enum Owner {
     /// A user: canonical name and generation of the user's document.
     User(OwnerId, LogPosition),
 }
+
+impl Owner {
+    /// Returns the name of the user; `None` for a client.
+    pub fn user(&self) -> Option<&str> {
+        match self {
+            Self::User(name, _) => Some(name.as_str()),
+            Self::Client | Self::OtherClient(_) => None,
+        }
+    }
+}

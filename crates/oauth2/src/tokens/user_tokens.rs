@@ -30,7 +30,7 @@ use crate::{
     settings::grant_type::GrantType,
 };
 use quorate_app::{
-    identity::caller,
+    identity::{caller, consents},
     state::{inheritance::AccountState, principal::user_key, views::Entry},
 };
 use quorate_crypto::{refresh::RefreshToken, secrets::grant_set_hint};
@@ -57,7 +57,11 @@ pub fn owner(asked: &TokenRequest<'_>, authorization: &Authorization) -> std::re
     let key = user_key(views, &authorization.realm, authorization.owner.as_str());
     let expected = AccountState { active: true, generation: authorization.owner_generation };
     let user = views.entry(&key).filter(|user| caller::account_state(views, &key, user) == expected);
-    user.ok_or("the user who authorized the client is gone, inactive or has a new password")
+    let user = user.ok_or("the user who authorized the client is gone, inactive or has a new password")?;
+    if consents::is_withdrawn(&user, authorization.client.as_str(), &authorization.grant) {
+        return Err("the user has withdrawn the application");
+    }
+    Ok(user)
 }
 
 /// Tokens whose secrets exist, but which are not yet stored or signed.

@@ -19,7 +19,10 @@ use actix_web::{
     HttpResponse,
     http::{Method, StatusCode},
 };
-use quorate_app::identity::caller::{Accept, Caller};
+use quorate_app::identity::{
+    caller::{Accept, Caller},
+    consents,
+};
 use quorate_base::text::locales::Locales;
 use quorate_pages::{Frame, consent::Consent, csrf, i18n::Text, redirect_page::onward};
 use quorate_raft::{DurationMs, Kind};
@@ -119,6 +122,7 @@ pub(super) async fn handle(request: &Request<'_>, settings: &UmaSettings) -> Res
         name: caller.name().into(),
         generation: caller.session.data.generation,
         session,
+        consent: Some(consents::new_grant(app.views(), realm, (id, Default::default()), Some(caller.name()))),
         exchanged: None,
     };
     let until = app.views().now() + CLAIMS_TTL;

@@ -24,8 +24,9 @@ use crate::{
         principals, proof_of_possession,
     },
 };
+use quorate_app::identity::consents;
 use quorate_crypto::secrets;
-use quorate_raft::{DurationMs, LogPosition, OwnerId};
+use quorate_raft::{DurationMs, GrantId, LogPosition, OwnerId};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -45,6 +46,9 @@ pub struct RequestingParty {
     pub generation: LogPosition,
     /// Session whose end ends the tokens, if the realm says so.
     pub session: Option<SessionReference>,
+    /// Grant that stands for the consent to claims gathering, so that a withdrawal ends it.
+    #[serde(default)]
+    pub consent: Option<GrantId>,
     /// Tokens that were exchanged for the ID token, if any. The RPT ends with them (G3).
     #[serde(skip)]
     pub exchanged: Option<Exchanged>,
@@ -58,9 +62,15 @@ impl RequestingParty {
             if gathered.challenge != request.params.get("code_verifier").map(pkce::verifier) {
                 return Err(Error::of(Code::InvalidGrant));
             }
-            let Self { name, generation, session, .. } = &gathered.party;
+            let Self { name, generation, session, consent, .. } = &gathered.party;
             let stands = gathered.until > request.app.views().now()
-                && principals::are_current(request.app, &request.realm, client, Some((name.as_str(), *generation)))
+                && principals::are_current(
+                    request.app,
+                    &request.realm,
+                    client,
+                    Some((name.as_str(), *generation)),
+                    &consent.unwrap_or(GrantId([0; 20])),
+                )
                 && session.is_none_or(|session| session.is_live(request.app));
             return Ok(stands.then(|| gathered.party.clone()));
         }
@@ -72,7 +82,9 @@ impl RequestingParty {
         let is_exchanged = proof.exchanges() > 1 || proof.act.is_some();
         let exchanged = if is_exchanged { Some(chain::extend(&proof, None)?) } else { None };
         match proof.owner {
-            Owner::User(name, generation) => Some(Self { name, generation, session: proof.session, exchanged }),
+            Owner::User(name, generation) => {
+                Some(Self { name, generation, session: proof.session, consent: None, exchanged })
+            }
             Owner::Client | Owner::OtherClient(_) => None,
         }
     }
@@ -100,7 +112,12 @@ impl RequestingParty {
             settings: &TokenSettings { format: Format::Opaque, macaroons, ..asked.settings.clone() },
             owner: Owner::User(self.name.clone(), self.generation),
             admission: asked.admission(),
-            id: secrets::new_grant_id(client.generation),
+            id: consents::new_grant(
+                request.app.views(),
+                &request.realm,
+                (client.id.as_str(), client.generation),
+                Some(self.name.as_str()),
+            ),
             content,
             issuer: request.issuer().into(),
             auth_time: None,

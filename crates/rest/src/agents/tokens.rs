@@ -25,7 +25,7 @@ fn count(app: &AppState, realm: &RealmPath, client: &str) -> Object {
         let of = &token.template;
         if of.client.as_str() == client && of.realm == *realm && token.expires > now {
             let owner = of.owner_generation.map(|generation| (of.owner.as_str(), generation));
-            access += u64::from(are_current(app, realm, (client, of.client_generation), owner));
+            access += u64::from(are_current(app, realm, (client, of.client_generation), owner, &token.id.grant));
         }
     }
     for (_, token) in views.refresh.pin().iter() {

@@ -16,9 +16,10 @@
 use super::{find, not_found, outranked, owner_or_administrator};
 use quorate_app::{
     app::AppState,
-    identity::caller::account_state,
+    identity::{caller::account_state, consents},
     state::{consensus::Unavailable, principal::user_id},
 };
+use quorate_authn::profile::{Amended, amend};
 use quorate_crest::{
     Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Shape, Totals, Verb, Version,
 };
@@ -31,7 +32,8 @@ use quorate_policy::api::IDENTITY_SCOPES;
 use quorate_raft::{
     ClientId, DocumentKey, GrantId, Kind, LogPosition, Outcome, OwnerId, RealmPath, Timestamp,
     events::{Event, Fact, Revocation},
-    grant_sets::{Authorization, Code, RevokeGrant},
+    formats::FormatLevel,
+    grant_sets::{Authorization, Code, RevokeGrant, devices::Decision},
 };
 use serde_json::{Value, json};
 use std::{
@@ -151,6 +153,11 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
     for (_, refresh) in views.refresh.pin().iter() {
         note(Issued::of(&refresh.authorization, refresh.access_until, true));
     }
+    for device in views.devices.all() {
+        if let Decision::Allowed(_, authorization) = &device.decision {
+            note(Issued::of(authorization, device.expires, false));
+        }
+    }
     for (_, code) in views.codes.pin().iter() {
         let expires = match &code.state {
             Code::Live => code.expires,
@@ -253,6 +260,12 @@ impl Resource for Applications {
         let (key, client) = (self.key(call)?, ClientId::from(id));
         // Otherwise the client would get new tokens without asking.
         saved_consent::forget(call.app, &key, id).await?;
+        // Older nodes would create grants without the tag.
+        if call.app.format_level() >= FormatLevel::L4 && call.app.document(call.realm, Kind::OAuth2Client, id).is_some()
+        {
+            amend(call.app, &key, |user| Amended::Changed { value: (), ends: consents::withdraw(user, id) }).await?;
+        }
+        // What is stored is revoked as well, which notifies the receivers of events.
         let mut gone = None;
         let mut retries = call.app.retries(&key);
         loop {

@@ -26,6 +26,11 @@ impl Devices {
         self.by_code.pin().get(hash).cloned()
     }
 
+    /// Returns all requests.
+    pub fn all(&self) -> Vec<Arc<StoredDevice>> {
+        self.by_code.pin().values().cloned().collect()
+    }
+
     /// Returns the request with the given hash of its user code, and the hash of its device code.
     pub fn of_user_code(&self, user_code: &TokenHash) -> Option<(TokenHash, Arc<StoredDevice>)> {
         let hash = *self.by_user_code.pin().get(user_code)?;

@@ -132,6 +132,7 @@ impl Approver<'_> {
             details: details.to_text()?,
             acr: contents.acr.as_deref().map(Into::into),
             ..without_redirect(
+                app,
                 realm,
                 contents.issuer.clone(),
                 (id.into(), client_generation),

@@ -1,0 +1,58 @@
+//! The generation of a user's consent to a client (G14). Withdrawing an application stores a new random tag with the user,
+//! and a grant is valid only while its id starts with the current tag. So a withdrawal also ends what no list can find,
+//! such as JWTs and approved device codes.
+
+use crate::state::{
+    principal::user_key,
+    views::{Entry, Views},
+};
+use quorate_base::{host, text::hex};
+use quorate_crypto::secrets;
+use quorate_raft::{GrantId, LogPosition, RealmPath};
+use serde_json::{Map, Value, json};
+
+/// Field of a user's document with the tags, by a digest of the client's id.
+const WITHDRAWN: &str = "_withdrawnConsents";
+/// Most tags of one user.
+const MAX_CLIENTS: usize = 500;
+
+fn name(client: &str) -> String {
+    hex::encode(&secrets::sha256(client.as_bytes())[..12])
+}
+
+fn tag(user: &Entry, client: &str) -> Option<[u8; 4]> {
+    let stored = user.json().get(WITHDRAWN)?.get(name(client))?.as_u64()?;
+    u32::try_from(stored).ok().map(u32::to_be_bytes)
+}
+
+/// Creates the id of a grant to a client, which comes with its generation. `user` is the resource owner, if it is one.
+pub fn new_grant(
+    views: &Views,
+    realm: &RealmPath,
+    (client, generation): (&str, LogPosition),
+    user: Option<&str>,
+) -> GrantId {
+    let mut grant = secrets::new_grant_id(generation);
+    if let Some(tag) = user.and_then(|name| tag(&*views.entry(&user_key(views, realm, name))?, client)) {
+        grant.0[..tag.len()].copy_from_slice(&tag);
+    }
+    grant
+}
+
+/// Whether the user has withdrawn the client since this grant.
+pub fn is_withdrawn(user: &Entry, client: &str, grant: &GrantId) -> bool {
+    tag(user, client).is_some_and(|tag| !grant.0.starts_with(&tag))
+}
+
+/// Ends all grants of a user to a client. Returns whether the write must start a new generation of the user, which
+/// happens instead once there are too many tags.
+#[must_use]
+pub fn withdraw(user: &mut Map<String, Value>, client: &str) -> bool {
+    match user.entry(WITHDRAWN).or_insert_with(|| json!({})) {
+        Value::Object(tags) if tags.len() < MAX_CLIENTS => {
+            tags.insert(name(client), u32::from_be_bytes(host::random()).into());
+            false
+        }
+        _ => user.remove(WITHDRAWN).is_some(),
+    }
+}
