@@ -6,6 +6,7 @@ pub mod algorithms;
 pub mod backchannel;
 pub mod certificate;
 pub mod checks;
+pub mod claim_mappings;
 pub mod claims;
 pub mod client;
 pub mod client_secret;

@@ -18,7 +18,7 @@ use serde_json::{Map, Value, json};
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 /// Scopes of OpenID Connect. An API cannot declare them, and they are the only other scopes in its tokens.
-pub const IDENTITY_SCOPES: [&str; 6] = ["openid", "profile", "email", "address", "phone", "offline_access"];
+pub const IDENTITY_SCOPES: [&str; 7] = ["openid", "profile", "email", "address", "phone", "groups", "offline_access"];
 
 /// Claim that policies see, with the value `true`, if the client has registered itself.
 pub const SELF_REGISTERED: &str = "self_registered";

@@ -209,20 +209,25 @@ impl Resource for Groups {
         body.insert("cn".into(), json!([name]));
         let blank =
             Stored { key, revision: LogPosition(0), privileges: Privileges::NONE, roster: Roster::default(), body };
-        let changes = Changes::of(call.app.views(), create.content, &shown(&blank, call.version).content, &blank)?;
+        let changes = Changes::of(
+            call.app.views(),
+            create.content,
+            &shown(call.app.views(), &blank, call.version).content,
+            &blank,
+        )?;
         beyond(call, changes.privileges)?;
         let stored = store(call, blank, Precondition::Absent, changes).await.map_err(|error| match refused(error) {
             Ok(error) => error,
             Err(error) => create.refused(call, error, "Resource already exists"),
         })?;
-        Ok(shown(&stored, call.version))
+        Ok(shown(call.app.views(), &stored, call.version))
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         if user_id(id) == EVERYBODY {
             return Ok(self.everybody(call));
         }
-        Ok(shown(&find(call, id).ok_or_else(not_found)?, call.version))
+        Ok(shown(call.app.views(), &find(call, id).ok_or_else(not_found)?, call.version))
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -235,7 +240,8 @@ impl Resource for Groups {
         if content.is_empty() {
             return Err(Error::bad_request("Illegal arguments: One or more required arguments is null or empty"));
         }
-        let changes = Changes::of(call.app.views(), content, &shown(&stored, call.version).content, &stored)?;
+        let changes =
+            Changes::of(call.app.views(), content, &shown(call.app.views(), &stored, call.version).content, &stored)?;
         if changes.username.is_some_and(|name| user_id(name) != *stored.key.id) {
             return Err(Error::bad_request("id in path does not match id in request body"));
         }
@@ -243,7 +249,7 @@ impl Resource for Groups {
         beyond(call, stored.privileges.and(changes.privileges))?;
         let stored =
             store(call, stored, when, changes).await.map_err(|error| refused(error).unwrap_or_else(Into::into))?;
-        Ok(shown(&stored, call.version))
+        Ok(shown(call.app.views(), &stored, call.version))
     }
 
     /// Groups can only be replaced as a whole.
@@ -267,7 +273,7 @@ impl Resource for Groups {
                 Err(error) => return Err(error.into()),
             }
         };
-        let item = shown(&stored, call.version);
+        let item = shown(call.app.views(), &stored, call.version);
         Ok(if call.version < Version(4, 0) { success(item) } else { item })
     }
 

@@ -16,7 +16,7 @@ use serde_json::Value;
 use zeroize::Zeroizing;
 
 /// Maximum length of a JWT that is parsed, in bytes.
-pub const MAX_JWT_BYTES: usize = 16 * 1024;
+pub const MAX_JWT_BYTES: usize = 64 * 1024;
 
 /// Decrypted key.
 pub struct SigningKey {

@@ -14,10 +14,10 @@
 use crate::{
     bearer,
     error::{Code, Error, Result},
-    oidc::user_claims::UserClaims,
+    oidc::user_claims::{UserClaims, add_configured},
     request::Request,
     response,
-    settings::{algorithms::JwtKind, client::Client, openid::SubjectType, provider::Provider},
+    settings::{algorithms::JwtKind, claim_mappings::Place, client::Client, openid::SubjectType, provider::Provider},
     tokens::proof_of_possession,
 };
 use actix_web::{
@@ -64,6 +64,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         requested: &token.modification().userinfo,
     };
     let mut body = wanted.compute().await?;
+    add_configured(&mut body, request, &client, (facts.owner, facts.scope), Place::UserInfo);
     body.insert("sub".into(), client.subject(&provider, facts.owner)?.into());
     // The name would show whom a pairwise subject stands for.
     if provider.subname && client.openid.subject_type == SubjectType::Public {

@@ -16,15 +16,18 @@
 use super::{
     session_reference::SessionReference,
     signer::{self, Signer},
+    standard_claims::EMAIL_VERIFIED,
     user_claims::UserClaims,
 };
 use crate::{
     client_auth::authenticated::AuthenticatedClient,
     error::Result,
     exchange::{id_token_grant, may_act},
+    oidc::user_claims::add_configured,
     request::Request,
     scripts,
     settings::{
+        claim_mappings::Place,
         client::Client,
         grant_type::GrantType,
         openid::SubjectType,
@@ -72,7 +75,7 @@ impl IdTokenDraft<'_> {
         let (owner, Details { id_token: requested, basis, .. }) =
             (authorization.owner.as_str(), Details::of(authorization));
         // Without an access token, now or for the code, the client cannot ask for userinfo (OpenID Connect Core §5.4).
-        let by_scope = provider.always_add_claims || self.is_all_it_gets;
+        let by_scope = provider.always_add_claims || client.1.openid.has_scope_claims || self.is_all_it_gets;
         let scope = if by_scope { &*authorization.scope } else { &[] };
         let mut claims = Map::new();
         if by_scope || !requested.is_empty() || !settings.overridable.is_empty() {
@@ -81,8 +84,13 @@ impl IdTokenDraft<'_> {
             claims = wanted.compute().await?;
         }
         if !by_scope {
-            claims.retain(|name, _| requested.contains(name) || settings.overridable.contains(name));
+            claims.retain(|name, _| {
+                requested.contains(name)
+                    || settings.overridable.contains(name)
+                    || (name == EMAIL_VERIFIED && requested.contains("email"))
+            });
         }
+        add_configured(&mut claims, request, client.1, (owner, &authorization.scope), Place::IdToken);
         let token = || {
             json!({
                 "clientId": client.0,

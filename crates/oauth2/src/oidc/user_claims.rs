@@ -2,18 +2,22 @@
 
 use super::{
     claims::Requested,
-    standard_claims::{CLAIMS, UPDATED_AT},
+    standard_claims::{CLAIMS, EMAIL_VERIFIED, GROUPS, PREFERRED_USERNAME, UPDATED_AT},
 };
 use crate::{
     error::Result,
     request::Request,
     scripts,
     settings::{
+        claim_mappings::Place,
         client::Client,
+        openid::SubjectType,
         provider::{Provider, TokenSettings},
     },
 };
 use jiff::{civil::DateTime, tz::TimeZone};
+use quorate_app::state::{email, principal::user_key, user_profile};
+use quorate_raft::Kind;
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
 
@@ -43,49 +47,90 @@ impl UserClaims<'_> {
     /// # Errors
     /// `invalid_request` if the script refuses; `server_error` if it fails.
     pub async fn compute(&self) -> Result<Map<String, Value>> {
-        match self.settings.claims.script(self.request) {
-            Some(script) => scripts::claims::compute(self, script).await,
-            None => Ok(claims(self.provider, self.profile, self.scope, self.requested)),
+        let mut claims = match self.settings.claims.script(self.request) {
+            Some(script) => scripts::claims::compute(self, script).await?,
+            None => self.standard(),
+        };
+        // Some applications take a missing claim for true, so it accompanies a script's `email`, too.
+        if let Some(address) = claims.get("email").and_then(|value| value.get(0).unwrap_or(value).as_str()) {
+            let is_verified = !email::is_unverified(self.profile, address);
+            claims.entry(EMAIL_VERIFIED).or_insert(is_verified.into());
         }
+        Ok(claims)
+    }
+
+    /// Returns the claims for the scope and those requested by name, with their standard types (OpenID Connect Core §5.1).
+    pub fn standard(&self) -> Map<String, Value> {
+        let Self { provider, profile, scope, requested, .. } = *self;
+        let first = |claim: &str, attribute: &str| {
+            values(profile, attribute).into_iter().find(|value| requested.accepts(claim, &json!(value)))
+        };
+        let address = first("email", user_profile::MAIL.name).or(user_profile::MAIL.first(profile));
+        let mut claims = Map::new();
+        for (of, claim, attribute) in CLAIMS {
+            let value = match claim {
+                _ if !requested.contains(claim) && !scope.iter().any(|scope| **scope == *of) => None,
+                UPDATED_AT => {
+                    provider.openid.timestamps.iter().find_map(|name| seconds(values(profile, name).first()?))
+                }
+                // The name would show whom a pairwise subject stands for.
+                PREFERRED_USERNAME => {
+                    (self.client.1.openid.subject_type == SubjectType::Public).then(|| self.owner.into())
+                }
+                GROUPS => Some(groups(self.request, self.owner)),
+                "email" => address.map(Value::from),
+                EMAIL_VERIFIED => address.map(|address| (!email::is_unverified(profile, address)).into()),
+                "address" => values(profile, attribute).first().map(|text| json!({ "formatted": text })),
+                _ => first(claim, attribute).map(Value::from),
+            };
+            claims.extend(value.filter(|value| requested.accepts(claim, value)).map(|value| (claim.to_owned(), value)));
+        }
+        claims
     }
 }
 
-/// Returns the claims for `scope` and those requested by name, if the profile has values for them that the client
-/// accepts: one value as a string, several as an array.
-pub fn claims(provider: &Provider, profile: &Value, scope: &[Arc<str>], requested: &Requested) -> Map<String, Value> {
-    let attributes = profile.as_object();
-    let value = |attribute: &str| {
-        let (_, value) = attributes?.iter().find(|(name, _)| name.eq_ignore_ascii_case(attribute))?;
-        match value {
-            Value::Array(values) => match values.as_slice() {
-                [] => None,
-                [one] => Some(one.clone()),
-                several => Some(several.to_vec().into()),
-            },
-            Value::String(text) if !text.is_empty() => Some(value.clone()),
-            _ => None,
-        }
-    };
-    let mut claims = Map::new();
-    for (of, claim, attribute) in CLAIMS {
-        if !requested.contains(claim) && !scope.iter().any(|scope| **scope == *of) {
-            continue;
-        }
-        let value = match claim {
-            UPDATED_AT => provider.openid.timestamps.iter().find_map(|attribute| seconds(&value(attribute)?)),
-            "address" => value(attribute).map(|address| json!({ "formatted": address })),
-            _ => value(attribute),
-        };
-        if let Some(value) = value.filter(|value| requested.accepts(claim, value)) {
-            claims.insert(claim.into(), value);
-        }
+/// Adds what every token and response about a user has: `groups` for that scope, unless a script has set it, and the
+/// client's mapped claims.
+pub fn add_configured(
+    claims: &mut Map<String, Value>,
+    request: &Request<'_>,
+    client: &Client,
+    (owner, scope): (&str, &[Arc<str>]),
+    place: Place,
+) {
+    if scope.iter().any(|scope| **scope == *GROUPS) {
+        claims.entry(GROUPS).or_insert_with(|| groups(request, owner));
     }
-    claims
+    let views = request.app.views();
+    for mapping in client.openid.claim_mappings.iter().filter(|mapping| mapping.places.contains(&place)) {
+        let Some(user) = views.entry(&user_key(views, &request.realm, owner)) else { return };
+        let values = values(user.json(), &mapping.attribute);
+        let value = if mapping.is_list { Some(json!(values)) } else { values.first().copied().map(Value::from) };
+        claims.extend(value.map(|value| (mapping.claim.clone(), value)));
+    }
+}
+
+/// Returns the names of a user's groups.
+fn groups(request: &Request<'_>, owner: &str) -> Value {
+    let (views, realm) = (request.app.views(), &request.realm);
+    let ids = views.groups_of(realm, &user_key(views, realm, owner).id);
+    ids.iter().filter_map(|id| Some(Value::from(views.document(realm, Kind::Group, id)?.user_name(id)))).collect()
+}
+
+/// Returns the values of an attribute; of `mail`, only the verified ones.
+fn values<'p>(profile: &'p Value, attribute: &str) -> Vec<&'p str> {
+    let mut attributes = profile.as_object().into_iter().flatten();
+    let Some((name, value)) = attributes.find(|(name, _)| name.eq_ignore_ascii_case(attribute)) else {
+        return Vec::new();
+    };
+    let all = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice).iter().filter_map(Value::as_str);
+    all.filter(|text| !text.is_empty() && (name != user_profile::MAIL.name || !email::is_unverified(profile, text)))
+        .collect()
 }
 
 /// Converts a time as directories write it (`20261231235959Z`) to seconds since the epoch.
-fn seconds(time: &Value) -> Option<Value> {
-    let digits = time.as_str()?.get(..14)?;
+fn seconds(time: &str) -> Option<Value> {
+    let digits = time.get(..14)?;
     let time = DateTime::strptime("%Y%m%d%H%M%S", digits).ok()?;
     Some(time.to_zoned(TimeZone::UTC).ok()?.timestamp().as_second().into())
 }

@@ -36,8 +36,7 @@ pub async fn compute(wanted: &UserClaims<'_>, id: &str) -> Result<Map<String, Va
     if provider.subname && client.1.openid.subject_type == SubjectType::Public {
         own.insert("subname".into(), (*owner).into());
     }
-    let updated_at =
-        user_claims::claims(provider, wanted.profile, scope, requested).remove(standard_claims::UPDATED_AT);
+    let updated_at = wanted.standard().remove(standard_claims::UPDATED_AT);
     own.extend(updated_at.map(|at| (standard_claims::UPDATED_AT.to_owned(), at)));
 
     let mut input = input(request, client.0, Some(owner));

@@ -1,6 +1,7 @@
 //! Settings of provider and client that concern OpenID Connect only.
 
 use super::{
+    claim_mappings::ClaimMapping,
     config::{
         client::{AdvancedClientConfig, OidcClientConfig},
         provider::ProviderConfig,
@@ -68,6 +69,10 @@ pub struct OpenIdClient {
     pub claim_texts: Texts,
     /// URIs to which a logout may lead.
     pub logout_uris: Vec<Box<str>>,
+    /// Claims from user attributes.
+    pub claim_mappings: Vec<ClaimMapping>,
+    /// Whether ID tokens contain the claims of the granted scopes.
+    pub has_scope_claims: bool,
     /// Origin whose pages ask for changes of the session.
     pub session_origin: Option<Box<str>>,
     /// Address that learns of the end of sessions.
@@ -132,6 +137,8 @@ impl OpenIdClient {
             subject_type: advanced.subject_type,
             default_classes: non_empty(&oidc.default_acr_values),
             claim_texts: Texts::of_scopes(&oidc.claims),
+            claim_mappings: oidc.claim_mappings.iter().filter_map(|row| ClaimMapping::parse(row)).collect(),
+            has_scope_claims: oidc.scope_claims_in_id_token,
             logout_uris: non_empty(&oidc.post_logout_redirect_uri),
             session_origin: oidc.client_session_uri.as_deref().and_then(origin_of).map(Into::into),
             backchannel: oidc

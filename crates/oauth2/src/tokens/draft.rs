@@ -18,10 +18,13 @@ use crate::{
     error::{Code, Error, Result},
     exchange::may_act,
     grants::basis::Approval,
+    oidc::user_claims::add_configured,
     request::Request,
     scope::audience::{self, TokenRequester},
     scripts,
-    settings::{client::Client, grant_type::GrantType, plugins::Plugin, provider::TokenSettings},
+    settings::{
+        claim_mappings::Place, client::Client, grant_type::GrantType, plugins::Plugin, provider::TokenSettings,
+    },
 };
 use quorate_app::state::views::DeclaredApi;
 use quorate_raft::GrantId;
@@ -63,6 +66,15 @@ impl AccessTokenDraft<'_> {
             Some(api) => self.for_api(api).await?,
             None => self.decide().await?,
         };
+        if let Some(user) = subject.user() {
+            add_configured(
+                &mut content.modification.fields,
+                request,
+                client.1,
+                (user, &content.scope),
+                Place::AccessToken,
+            );
+        }
         let token = || {
             json!({
                 "clientId": client.0,

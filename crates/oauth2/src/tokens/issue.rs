@@ -196,6 +196,7 @@ impl Grant<'_> {
             }
             Format::ClientBased(None) => Err(Error::new(Code::ServerError, "Unknown Signing Algorithm")),
             Format::ClientBased(Some(algorithm)) => {
+                self.check_size()?;
                 let ring = self.app.ring()?;
                 ring.signer(Purpose::ClientBasedTokens, algorithm)?;
                 Ok(Prepared::ClientBased(Minted::new(HandleKind::Jti, self.hint()), ring, algorithm))
@@ -215,6 +216,20 @@ impl Grant<'_> {
             ttl: self.content.ttl,
         };
         (minted, access)
+    }
+
+    /// Rejects a JWT that would be too large to be read when it comes back.
+    fn check_size(&self) -> Result<()> {
+        const MAX_CLAIM_BYTES: usize = 24 << 10;
+        let Content { scope, modification, .. } = &self.content;
+        let fields = if modification.fields.is_empty() { 0 } else { modification.to_text().len() };
+        let bytes = fields + scope.iter().map(|scope| scope.len() + 3).sum::<usize>();
+        if bytes <= MAX_CLAIM_BYTES {
+            return Ok(());
+        }
+        let cause = format!("The claims have {bytes} bytes, and a JWT access token holds {MAX_CLAIM_BYTES}");
+        tracing::warn!(client = self.client.id.as_str(), "{cause}: use opaque tokens, or fewer claims or groups");
+        Err(Error::new(Code::ServerError, cause))
     }
 
     /// Returns the format of the token. An API chooses it, and needs a public key to verify a JWT.

@@ -8,6 +8,7 @@ use quorate_app::{
         groups::{EVERYBODY, MEMBERS, PRIVILEGES, group_id},
         principal::{group_dn, resolve_user, universal_id, user_dn},
         privileges::{Privilege, Privileges},
+        user_profile::USERNAME,
         views::{Ordered, Row, Views},
     },
 };
@@ -216,13 +217,15 @@ fn item(body: &Object, revision: LogPosition, content: Object) -> Item {
 }
 
 /// Formats a group for a single GET.
-pub fn shown(stored: &Stored, version: Version) -> Item {
+pub fn shown(views: &Views, stored: &Stored, version: Version) -> Item {
     let Stored { key, revision, roster, body, .. } = stored;
     let mut content = common(key, body);
     if version < Version(4, 0) {
         content.insert(MEMBERS.into(), directory_names(&key.realm, roster));
     } else {
-        content.insert("members".into(), json!({MEMBERS: roster.members()}));
+        let name = |id: &str| views.document(&key.realm, Kind::User, id)?.glance(|user| USERNAME.stored(user).cloned());
+        let names: Value = roster.members().iter().map(|id| name(id).unwrap_or_else(|| json!(id))).collect();
+        content.insert("members".into(), json!({MEMBERS: names}));
         content.insert(PRIVILEGES.into(), privileges(stored.privileges));
     }
     item(body, *revision, content)

@@ -6,6 +6,7 @@ use super::values::{
 };
 use crate::settings::{
     checks::{CONTENT_ENCRYPTION, KEY_ENCRYPTION_OF_CLIENTS, SIGNATURES, SIGNATURES_OF_CLIENTS, response_type, scope},
+    claim_mappings::is_claim_mapping,
     grant_type::{GrantType, GrantTypes},
 };
 use quorate_app::{
@@ -230,6 +231,13 @@ settings_group! {
         /// Texts for claims on the consent page.
         claims: Vec<Box<str>> = &[]
             => "claims", "Claim(s)";
+        /// Claims from user attributes, such as `department=departmentNumber`. `roles[]=custom-roles` gives a list. A
+        /// vertical bar and some of `id_token`, `userinfo` and `access_token` limit where a claim appears.
+        claim_mappings: Vec<Box<str>> = &[]
+            => "claimMappings", "Claim Mappings (claim=attribute)", check(is_claim_mapping);
+        /// ID tokens contain the claims of the granted scopes, such as email, and not only the userinfo response.
+        scope_claims_in_id_token: bool = false
+            => "scopeClaimsInIdToken", "Scope Claims in ID Tokens";
         /// URIs to which users may be redirected after logout.
         post_logout_redirect_uri: Vec<Box<str>> = &[]
             => "postLogoutRedirectUri", "Post Logout Redirect URIs", check(redirect_uri);
