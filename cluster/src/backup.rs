@@ -508,15 +508,14 @@ fn forget_bearers(state: &mut State) {
     }
     state.sessions = Sessions::default();
     state.signals = state.signals.after_restore();
-    let root = RealmPath::root();
     // The new cluster does not need the outcomes of proposals of the old one. The time is late enough that all of them
     // are forgotten.
     let at = state.documents.now() + DurationMs(PROPOSAL_WINDOW_MS);
-    let keys = state.documents.collection(&root, Kind::Keys);
-    for (n, id) in (0u128..).zip(keys.keys()) {
+    let keys: Vec<DocumentKey> =
+        state.documents.iter().map(|(key, _)| key).filter(|key| key.kind == Kind::Keys).collect();
+    for (n, key) in (0u128..).zip(keys) {
         let change = Change::Delete;
-        let write =
-            quorate_raft::Write { key: DocumentKey::new(&root, Kind::Keys, id), when: Precondition::Any, change };
+        let write = quorate_raft::Write { key, when: Precondition::Any, change };
         let command = DocumentCommand::Write(WriteDocuments(vec![write]));
         let committed =
             Committed { log_position: LogPosition::default(), at, id: ProposalId(n), deadline: at, command };

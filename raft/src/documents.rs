@@ -29,7 +29,7 @@ pub const PROVIDER_DELETED: &str = "oauth-oidc-deleted";
 pub enum Kind {
     /// Cluster-wide settings: base URL, bootstrap data. Stored in realm `/`.
     Settings,
-    /// Signing and encryption keys, sealed (G5). Stored in realm `/`.
+    /// Signing and encryption keys, encrypted (G5). Those in realm `/` are the cluster's.
     Keys,
     /// A realm, stored in realm `/` with its path as id, independent of its parent.
     Realm,

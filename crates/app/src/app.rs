@@ -12,6 +12,7 @@ pub mod mail;
 pub mod memory;
 pub mod published;
 pub mod retries;
+pub mod rings;
 pub mod rules;
 pub mod site;
 pub mod staged;
@@ -217,16 +218,6 @@ impl AppState {
     /// Returns the service that encrypts signing keys.
     pub fn keys(&self) -> &KeyRing {
         &self.0.keys
-    }
-
-    /// Returns the cluster's decrypted keys, parsed once per revision.
-    ///
-    /// # Errors
-    /// [`KeyError`] if this node cannot decrypt them.
-    pub fn ring(&self) -> Result<Arc<Ring>, KeyError> {
-        let entry = self.document(&RealmPath::root(), Kind::Keys, RING).ok_or(KeyError::Missing)?;
-        let loaded = entry.typed(|json| self.keys().load_watched(json).map(Arc::new));
-        Result::clone(&loaded)
     }
 
     /// Returns the audit recorder.

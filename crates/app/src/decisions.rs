@@ -161,8 +161,8 @@ fn groups(app: &AppState, user: &DocumentKey) -> Vec<UniversalId> {
 }
 
 /// Returns the groups of the user with this universal id. Other identities have none.
-fn groups_by_id(app: &AppState, id: &UniversalId) -> Result<Vec<UniversalId>, Fault> {
-    match located(app.views(), id.normal()) {
+fn groups_by_id(app: &AppState, realm: &RealmPath, id: &UniversalId) -> Result<Vec<UniversalId>, Fault> {
+    match located(app.views(), id.normal()).filter(|user| app.site().right_extends(realm, &user.realm)) {
         Some(user) => Ok(groups(app, &user)),
         None if id.normal().contains(",ou=user") => Err(Fault::environment(PRINCIPAL, id.as_str())),
         None => Ok(Vec::new()),

@@ -1,4 +1,5 @@
-//! Signing keys. The cluster has one key ring, stored in a document. Private keys are encrypted with the master key
+//! Signing keys. The cluster has a key ring, and a realm can have its own for tokens; each is stored in a document.
+//! Private keys are encrypted with the master key
 //! (G5), which is configured separately and never stored with the data.
 //!
 //! Parsed keys are cached, because parsing a private key for every token would be too slow. See [`mod@ring`] for the
@@ -8,6 +9,7 @@ pub mod aead;
 mod derived;
 pub mod encrypted_jwt;
 pub mod issuer;
+pub mod key_id;
 pub mod ring;
 pub mod rotation;
 mod signing;
@@ -27,6 +29,7 @@ use aws_lc_rs::{
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_base::host;
+use quorate_raft::RealmPath;
 use ring::{Label, Mappings, RSA_DECRYPTION};
 use rotation::{PLANNED, Step};
 use serde::{Deserialize, Serialize};
@@ -132,12 +135,24 @@ impl KeyRing {
     /// # Errors
     /// [`KeyError::Crypto`].
     pub fn generate(&self) -> Result<Value, KeyError> {
+        self.generate_with("")
+    }
+
+    /// Like [`generate`](Self::generate), for a realm with its own keys.
+    ///
+    /// # Errors
+    /// [`KeyError::Crypto`].
+    pub fn generate_for(&self, realm: &RealmPath) -> Result<Value, KeyError> {
+        self.generate_with(&key_id::prefix_for(realm))
+    }
+
+    fn generate_with(&self, prefix: &str) -> Result<Value, KeyError> {
         let algorithms = [Algorithm::RS256, Algorithm::ES256, Algorithm::HS256];
         let mut keys: Vec<StoredKey> = algorithms
             .into_iter()
-            .map(|algorithm| self.generate_one(algorithm, ring::first_alias(algorithm)))
+            .map(|algorithm| self.generate_one(prefix, algorithm, ring::first_alias(algorithm)))
             .collect::<Result<_, _>>()?;
-        keys.push(self.generate_one(RSA_DECRYPTION.algorithm, RSA_DECRYPTION.alias)?);
+        keys.push(self.generate_one(prefix, RSA_DECRYPTION.algorithm, RSA_DECRYPTION.alias)?);
         Ok(json!({ "keys": keys }))
     }
 
@@ -153,7 +168,7 @@ impl KeyRing {
         lacks.then(|| self.remap(stored, &RSA_DECRYPTION, aliases, &[])).transpose()
     }
 
-    fn generate_one(&self, alg: Algorithm, alias: &str) -> Result<StoredKey, KeyError> {
+    fn generate_one(&self, prefix: &str, alg: Algorithm, alias: &str) -> Result<StoredKey, KeyError> {
         let secret = match alg {
             Algorithm::RS256 => {
                 let pair = RsaKeyPair::generate(KeySize::Rsa2048)?;
@@ -170,7 +185,7 @@ impl KeyRing {
             _ => return Err(KeyError::Missing),
         };
         // AM's key ids are base64 of a digest; any unique text works.
-        let kid = STANDARD.encode(host::random::<20>());
+        let kid = format!("{prefix}{}", STANDARD.encode(host::random::<20>()));
         let encrypted = self.encrypt(&kid, &secret)?;
         Ok(StoredKey { alg, kid, encrypted, alias: alias.to_owned(), created: Some(host::now().unix_secs()) })
     }
@@ -195,11 +210,12 @@ impl KeyRing {
         for key in &mut keys {
             key.alias = key.alias().to_owned();
         }
+        let prefix = keys.first().map_or("", |key| key_id::prefix_of(&key.kid)).to_owned();
         for alias in &aliases {
             match keys.iter().find(|key| key.alias == *alias) {
                 Some(key) if key.alg != label.algorithm => return Err(RemapError::OtherAlgorithm),
                 Some(_) => {}
-                None => keys.push(self.generate_one(label.algorithm, alias)?),
+                None => keys.push(self.generate_one(&prefix, label.algorithm, alias)?),
             }
         }
         let mut mappings = Mappings::of(stored);

@@ -63,6 +63,18 @@ pub enum Esv {
         #[command(flatten)]
         place: EsvTarget,
     },
+    /// Set whether scripts of all realms can read a secret of the top-level realm.
+    Share {
+        /// Name of the secret.
+        #[arg(value_name = "NAME")]
+        name: String,
+        /// Whether it is shared.
+        #[arg(value_name = "SHARED", action = clap::ArgAction::Set, required = true)]
+        shared: bool,
+        /// Server and realm.
+        #[command(flatten)]
+        place: EsvTarget,
+    },
     /// Delete a variable, or a secret with all its versions
     Delete {
         /// Its name
@@ -112,6 +124,7 @@ pub fn run(esv: &Esv) -> Exit {
         Esv::SetSecret { name, file, description, place } => given(file.as_deref(), name, &place.admin)
             .map_err(Stopped::from)
             .and_then(|value| set_secret(place, name, &value, description.as_deref())),
+        Esv::Share { name, shared, place } => share(place, name, *shared),
         Esv::Delete { name, place } => delete(place, name),
     };
     match done {
@@ -218,6 +231,11 @@ fn set_secret(place: &EsvTarget, name: &str, value: &Secret, description: Option
             environment.demand("POST", name, &format!("{path}?_action=setDescription"), Some(&body)).map(drop)
         }
     }
+}
+
+fn share(place: &EsvTarget, name: &str, shared: bool) -> Result<(), Stopped> {
+    let path = format!("{}?_action=setShared", path_of("secrets", name));
+    Environment::of(place)?.demand("POST", name, &path, Some(&json!({ "shared": shared }))).map(drop)
 }
 
 fn delete(place: &EsvTarget, name: &str) -> Result<(), Stopped> {

@@ -18,9 +18,10 @@ mod legacy;
 
 pub use legacy::LegacyRealms;
 
+use crate::stores;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
-    app::{AppState, WriteError, delete, put},
+    app::{AppState, WriteError, delete, put, rings::OWN_KEYS},
     identity::realms::{self, TOP_LEVEL, from_parameter},
     state::{
         privileges::{Endpoint, Right},
@@ -108,6 +109,7 @@ struct Fields {
     parent: RealmPath,
     active: bool,
     aliases: Vec<String>,
+    own_keys: bool,
 }
 
 fn id_of(path: &str) -> String {
@@ -151,6 +153,9 @@ async fn update_top_level(call: &Call<'_>, id: &str, content: &Object, when: &Ma
     let is = |name: &str, allowed: &[Value]| content.get(name).is_none_or(|value| allowed.contains(value));
     if !is("name", &[json!("/")]) || !is("parentPath", &[json!(""), json!("/"), Value::Null]) {
         return Err(Error::bad_request("Realm name in URL does not match realm name in request body"));
+    }
+    if !is(OWN_KEYS, &[json!(false)]) {
+        return Err(Error::bad_request("The top-level realm has the cluster's keys: set ownKeys on the other realms"));
     }
     if !is("active", &[json!(true)]) {
         return Err(Error::bad_request("The top-level realm is always active"));
@@ -232,14 +237,19 @@ impl Fields {
         if child(&parent, name).as_str().len() > MAX_PATH_BYTES {
             return Err(invalid_name(name));
         }
-        Ok(Self { name: name.to_owned(), parent, active, aliases })
+        let own_keys =
+            content.get(OWN_KEYS).map_or(Some(false), Value::as_bool).ok_or_else(|| wrong(OWN_KEYS, "boolean"))?;
+        Ok(Self { name: name.to_owned(), parent, active, aliases, own_keys })
     }
 
     fn body(&self) -> Object {
         let body = json!({
             "name": self.name, "parentPath": self.parent.as_str(), "active": self.active, "aliases": self.aliases,
         });
-        body.as_object().cloned().unwrap_or_default()
+        let mut body = body.as_object().cloned().unwrap_or_default();
+        // AM's realms have no such field.
+        body.extend(self.own_keys.then(|| (OWN_KEYS.to_owned(), true.into())));
+        body
     }
 
     /// Returns the documents that must exist as long as the realm does.
@@ -251,7 +261,10 @@ impl Fields {
 /// Refuses unknown members.
 fn known(content: &Object) -> Result<(), Error> {
     let valid = ["name", "parentPath", "active", "aliases"];
-    match content.keys().find(|name| !valid.contains(&name.as_str()) && !["_id", "_rev"].contains(&name.as_str())) {
+    match content
+        .keys()
+        .find(|name| !valid.contains(&name.as_str()) && !["_id", "_rev", OWN_KEYS].contains(&name.as_str()))
+    {
         Some(_) => Err(Error::invalid_attribute(valid)),
         None => Ok(()),
     }
@@ -414,7 +427,8 @@ impl Resource for Realms {
         let body = fields.body();
         let write = put(key(&path), Precondition::Absent, &Value::Object(body.clone()), fields.references(), false);
         // The realm and its built-in objects are created in one log entry.
-        let writes = std::iter::once(write).chain(crate::built_in(&path)).collect();
+        let keys = stores::own_keys(call.app, &path, fields.own_keys).await?;
+        let writes = std::iter::once(write).chain(crate::built_in(&path)).chain(keys).collect();
         let writes = [writes, alias_writes(call, &path, &[], &fields.aliases)].concat();
         match call.write_all(writes).await {
             Ok(revision) => Ok(Item::new(id_of(path.as_str()), Some(revision), body)),
@@ -466,10 +480,14 @@ impl Resource for Realms {
         let mut body = entry.json().as_object().cloned().unwrap_or_default();
         body.insert("active".into(), fields.active.into());
         body.insert("aliases".into(), fields.aliases.clone().into());
+        if content.contains_key(OWN_KEYS) {
+            body.insert(OWN_KEYS.into(), fields.own_keys.into());
+        }
+        let keys = stores::own_keys(call.app, &path, fields.own_keys).await?;
         // Deactivating the realm invalidates everything issued before; activating it again does not bring it back.
         let turned = realms::state(call.app.views(), &path).active != fields.active;
         let write = put(key(&path), when, &Value::Object(body.clone()), entry.document.references.clone(), turned);
-        let writes = [vec![write], alias_writes(call, &path, &former, &fields.aliases)].concat();
+        let writes = [vec![write], Vec::from_iter(keys), alias_writes(call, &path, &former, &fields.aliases)].concat();
         let revision =
             call.write_all(writes).await.map_err(|error| alias_taken(&error).unwrap_or_else(|| error.into()))?;
         Ok(Item::new(id, Some(revision), body))
@@ -529,6 +547,7 @@ fn schema() -> Value {
             "name": text("Name"),
             "parentPath": text("Parent"),
             "active": {"title": "Active", "type": "boolean", "required": true},
+            (OWN_KEYS): {"title": "Own signing keys", "type": "boolean", "required": false},
             "aliases": {"title": "Aliases", "type": "array", "items": {"type": "string"}, "required": true},
         },
     })

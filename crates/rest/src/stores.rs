@@ -21,13 +21,16 @@ use crate::{
     agents::tag,
     routes::{Routes, Scope},
 };
-use quorate_app::state::views::Entry;
+use quorate_app::{
+    app::{AppState, delete, put},
+    state::views::Entry,
+};
 use quorate_crest::{
     Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals,
     Version, pointer::Names,
 };
 use quorate_crypto::keys::{KeyError, RING};
-use quorate_raft::{DocumentKey, Kind, RealmPath};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write, formats::FormatLevel};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -50,6 +53,7 @@ pub struct KeyStores;
 pub fn routes(routes: Routes) -> Routes {
     routes
         .resource(Scope::Realm, "realm-config/secrets/stores", RealmStores)
+        .resource(Scope::Realm, "realm-config/secrets/mappings", LabelMappings)
         .resource(Scope::Global, "global-config/secrets/stores", AllStores)
         .resource(Scope::Global, "global-config/secrets/stores/KeyStoreSecretStore", KeyStores)
         .resource(
@@ -63,13 +67,35 @@ fn marker() -> Value {
     json!({"_id": STORE_TYPE, "name": "Keystore", "collection": true})
 }
 
-fn ring_key() -> DocumentKey {
-    DocumentKey::new(&RealmPath::root(), Kind::Keys, RING)
+/// Returns the key of a realm's own key ring; for the top-level realm, that of the cluster.
+fn ring_key(realm: &RealmPath) -> DocumentKey {
+    DocumentKey::new(realm, Kind::Keys, RING)
+}
+
+/// Returns the write that creates or deletes a realm's own keys; `None` if there is nothing to do.
+pub(crate) async fn own_keys(app: &AppState, realm: &RealmPath, are_wanted: bool) -> Result<Option<Write>, Error> {
+    let key = ring_key(realm);
+    match (are_wanted, app.views().entry(&key).is_some()) {
+        (true, false) if app.format_level() < FormatLevel::L4 => {
+            Err(Error::new(409, "Older nodes would ignore ownKeys: run `quorate cluster upgrade` first"))
+        }
+        (true, false) => {
+            let (keys, realm) = (app.keys().clone(), realm.clone());
+            let generated =
+                actix_web::web::block(move || keys.generate_for(&realm)).await.unwrap_or(Err(KeyError::Crypto));
+            Ok(Some(put(key, Precondition::Absent, &generated.map_err(|error| unusable(&error))?, Vec::new(), false)))
+        }
+        (false, true) => Ok(Some(delete(key, Precondition::Present))),
+        (true, true) | (false, false) => Ok(None),
+    }
 }
 
 /// Returns the stored key ring.
 fn ring(call: &Call<'_>) -> Result<Arc<Entry>, Error> {
-    call.app.views().entry(&ring_key()).ok_or_else(|| unusable(&KeyError::Missing))
+    call.app.views().entry(&ring_key(call.realm)).ok_or_else(|| match *call.realm == RealmPath::root() {
+        true => unusable(&KeyError::Missing),
+        false => Error::new(404, "The realm uses the cluster's keys. Set ownKeys on the realm to give it its own."),
+    })
 }
 
 /// Logs that this node cannot use its keys, and returns 500 because the request is not the cause.

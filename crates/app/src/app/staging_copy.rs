@@ -49,7 +49,9 @@ pub struct StagingCopies(Arc<Shared>);
 
 struct Shared {
     running: Mutex<HashMap<String, StagingCopy>>,
-    room: Arc<Semaphore>,
+    /// Slots for plans and applies, which administrators of other realms cannot occupy.
+    file_slots: Arc<Semaphore>,
+    dry_run_slots: Arc<Semaphore>,
 }
 
 /// Use of a trial.
@@ -90,7 +92,7 @@ struct StagingCopy {
     /// Session that began the trial.
     owner: TokenHash,
     used: Instant,
-    _room: OwnedSemaphorePermit,
+    _slot: OwnedSemaphorePermit,
 }
 
 /// Reason why no trial was started.
@@ -109,7 +111,8 @@ pub enum NotBegun {
 
 impl Default for StagingCopies {
     fn default() -> Self {
-        Self(Arc::new(Shared { running: Mutex::default(), room: Arc::new(Semaphore::new(MOST)) }))
+        let slots = || Arc::new(Semaphore::new(MOST));
+        Self(Arc::new(Shared { running: Mutex::default(), file_slots: slots(), dry_run_slots: slots() }))
     }
 }
 
@@ -130,13 +133,21 @@ impl StagingCopies {
         session: Option<Arc<SessionData>>,
         purpose: Purpose,
     ) -> Result<String, NotBegun> {
-        let room = self.0.room.clone().try_acquire_owned().map_err(|_| NotBegun::Full)?;
+        let slots = match purpose {
+            Purpose::Plan | Purpose::Apply => &self.0.file_slots,
+            Purpose::DryRun => {
+                // A session holds one dry run.
+                self.running().retain(|_, trial| trial.owner != owner || trial.state.purpose != Purpose::DryRun);
+                &self.0.dry_run_slots
+            }
+        };
+        let slot = slots.clone().try_acquire_owned().map_err(|_| NotBegun::Full)?;
         let state = copy(&app, purpose).await?;
         if let Some(data) = session {
             state.app.propose(Command::CreateSession(CreateSession { hash: owner, data })).await?;
         }
         let id = format!("{:032x}", host::random_id());
-        self.running().insert(id.clone(), StagingCopy { state, owner, used: Instant::now(), _room: room });
+        self.running().insert(id.clone(), StagingCopy { state, owner, used: Instant::now(), _slot: slot });
         let trials = self.clone();
         rt::spawn(async move {
             while trials.has_some() {

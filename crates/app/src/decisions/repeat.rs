@@ -70,7 +70,7 @@ impl Repetition<'_> {
 
 impl Services for Repetition<'_> {
     fn groups(&self, of: &UniversalId) -> Result<Vec<UniversalId>, Fault> {
-        groups_by_id(self.app, of)
+        groups_by_id(self.app, self.realm, of)
     }
 
     fn script(&self, call: &ScriptCall<'_>) -> Result<Outcome, Fault> {

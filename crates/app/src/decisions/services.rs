@@ -115,7 +115,7 @@ impl<'q> RequestServices<'q> {
 
 impl Services for RequestServices<'_> {
     fn groups(&self, of: &UniversalId) -> Result<Vec<UniversalId>, Fault> {
-        groups_by_id(self.app(), of)
+        groups_by_id(self.app(), self.question.realm, of)
     }
 
     fn script(&self, call: &ScriptCall<'_>) -> Result<Outcome, Fault> {

@@ -44,7 +44,7 @@ pub const BOUND_TO: &str = "am.protected.thing.key";
 pub enum Role {
     /// `amAdmin` of the top-level realm: has all privileges in all realms.
     Administrator,
-    /// An agent: may evaluate policies in its realm.
+    /// An agent: may evaluate policies in its realm and below.
     Agent,
     /// Any other user.
     User,
@@ -84,6 +84,8 @@ pub struct CallerData {
     pub role: Role,
     /// Privileges from the caller's groups, for the realm of the login and realms below it; see [`Caller::may`].
     pub privileges: Privileges,
+    /// Value of `compat.cross_realm_rights`.
+    crosses_realms: bool,
 }
 
 impl Caller {
@@ -120,7 +122,9 @@ impl Caller {
     pub fn may(&self, endpoint: Endpoint, right: Right, realm: &RealmPath) -> bool {
         match self.role {
             Role::Administrator => true,
-            Role::Agent if endpoint == Endpoint::Policies && right == Right::Evaluate => true,
+            Role::Agent if endpoint == Endpoint::Policies && right == Right::Evaluate => {
+                self.crosses_realms || realm.is_within(self.realm())
+            }
             Role::Agent | Role::User => self.privileges_in(realm).grant(endpoint, right),
         }
     }
@@ -267,7 +271,14 @@ impl Consistent<'_> {
             // Their rights do not come from groups: see [`Caller::may`].
             Role::Administrator | Role::Agent => Privileges::NONE,
         };
-        Some(Caller(CallerData { hash, session, kept, role, privileges }))
+        Some(Caller(CallerData {
+            hash,
+            session,
+            kept,
+            role,
+            privileges,
+            crosses_realms: app.site().compat.cross_realm_rights,
+        }))
     }
 
     /// Returns the session token that [`authenticate`](Self::authenticate) selects. It may be invalid.

@@ -194,7 +194,7 @@ pub async fn identify(
         return Err(WorkloadRejection::Algorithm);
     }
     let candidates = candidates(app, realm, token, wanted)?;
-    if token.kid().is_some_and(|kid| app.ring().ok().is_none_or(|ring| ring.has_kid(kid))) {
+    if token.kid().is_some_and(|kid| app.is_own_key(kid)) {
         return Err(WorkloadRejection::OwnToken);
     }
     let signers = signers(app, token, &candidates).await?;

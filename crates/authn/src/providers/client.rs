@@ -130,7 +130,7 @@ impl Provider {
             "iss": id, "sub": id, "aud": url.as_str(), "jti": random(), "iat": now, "exp": now + life,
         });
         let issuers = RealmIssuers::new(app, realm);
-        app.ring()?.signer(Purpose::OpenId, Algorithm::RS256)?.sign_with(&issuers, Algorithm::RS256, &claims)
+        app.ring_of(realm)?.signer(Purpose::OpenId, Algorithm::RS256)?.sign_with(&issuers, Algorithm::RS256, &claims)
     }
 
     /// Returns the profile of the owner of an access token.

@@ -46,6 +46,7 @@ pub(super) fn signing_key(from: &SigningKey, algorithm: Algorithm, name: &str) -
     let material = Material::parse(algorithm, pkcs8.as_ref())?;
     // The id is a hash of the public key, so it is the same on every node.
     let kid = URL_SAFE_NO_PAD.encode(secrets::sha256(material.public_key().ok_or(KeyError::Missing)?));
+    let kid = format!("{}{kid}", super::key_id::prefix_of(&from.kid));
     Ok(SigningKey { algorithm, kid, alias: from.alias.clone(), created: from.created, material })
 }
 

@@ -1,4 +1,4 @@
-//! The check of the claim `iss` that precedes every signature. All realms sign with the same keys, so this claim is all
+//! The check of the claim `iss` that precedes every signature. Where realms share their keys, this claim is all
 //! that tells a verifier which realm has issued a token.
 
 use crate::key_error::KeyError;

@@ -230,7 +230,10 @@ impl Reader {
             Some(SignatureAlgorithm::Key(algorithm)) => algorithm,
             _ => Algorithm::RS256,
         };
-        let (ring, all) = (self.app.ring()?, items.iter().map(|item| self.claims(item)).collect::<Result<Vec<_>>>()?);
+        let (ring, all) = (
+            self.app.ring_of(&self.stream.receiver.realm)?,
+            items.iter().map(|item| self.claims(item)).collect::<Result<Vec<_>>>()?,
+        );
         let (app, realm) = (self.app.clone(), self.stream.receiver.realm.clone());
         let signed = web::block(move || {
             let (key, issuers) = (ring.signer(Purpose::OpenId, algorithm)?, RealmIssuers::new(&app, &realm));

@@ -94,7 +94,7 @@ pub async fn resolve(request: &Request<'_>) -> Result<Option<(Params<'static>, O
     };
     let object = object.or(fetched.as_deref()).unwrap_or_default();
     provider.algorithms.check(JwtKind::RequestObject, None, Encryption::of_jwe(object))?;
-    let decrypted = app.ring()?.decrypt(object).or_else(|| client.secrets.decrypt(app, object));
+    let decrypted = app.ring_of(realm)?.decrypt(object).or_else(|| client.secrets.decrypt(app, object));
     let signed =
         UnverifiedJwt::parse(decrypted.as_deref().unwrap_or(object)).ok_or(Error::of(Code::RequestNotSupported))?;
     let claims = verify(request, &client, &rules, &signed).await?;

@@ -165,7 +165,7 @@ fn mtls_aliases(request: &Request<'_>, issuer: &str) -> Option<Value> {
 /// # Errors
 /// `server_error` if this node has no usable keys.
 pub fn keys(request: &Request<'_>) -> Result<HttpResponse> {
-    let ring = request.app.ring()?;
+    let ring = request.app.ring_of(&request.realm)?;
     let all = Provider::of(request.app, &request.realm).openid.all_key_algorithms;
     let keys: Vec<_> = ring.published().chain(ring.published_others()).flat_map(|key| entries(key, all)).collect();
     Ok(response::metadata(request.http, &json!({ "keys": keys })))

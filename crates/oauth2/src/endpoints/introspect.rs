@@ -203,7 +203,7 @@ fn refresh_token(
     let stored = request.app.views().refresh(&token.handle().hash);
     let valid = stored.filter(|stored| {
         let authorization = &stored.authorization;
-        let visible = may_see(client, &request.realm, &authorization.realm, authorization.client == client.id);
+        let visible = may_see(client, request, &authorization.realm, authorization.client == client.id);
         visible && stored.token == token.hash() && active::is_authorized(request.app, authorization)
     });
     Ok(valid.map(|stored| (stored, caveats)))
@@ -286,11 +286,12 @@ fn may_introspect(
             stands_for_api || declared.api.introspectors.iter().any(|listed| **listed == *id)
         }),
     };
-    may_see(client, &request.realm, &RealmPath::from(facts.realm), is_requester || is_audience())
+    may_see(client, request, &RealmPath::from(facts.realm), is_requester || is_audience())
 }
 
 /// Whether `client`, which asks in the realm `here`, may see a token of the realm `there`.
-fn may_see(client: &AuthenticatedClient, here: &RealmPath, there: &RealmPath, owns: bool) -> bool {
+fn may_see(client: &AuthenticatedClient, request: &Request<'_>, there: &RealmPath, owns: bool) -> bool {
     let has = |scope: &str| client.client.scope(scope).is_some();
-    has(INTROSPECT_ANY_REALM) || (here == there && (owns || has(INTROSPECT_ALL)))
+    (has(INTROSPECT_ANY_REALM) && request.app.site().right_extends(&request.realm, there))
+        || (request.realm == *there && (owns || has(INTROSPECT_ALL)))
 }

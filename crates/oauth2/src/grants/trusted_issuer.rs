@@ -21,7 +21,12 @@ use quorate_app::{
         caller,
         party_keys::PartyKeys,
     },
-    state::{inheritance, principal::resolve_user, settings::Attributes, views::Entry},
+    state::{
+        inheritance,
+        principal::{is_administrator, resolve_user},
+        settings::Attributes,
+        views::Entry,
+    },
 };
 use quorate_crypto::jose::RegisteredClaims;
 use quorate_raft::{DocumentKey, RealmPath};
@@ -82,7 +87,8 @@ impl TrustedIssuer {
         let (app, realm) = (request.app, &request.realm);
         let invalid = |description: &'static str| Error::new(Code::InvalidGrant, description);
         let owner = self.owner(claims).map_err(invalid)?;
-        let key = resolve_user(app.views(), realm, owner);
+        // Lesser administrators write issuers.
+        let key = resolve_user(app.views(), realm, owner).filter(|key| !is_administrator(key));
         let user = key.and_then(|key| Some((app.views().entry(&key)?, key)));
         let user = user.filter(|(entry, key)| caller::account_state(app.views(), key, entry).active);
         let (entry, key) = user.ok_or_else(|| invalid("Not able to read user information."))?;

@@ -39,6 +39,8 @@ const LABEL: &str = "mark of signed claims";
 pub struct Signer {
     /// Keys of the cluster.
     pub ring: Arc<Ring>,
+    /// Keys with which the realm signs.
+    realm_ring: Arc<Ring>,
     app: AppState,
     /// Realm that signs.
     realm: RealmPath,
@@ -79,10 +81,10 @@ impl Signer {
         if let Some(profile) = Profile::of(provider, client) {
             profile.check_signature(algorithm)?;
         }
-        let ring = app.ring()?;
+        let (ring, realm_ring) = (app.ring()?, app.ring_of(realm)?);
         let secret = match algorithm {
             SignatureAlgorithm::Key(algorithm) => {
-                ring.signer(Purpose::OpenId, algorithm)?;
+                realm_ring.signer(Purpose::OpenId, algorithm)?;
                 Zeroizing::default()
             }
             SignatureAlgorithm::Secret(mac) => {
@@ -92,7 +94,7 @@ impl Signer {
                 secret.ok_or_else(|| Error::new(Code::ServerError, description))?
             }
         };
-        Ok(Self { ring, app: app.clone(), realm: realm.clone(), algorithm, secret, recipient: None })
+        Ok(Self { ring, realm_ring, app: app.clone(), realm: realm.clone(), algorithm, secret, recipient: None })
     }
 
     /// Returns what signs and encrypts the ID tokens of `client`.
@@ -130,7 +132,7 @@ impl Signer {
         let issuers = RealmIssuers::new(&self.app, &self.realm);
         let signed = match self.algorithm {
             SignatureAlgorithm::Key(algorithm) => {
-                self.ring.signer(Purpose::OpenId, algorithm)?.sign_as(&issuers, r#type, algorithm, claims)?
+                self.realm_ring.signer(Purpose::OpenId, algorithm)?.sign_as(&issuers, r#type, algorithm, claims)?
             }
             SignatureAlgorithm::Secret(mac) => {
                 self.sign_with_secret(mac, r#type, &issuer::payload(&issuers, claims)?)?
@@ -165,7 +167,7 @@ fn digest(claims: &Map<String, Value>) -> [u8; 32] {
 /// that they name.
 pub fn verified(app: &AppState, realm: &RealmPath, token: &str) -> Option<Map<String, Value>> {
     let ring = app.ring().ok()?;
-    if let Some(claims) = ring.verify(Purpose::OpenId, token) {
+    if let Some(claims) = app.verify_token(Purpose::OpenId, token).ok()? {
         return if let Value::Object(claims) = claims { Some(claims) } else { None };
     }
     let signed = UnverifiedJwt::parse(token).filter(|signed| signed.algorithm.asymmetric().is_none())?;

@@ -236,7 +236,7 @@ pub fn verified(app: &AppState, jwt: &str) -> Result<Option<Value>, KeyError> {
         4 => encrypted_jwt::decrypt(&ring, LABEL, jwt).map(Cow::Owned),
         _ => Some(Cow::Borrowed(jwt)),
     };
-    Ok(signed.and_then(|jws| ring.verify(Purpose::ClientBasedTokens, &jws)))
+    signed.map_or(Ok(None), |jws| app.verify_token(Purpose::ClientBasedTokens, &jws))
 }
 
 /// Reads and verifies a JWT. Returns `None` if this server did not sign it. Expiry, revocation and realm are checked in

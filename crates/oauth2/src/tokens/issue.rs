@@ -197,7 +197,7 @@ impl Grant<'_> {
             Format::ClientBased(None) => Err(Error::new(Code::ServerError, "Unknown Signing Algorithm")),
             Format::ClientBased(Some(algorithm)) => {
                 self.check_size()?;
-                let ring = self.app.ring()?;
+                let ring = self.app.ring_of(self.realm)?;
                 ring.signer(Purpose::ClientBasedTokens, algorithm)?;
                 Ok(Prepared::ClientBased(Minted::new(HandleKind::Jti, self.hint()), ring, algorithm))
             }
@@ -279,8 +279,8 @@ impl Grant<'_> {
         let macaroons = self.settings.macaroons.as_ref().filter(|template| !is_for_api || !template.caveats.is_empty());
         let access_token = match prepared {
             Prepared::Opaque(minted, _) => minted.reveal(),
-            Prepared::ClientBased(jti, ring, algorithm) => {
-                let key = ring.signer(Purpose::ClientBasedTokens, algorithm)?;
+            Prepared::ClientBased(jti, realm_ring, algorithm) => {
+                let (key, ring) = (realm_ring.signer(Purpose::ClientBasedTokens, algorithm)?, self.app.ring()?);
                 let mut claims = self.claims(jti, issued, expires);
                 claims.session = self.content.modification.session.map(|session| session.seal(&ring)).transpose()?;
                 claims.origins = origin::seal(&ring, &self.content.modification.origins)?;

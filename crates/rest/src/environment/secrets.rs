@@ -8,12 +8,13 @@ use quorate_app::{
         secret::{self, Encoding},
     },
 };
+use quorate_authn::settings::AuthenticationSettings;
 use quorate_base::host;
 use quorate_crest::{
     ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource,
     Returned, Shape, Totals, Version, describe::Ids, pointer::Names, unchanged,
 };
-use quorate_raft::{LogPosition, Precondition, Rejection};
+use quorate_raft::{LogPosition, Precondition, RealmPath, Rejection};
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
@@ -26,7 +27,7 @@ pub struct Versions {
     pub secret: String,
 }
 
-const MEMBERS: [&str; 9] = [
+const MEMBERS: [&str; 10] = [
     "activeVersion",
     "description",
     "encoding",
@@ -34,6 +35,7 @@ const MEMBERS: [&str; 9] = [
     "lastChangedBy",
     "loaded",
     "loadedVersion",
+    "shared",
     "useInPlaceholders",
     "valueBase64",
 ];
@@ -48,6 +50,7 @@ fn item(name: &str, revision: LogPosition, secret: &Secret) -> Item {
     content.insert("activeVersion".into(), active.as_str().into());
     content.insert("encoding".into(), secret.encoding.name().into());
     content.insert("loadedVersion".into(), active.into());
+    content.insert("shared".into(), secret.is_shared.into());
     content.insert("useInPlaceholders".into(), secret.in_placeholders.into());
     Item::new(name, Some(revision), content)
 }
@@ -59,6 +62,18 @@ fn find(call: &Call<'_>, name: &str) -> Result<(LogPosition, Secret), Error> {
             Stored::Variable(_) => Err(absent()),
         },
         None => Err(absent()),
+    }
+}
+
+/// Reads the field `shared`.
+fn shared(call: &Call<'_>, content: &Object) -> Result<Option<bool>, Error> {
+    match content.get("shared") {
+        None | Some(Value::Null) => Ok(None),
+        Some(Value::Bool(true)) if *call.realm != RealmPath::root() => {
+            Err(Error::bad_request("Only secrets of the top-level realm can be shared"))
+        }
+        Some(Value::Bool(flag)) => Ok(Some(*flag)),
+        Some(_) => Err(Error::invalid_value("shared")),
     }
 }
 
@@ -80,7 +95,8 @@ impl Resource for Secrets {
         let encodings = Encoding::ALL.map(Encoding::name);
         let schema = json!({"type": "object", "properties": {
             "valueBase64": {"type": "string"}, "encoding": {"type": "string", "enum": encodings},
-            "useInPlaceholders": {"type": "boolean"}, "description": {"type": "string"},
+            "useInPlaceholders": {"type": "boolean"},
+            "shared": {"type": "boolean", "description": "Scripts of all realms can read this top-level secret."}, "description": {"type": "string"},
         }});
         Description::of(self.shape())
             .titled("Secrets", "Secrets that scripts read with `systemEnv`; a new value is a new version")
@@ -88,6 +104,7 @@ impl Resource for Secrets {
             .ids(Ids::Client)
             .can([Operation::Create, Operation::Read, Operation::Delete, Operation::Query])
             .queryable(MEMBERS)
+            .action(ActionDescription::new("setShared", "Sets whether other realms can read it").on_instance())
             .action(ActionDescription::new("setDescription", "Changes the description").on_instance())
     }
 
@@ -114,7 +131,14 @@ impl Resource for Secrets {
         };
         let place = variables::key(call.realm, name);
         let about = about(call, content, None)?;
-        let secret = Secret::new((encoding, in_placeholders), about, &required(content)?, (call.app.keys(), &place))?;
+        let mut secret =
+            Secret::new((encoding, in_placeholders), about, &required(content)?, (call.app.keys(), &place))?;
+        // In AM's hosted API, the environment is that of all realms.
+        let by_default = || {
+            !call.request.path().contains("/realm-config/")
+                || AuthenticationSettings::of(call.app, call.realm).security.share_new_secrets
+        };
+        secret.is_shared = shared(call, content)?.unwrap_or_else(|| *call.realm == RealmPath::root() && by_default());
         let stored = Stored::Secret(secret.clone());
         match call.write(variables::write(call.realm, name, Precondition::Absent, &stored)).await {
             Ok(revision) => Ok(item(name, revision, &secret)),
@@ -145,6 +169,15 @@ impl Resource for Secrets {
 
     async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
         match (id, name) {
+            (Some(id), "setShared") => {
+                let is_shared = shared(call, content)?.ok_or_else(|| Error::invalid_value("shared"))?;
+                let written = changed(call, id, absent, |stored| {
+                    let Stored::Secret(secret) = stored else { return Err(absent()) };
+                    secret.is_shared = is_shared;
+                    Ok(())
+                });
+                written.await.map(|()| Returned::Nothing)
+            }
             (Some(id), "setDescription") => {
                 set_description(call, id, content, absent, |stored| matches!(stored, Stored::Secret(_))).await?;
                 Ok(Returned::Nothing)

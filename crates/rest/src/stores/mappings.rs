@@ -15,7 +15,7 @@ use quorate_crypto::keys::{
     ring::{LABELS, Label, MAX_ALIASES, Mappings, Purpose, is_alias},
     rotation::{Rotation, Step, planned},
 };
-use quorate_raft::{DurationMs, FormatLevel, Precondition, Rejection};
+use quorate_raft::{DurationMs, FormatLevel, Kind, Precondition, RealmPath, Rejection};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -93,7 +93,7 @@ async fn remap(
         RemapError::Keys(error) => unusable(&error),
     })?;
     let when = Precondition::Revision(ring.document.revision);
-    match call.write(put(ring_key(), when, &body, Vec::new(), false)).await {
+    match call.write(put(ring_key(call.realm), when, &body, Vec::new(), false)).await {
         Ok(_) => Ok(true),
         Err(WriteError::Rejected(Rejection::Stale { .. })) => Ok(false),
         Err(error) => Err(error.into()),
@@ -156,16 +156,33 @@ async fn rotate(call: &Call<'_>, id: &str, content: &Object) -> Result<Value, Er
 /// # Errors
 /// If the key ring cannot be used, or without a decision.
 pub async fn advance(app: &AppState) -> Result<(), String> {
-    let Some(ring) = app.views().entry(&ring_key()) else { return Ok(()) };
+    advance_in(app, &RealmPath::root()).await?;
+    let realms = app.rows(&RealmPath::root(), Kind::Realm);
+    for realm in realms.iter().map(|row| RealmPath(row.id.clone())).filter(|realm| app.has_own_keys(realm)) {
+        // A restored cluster has no keys. If another node creates them first, this write is rejected.
+        if let Some(write) = super::own_keys(app, &realm, true).await.map_err(|error| error.message().to_owned())?
+            && let Err(WriteError::Unavailable(error)) = app.write(vec![write]).await
+        {
+            return Err(error.to_string());
+        }
+        advance_in(app, &realm).await?;
+    }
+    Ok(())
+}
+
+async fn advance_in(app: &AppState, realm: &RealmPath) -> Result<(), String> {
+    let Some(ring) = app.views().entry(&ring_key(realm)) else { return Ok(()) };
     let now = app.views().now();
     let (due, later): (Vec<Step>, Vec<Step>) = planned(ring.json()).into_iter().partition(|step| step.at <= now);
     // Several steps can be due after a long time without quorum.
-    let Some(step) = due.into_iter().max_by_key(|step| step.at) else { return complete(app, ring).await };
+    let Some(step) = due.into_iter().max_by_key(|step| step.at) else {
+        return if *realm == RealmPath::root() { complete(app, ring).await } else { Ok(()) };
+    };
     let Some(label) = Label::find(&step.label) else { return Ok(()) };
     let later: Vec<Step> = later.into_iter().filter(|other| other.label == step.label).collect();
     let active = step.aliases.first().cloned().unwrap_or_default();
     let body = app.keys().remap(ring.json(), label, step.aliases, &later).map_err(|error| error.to_string())?;
-    if replace(app, &ring, &body).await? {
+    if replace(app, realm, &ring, &body).await? {
         tracing::info!(label = step.label, "a key is rotated: {active} is active");
     }
     Ok(())
@@ -179,7 +196,7 @@ async fn complete(app: &AppState, ring: Arc<Entry>) -> Result<(), String> {
     let (keys, entry) = (app.keys().clone(), ring.clone());
     let made = actix_web::web::block(move || keys.complete(entry.json())).await.map_err(|error| error.to_string())?;
     if let Some(body) = made.map_err(|error| error.to_string())?
-        && replace(app, &ring, &body).await?
+        && replace(app, &RealmPath::root(), &ring, &body).await?
     {
         tracing::info!("an RSA key is published with which clients can encrypt for this server");
     }
@@ -187,9 +204,9 @@ async fn complete(app: &AppState, ring: Arc<Entry>) -> Result<(), String> {
 }
 
 /// Writes the next revision of a key ring. Returns `false` if another node was faster.
-async fn replace(app: &AppState, ring: &Entry, body: &Value) -> Result<bool, String> {
+async fn replace(app: &AppState, realm: &RealmPath, ring: &Entry, body: &Value) -> Result<bool, String> {
     let when = Precondition::Revision(ring.document.revision);
-    match app.write(vec![put(ring_key(), when, body, Vec::new(), false)]).await {
+    match app.write(vec![put(ring_key(realm), when, body, Vec::new(), false)]).await {
         Ok(_) => Ok(true),
         Err(WriteError::Rejected(Rejection::Stale { .. })) => Ok(false),
         Err(error) => Err(error.to_string()),

@@ -77,6 +77,9 @@ pub fn property_in(app: &AppState, realm: &RealmPath, prefix: &str, name: &str) 
     let name = variable_name(prefix, name)?;
     let top = RealmPath::root();
     match [realm, &top].into_iter().find_map(|place| Some((place, find(app, place, &name)?.1))) {
+        Some((place, stored)) if place != realm && matches!(&*stored, Stored::Secret(secret) if !secret.is_shared) => {
+            None
+        }
         Some((place, stored)) => value_of(app, place, &name, &stored),
         None => of_process(&name, |variable| env::var(variable).ok()),
     }

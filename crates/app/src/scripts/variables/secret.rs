@@ -109,6 +109,9 @@ pub struct Secret {
     pub encoding: Encoding,
     /// Whether configuration may refer to it. Kept for other tools; scripts can always read it.
     pub in_placeholders: bool,
+    /// Whether scripts of other realms can read it, if it is in the top-level realm.
+    #[serde(default = "shared_in_earlier_releases")]
+    pub is_shared: bool,
     /// Purpose and last change.
     pub about: VariableInfo,
     /// INVARIANT: ascending by number, and not empty.
@@ -138,7 +141,8 @@ impl Secret {
         (keys, key): (&KeyRing, &DocumentKey),
     ) -> Result<Self, Rejected> {
         let created = about.changed;
-        let mut secret = Self { encoding, in_placeholders, about: about.checked()?, versions: Vec::new() };
+        let mut secret =
+            Self { encoding, in_placeholders, is_shared: false, about: about.checked()?, versions: Vec::new() };
         secret.add(value, created, (keys, key))?;
         Ok(secret)
     }
@@ -230,4 +234,8 @@ impl Secret {
 /// Returns the attribute to which the value of a version is bound.
 fn attribute(number: u64) -> String {
     format!("version {number}")
+}
+
+const fn shared_in_earlier_releases() -> bool {
+    true
 }

@@ -92,7 +92,9 @@ impl<'a> ConsentService<'a> {
         let mut jwt = match self.signature(&REQUEST)? {
             SignatureAlgorithm::Key(algorithm) => {
                 let issuers = RealmIssuers::new(app, &self.asked.request.realm);
-                app.ring()?.signer(Purpose::OpenId, algorithm)?.sign_with(&issuers, algorithm, claims)?
+                app.ring_of(&self.asked.request.realm)?
+                    .signer(Purpose::OpenId, algorithm)?
+                    .sign_with(&issuers, algorithm, claims)?
             }
             SignatureAlgorithm::Secret(mac) => secret()
                 .and_then(|secret| jws::sign_with_secret(mac, &secret, "JWT", claims))
@@ -117,7 +119,7 @@ impl<'a> ConsentService<'a> {
             None => (!self.encrypts()).then(|| sent.to_owned()),
             Some(how) if how != self.encryption(&RESPONSE)? => None,
             Some(how) if how.is_symmetric() => secret().and_then(|secret| jwe::decrypt_with_secret(&secret, sent)),
-            Some(_) => app.ring()?.decrypt(sent),
+            Some(_) => app.ring_of(&self.asked.request.realm)?.decrypt(sent),
         };
         let unprotected = || refused("sign and encrypt it as the agent's profile says");
         let algorithm = self.signature(&RESPONSE)?;

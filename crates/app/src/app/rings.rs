@@ -1,0 +1,58 @@
+//! The key rings of the cluster and of realms with their own keys (G15). What only this cluster reads always uses the
+//! cluster's ring.
+
+use super::AppState;
+use quorate_crypto::keys::{KeyError, Purpose, RING, Ring, key_id};
+use quorate_raft::{Kind, RealmPath};
+use serde_json::Value;
+use std::sync::Arc;
+
+/// Field of a realm that gives it its own keys.
+pub const OWN_KEYS: &str = "ownKeys";
+
+impl AppState {
+    /// Returns the cluster's decrypted keys, parsed once per revision.
+    ///
+    /// # Errors
+    /// [`KeyError`] if this node cannot decrypt them.
+    pub fn ring(&self) -> Result<Arc<Ring>, KeyError> {
+        self.stored_ring(&RealmPath::root())
+    }
+
+    /// Whether a realm has its own keys.
+    pub fn has_own_keys(&self, realm: &RealmPath) -> bool {
+        self.document(&RealmPath::root(), Kind::Realm, realm.as_str())
+            .is_some_and(|entry| entry.json()[OWN_KEYS] == true)
+    }
+
+    /// Returns the keys that a realm publishes, and with which it signs and decrypts for other parties.
+    ///
+    /// # Errors
+    /// As [`ring`](Self::ring).
+    pub fn ring_of(&self, realm: &RealmPath) -> Result<Arc<Ring>, KeyError> {
+        if self.has_own_keys(realm) { self.stored_ring(realm) } else { self.ring() }
+    }
+
+    /// Returns the claims of a token that the cluster's keys have signed, or those of the realm in its claim `realm`.
+    ///
+    /// # Errors
+    /// As [`ring`](Self::ring).
+    pub fn verify_token(&self, purpose: Purpose, jws: &str) -> Result<Option<Value>, KeyError> {
+        Ok(self.ring()?.verify(purpose, jws).or_else(|| {
+            let realm = key_id::realm_of_jws(jws)?;
+            self.stored_ring(&realm).ok()?.verify(purpose, jws).filter(|claims| claims["realm"] == realm.as_str())
+        }))
+    }
+
+    /// Whether a key id may be that of a key of the cluster or of one of its realms.
+    pub fn is_own_key(&self, kid: &str) -> bool {
+        let ring = self.ring_of(&key_id::realm_of(kid).unwrap_or_else(RealmPath::root));
+        ring.ok().is_none_or(|ring| ring.has_kid(kid))
+    }
+
+    fn stored_ring(&self, realm: &RealmPath) -> Result<Arc<Ring>, KeyError> {
+        let entry = self.document(realm, Kind::Keys, RING).ok_or(KeyError::Missing)?;
+        let loaded = entry.typed(|json| self.keys().load_watched(json).map(Arc::new));
+        Result::clone(&loaded)
+    }
+}
