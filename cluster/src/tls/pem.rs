@@ -34,6 +34,12 @@ pub enum PemError {
     /// The key needs a passphrase.
     #[error("the key is protected by a passphrase: store it without one (openssl pkey -in OLD -out NEW)")]
     Passphrase,
+    /// The file is binary.
+    #[error("the file is DER, not PEM: convert it (openssl x509 -inform der -in OLD -out NEW; pkey for a key)")]
+    Der,
+    /// The file is a PKCS #7 bundle.
+    #[error("the file is a PKCS #7 bundle: convert it (openssl pkcs7 -print_certs -in OLD -out NEW)")]
+    Pkcs7,
     /// The end of the file is missing.
     #[error("the file is truncated: the END line is missing or does not match the BEGIN line")]
     CutOff,
@@ -65,13 +71,17 @@ pub fn private_key(file: &Path) -> Result<PrivateKeyDer<'static>, PemError> {
 fn read(file: &Path) -> Result<Vec<u8>, PemError> {
     let text = fs::read(file).map_err(|error| if is_name(file) { PemError::Io(error) } else { PemError::NotAName })?;
     // PEM is ASCII. So a file in UTF-16 is the same text without the byte order mark and the zero bytes.
-    Ok(match text.strip_prefix(b"\xef\xbb\xbf") {
-        Some(rest) => rest.to_vec(),
-        None if text.starts_with(b"\xff\xfe") || text.starts_with(b"\xfe\xff") => {
-            text.into_iter().skip(2).filter(|byte| *byte != 0).collect()
-        }
-        None => text,
-    })
+    let ascii: String = text.iter().filter(|byte| matches!(byte, 1..0x80)).copied().map(char::from).collect();
+    if text.first() == Some(&0x30) && !text.is_ascii() && !ascii.contains("-----BEGIN") {
+        return Err(PemError::Der);
+    }
+    if ascii.contains("-----BEGIN PKCS7") {
+        return Err(PemError::Pkcs7);
+    }
+    // Files that `cat` has joined may lack a line break between them, and text from YAML is indented. The parser would skip
+    // such certificates.
+    let separated = ascii.replace("----------BEGIN", "-----\n-----BEGIN");
+    Ok(separated.lines().flat_map(|line| line.trim().bytes().chain(*b"\n")).collect())
 }
 
 fn cause(text: &[u8], error: &pem::Error, wanted: &'static str) -> PemError {

@@ -95,8 +95,22 @@ fn identifier(kind: &str) -> Option<String> {
 
 /// Returns a value of a certificate as it is compared.
 fn text(value: &Any<'_>) -> Option<String> {
-    let is_text = [Tag::Utf8String, Tag::PrintableString, Tag::Ia5String, Tag::NumericString].contains(&value.tag());
-    std::str::from_utf8(value.data).ok().filter(|_| is_text).map(prepared)
+    let utf8 = || str::from_utf8(value.data).ok().map(str::to_owned);
+    // The types of `DirectoryString` (RFC 5280 §4.1.2.4). CAs write Latin-1 as `TeletexString`.
+    let text = match (value.tag(), value.data.as_chunks(), value.data.as_chunks()) {
+        (Tag::Utf8String | Tag::PrintableString | Tag::Ia5String | Tag::NumericString | Tag::VisibleString, ..) => {
+            utf8()?
+        }
+        (Tag::TeletexString, ..) => utf8().unwrap_or_else(|| value.data.iter().copied().map(char::from).collect()),
+        (Tag::BmpString, (units, []), _) => {
+            char::decode_utf16(units.iter().copied().map(u16::from_be_bytes)).collect::<Result<_, _>>().ok()?
+        }
+        (Tag::UniversalString, _, (units, [])) => {
+            units.iter().map(|unit| char::from_u32(u32::from_be_bytes(*unit))).collect::<Option<_>>()?
+        }
+        _ => return None,
+    };
+    Some(prepared(&text))
 }
 
 /// Returns text as it is compared.

@@ -26,7 +26,10 @@ use crate::{
     state::layers::Layers,
 };
 use actix_web::HttpRequest;
-use quorate_base::text::web::{Origin, is_context_path, single_header};
+use quorate_base::text::{
+    percent,
+    web::{Origin, is_context_path, single_header},
+};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -214,7 +217,9 @@ impl BaseUrl {
     /// Whether `realm` may have issued tokens as `issuer`: the cluster's issuer, or any that the realm's service
     /// allows. The current request does not matter.
     pub fn has_issued(app: &AppState, realm: &RealmPath, issuer: &str) -> bool {
-        [RealmForm::Long, RealmForm::Short].into_iter().any(|form| Self::has_issued_as(app, realm, form, issuer))
+        // Earlier releases did not encode the names of realms.
+        let issuer = percent::encode_non_ascii(issuer);
+        [RealmForm::Long, RealmForm::Short].into_iter().any(|form| Self::has_issued_as(app, realm, form, &issuer))
     }
 
     fn has_issued_as(app: &AppState, realm: &RealmPath, form: RealmForm, issuer: &str) -> bool {
@@ -281,12 +286,12 @@ impl BaseUrl {
             return issuer;
         }
         if form == RealmForm::Short {
-            issuer.push_str(realm.as_str());
+            issuer.push_str(&percent::encode_non_ascii(realm.as_str()));
         } else {
             issuer.push_str("/realms/root");
             for level in realm.as_str().split('/').filter(|level| !level.is_empty()) {
                 issuer.push_str("/realms/");
-                issuer.push_str(level);
+                issuer.push_str(&percent::encode_non_ascii(level));
             }
         }
         issuer

@@ -36,6 +36,11 @@ pub fn encode(element: &str) -> String {
     utf8_percent_encode(element, ESCAPED).collect()
 }
 
+/// Encodes only the characters outside of ASCII, which turns an IRI into a URI (RFC 3987 §3.1).
+pub fn encode_non_ascii(text: &str) -> std::borrow::Cow<'_, str> {
+    percent_encoding::utf8_percent_encode(text, percent_encoding::CONTROLS).into()
+}
+
 /// Like [`encode`], appending to `out`.
 pub fn encode_into(out: &mut String, element: &str) {
     out.extend(utf8_percent_encode(element, ESCAPED));

@@ -116,17 +116,20 @@ impl PublicKey {
 /// Returns the type, the encoding and the canonical parameters of the key in a JWK.
 fn key_material(jwk: &Value) -> Option<(Algorithm, Vec<u8>, KeyParameters)> {
     let text = |name: &str| jwk.get(name)?.as_str();
-    let bytes = |name: &str| URL_SAFE_NO_PAD.decode(text(name)?.trim_end_matches('=')).ok();
+    let bytes =
+        |name: &str| URL_SAFE_NO_PAD.decode(text(name)?.trim_end_matches('=').replace('+', "-").replace('/', "_")).ok();
+    // Some libraries drop leading zero bytes, and others add the one that Java puts before a large number.
+    let number =
+        |name: &str| -> Option<Vec<u8>> { Some(bytes(name)?.into_iter().skip_while(|byte| *byte == 0).collect()) };
     let point = |length: usize| {
-        let (x, y) = (bytes("x")?, bytes("y")?);
-        (x.len() == length && y.len() == length).then(|| [&[4], &*x, &*y].concat())
+        let padded = |name: &str| {
+            let digits = number(name)?;
+            Some([vec![0; length.checked_sub(digits.len())?], digits].concat())
+        };
+        Some([vec![4], padded("x")?, padded("y")?].concat())
     };
     let (key_type, key) = match (text("kty")?, text("crv")) {
         ("RSA", _) => {
-            // Some libraries write the zero byte that Java puts before a large number.
-            let number = |name: &str| -> Option<Vec<u8>> {
-                Some(bytes(name)?.into_iter().skip_while(|byte| *byte == 0).collect())
-            };
             let key = PublicKeyComponents { n: number("n").filter(|n| MODULUS.contains(&n.len()))?, e: number("e")? };
             let der: PublicKeyX509Der<'_> = key.as_der().ok()?;
             return Some((Algorithm::RS256, der.as_ref().to_vec(), KeyParameters::rsa(&key)));

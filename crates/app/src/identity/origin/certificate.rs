@@ -63,10 +63,9 @@ crate::settings_enum! {
 impl Format {
     fn read(self, value: &[u8]) -> Option<Certificate> {
         match self {
-            Self::UrlEncodedPem => from_pem(str::from_utf8(value).ok()?),
-            Self::Base64 => {
-                let value = value.strip_prefix(b":").and_then(|value| value.strip_suffix(b":")).unwrap_or(value);
-                Certificate::new(&[STANDARD.decode(value).ok()?.into()])
+            Self::UrlEncodedPem | Self::Base64 => {
+                let text = str::from_utf8(value).ok()?;
+                if text.contains("-----") { from_pem(text) } else { from_base64(text) }
             }
             Self::ForwardedClientCert => {
                 let parameter = |name| forwarded::parameter(value, name);
@@ -74,6 +73,19 @@ impl Format {
             }
         }
     }
+}
+
+/// Reads a certificate between colons (RFC 9440 §2.2), or one with its chain as Traefik writes it: separated by commas.
+/// Each further one must be the issuer of the one before, so that a value which a proxy appended to the client's own is
+/// not accepted.
+fn from_base64(text: &str) -> Option<Certificate> {
+    let text = percent::decode(text.strip_prefix(':').and_then(|text| text.strip_suffix(':')).unwrap_or(text))?;
+    let chain = text.split(',').take(MAX_CHAIN + 1).map(|one| STANDARD.decode(one).ok().map(CertificateDer::from));
+    let chain: Vec<_> = chain.collect::<Option<_>>()?;
+    let parsed: Vec<_> = chain.iter().map(|der| Some(parse_x509_certificate(der).ok()?.1)).collect::<Option<_>>()?;
+    let is_chain =
+        parsed.iter().zip(parsed.iter().skip(1)).all(|(one, next)| next.is_ca() && one.issuer() == next.subject());
+    Certificate::new(&chain).filter(|_| is_chain)
 }
 
 fn from_pem(escaped: &str) -> Option<Certificate> {
