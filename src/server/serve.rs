@@ -133,6 +133,11 @@ fn cores() -> usize {
 /// # Errors
 /// [`ServeError`]; the process should exit with status 1.
 pub fn run(config: &Config) -> Result<(), ServeError> {
+    // The memory holds the master key: no core dumps, and no tracing by other processes of this user.
+    #[cfg(target_os = "linux")]
+    rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)
+        .map_err(std::io::Error::from)
+        .during("disabling core dumps")?;
     let export = config.traces.as_ref().map(|traces| traces::Export::start(traces, config.node_id));
     let export = export.transpose().during("starting the trace exporter (traces.ca, traces.endpoint)")?;
     telemetry::log::start(&config.log, audit::context::transaction, export.as_ref().map(traces::Export::layer))?;

@@ -11,6 +11,8 @@ mod crypto;
 mod library;
 mod modules;
 pub mod rego;
+#[cfg(target_os = "linux")]
+mod seccomp;
 mod watch;
 
 use crate::{
@@ -39,6 +41,11 @@ pub fn run_process() -> io::Result<()> {
     // The worker never starts a program, so this is only a second line of defense.
     #[cfg(target_os = "linux")]
     rustix::thread::set_no_new_privs(true)?;
+    #[cfg(target_os = "linux")]
+    if let Err(error) = seccomp::restrict() {
+        // Emulators and some sandboxes have no seccomp. The other limits still apply.
+        eprintln!("scripts run without a system call filter: {error}; allow the system call seccomp");
+    }
     run(&Rc::new(Watch::new(socket, true)))
 }
 
