@@ -6,7 +6,6 @@
 //! | one node makes each attempt: the first to claim it in the log           | `deliver`      |
 //! | a delivered notice is put on the blacklist, so that no node repeats it  | `deliver`      |
 //! | if a node fails, another makes the next attempt                         | `ATTEMPTS`     |
-//! | no loopback or link-local address, unless the configuration allows them | `Sender::new`  |
 
 use http_body_util::Full;
 use hyper::{
@@ -51,9 +50,9 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 pub struct Deliveries(mpsc::Sender<EndedSession>);
 
 impl Deliveries {
-    /// Starts the delivery, trusting the CAs in `roots`. Call this on a thread that runs an event loop.
-    pub fn start(app: AppState, roots: RootCertStore) -> Self {
-        let sender = Arc::new(Sender::new(&app, roots));
+    /// Starts the delivery. Call this on a thread that runs an event loop.
+    pub fn start(app: AppState, options: Options) -> Self {
+        let sender = Arc::new(Sender::new(options));
         let (queue, mut ended) = mpsc::channel::<EndedSession>(MAX_WAITING);
         let waiting = Arc::new(AtomicUsize::new(0));
         actix_web::rt::spawn(async move {
@@ -133,19 +132,8 @@ struct Sender {
 }
 
 impl Sender {
-    fn new(app: &AppState, roots: RootCertStore) -> Self {
-        let client = WebClient::with_options(Options {
-            // Unlike other requests to clients, this one may go to a routable address of the node's own machine.
-            reach: if app.site().compat.backchannel_to_loopback {
-                EgressPolicy::Anywhere
-            } else {
-                EgressPolicy::Routable
-            },
-            blocked_message: "the host has only loopback or link-local addresses; see `compat.backchannel_to_loopback`",
-            connect_timeout: TIMEOUT,
-            title_case_headers: true,
-            ..Options::trusting(roots)
-        });
+    fn new(options: Options) -> Self {
+        let client = WebClient::with_options(Options { connect_timeout: TIMEOUT, title_case_headers: true, ..options });
         Self { client, in_flight: Semaphore::new(MAX_IN_FLIGHT) }
     }
 

@@ -29,6 +29,7 @@ mod findings;
 mod kubernetes;
 pub mod mail;
 mod members;
+mod outbound;
 pub mod peers;
 mod print;
 mod reader;
@@ -117,6 +118,8 @@ pub struct Config {
     pub compat: Compat,
     /// Settings for server-side scripts.
     pub scripts: Scripts,
+    /// Proxy, CAs and private networks.
+    pub outbound: Outbound,
     /// Settings for outgoing mail.
     pub mail: Mail,
     /// Settings for LDAP directories.
@@ -201,6 +204,7 @@ impl Config {
         let cross_realm_rights = reader.switch("compat.cross_realm_rights");
         let pkce_plain = reader.switch("compat.pkce_plain");
         let backchannel_to_loopback = reader.switch("compat.backchannel_to_loopback");
+        let outbound = Outbound::read(reader);
         let scripts = Scripts::read(reader);
         let mail = Mail::read(reader);
         let directories = Directories::read(reader);
@@ -241,6 +245,7 @@ impl Config {
                 backchannel_to_loopback: backchannel_to_loopback?,
             },
             scripts: scripts?,
+            outbound: outbound?,
             mail: mail?,
             directories: directories?,
             kubernetes: kubernetes?,

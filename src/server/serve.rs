@@ -196,11 +196,20 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let node = raft.spawn(quorate_cluster::start(settings(config, &actors), actors.clone()));
     let node = node.await.map_err(|error| ServeError::Fatal(error.to_string()))??;
 
-    let reach = if config.compat.backchannel_to_loopback { EgressPolicy::Anywhere } else { EgressPolicy::Outside };
-    let trusted = roots::system_and(config.scripts.ca.as_deref()).during("reading CA certificates (scripts.ca)")?;
-    let mail_authorities = roots::system_and(config.mail.ca.as_deref()).during("reading CA certificates (mail.ca)")?;
+    let outbound = &config.outbound;
+    outbound.log();
+    let trusted =
+        outbound.egress(config.scripts.ca.as_deref()).during("reading CA certificates (outbound.ca, scripts.ca)")?;
+    let mail_authorities =
+        outbound.egress(config.mail.ca.as_deref()).during("reading CA certificates (mail.ca)")?.roots;
     let directory_authorities =
-        roots::system_and(config.directories.ca.as_deref()).during("reading CA certificates (directories.ca)")?;
+        outbound.egress(config.directories.ca.as_deref()).during("reading CA certificates (directories.ca)")?.roots;
+    let for_supplied_urls = |reach| {
+        outbound.for_supplied_urls(
+            trusted.clone(),
+            if config.compat.backchannel_to_loopback { EgressPolicy::Anywhere } else { reach },
+        )
+    };
     let app = AppState::new(Parts {
         consensus: Arc::new(Clustered::new(node.clone())),
         actors,
@@ -242,11 +251,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         retry_queues: RetryQueues::default(),
         staging_copies: Default::default(),
         scripts: javascript::Engine::new(Launch::Process),
-        web_client: WebClient::new(
-            trusted.clone(),
-            reach,
-            "the host has only loopback or link-local addresses; see `compat.backchannel_to_loopback`",
-        ),
+        web_client: WebClient::with_options(for_supplied_urls(EgressPolicy::Outside)),
         client_documents: Arc::new(ClientDocuments::new(trusted.clone(), config.compat)),
         mailer: Mailer::new(config.mail.servers.clone(), mail_authorities),
         directories: Directories::new(config.directories.servers.clone(), directory_authorities),
@@ -260,7 +265,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let invalidating = actix_web::rt::spawn(sessions::invalidated::run(app.clone(), leads.clone()));
     let pushing = actix_web::rt::spawn(signals::push::run(app.clone(), leads.clone()));
     // Every node notices the end of a session; only the leader records a timeout.
-    let logouts = Deliveries::start(app.clone(), trusted.clone());
+    let logouts = Deliveries::start(app.clone(), for_supplied_urls(EgressPolicy::Routable));
     app.views().watch_sessions({
         let (app, leads) = (app.clone(), leads.clone());
         move |ended| {

@@ -22,6 +22,11 @@ impl<'a> Reader<'a> {
         self.bad.push(Invalid::new(self.said.spelled(key), problem.to_string()));
     }
 
+    /// Returns the first of these standard environment variables that is not empty.
+    pub(super) fn variable(&self, names: &[&str]) -> Option<String> {
+        self.said.variable(names).map(|value| value.trim().to_owned())
+    }
+
     /// Whether the setting has a value, valid or not.
     pub(super) fn is_set(&self, key: &str) -> bool {
         self.said.value(key).is_some()

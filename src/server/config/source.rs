@@ -45,7 +45,7 @@ impl std::error::Error for Invalid {}
 pub struct Sources {
     /// TOML file.
     pub file: Option<PathBuf>,
-    /// Environment variables. Those without the prefix `QUORATE_` are ignored.
+    /// Environment variables. Beside `QUORATE_*`, some settings read standard ones.
     pub env: Vec<(OsString, OsString)>,
     /// Flags: dotted key and text.
     pub flags: Vec<(&'static str, String)>,
@@ -67,6 +67,7 @@ const LARGEST_SETTINGS_FILE: u64 = 1 << 20;
 /// Merged settings from all sources.
 pub(super) struct MergedSettings {
     figment: Figment,
+    env: Vec<(OsString, OsString)>,
 }
 
 impl MergedSettings {
@@ -85,12 +86,19 @@ impl MergedSettings {
             let flag = settings::find(key).and_then(|setting| setting.flag).unwrap_or(key);
             figment = figment.merge(Layer::of(flag, [(*key, text.clone())]));
         }
-        Self { figment }
+        Self { figment, env: sources.env.clone() }
     }
 
     /// Returns the effective value.
     pub(super) fn value(&self, key: &str) -> Option<Value> {
         self.figment.find_value(key).ok()
+    }
+
+    /// Returns the first of these environment variables that is not empty.
+    pub(super) fn variable(&self, names: &[&str]) -> Option<&str> {
+        names
+            .iter()
+            .find_map(|name| self.env.iter().find(|(known, value)| known == name && !value.is_empty())?.1.to_str())
     }
 
     /// Returns the origin of a value: `default`, a file name, a variable or a flag.

@@ -10,7 +10,7 @@
 
 use super::{
     site::Compat,
-    web_client::{NoResponse, WebClient},
+    web_client::{Egress, NoResponse, WebClient},
 };
 use http_body_util::Full;
 use hyper::{HeaderMap, Request, StatusCode, body::Bytes, header};
@@ -183,11 +183,11 @@ pub struct ClientDocuments {
 
 impl ClientDocuments {
     /// Creates an empty cache whose HTTP client trusts the CAs in `roots`.
-    pub fn new(roots: RootCertStore, compat: Compat) -> Self {
+    pub fn new(egress: impl Into<Egress>, compat: Compat) -> Self {
         let reach = if compat.backchannel_to_loopback { EgressPolicy::Anywhere } else { EgressPolicy::Public };
         Self {
             client: WebClient::new(
-                roots,
+                egress,
                 reach,
                 "the host has no public address; see `compat.backchannel_to_loopback`",
             ),

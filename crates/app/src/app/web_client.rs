@@ -1,10 +1,11 @@
 //! The HTTP client of the server and of the command line.
 //!
 //! It checks an IP address after name resolution and connects to that same address. Certificates are always verified,
-//! redirects are never followed, proxy settings of the environment are ignored, and response sizes are limited.
+//! redirects are never followed, and response sizes are limited.
 
 pub mod blocking;
 mod connector;
+pub mod proxy;
 pub mod testing;
 
 pub use connector::{addresses, is_own, open};
@@ -14,14 +15,16 @@ use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::{
     Request, Response, StatusCode,
     body::{Bytes, Incoming},
+    header::{HeaderValue, PROXY_AUTHORIZATION, USER_AGENT},
 };
 use hyper_util::{
     client::legacy::{self, Client},
     rt::{TokioExecutor, TokioTimer},
 };
+use proxy::Proxy;
 use quorate_base::{
     telemetry::trace::{self, TRACEPARENT},
-    text::egress::EgressPolicy,
+    text::egress::{AllowedHost, EgressPolicy},
 };
 use rustls::{ClientConfig, ConfigBuilder, RootCertStore, client::WantsClientCert};
 use std::{error::Error, sync::Arc, time::Duration};
@@ -85,12 +88,32 @@ impl From<hyper::http::Error> for NoResponse {
     }
 }
 
+/// How requests leave this machine.
+#[derive(Clone)]
+pub struct Egress {
+    /// Trusted CAs.
+    pub roots: RootCertStore,
+    /// Forward proxy.
+    pub proxy: Proxy,
+}
+
+impl From<RootCertStore> for Egress {
+    fn from(roots: RootCertStore) -> Self {
+        Self { roots, proxy: Proxy::default() }
+    }
+}
+
 /// Settings of a [`WebClient`].
+#[derive(Clone)]
 pub struct Options {
     /// Trusted CAs and the client certificate; see [`tls_builder`].
     pub tls: ClientConfig,
     /// IP addresses that the client may connect to.
     pub reach: EgressPolicy,
+    /// Hosts that may also be in private networks, if `reach` allows only public addresses.
+    pub private_hosts: Vec<AllowedHost>,
+    /// Forward proxy.
+    pub proxy: Proxy,
     /// Error message for a host that has no such address.
     pub blocked_message: &'static str,
     /// Timeout for name resolution, connecting and the TLS handshake together.
@@ -100,9 +123,12 @@ pub struct Options {
 }
 
 impl Options {
-    /// Returns settings that trust the CAs in `roots` and allow all addresses.
-    pub fn trusting(roots: RootCertStore) -> Self {
+    /// Returns settings that allow all addresses.
+    pub fn trusting(egress: impl Into<Egress>) -> Self {
+        let Egress { roots, proxy } = egress.into();
         Self {
+            proxy,
+            private_hosts: Vec::new(),
             tls: tls_builder(roots).with_no_client_auth(),
             reach: EgressPolicy::Anywhere,
             blocked_message: "the host name has no IP address",
@@ -123,34 +149,33 @@ pub fn tls_builder(roots: RootCertStore) -> ConfigBuilder<ClientConfig, WantsCli
 #[derive(Clone)]
 pub struct WebClient {
     client: Client<Connector, Full<Bytes>>,
-    reach: EgressPolicy,
-    blocked_message: &'static str,
+    options: Arc<Options>,
 }
 
 impl WebClient {
-    /// Creates a client that trusts the CAs in `roots`. Requests to a host that has no address within `reach` fail with
+    /// Creates a client. Requests to a host that has no address within `reach` fail with
     /// `blocked_message`.
-    pub fn new(roots: RootCertStore, reach: EgressPolicy, blocked_message: &'static str) -> Self {
-        Self::with_options(Options { reach, blocked_message, ..Options::trusting(roots) })
+    pub fn new(egress: impl Into<Egress>, reach: EgressPolicy, blocked_message: &'static str) -> Self {
+        Self::with_options(Options { reach, blocked_message, ..Options::trusting(egress) })
     }
 
     /// Creates a client.
     pub fn with_options(options: Options) -> Self {
-        let Options { tls, reach, blocked_message, connect_timeout, title_case_headers } = options;
+        let options = Arc::new(options);
         let client = Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
             .pool_idle_timeout(IDLE_TIMEOUT)
             .pool_max_idle_per_host(MAX_IDLE)
             .http1_max_buf_size(MAX_HEAD)
-            .http1_title_case_headers(title_case_headers)
-            .build(Connector { tls: Arc::new(tls).into(), reach, blocked_message, connect_timeout });
-        Self { client, reach, blocked_message }
+            .http1_title_case_headers(options.title_case_headers)
+            .build(Connector { tls: Arc::new(options.tls.clone()).into(), options: options.clone() });
+        Self { client, options }
     }
 
     /// Creates a client that reaches the same addresses, but trusts only the CAs in `roots`. It shares no connections.
     #[must_use]
     pub fn trusting_only(&self, roots: RootCertStore) -> Self {
-        Self::new(roots, self.reach, self.blocked_message)
+        Self::with_options(Options { tls: tls_builder(roots).with_no_client_auth(), ..Options::clone(&self.options) })
     }
 
     /// Sends a request and returns the response with a body of at most `max_body` bytes. The caller sets the timeout.
@@ -263,7 +288,18 @@ impl WebClient {
     }
 
     /// Sends a request and waits for the head of the response.
-    async fn response_head(&self, request: Request<Full<Bytes>>) -> Result<Response<Incoming>, NoResponse> {
+    async fn response_head(&self, mut request: Request<Full<Bytes>>) -> Result<Response<Incoming>, NoResponse> {
+        // Web application firewalls reject requests without one.
+        request
+            .headers_mut()
+            .entry(USER_AGENT)
+            .or_insert(HeaderValue::from_static(concat!("Quorate/", env!("CARGO_PKG_VERSION"))));
+        if let Some(route) =
+            self.options.proxy.route(request.uri(), self.options.reach).filter(|route| !route.is_tunnel)
+            && let Some(credentials) = route.credentials()
+        {
+            request.headers_mut().insert(PROXY_AUTHORIZATION, credentials.clone());
+        }
         let response = self.client.request(request).await.map_err(|error| NoResponse::of_request(&error))?;
         if let Some(reused) = response.extensions().get::<Reused>() {
             reused.set();

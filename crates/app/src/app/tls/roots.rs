@@ -58,7 +58,8 @@ fn bundle(file: &Path) -> io::Result<RootCertStore> {
 pub fn warn_if_missing() {
     if let Err(missing) = system() {
         tracing::warn!(
-            "{missing}. Until then, TLS connections to these servers fail, unless the setting in parentheses names \
+            "{missing}. Until then, TLS connections to these servers fail, unless outbound.ca or \
+             the setting in parentheses names \
              their CA: identity providers, clients' jwks_uri, request_uri and sector_identifier_uri, back-channel \
              logout, CIBA notifications, pushed signals, captcha services and HTTP requests of scripts (scripts.ca); \
              mail servers (mail.ca); LDAP directories (directories.ca); S3 backups (backups.ca); the trace collector \

@@ -1,5 +1,6 @@
 //! Opens TCP and TLS connections, only to IP addresses that were checked after name resolution.
 
+use super::{Options, proxy::Route};
 use futures_util::{FutureExt, future::BoxFuture};
 use hyper::{Uri, http::Extensions};
 use hyper_util::{
@@ -34,10 +35,7 @@ pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 #[derive(Clone)]
 pub(super) struct Connector {
     pub(super) tls: TlsConnector,
-    pub(super) reach: EgressPolicy,
-    /// Error message for a host that has no address within `reach`.
-    pub(super) blocked_message: &'static str,
-    pub(super) connect_timeout: Duration,
+    pub(super) options: Arc<Options>,
 }
 
 impl Service<Uri> for Connector {
@@ -52,24 +50,42 @@ impl Service<Uri> for Connector {
     fn call(&mut self, server: Uri) -> Self::Future {
         let connector = self.clone();
         let connected = async move {
-            let limit = connector.connect_timeout;
+            let limit = connector.options.connect_timeout;
             let timed_out = |_| {
                 io::Error::new(io::ErrorKind::TimedOut, format!("no connection within {} seconds", limit.as_secs()))
             };
-            let stream = timeout(limit, connector.connect(server)).await.map_err(timed_out)??;
-            Ok(TokioIo::new(Socket { stream, reused: Reused::default() }))
+            let route = connector.options.proxy.route(&server, connector.options.reach);
+            let is_proxy = route.as_ref().is_some_and(|route| !route.is_tunnel);
+            let stream = timeout(limit, connector.connect(server, route)).await.map_err(timed_out)??;
+            Ok(TokioIo::new(Socket { stream, is_proxy, reused: Reused::default() }))
         };
         connected.boxed()
     }
 }
 
 impl Connector {
-    async fn connect(&self, server: Uri) -> io::Result<Box<dyn Stream>> {
+    async fn connect(&self, server: Uri, route: Option<Route>) -> io::Result<Box<dyn Stream>> {
         let host = server.host().unwrap_or_default().trim_matches(['[', ']']);
         let is_secure = server.scheme_str() == Some("https");
         let port = server.port_u16().unwrap_or(if is_secure { 443 } else { 80 });
-        let allowed = addresses(host, port, self.reach).await?;
-        let tcp = connect_first(allowed, self.connect_timeout, self.blocked_message).await?;
+        let Options { reach, private_hosts, connect_timeout, blocked_message, .. } = &*self.options;
+        let is_exempt =
+            *reach == EgressPolicy::Public && private_hosts.iter().any(|allowed| allowed.includes(host, port));
+        let reach = if is_exempt { EgressPolicy::Routable } else { *reach };
+        let tcp = match route {
+            None => connect_first(addresses(host, port, reach).await?, *connect_timeout, blocked_message).await?,
+            Some(route) => {
+                let name = format!("{}:{port}", server.host().unwrap_or_default());
+                let target = if reach == EgressPolicy::Anywhere {
+                    Some(name)
+                } else {
+                    checked_target(name, reach, &route).await?
+                };
+                route
+                    .connect(&target.ok_or_else(|| io::Error::new(io::ErrorKind::PermissionDenied, *blocked_message))?)
+                    .await?
+            }
+        };
         tcp.set_nodelay(true)?;
         if !is_secure {
             return Ok(Box::new(tcp));
@@ -77,6 +93,24 @@ impl Connector {
         let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
         Ok(Box::new(self.tls.connect(name, tcp).await?))
     }
+}
+
+/// Returns what a proxy is asked to connect to for `name` (`host:port`); `None` if it is not within `reach`.
+async fn checked_target(name: String, reach: EgressPolicy, route: &Route) -> io::Result<Option<String>> {
+    let is_allowed = |address: &SocketAddr| reaches(reach, address.ip());
+    match lookup_host(name.clone()).await {
+        Ok(mut found) if route.is_by_name => Ok(found.all(|address| is_allowed(&address)).then_some(name)),
+        // The proxy may have no IPv6.
+        Ok(found) => Ok(found.filter(is_allowed).min_by_key(SocketAddr::is_ipv6).map(|address| address.to_string())),
+        Err(_) if route.is_by_name => Ok(Some(name)),
+        Err(error) => Err(io::Error::other(format!(
+            "{error}; if only the proxy can resolve it, set `outbound.proxy_resolves_names`"
+        ))),
+    }
+}
+
+fn reaches(reach: EgressPolicy, address: IpAddr) -> bool {
+    reach.allows(address) && (reach.allows_own_addresses() || !is_own(address))
 }
 
 /// Connects to the first address of a host that is within `reach` and accepts the connection.
@@ -106,8 +140,7 @@ async fn connect_first(allowed: Vec<SocketAddr>, limit: Duration, blocked_messag
 /// # Errors
 /// If the name cannot be resolved.
 pub async fn addresses(host: &str, port: u16, reach: EgressPolicy) -> io::Result<Vec<SocketAddr>> {
-    let reaches = |address: IpAddr| reach.allows(address) && (reach.allows_own_addresses() || !is_own(address));
-    Ok(lookup_host((host, port)).await?.filter(|address| reaches(address.ip())).collect())
+    Ok(lookup_host((host, port)).await?.filter(|address| reaches(reach, address.ip())).collect())
 }
 
 /// Whether `address` belongs to this machine, in which case the system also picks it as the source. Sends nothing.
@@ -140,6 +173,8 @@ impl Reused {
 /// Connection with or without TLS.
 pub(super) struct Socket {
     stream: Box<dyn Stream>,
+    /// Whether requests need absolute URLs.
+    is_proxy: bool,
     reused: Reused,
 }
 
@@ -149,7 +184,7 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
 impl Connection for Socket {
     fn connected(&self) -> Connected {
-        Connected::new().extra(self.reused.clone())
+        Connected::new().proxy(self.is_proxy).extra(self.reused.clone())
     }
 }
 

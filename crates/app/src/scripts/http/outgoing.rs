@@ -9,7 +9,7 @@
 //! and redirects are left to the script. All workers share the open connections.
 
 use super::{Failure, MAX_RESPONSE, Origin, Request, Response, text};
-use crate::app::web_client::{NoResponse, WebClient};
+use crate::app::web_client::{Egress, NoResponse, WebClient};
 use hyper::body::Bytes;
 use quorate_base::text::egress::{AllowedHost, EgressPolicy, name};
 use rustls::RootCertStore;
@@ -45,9 +45,10 @@ pub struct Outgoing {
 
 impl Outgoing {
     /// Creates the client. It trusts the CAs in `roots`.
-    pub fn new(settings: OutgoingSettings, roots: RootCertStore) -> Self {
+    pub fn new(settings: OutgoingSettings, egress: impl Into<Egress>) -> Self {
+        let egress = egress.into();
         let advice = "the host has no public address: name it in `scripts.allowed_hosts` if scripts may call it";
-        let client = |reach| WebClient::new(roots.clone(), reach, advice);
+        let client = |reach| WebClient::new(egress.clone(), reach, advice);
         Self {
             settings,
             allowed: client(EgressPolicy::Anywhere),
