@@ -37,7 +37,7 @@ use openraft::{
 };
 use quorate_raft::{
     ActorSet, ActorState, Committed, DocumentKey, DurationMs, GrantSets, Kind, LogPosition, Precondition, ProposalId,
-    RealmPath, Sessions, State, Timestamp, codec,
+    Sessions, State, Timestamp, codec,
     documents::{Change, DocumentCommand, WriteDocuments},
     grant_sets::{GrantCommand, RevokeGrant},
     limits::PROPOSAL_WINDOW_MS,

@@ -19,11 +19,9 @@ use quorate_app::{
     },
     state::{consensus::Unavailable, views::EndedSession},
 };
-use quorate_base::text::egress::EgressPolicy;
 use quorate_crypto::secrets::{HandleKind, hash};
 use quorate_oauth2::oidc::logout_token::LogoutNotification;
 use quorate_raft::{Command, DurationMs, blacklist::BlacklistJti};
-use rustls::RootCertStore;
 use std::{
     sync::{
         Arc,

@@ -63,6 +63,7 @@ pub use self::{
     bounds::{Limits, RaftTiming},
     directories::Directories,
     mail::Mail,
+    outbound::Outbound,
     peers::{Bootstrap, Member, PeerAddress, PeerSecurity, Peers},
     scripts::Scripts,
     site::Site,

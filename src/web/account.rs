@@ -27,7 +27,7 @@ use quorate_app::{
         mfa,
         sessions::{self, properties, settings::SessionSettings},
     },
-    state::{actors::sessions::SessionSelection, authentication::MfaPolicy, credentials, user_profile},
+    state::{actors::sessions::SessionSelection, authentication::MfaPolicy, user_profile},
 };
 use quorate_authn::{
     email,
@@ -42,13 +42,13 @@ use quorate_crest::{
 use quorate_crypto::secrets;
 use quorate_oauth2::{apis, authorization::saved_consent, settings::client::Client};
 use quorate_pages::{
-    account::{Account, Application, Device, Session},
+    account::{Account, Application, Session},
     csrf::Decision,
     i18n::Text,
     moment,
 };
 use quorate_raft::TokenHash;
-use quorate_rest::users::{self, Confirmation, Users, applications::Applications, devices::Devices};
+use quorate_rest::users::{self, Confirmation, Users, applications::Applications};
 use serde_json::{Value, json};
 use std::{cell::Cell, sync::Arc};
 

@@ -39,10 +39,7 @@ use login_limits::LoginLimits;
 use mail::Mailer;
 use memory::MemoryLimits;
 use quorate_base::telemetry::log::LogFormat;
-use quorate_crypto::{
-    keys::{KeyError, KeyRing, RING, Ring},
-    passwords::Passwords,
-};
+use quorate_crypto::{keys::KeyRing, passwords::Passwords};
 use quorate_js::Engine;
 use quorate_policy::PolicySetIndex;
 use quorate_raft::{

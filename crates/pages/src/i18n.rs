@@ -8,7 +8,7 @@
 //! | every language has every text, with the same variables                                | the tests       |
 
 use crate::theme::{self, Edition};
-use actix_web::{HttpRequest, cookie::Cookie};
+use actix_web::HttpRequest;
 use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentBundle};
 use quorate_app::{
     app::AppState,

@@ -63,7 +63,7 @@ use quorate_crest::{
     query::Select,
     unchanged,
 };
-use quorate_crypto::passwords::{MIN_PASSWORD, is_long_enough, is_secret};
+use quorate_crypto::passwords::is_secret;
 use quorate_oauth2::uma::removal;
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, Rejection};
 use serde_json::{Value, json};

@@ -25,7 +25,7 @@ async fn in_context<T>(server: &TestServer, test: impl AsyncFnOnce(&JourneyConte
 }
 
 fn draft(values: Value) -> ObjectChanges {
-    ObjectChanges { values: values.as_object().cloned().expect("an object"), terms: None, accounts: Vec::new() }
+    ObjectChanges { values: values.as_object().cloned().expect("an object"), ..ObjectChanges::default() }
 }
 
 #[actix_web::test]

@@ -15,6 +15,7 @@ pub(super) async fn sign_in(server: &TestServer, upgraded: Option<Caller>) -> (S
     server.advance_clock(1).await;
     let subject = DocumentKey::new(&"/alpha".into(), Kind::User, "demo");
     let new = New {
+        is_reauthentication: false,
         realm: subject.realm.clone(),
         entry: server.app.views().entry(&subject).expect("a user"),
         subject,

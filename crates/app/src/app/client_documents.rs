@@ -16,7 +16,6 @@ use http_body_util::Full;
 use hyper::{HeaderMap, Request, StatusCode, body::Bytes, header};
 use quorate_base::text::egress::EgressPolicy;
 use quorate_raft::{DurationMs, Timestamp};
-use rustls::RootCertStore;
 use std::{
     any::Any,
     collections::HashMap,

@@ -24,10 +24,7 @@ use quorate_app::state::{
     user_profile,
     views::Entry,
 };
-use quorate_crest::{
-    pointer::{Names, Pointer},
-    scan,
-};
+use quorate_crest::pointer::{Names, Pointer};
 use quorate_raft::{DocumentKey, Kind};
 use serde_json::{Map, Value};
 use std::sync::Arc;

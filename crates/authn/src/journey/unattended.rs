@@ -12,8 +12,7 @@ use super::{
     context::{JourneyContext, JourneyRequest, Unattended},
     failure::Failure,
     finish::Identified,
-    model,
-    nodes::{self, NodeConfig, push},
+    nodes::{self, push},
     reply::Reply,
     run,
     state::Journey,
@@ -25,7 +24,6 @@ use quorate_crest::Params;
 use quorate_raft::{DurationMs, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
 
 /// Shortest time between two steps.
 const MIN_WAIT: DurationMs = DurationMs::from_secs(1);

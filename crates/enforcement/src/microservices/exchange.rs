@@ -23,7 +23,6 @@ use quorate_app::{
     decisions::{DecisionSubject, exchange::Exchange},
     identity::{consents, mfa},
 };
-use quorate_crypto::secrets;
 use quorate_oauth2::{
     client_auth::authenticated::AuthenticatedClient,
     error::{Code, Error, Result},

@@ -61,7 +61,7 @@ pub fn is_authentic(request: &Request<'_>, token: Option<&str>) -> Option<Origin
 /// Whether the request is this server's consent form for it, sent too late or after its session.
 pub fn has_expired(request: &Request<'_>, token: Option<&str>) -> bool {
     let was_shown =
-        |csrf| decision(&TokenHash::default(), &canonical_params(request)).was_shown(request.app, request.http, csrf);
+        |csrf| decision(&TokenHash([0; 32]), &canonical_params(request)).was_shown(request.app, request.http, csrf);
     request.params.get("csrf").is_some_and(was_shown) && is_authentic(request, token).is_none()
 }
 

@@ -30,7 +30,7 @@ use quorate_app::{
 };
 use quorate_base::text::percent;
 use quorate_crypto::keys::{self, Algorithm};
-use quorate_raft::{Session, Timestamp};
+use quorate_raft::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 

@@ -55,7 +55,7 @@ mod tests {
 
     #[test]
     fn prompt_takes_three_words() {
-        let some = |none, login, consent| Ok(Prompt { none, login, consent });
+        let some = |none, login, consent| Ok(Prompt { none, login, consent, select_account: false });
         assert_eq!(Prompt::parse(None), some(false, false, false));
         assert_eq!(Prompt::parse(Some("Login consent")), some(false, true, true));
         assert_eq!(Prompt::parse(Some("none")), some(true, false, false));

@@ -44,9 +44,8 @@ use crate::{
         authorize_request::AuthorizeRequest,
         consent::{self, Origin},
         failure::Failure,
-        login::{self, Marker, journey},
+        login::{self, Marker},
         own_parameters,
-        prompt::Prompt,
         reference::Reference,
         remote_consent::{self, ConsentResponse},
         request_object, request_uri, saved_consent,
@@ -68,7 +67,7 @@ use quorate_app::{
         sessions::browser_state,
     },
 };
-use quorate_raft::{Kind, Timestamp};
+use quorate_raft::Kind;
 use std::sync::Arc;
 
 /// The owner's decision on consent.

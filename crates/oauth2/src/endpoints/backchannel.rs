@@ -36,9 +36,7 @@ use crate::{
     request::Request,
     response, scope,
     scripts::scope::Purpose,
-    settings::{
-        backchannel::DeliveryMode, client::Client, grant_type::GrantType, provider::Provider, security_profile::Profile,
-    },
+    settings::{backchannel::DeliveryMode, grant_type::GrantType, provider::Provider, security_profile::Profile},
     tokens::admission,
 };
 use actix_web::{HttpResponse, http::StatusCode};

@@ -36,7 +36,7 @@ use crate::{
     },
 };
 use quorate_app::identity::consents;
-use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id};
+use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint};
 use quorate_raft::{
     DurationMs, FormatLevel, GrantId, LogPosition, OwnerId, grant_sets::Authorization, limits::PROPOSAL_WINDOW_MS,
 };

@@ -9,10 +9,7 @@
 use super::{REFUSAL, input, run, script_error};
 use crate::{
     error::{Code, Error, Result},
-    oidc::{
-        standard_claims,
-        user_claims::{self, UserClaims},
-    },
+    oidc::{standard_claims, user_claims::UserClaims},
     settings::{
         claims::{OVERRIDABLE, is_fixed},
         openid::SubjectType,

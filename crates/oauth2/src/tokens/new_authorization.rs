@@ -1,7 +1,6 @@
 //! Authorizations that are granted without a redirect to the client.
 
 use quorate_app::{app::AppState, identity::consents};
-use quorate_crypto::secrets::new_grant_id;
 use quorate_raft::{ClientId, LogPosition, OwnerId, RealmPath, grant_sets::Authorization};
 use std::sync::Arc;
 

@@ -25,7 +25,6 @@ use crate::{
     },
 };
 use quorate_app::identity::consents;
-use quorate_crypto::secrets;
 use quorate_raft::{DurationMs, GrantId, LogPosition, OwnerId};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};

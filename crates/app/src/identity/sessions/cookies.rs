@@ -184,7 +184,7 @@ mod tests {
         {
             let app = behind_proxy(setting).await;
             for (peer, secure) in [("10.0.0.1", proxy), ("192.0.2.1", stranger)] {
-                let cookies = grant(&app, &request(peer), "x");
+                let cookies = grant(&app, &request(peer), &RealmPath::root(), "x");
                 assert!(cookies.iter().all(|cookie| cookie.secure() == Some(secure)), "{peer}: {cookies:?}");
             }
         }

@@ -12,7 +12,6 @@ use super::{Failure, MAX_RESPONSE, Origin, Request, Response, text};
 use crate::app::web_client::{Egress, NoResponse, WebClient};
 use hyper::body::Bytes;
 use quorate_base::text::egress::{AllowedHost, EgressPolicy, name};
-use rustls::RootCertStore;
 use std::{
     sync::{Mutex, PoisonError},
     time::{Duration, Instant},

@@ -16,7 +16,7 @@ use crate::{
     password_policy::{self, ChosenBy, Violation},
     verify_password, zero_page,
 };
-use quorate_crypto::passwords::{MIN_PASSWORD, is_long_enough};
+use quorate_crypto::passwords::MIN_PASSWORD;
 use quorate_raft::Kind;
 use serde::Deserialize;
 use serde_json::json;

@@ -39,7 +39,7 @@ use quorate_app::{
         user_profile::{self, Status},
     },
 };
-use quorate_crypto::passwords::{MIN_PASSWORD, NewPasswordError, is_long_enough, is_secret};
+use quorate_crypto::passwords::NewPasswordError;
 use quorate_raft::{DocumentKey, Precondition, Rejection};
 use serde_json::{Map, Value, json};
 

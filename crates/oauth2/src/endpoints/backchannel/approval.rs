@@ -10,7 +10,7 @@
 
 use super::stored::{BackchannelRequest, Milestone};
 use crate::{
-    authorization::{login::journey, requirements::Requirements},
+    authorization::requirements::Requirements,
     error::Result,
     exchange::exchanged::Exchanged,
     grants::basis::{self, Basis},

@@ -36,7 +36,6 @@ use quorate_app::state::{
     user_profile,
     views::Entry,
 };
-use quorate_crest::scan;
 use quorate_raft::{DocumentKey, Kind};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
