@@ -49,7 +49,6 @@ use quorate_app::{
     audit,
 };
 use quorate_base::telemetry::log::{Log, LogFormat};
-use quorate_crypto::passwords::Encoded;
 use std::{
     net::SocketAddr,
     num::NonZeroUsize,
@@ -113,8 +112,6 @@ pub struct Config {
     pub log: Log,
     /// Audit settings.
     pub audit: audit::AuditSettings,
-    /// Handling of a password hash that is sent instead of a password.
-    pub encoded_passwords: Encoded,
     /// Compatibility settings for OAuth 2.0 clients that rely on AM's lenient behaviour.
     pub compat: Compat,
     /// Settings for server-side scripts.
@@ -198,7 +195,7 @@ impl Config {
         let master_key = master_key(reader, data_dir.as_deref(), peers.as_ref());
         let log = log(reader);
         let audit = auditing::read(reader, data_dir.as_deref());
-        let encoded = reader.switch("compat.pre_encoded_passwords");
+        reader.switch("compat.pre_encoded_passwords"); // only validated
         let redirect_schemes_without_dot = reader.switch("compat.redirect_schemes_without_dot");
         let tokeninfo_query_token = reader.switch("compat.tokeninfo_query_token");
         let auth_chain_any = reader.switch("compat.auth_chain_any");
@@ -236,7 +233,6 @@ impl Config {
             master_key: master_key?,
             log: log?,
             audit: audit?,
-            encoded_passwords: if encoded? { Encoded::Kept } else { Encoded::Plain },
             compat: Compat {
                 redirect_schemes_without_dot: redirect_schemes_without_dot?,
                 pkce_plain: pkce_plain?,

@@ -36,10 +36,10 @@ use crate::attempts::{Attempt, AttemptError};
 use quorate_app::{
     app::AppState,
     identity::{agents, secret_digests},
-    state::{principal::user_key, privileges, user_profile, views::Entry},
+    state::{credentials, principal::user_key, privileges, user_profile, views::Entry},
 };
 use quorate_base::host;
-use quorate_crypto::passwords::Queue;
+use quorate_crypto::passwords::{Queue, needs_rehash};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use std::{net::IpAddr, sync::Arc};
 
@@ -129,11 +129,30 @@ pub async fn verify_password(
         Ok(fits && !locked)
     };
     let proved = attempts::guarded(state, &Attempt::new(key.clone(), from), verify).await?;
+    if let Some(outdated) = verifier.filter(|hash| proved && identities == Identities::Users && needs_rehash(hash)) {
+        Box::pin(rehash(app, &key, &outdated, password)).await;
+    }
     Ok(match entry {
         Some(entry) if proved => Verdict::Right(VerifiedIdentity { key, entry }),
         Some(_) if locked => Verdict::Locked,
         _ => Verdict::Wrong,
     })
+}
+
+/// Replaces an imported hash. The account's generation stays, so sessions and tokens remain valid. After a failure, the
+/// next login tries again.
+async fn rehash(app: &AppState, key: &DocumentKey, outdated: &str, password: &str) {
+    let Ok(hash) = app.passwords().rehash(password).await else { return };
+    let written = profile::amend(app, key, |user| {
+        if user_profile::PASSWORD.hash(user) != Some(outdated) {
+            return profile::Amended::Kept(());
+        }
+        credentials::rehash(user, hash.clone());
+        profile::Amended::Changed { value: (), ends: false }
+    });
+    if let Err(error) = written.await {
+        tracing::debug!(%error, "an imported password hash was not replaced");
+    }
 }
 
 #[cfg(test)]

@@ -3,10 +3,12 @@
 //!
 //! A client secret is verified with argon2id only once. Then a keyed digest of it is cached in memory, together with
 //! the revision of the client's document, which avoids the slow hash for every token. User passwords are always
-//! verified with argon2id.
+//! verified in full. Imported users have the hash of another system until their next login.
 
+mod stored;
 mod workers;
 
+pub use stored::UnusableHash;
 pub use workers::Queue;
 
 use crate::{password_schemes, secrets};
@@ -23,6 +25,7 @@ use std::{
     io,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
+use stored::StoredHash;
 use tokio::sync::oneshot;
 use workers::Workers;
 use zeroize::Zeroizing;
@@ -32,10 +35,6 @@ pub const MAX_PASSWORD_BYTES: usize = 1024;
 
 /// Minimum length of a password that a person chooses, in characters.
 pub const MIN_PASSWORD: usize = 8;
-
-/// Maximum cost of an imported hash: KiB of memory, passes, lanes. With more expensive hashes, a few logins could block
-/// all password threads.
-const MOST_ENCODED: (u32, u32, u32) = (64 * 1024, 8, 4);
 
 /// OWASP's second recommended setting for argon2id: 19 MiB, two passes, one lane. Unit tests use less memory, because
 /// they hash thousands of passwords.
@@ -68,28 +67,19 @@ pub struct Overloaded;
 type Checking = Shared<BoxFuture<'static, Result<bool, Overloaded>>>;
 type WeakChecking = WeakShared<BoxFuture<'static, Result<bool, Overloaded>>>;
 
-/// Handling of an argon2id hash that is sent instead of a password (`compat.pre_encoded_passwords`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Encoded {
-    /// Rejected, like the hashes of all other schemes.
-    Plain,
-    /// Stored unchanged, so that users can be migrated with the hashes of their passwords.
-    Kept,
-}
-
 /// Reason why a new password or secret was not accepted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NewPasswordError {
     /// The value is the hash of a password, in this scheme.
-    #[error("The value is a password hash of the scheme {0}, which is not supported: send the password itself")]
-    Hash(String),
-    /// The value is an argon2id hash that cannot be stored here.
     #[error(
-        "The value is a password hash of the scheme argon2id: send the password itself. Administrators can set such a \
-         hash for users only, with compat.pre_encoded_passwords, and up to m={}, t={}, p={}",
-        MOST_ENCODED.0, MOST_ENCODED.1, MOST_ENCODED.2
+        "The value is a password hash of the scheme {0}: send the password itself. Only administrators can set a hash, and only for users"
     )]
-    Argon2id,
+    Hash(String),
+    /// The value is a hash in this scheme that cannot be verified.
+    #[error(
+        "The value is a password hash of the scheme {0}, which {1}: send the password itself, or let the user reset it"
+    )]
+    Unusable(String, UnusableHash),
     /// The value cannot be hashed now.
     #[error(transparent)]
     Overloaded(#[from] Overloaded),
@@ -97,16 +87,11 @@ pub enum NewPasswordError {
 
 /// Rejects a hash that is sent in place of a new password or secret.
 fn check_not_hashed(password: &str) -> Result<(), NewPasswordError> {
-    match password_schemes::of(password) {
-        None => Ok(()),
-        Some(scheme) if scheme == "$argon2id$" => Err(NewPasswordError::Argon2id),
-        Some(scheme) => Err(NewPasswordError::Hash(scheme)),
-    }
+    password_schemes::of(password).map_or(Ok(()), |scheme| Err(NewPasswordError::Hash(scheme)))
 }
 
 /// Thread pool for hashing, with the cache of verified client secrets.
 pub struct Passwords {
-    encoded: Encoded,
     jobs: Arc<Workers<Job>>,
     key: hmac::Key,
     verified: papaya::HashMap<DocumentKey, Verified>,
@@ -167,18 +152,23 @@ pub fn hash_now(password: &str) -> Option<String> {
 }
 
 fn verify_now(verifier: &str, password: &str) -> bool {
-    let Ok(parsed) = PasswordHash::new(verifier) else { return false };
-    let fits = |password: &Zeroizing<String>| argon2().verify_password(password.as_bytes(), &parsed).is_ok();
-    spelling::passwords(password).iter().any(fits)
+    let Ok(stored) = StoredHash::parse(verifier) else { return false };
+    let fits = spelling::passwords(password).iter().any(|password| stored.matches(password.as_bytes()));
+    if !fits && matches!(stored, StoredHash::Sha { .. } | StoredHash::Pbkdf2 { .. }) {
+        // A faster rejection than for an unknown name would reveal that the account exists.
+        drop(hash_now(password));
+    }
+    fits
 }
 
-/// Whether `text` is a hash that `verify_now` can check at acceptable cost.
+/// Whether `text` is a hash that can be verified at acceptable cost.
 pub fn is_verifier(text: &str) -> bool {
-    let Ok(parsed) = PasswordHash::new(text) else { return false };
-    let (memory, passes, lanes) = MOST_ENCODED;
-    let bearable = Params::try_from(&parsed)
-        .is_ok_and(|params| params.m_cost() <= memory && params.t_cost() <= passes && params.p_cost() <= lanes);
-    parsed.algorithm.as_str() == "argon2id" && parsed.salt.is_some() && parsed.hash.is_some() && bearable
+    StoredHash::parse(text).is_ok()
+}
+
+/// Whether a stored hash has another scheme or cost than new hashes.
+pub fn needs_rehash(verifier: &str) -> bool {
+    !verifier.starts_with(&format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p=1$"))
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -197,13 +187,12 @@ impl Passwords {
     ///
     /// # Errors
     /// If the operating system cannot start a thread.
-    pub fn start(threads: usize, encoded: Encoded) -> io::Result<Self> {
+    pub fn start(threads: usize) -> io::Result<Self> {
         let jobs = Workers::start("password", threads, work)?;
         let decoy = hash_now("no account has this password").unwrap_or_default();
         let key = hmac::Key::new(hmac::HMAC_SHA256, &host::random::<32>());
         let (verified, checking, compared) = (papaya::HashMap::new(), Mutex::default(), Arc::default());
         Ok(Self {
-            encoded,
             jobs,
             key,
             verified,
@@ -229,7 +218,6 @@ impl Passwords {
         })?;
         let (key, decoy) = (hmac::Key::new(hmac::HMAC_SHA256, &host::random::<32>()), self.decoy.clone());
         Ok(Self {
-            encoded: self.encoded,
             jobs,
             key,
             verified: papaya::HashMap::new(),
@@ -260,7 +248,7 @@ impl Passwords {
     /// [`Overloaded`] if the queue is full.
     pub async fn is_unchanged(&self, verifier: Option<&str>, secret: &str) -> Result<bool, Overloaded> {
         let (Some((threads, _)), Some(verifier)) = (&self.of_files, verifier) else { return Ok(false) };
-        let is_brought = self.encoded == Encoded::Kept && secrets::equal(verifier.as_bytes(), secret.as_bytes());
+        let is_brought = secrets::equal(verifier.as_bytes(), secret.as_bytes());
         if is_brought || password_schemes::of(secret).is_some() {
             return Ok(is_brought);
         }
@@ -322,15 +310,22 @@ impl Passwords {
     }
 
     /// Returns the hash to store when an administrator sets a password: the hash of the password, or the text itself if
-    /// it is a hash and hashes are accepted. Passwords set by users themselves go through [`hash`](Self::hash).
+    /// it is a hash. Passwords set by users themselves go through [`hash`](Self::hash).
     ///
     /// # Errors
-    /// Same as [`hash`](Self::hash).
+    /// If `password` is a hash that cannot be verified, or if the queue is full.
     pub async fn verifier(&self, password: &str) -> Result<String, NewPasswordError> {
-        match self.encoded {
-            Encoded::Kept if is_verifier(password) => Ok(password.to_owned()),
-            Encoded::Kept | Encoded::Plain => self.hash_in(Queue::Administrators, password).await,
-        }
+        let Some(scheme) = password_schemes::of(password) else { return Ok(self.hash_verbatim(password).await?) };
+        StoredHash::parse(password.trim()).map_err(|cause| NewPasswordError::Unusable(scheme, cause))?;
+        Ok(password.trim().to_owned())
+    }
+
+    /// Hashes a password that was just verified with an outdated hash.
+    ///
+    /// # Errors
+    /// [`Overloaded`] if the queue is full.
+    pub async fn rehash(&self, password: &str) -> Result<String, Overloaded> {
+        self.compute_hash(Queue::Users, password).await
     }
 
     /// Whether `password` matches `verifier`. Without a verifier (unknown account), the check takes the same time and
@@ -463,7 +458,7 @@ mod tests {
 
     #[actix_web::test]
     async fn a_password_fits_its_own_verifier_only() {
-        let pool = Passwords::start(1, Encoded::Plain).expect("threads");
+        let pool = Passwords::start(1).expect("threads");
         let verifier = pool.hash("correct horse").await.expect("hashes");
         assert!(verifier.starts_with("$argon2id$"));
         assert_eq!(pool.verify(Some(&verifier), "correct horse").await, Ok(true));
@@ -476,7 +471,7 @@ mod tests {
     /// A password matches in every Unicode form, whichever form was hashed, also by older versions.
     #[actix_web::test]
     async fn a_password_fits_in_every_spelling() {
-        let pool = Passwords::start(1, Encoded::Kept).expect("threads");
+        let pool = Passwords::start(1).expect("threads");
         let (one, two) = ("schl\u{fc}ssel", "schlu\u{308}ssel");
         let raw = |password: &str| {
             argon2().hash_password_with_salt(password.as_bytes(), b"0123456789abcdef").expect("hashes").to_string()
@@ -491,32 +486,22 @@ mod tests {
     }
 
     #[actix_web::test]
-    async fn a_verifier_is_kept_where_that_is_allowed_and_is_rejected_elsewhere() {
-        let (plain, kept) = (Passwords::start(1, Encoded::Plain), Passwords::start(1, Encoded::Kept));
-        let (plain, kept) = (plain.expect("threads"), kept.expect("threads"));
-        let brought = plain.hash("correct horse").await.expect("hashes");
-        assert_eq!(kept.verifier(&brought).await.as_deref(), Ok(brought.as_str()));
-        assert_eq!(kept.verify(Some(&brought), "correct horse").await, Ok(true));
-        assert_eq!(plain.verifier(&brought).await, Err(NewPasswordError::Argon2id));
-        assert_eq!(kept.hash(&brought).await, Err(NewPasswordError::Argon2id), "users cannot set a hash");
-        // Too expensive to check, of another type, or incomplete.
-        for odd in [
-            brought.replace(&format!("m={MEMORY_KIB}"), "m=1048576"),
-            brought.replace("t=2", "t=1000"),
-            brought.replace("argon2id", "argon2i"),
-            "$argon2id$v=19$m=256,t=2,p=1$cXVvcmF0ZQ".to_owned(),
-            "{SSHA}x".to_owned(),
-        ] {
-            assert!(
-                matches!(kept.verifier(&odd).await, Err(NewPasswordError::Argon2id | NewPasswordError::Hash(_))),
-                "{odd}"
-            );
-        }
+    async fn only_administrators_set_a_hash() {
+        let pool = Passwords::start(1).expect("threads");
+        let brought = pool.hash("correct horse").await.expect("hashes");
+        assert!(!needs_rehash(&brought) && needs_rehash(&brought.replace("t=2", "t=1")));
+        assert_eq!(pool.verifier(&brought).await.as_deref(), Ok(brought.as_str()));
+        assert_eq!(pool.verify(Some(&format!("{{ARGON2}}{brought}")), "correct horse").await, Ok(true));
+        assert_eq!(pool.hash(&brought).await, Err(NewPasswordError::Hash("$argon2id$".into())));
+        assert_eq!(
+            pool.verifier("{SSHA}x").await,
+            Err(NewPasswordError::Unusable("{SSHA}".into(), UnusableHash::Malformed))
+        );
     }
 
     #[actix_web::test]
     async fn a_remembered_secret_is_forgotten_with_the_revision() {
-        let pool = Passwords::start(1, Encoded::Plain).expect("threads");
+        let pool = Passwords::start(1).expect("threads");
         let key = DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, "c");
         let (old, new) = (pool.hash("old").await.expect("hashes"), pool.hash("new").await.expect("hashes"));
         assert_eq!(pool.verify_client(&key, LogPosition(1), Some(&old), "old").await, Ok(true));
@@ -528,7 +513,7 @@ mod tests {
 
     #[actix_web::test]
     async fn a_crowd_with_the_same_secret_is_hashed_once() {
-        let pool = Passwords::start(1, Encoded::Plain).expect("threads");
+        let pool = Passwords::start(1).expect("threads");
         let key = DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, "c");
         let verifier = pool.hash("secret").await.expect("hashes");
         // More checks than the queue could hold if each were a separate job.
@@ -549,7 +534,7 @@ mod tests {
     /// G8: the size of the cache is limited by the existing documents.
     #[actix_web::test]
     async fn secrets_of_what_is_gone_are_forgotten() {
-        let pool = Passwords::start(1, Encoded::Plain).expect("threads");
+        let pool = Passwords::start(1).expect("threads");
         let verifier = pool.hash("s3cret").await.expect("hashes");
         let key = |id: &str| DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, id);
         for id in ["kept", "changed", "gone"] {

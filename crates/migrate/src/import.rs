@@ -7,6 +7,8 @@
 //! | each object is compared with the server's version and written | [`work`]     |
 //! | journeys that cannot run are reported                         | [`journeys`] |
 //!
+//! Files with the users of other systems follow the other objects; see [`users`].
+//!
 //! Nothing is deleted. If an object fails, the others are still imported. Each object has an entry in the report,
 //! printed as soon as its result is known. A second run finds nothing to do.
 //!
@@ -25,6 +27,7 @@ use crate::{
         realm_named,
         report::{Entry, Report, Unfinished, printable},
     },
+    users::{self, UserOptions},
 };
 use clap::Args;
 use quorate_app::app::staging_copy::Purpose;
@@ -40,7 +43,7 @@ use work::Work;
 /// `quorate import`
 #[derive(Clone, Debug, Args)]
 pub struct Import {
-    /// Files, or directories with files: API files in YAML or JSON, or exports of Quorate, frodo or Amster
+    /// Files, or directories with files: API files; exports of Quorate, frodo, Amster, Keycloak or Auth0; LDIF or CSV
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<PathBuf>,
     /// How to reach a node, and as whom.
@@ -49,6 +52,9 @@ pub struct Import {
     /// Values that the files leave open.
     #[command(flatten)]
     pub options: FileOptions,
+    /// How to read files with users.
+    #[command(flatten)]
+    pub users: UserOptions,
     /// Report what would be done, and write nothing
     #[arg(long)]
     pub dry_run: bool,
@@ -85,15 +91,20 @@ pub enum Stopped {
 pub fn run(import: &Import) -> Exit {
     // The import continues even if standard output is closed.
     let say = |line: &dyn std::fmt::Display| drop(writeln!(io::stdout(), "{line}"));
-    let mut tell = |entry: &Entry| {
-        if !import.json {
+    // Entries are printed as they come, also in JSON, because there may be millions.
+    let mut start = Some(format!(r#"{{"dryRun":{},"objects":["#, import.dry_run));
+    let mut tell = |entry: &Entry, is_listed: bool| {
+        if import.json {
+            drop(write!(io::stdout(), "{}{}", start.take().as_deref().unwrap_or(","), entry.to_json()));
+        } else if is_listed {
             say(entry);
         }
     };
     match perform(import, &mut tell) {
         Ok(report) => {
+            let unfinished = report.to_json().get("unfinished").map(|value| format!(r#","unfinished":{value}"#));
             match import.json {
-                true => say(&report.to_json()),
+                true => say(&format!("{}]{}}}", start.unwrap_or_default(), unfinished.unwrap_or_default())),
                 false => say(&report.summary()),
             }
             let fine = report.is_ok() && (!import.strict || report.is_exact());
@@ -107,10 +118,31 @@ pub fn run(import: &Import) -> Exit {
 }
 
 /// Runs the import; calls `tell` with the result of each object.
-fn perform(import: &Import, tell: &mut dyn FnMut(&Entry)) -> Result<Report, Stopped> {
-    let found = sources::collect(&import.files, &import.options).map_err(Stopped::Unreadable)?;
+fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<Report, Stopped> {
+    let mut found = sources::collect(&import.files, &import.options).map_err(Stopped::Unreadable)?;
+    let user_files = found.take_user_files(&import.users).map_err(Stopped::Unreadable)?;
+    let mut session = Session::start(&import.admin)?;
+    if import.dry_run && !found.is_empty() {
+        session.try_out(Purpose::DryRun)?;
+    }
+    let realm = realm_named(&import.options.realm);
+    let (mut work, contents) = prepare(session, found, &realm)?;
     let mut step = |work: &mut Work, item: &Item| work.persist(item).map(Some);
-    apply(Session::start(&import.admin)?, found, &import.options.realm, import.dry_run, &mut step, tell)
+    let mut report = import_all(&mut work, contents, import.dry_run, &mut step, &mut |entry| tell(entry, true));
+    if report.unfinished.is_none() && !user_files.is_empty() {
+        let uploaded = users::upload(
+            work.session(),
+            (&realm, import.dry_run),
+            &user_files,
+            &import.users,
+            &mut |entry, is_listed| {
+                *report.tally.entry((entry.verdict, entry.fidelity())).or_default() += 1;
+                tell(entry, is_listed);
+            },
+        );
+        report.unfinished = uploaded.err().map(|error| Unfinished { why: error.to_string(), remaining: Vec::new() });
+    }
+    Ok(report)
 }
 
 /// Imports files that were read. `step` imports one object, or leaves it out.
@@ -128,11 +160,21 @@ pub fn apply(
     if dry_run {
         session.try_out(Purpose::DryRun)?;
     }
-    let (mut work, Contents { items, left, .. }) = prepare(session, found, realm)?;
+    let (mut work, contents) = prepare(session, found, realm)?;
+    Ok(import_all(&mut work, contents, dry_run, step, tell))
+}
+
+fn import_all(
+    work: &mut Work,
+    Contents { items, left, .. }: Contents,
+    dry_run: bool,
+    step: &mut impl FnMut(&mut Work, &Item) -> Result<Option<Entry>, Unreachable>,
+    tell: &mut dyn FnMut(&Entry),
+) -> Report {
     let mut report = Report { dry_run, ..Report::default() };
     let mut items = items.into_iter();
     while let Some(item) = items.next() {
-        match step(&mut work, &item) {
+        match step(work, &item) {
             Ok(None) => {}
             Ok(Some(entry)) => {
                 tell(&entry);
@@ -148,7 +190,7 @@ pub fn apply(
         tell(&entry);
         report.entries.push(entry);
     }
-    Ok(report)
+    report
 }
 
 /// Returns the state of an import, and the contents of the files with their objects in the order of import.

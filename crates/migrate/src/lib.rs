@@ -8,3 +8,4 @@ pub mod export;
 pub mod import;
 pub mod plan;
 pub mod transfer;
+pub mod users;

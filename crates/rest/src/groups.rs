@@ -13,6 +13,7 @@
 //! [`quorate_app::state::groups`] describes a group's document and its effect.
 
 mod content;
+mod import;
 pub(crate) mod roster;
 
 use crate::users::{not_found, of_its_version, success};
@@ -284,9 +285,10 @@ impl Resource for Groups {
         Ok(Listing { names_only: call.version < Version(3, 0), ..listing })
     }
 
-    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
+    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, body: &Object) -> Result<Returned, Error> {
         let newest = call.version >= Version(4, 0);
         match (id, name) {
+            (None, "import") => Ok(Box::pin(import::run(call, body)).await?.into()),
             (None, "template") if newest => Ok(json!({"username": ""}).into()),
             (None, "schema") if newest => Ok(content::schema().into()),
             (Some(_), _) => Err(Error::new(501, format!("{name} not supported for resource instances"))),

@@ -59,6 +59,7 @@ pub mod audit;
 pub mod authenticate;
 pub mod authentication;
 pub mod authorization;
+mod batch;
 pub mod cluster;
 pub mod dashboard;
 pub mod descriptors;

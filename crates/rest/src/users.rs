@@ -4,7 +4,8 @@
 //! |-------------------------------------------------------------|---------------------------------|
 //! | differences between versions                                | `Users::query`, `Users::action` |
 //! | attributes of a user                                        | [`profile`]                     |
-//! | create: defaults, required members                          | `Users::create`                 |
+//! | create: defaults, required members                          | `creation`                      |
+//! | batches of users from other systems                         | `import`                        |
 //! | update merges; only `amAdmin` sets its own password by PUT  | `Users::update`                 |
 //! | who may change which attributes of which user               | `Users::may_write`              |
 //! | PATCH of password and security questions, by administrators | [`patch`]                       |
@@ -18,13 +19,15 @@
 //! | nobody changes a user with more privileges                  | `Users::may_write`              |
 //!
 //! The id of a user's document is the user name in lower case. The document holds `username`, the attributes, and in
-//! `userpassword` the password hash (a PHC string, never the password: G5). A write that changes the password or the
+//! `userpassword` the password hash (never the password: G5). A write that changes the password or the
 //! status advances the document's generation, which invalidates the user's sessions and tokens. The log entry that
 //! deletes a user also removes it from its groups.
 
 pub mod actions;
 pub mod applications;
+mod creation;
 pub mod devices;
+mod import;
 pub mod lockout;
 pub mod memberships;
 pub mod patch;
@@ -37,6 +40,7 @@ use crate::{
     identity::{self, NotCreated, is_taken},
 };
 use actix_web::HttpMessage;
+use creation::NewUser;
 use futures_util::TryFutureExt;
 use profile::{Changes, PASSWORD, Profiles, is_administrator, own, shown, text};
 use quorate_app::{
@@ -65,7 +69,7 @@ use quorate_crest::{
 };
 use quorate_crypto::passwords::is_secret;
 use quorate_oauth2::uma::removal;
-use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, Rejection};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, Rejection};
 use serde_json::{Value, json};
 
 /// Header with the current password, needed to change protected attributes.
@@ -81,6 +85,25 @@ pub struct Users;
 fn check_password(call: &Call<'_>, key: &DocumentKey, password: &str, by: ChosenBy) -> Result<(), Error> {
     password_policy::check(call.app, call.realm, &key.id, password, by)
         .map_err(|violation| Error::bad_request(violation.to_string()))
+}
+
+/// Returns the hash to store for a password, or a password hash, that an administrator sets.
+async fn verifier(call: &Call<'_>, password: &str) -> Result<String, Error> {
+    let hash = call.app.passwords().verifier(password).await?;
+    if !hash.starts_with("$argon2id$") {
+        check_upgraded(call)?;
+    }
+    Ok(hash)
+}
+
+/// Nodes of older releases know neither the hashes nor the subjects of other systems.
+fn check_upgraded(call: &Call<'_>) -> Result<(), Error> {
+    match call.app.format_level() >= FormatLevel::L4 {
+        true => Ok(()),
+        false => {
+            Err(Error::new(409, "Imported password hashes and subjects need format level 4: finish the upgrade first"))
+        }
+    }
 }
 
 pub(super) fn not_found() -> Error {
@@ -255,6 +278,7 @@ impl Resource for Users {
             .and(Operation::Patch)
             .with_query_id("A pattern of user names, `*` for any characters")
             .action(ActionDescription::new("idFromSession", "Who the caller is"))
+            .action(ActionDescription::new("import", "Creates or updates a batch of users from another system"))
             .action(ActionDescription::new("template", "Defaults of a user"))
             .action(ActionDescription::new("schema", "The JSON schema of a user"))
             .action(ActionDescription::new("lockout", "Until when failed logins keep the user out").on_instance())
@@ -294,53 +318,13 @@ impl Resource for Users {
             return Err(create.taken(call, "Resource already exists"));
         }
         call.administrator()?; // a PUT of one's own, just deleted profile also comes here
-        let name =
-            create.id.or_else(|| user_profile::USERNAME.stored(create.content).and_then(text)).unwrap_or_default();
-        let key = DocumentKey::new(call.realm, Kind::User, &user_id(name));
-        let mut content = create.content.clone();
-        // `null` creates a user without a password, who cannot sign in with one until it is set.
-        let has_password = content.get(PASSWORD).is_none_or(|password| !password.is_null());
-        if !has_password {
-            content.remove(PASSWORD);
-        }
-        let changes = Changes::of(&content, &shown(&key, LogPosition(0), &Object::new()).content)?;
-        let name = match (create.id, changes.username) {
-            (Some(id), Some(username)) if user_id(id) != user_id(username) => {
-                return Err(Error::bad_request("id in path does not match id in request body"));
-            }
-            (_, Some(username)) => username,
-            (Some(id), None) => id,
-            (None, None) => return Err(Error::bad_request("Identity name not provided")),
-        };
-        if name.is_empty() {
-            return Err(Error::bad_request("Identity name not provided"));
-        }
-        let new_name = identity::new_name(name, "username")?;
-        let key = DocumentKey::new(call.realm, Kind::User, &user_id(name));
-        if call.app.views().entry(&key).is_some() {
-            return Err(create.taken(call, "Resource already exists"));
-        }
-        let in_use = || Error::new(409, format!("An agent with the name {name} exists"));
-        if is_taken(call, name, Named::User) {
-            return Err(in_use());
-        }
-        let required = || Error::bad_request(format!("{PASSWORD} is required"));
-        let password = changes.password;
-        if has_password {
-            check_password(call, &key, password.ok_or_else(required)?, ChosenBy::Administrator)?;
-        }
-        let mut body = attributes::of_new_user(new_name);
-        changes.apply(&mut body, Source::Trusted)?;
-        if let Some(password) = password {
-            user_profile::PASSWORD.set_hash(&mut body, call.app.passwords().verifier(password).await?);
-        }
-        stamped(&mut body);
-        let write = put(key.clone(), Precondition::Absent, &Value::Object(body.clone()), Vec::new(), false);
-        let revision = identity::create(call, write, name, Named::User).await.map_err(|error| match error {
-            NotCreated::Taken => in_use(),
-            NotCreated::Other(error) => create.refused(call, error, "Resource already exists"),
+        let user = NewUser::of(call, create.id, create.content).await?;
+        let user = user.ok_or_else(|| create.taken(call, "Resource already exists"))?;
+        let revision = call.write_all(user.writes()).await.map_err(|error| match error {
+            WriteError::Rejected(Rejection::Exists(rival)) if rival != user.key => creation::name_taken(user.name()),
+            error => create.refused(call, error, "Resource already exists"),
         })?;
-        Ok(shown(&key, revision, &body))
+        Ok(shown(&user.key, revision, &user.body))
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
@@ -396,7 +380,7 @@ impl Resource for Users {
             check_password(call, &key, password, ChosenBy::Administrator)?;
             let passwords = call.app.passwords();
             if !passwords.is_unchanged(user_profile::PASSWORD.hash(&body), password).await? {
-                credentials::replace_password(&mut body, passwords.verifier(password).await?);
+                credentials::replace_password(&mut body, verifier(call, password).await?);
                 body.extend(temporary.map(|flag| (user_profile::PASSWORD_RESET.name.to_owned(), flag)));
                 new_generation = true;
             }

@@ -177,7 +177,9 @@ fn interval(text: &str) -> Result<u64, &'static str> {
 }
 
 fn time_of_day(text: &str) -> Result<u64, &'static str> {
-    let numbers = text.split_once(':').map(|(hour, minute)| (hour.parse::<u64>(), minute.parse::<u64>()));
+    let numbers = text
+        .split_once(':')
+        .map(|(hour, minute)| (hour.parse::<u64>(), minute.strip_suffix(":00").unwrap_or(minute).parse::<u64>()));
     match numbers {
         Some((Ok(hour @ 0..24), Ok(minute @ 0..60))) => Ok(hour * 3600 + minute * 60),
         _ => Err("must be HH:MM, such as 02:30"),

@@ -165,6 +165,8 @@ pub(super) fn scalar(value: &Value) -> Option<String> {
                 .or_else(|| number.to_f64().map(|n| n.to_string()))
         }
         Value::Bool(_, switch) => Some(switch.to_string()),
+        // The TOML parser passes a time without quotes in this form.
+        Value::Dict(_, table) => table.get("$__toml_private_datetime").and_then(scalar),
         _ => None,
     }
 }

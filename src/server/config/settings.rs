@@ -295,7 +295,7 @@ pub const SETTINGS: &[Setting] = &[
         Switch,
         Some("false"),
         None,
-        "let administrators set a user's password as an argon2id hash (a PHC string), to migrate users",
+        "no effect: administrators can always set a user's password as a hash",
     ),
     setting(
         "compat.redirect_schemes_without_dot",

@@ -6,7 +6,7 @@
 use crate::{
     app::put,
     state::{
-        principal::user_id,
+        principal::{user_id, user_key},
         user_profile::{self, Document},
         views::Views,
     },
@@ -15,6 +15,7 @@ use quorate_base::text::hex;
 use quorate_crypto::secrets::sha256;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write, documents::Change};
 use serde_json::json;
+use std::borrow::Cow;
 
 /// Document kinds whose ids are names of clients and agents. They share one namespace per realm.
 pub const AGENT_KINDS: [Kind; 3] = [Kind::OAuth2Client, Kind::IdentityGateway, Kind::Agent];
@@ -32,7 +33,7 @@ pub enum Named {
 pub fn rivals(realm: &RealmPath, name: &str, wanted: Named) -> Vec<DocumentKey> {
     let folded = user_id(name);
     let agents = |id: &str| AGENT_KINDS.map(|kind| DocumentKey::new(realm, kind, id));
-    match wanted {
+    let mut rivals: Vec<DocumentKey> = match wanted {
         // User names ignore letter case. A client could have either of the two spellings that a token may contain.
         Named::User if folded == name => agents(name).into(),
         Named::User => [agents(name), agents(&folded)].concat(),
@@ -40,7 +41,9 @@ pub fn rivals(realm: &RealmPath, name: &str, wanted: Named) -> Vec<DocumentKey> 
             let others = agents(name).into_iter().filter(|key| key.kind != own);
             others.chain([DocumentKey::new(realm, Kind::User, &folded)]).collect()
         }
-    }
+    };
+    rivals.push(subject_key(realm, name));
+    rivals
 }
 
 /// Checks early whether another subject of the realm has this name, on this node's state. The log makes the final
@@ -62,14 +65,14 @@ fn tombstone_key(user: &DocumentKey) -> DocumentKey {
     DocumentKey::new(&user.realm, Kind::Settings, &format!("{DELETED}{digest}"))
 }
 
-/// Whether a document remembers a deleted user.
-pub fn is_tombstone(key: &DocumentKey) -> bool {
-    key.kind == Kind::Settings && key.id.starts_with(DELETED)
+/// Whether a document only reserves the name of a deleted user, or a subject.
+pub fn is_reservation(key: &DocumentKey) -> bool {
+    key.kind == Kind::Settings && (key.id.starts_with(DELETED) || key.id.starts_with(SUBJECT))
 }
 
 /// Returns the write that accompanies the deletion of a user.
 pub fn tombstone(user: &DocumentKey, profile: &impl Document) -> Write {
-    let body = json!({ "thing": user_profile::THING_TYPE.stored(profile).is_some() });
+    let body = json!({ "thing": user_profile::THING_TYPE.stored(profile).is_some(), (user_profile::SUBJECT.name): user_profile::SUBJECT.get(profile) });
     put(tombstone_key(user), Precondition::Any, &body, Vec::new(), false)
 }
 
@@ -77,4 +80,45 @@ pub fn tombstone(user: &DocumentKey, profile: &impl Document) -> Write {
 /// never reassigned (OpenID Connect Core §2). A thing may register again under the name of a deleted thing.
 pub fn is_retired(views: &Views, user: &DocumentKey, is_thing: bool) -> bool {
     views.entry(&tombstone_key(user)).is_some_and(|tombstone| !is_thing || tombstone.json()["thing"] != true)
+}
+
+/// Prefix of the documents that reserve the subjects of imported users. They outlive the users.
+const SUBJECT: &str = "subject/";
+
+fn subject_key(realm: &RealmPath, subject: &str) -> DocumentKey {
+    let digest = hex::encode(&sha256(user_id(subject).as_bytes()));
+    DocumentKey::new(realm, Kind::Settings, &format!("{SUBJECT}{digest}"))
+}
+
+/// Returns the writes that reserve `subject` for a new user; `None` if it is the name or subject of another identity.
+pub fn reserve_subject(views: &Views, user: &DocumentKey, subject: &str) -> Option<Vec<Write>> {
+    if user_id(subject) == *user.id {
+        return Some(Vec::new());
+    }
+    let key = subject_key(&user.realm, subject);
+    if let Some(reserved) = views.entry(&key) {
+        return (reserved.json()["user"] == *user.id).then(Vec::new);
+    }
+    let mut rivals = rivals(&user.realm, subject, Named::User);
+    rivals.retain(|rival| *rival != key);
+    rivals.push(user_key(views, &user.realm, subject));
+    let reservation = put(key, Precondition::Absent, &json!({ "user": &*user.id }), Vec::new(), false);
+    rivals
+        .iter()
+        .all(|rival| views.entry(rival).is_none())
+        .then(|| rivals.iter().map(absent).chain([reservation]).collect())
+}
+
+/// Returns the claim `sub` of the user `name`. A deleted user keeps it, for logout tokens and events.
+pub fn subject<'n>(views: &Views, realm: &RealmPath, name: &'n str) -> Cow<'n, str> {
+    let key = user_key(views, realm, name);
+    let entry = views.entry(&key).or_else(|| views.entry(&tombstone_key(&key)));
+    let own = entry.as_ref().and_then(|entry| user_profile::SUBJECT.get(entry.json()));
+    own.map_or(Cow::Borrowed(name), |subject| Cow::Owned(subject.to_owned()))
+}
+
+/// Returns the name of the user whose claim `sub` is `subject`.
+pub fn of_subject(views: &Views, realm: &RealmPath, subject: &str) -> String {
+    let reserved = views.entry(&subject_key(realm, subject));
+    reserved.as_ref().and_then(|entry| entry.json()["user"].as_str()).unwrap_or(subject).to_owned()
 }

@@ -34,7 +34,7 @@ pub fn has_temporary_password(user: &impl Document) -> bool {
 /// Replaces a user's password. The write must start a new generation. Whoever knew the previous password may have
 /// linked a provider account with it, so those links end.
 pub fn replace_password(user: &mut Map<String, Value>, hash: String) {
-    PASSWORD.set_hash(user, hash);
+    rehash(user, hash);
     user.remove(PASSWORD_RESET.name);
     unlink_if(user, |_, _| true);
 }
@@ -66,4 +66,13 @@ pub(super) fn unlink_if(user: &mut Map<String, Value>, has_ended: impl Fn(&Map<S
             unlink(user, &account);
         }
     }
+}
+
+/// Member that is present while a later import may replace the password, because it was not changed or rehashed here.
+pub const IMPORTED_PASSWORD: &str = "_importedPassword";
+
+/// Stores another hash of the same password.
+pub fn rehash(user: &mut Map<String, Value>, hash: String) {
+    PASSWORD.set_hash(user, hash);
+    user.remove(IMPORTED_PASSWORD);
 }

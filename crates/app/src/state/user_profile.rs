@@ -117,6 +117,8 @@ user_attributes! {
     UNVERIFIED_MAIL: Texts = "unverifiedMail", Administrator;
     /// Name with which the user signs in, as it was spelled at creation.
     USERNAME: Name = "username", Creation;
+    /// The claim `sub` of a user from another system. Absent means the user name.
+    SUBJECT: Name = "subject", Creation;
     /// Password. Only its hash is stored, and it is never returned.
     PASSWORD: PasswordHash = "userpassword", Operation;
     /// Security questions. Only hashes of the answers are stored, and they are never returned.

@@ -51,7 +51,7 @@ pub const ATTRIBUTES: &[A] = &[
     A::default_text("allowedActorsAttribute", "Response attribute with the allowed actors", "allowedActors"),
     A::text("expiresInAttribute", "Response attribute with the lifetime in seconds"),
     A::flag("copyAttributes", "Copy other response attributes into tokens", true),
-    A::checked("rules", "Rules, as JSON", are_rules),
+    A::text("rules", "Rules, as JSON"),
     A::checked("opaUrl", "Address of the decision of Open Policy Agent", is_agent),
     A::int("opaTimeout", "Time for its answer (milliseconds)", 1, 500),
     A::choice("opaInput", "What it gets to know", &["legacy", "full"], "legacy"),
@@ -62,10 +62,6 @@ pub const ATTRIBUTES: &[A] = &[
 
 fn is_policy(name: &str) -> bool {
     [PolicySet::NAME, rules::Document::NAME, opa::Agent::NAME, RegoModule::NAME].contains(&name)
-}
-
-fn are_rules(text: &str) -> bool {
-    compiled_rules(text).is_ok()
 }
 
 fn is_agent(url: &str) -> bool {
@@ -110,6 +106,9 @@ fn check_issuers(call: &Call<'_>, settings: Attributes<'_>) -> Result<(), Error>
 pub async fn check(call: &Call<'_>, stored: &Object) -> Result<(), Error> {
     let document = Value::Object(stored.clone());
     check_issuers(call, Attributes::of(&document))?;
+    if let Some(Err(problem)) = Attributes::of(&document).text("rules").map(compiled_rules) {
+        return Err(Error::bad_request(format!("Data validation failed for the attribute, Rules, as JSON: {problem}")));
+    }
     if !stored.contains_key("rego") {
         return Ok(());
     }

@@ -41,7 +41,7 @@ fn told(request: &Request<'_>, token: &str) -> Result<Option<Value>> {
             // As they stand in the token: lists stay lists.
             ActiveToken::ClientBased(claims) => with_active(serde_json::to_value(claims).ok()),
             ActiveToken::Opaque(_) => {
-                let body = introspect::of_access_token(&Provider::of(app, realm), &found);
+                let body = introspect::of_access_token(app, &Provider::of(app, realm), &found);
                 serde_json::to_value(body).ok()
             }
         });

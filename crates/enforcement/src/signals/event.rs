@@ -9,7 +9,7 @@
 
 use super::receiver::Receiver;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::app::AppState;
+use quorate_app::{app::AppState, identity::names};
 use quorate_crypto::secrets::grant_text;
 use quorate_oauth2::{error::Result, oidc::session_reference, settings::provider::Provider};
 use quorate_raft::{
@@ -156,8 +156,8 @@ impl EventRenderer<'_> {
 
     fn user(&self, name: &OwnerId) -> Result<Value> {
         let subject = match &self.receiver.client {
-            Some(client) => client.subject(&Provider::of(self.app, &self.receiver.key.realm), name.as_str())?,
-            None => name.as_str().into(),
+            Some(client) => client.subject(self.app, &self.receiver.key.realm, name.as_str())?,
+            None => names::subject(self.app.views(), &self.receiver.key.realm, name.as_str()),
         };
         Ok(json!({ "format": "iss_sub", "iss": self.issuer, "sub": subject }))
     }

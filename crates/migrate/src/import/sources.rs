@@ -3,11 +3,14 @@
 //! A file named on the command line must be an export or a declaration. Directories may contain other files: JSON files
 //! are listed in the report, and unrelated YAML files are skipped.
 
-use crate::transfer::{
-    self, Contents, DefaultRealm, Item, Kind, Realm, SkippedObject, Unreadable, amster,
-    declarations::{self, InvalidField, detection},
-    microservices, placeholders, realm_of_key, references, scripts,
-    yaml::{self, Node},
+use crate::{
+    transfer::{
+        self, Contents, DefaultRealm, Item, Kind, Realm, SkippedObject, Unreadable, amster,
+        declarations::{self, InvalidField, detection},
+        microservices, placeholders, realm_of_key, references, scripts,
+        yaml::{self, Node},
+    },
+    users::{self, UserFile, UserOptions},
 };
 use clap::Args;
 use quorate_app::scripts::model::MAX_SOURCE_BYTES;
@@ -47,6 +50,8 @@ struct Source {
     named: bool,
     object: Object,
     format: Format,
+    /// What was lost in reading it.
+    notes: Vec<String>,
 }
 
 enum Format {
@@ -63,6 +68,8 @@ pub struct Sources {
     left: Vec<SkippedObject>,
     /// Entries of directories that were not read, because they are hidden, unrelated, or neither JSON nor YAML.
     unread: Vec<PathBuf>,
+    /// Files with the users of other systems. They are not read yet.
+    user_files: Vec<(PathBuf, users::Format)>,
     options: FileOptions,
     /// Texts by name, if a caller has sent the files. Then nothing is read from the disk of this machine.
     uploaded: Option<BTreeMap<String, String>>,
@@ -77,7 +84,13 @@ pub fn collect(named: &[PathBuf], options: &FileOptions) -> Result<Sources, Vec<
     for path in named {
         let collected = match path.is_dir() {
             true => sources.directory(path, 0).map_err(|error| error.to_string()),
-            false => read(path, true).map(|found| sources.files.extend(found)),
+            false => match users::Format::of_file(path) {
+                Some(format) => {
+                    sources.user_files.push((path.clone(), format));
+                    Ok(())
+                }
+                None => read(path, true).map(|found| sources.files.extend(found)),
+            },
         };
         bad.extend(collected.err().map(|error| format!("{}: {error}", path.display())));
     }
@@ -90,9 +103,10 @@ fn read(path: &Path, named: bool) -> Result<Vec<Source>, String> {
 
 /// Parses the text of a file.
 fn parsed(path: &Path, named: bool, text: &str) -> Result<Vec<Source>, String> {
-    let source = |object, format| Source { path: path.to_owned(), named, object, format };
-    if let Some(object) = microservices::read(text) {
-        return Ok(vec![source(object, Format::Export)]);
+    let source = |object, format| Source { path: path.to_owned(), named, object, format, notes: Vec::new() };
+    let mut notes = Vec::new();
+    if let Some(object) = microservices::read(text, &mut notes)? {
+        return Ok(vec![Source { notes, ..source(object, Format::Export) }]);
     }
     match transfer::parse(text) {
         Ok(object) if !detection::is_export(&object) && detection::is_declaration(&object) => {
@@ -138,7 +152,43 @@ fn left(path: &Path, broken: bool, why: impl ToString) -> SkippedObject {
     }
 }
 
+fn needs_import(format: users::Format) -> String {
+    format!("is {format} with users, which only `quorate import FILE` reads")
+}
+
+/// Reason for skipping a file in a directory.
+pub const NOT_READ: &str = "in a directory, only JSON files and API files are read: name it in the command, or move it";
+
+/// Whether a file is for people or tools, so that nobody expects it to be imported.
+fn is_accessory(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    is_hidden(path)
+        || name.ends_with(".md")
+        || ["readme", "license", "codeowners"].iter().any(|start| name.starts_with(start))
+}
+
 impl Sources {
+    /// Whether there are no objects other than users of other systems.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.files.is_empty()
+    }
+
+    /// Checks and returns the files with users. Their clients stay here.
+    pub(crate) fn take_user_files(&mut self, options: &UserOptions) -> Result<Vec<UserFile>, Vec<String>> {
+        let mut checked = Vec::new();
+        for (path, format) in std::mem::take(&mut self.user_files) {
+            let mut file = UserFile::check(&path, format, options)
+                .map_err(|error| vec![format!("{}: {error}", path.display())])?;
+            if !file.clients.is_empty() {
+                let object = Object::from_iter([("application".to_owned(), std::mem::take(&mut file.clients).into())]);
+                self.files.push(Source { path, named: true, object, format: Format::Export, notes: Vec::new() });
+            }
+            checked.push(file);
+        }
+        users::check_one_realm(&checked).map_err(|error| vec![error])?;
+        Ok(checked)
+    }
+
     /// Reads texts by file name. Those that end with `.js` are scripts that the others refer to.
     ///
     /// # Errors
@@ -146,6 +196,9 @@ impl Sources {
     pub fn uploaded(texts: BTreeMap<String, String>) -> Result<Self, String> {
         let mut files = Vec::new();
         for (name, text) in texts.iter().filter(|(name, _)| !name.ends_with(".js")) {
+            if let Some(format) = users::Format::of_text(Path::new(name), text) {
+                return Err(format!("{name}: {}", needs_import(format)));
+            }
             files.extend(parsed(Path::new(name), true, text).map_err(|error| format!("{name}: {error}"))?);
         }
         Ok(Self { files, uploaded: Some(texts), ..Self::default() })
@@ -163,6 +216,10 @@ impl Sources {
                 self.unread.push(path);
             } else if path.is_dir() {
                 self.directory(&path, depth + 1)?;
+            } else if is_json(&path)
+                && let Some(format @ users::Format::Keycloak) = users::Format::of_file(&path)
+            {
+                self.user_files.push((path, format));
             } else if is_json(&path) || (is_yaml(&path) && is_declaration(&path)) {
                 match read(&path, false) {
                     Ok(found) => self.files.extend(found),
@@ -198,7 +255,14 @@ impl Sources {
         let known: Vec<Realm> = known.iter().cloned().chain(created).collect();
         let (mut items, mut left_out, mut bad) = (Vec::new(), self.left, Vec::new());
         let (mut unknown, mut declared_realms) = (Vec::new(), BTreeSet::new());
-        for Source { path, named, object, format } in self.files {
+        bad.extend(
+            self.user_files.iter().map(|(path, format)| format!("{}: {}", path.display(), needs_import(*format))),
+        );
+        let is_secret = |path: &Path| self.options.secrets.as_ref().is_some_and(|secrets| path.starts_with(secrets));
+        let mut unread: BTreeSet<PathBuf> =
+            self.unread.into_iter().filter(|path| !is_accessory(path) && !is_secret(path)).collect();
+        for Source { path, named, object, format, mut notes } in self.files {
+            unread.remove(&path);
             let place = place_of(&path, &object, realm, &known);
             let found = match format {
                 Format::Export => transfer::read(&object, &place, &known),
@@ -213,10 +277,23 @@ impl Sources {
             };
             match found {
                 Ok(contents) => {
+                    let is_reported = |part: &str| {
+                        contents
+                            .left
+                            .iter()
+                            .any(|left| part.contains(&format!("`{}`", left.what.trim_start_matches("global "))))
+                    };
+                    left_out.extend(
+                        contents.unknown.iter().filter(|part| !is_reported(part)).map(|part| left(&path, false, part)),
+                    );
                     left_out.extend(contents.left);
                     declared_realms.extend(contents.declared_realms);
                     unknown.extend(contents.unknown.iter().map(|part| format!("{}: {part}", path.display())));
                     for mut item in contents.items {
+                        item.notes.append(&mut notes);
+                        if let Some(script) = item.body.get("script").and_then(scripts::file_of) {
+                            unread.remove(&path.with_file_name(script.trim_start_matches('/')));
+                        }
                         item.body.values_mut().for_each(|value| placeholders::fill(value, &self.options.values));
                         item.id = placeholders::filled(&item.id, &self.options.values);
                         let item = match self.uploaded {
@@ -253,6 +330,9 @@ impl Sources {
             }
         }
         let items = unique(items, &mut bad);
+        let realm = items.first().map_or(realm, |item| &item.realm);
+        left_out
+            .extend(unread.iter().map(|path| SkippedObject { realm: realm.to_owned(), ..left(path, false, NOT_READ) }));
         if bad.is_empty() { Ok(Contents { items, left: left_out, unknown, declared_realms }) } else { Err(bad) }
     }
 }

@@ -8,7 +8,7 @@
 
 use super::report::{Action, RealmReport};
 use crate::{
-    import::{Stopped, work::Work},
+    import::{Stopped, sources::NOT_READ, work::Work},
     transfer::{Contents, frodo::SHIPPED, report::printable},
 };
 use std::collections::BTreeSet;
@@ -25,7 +25,7 @@ impl Skipped {
         if !contents.unknown.is_empty() {
             return Err(stopped(&contents.unknown));
         }
-        let left = contents.left.iter().filter(|left| !left.broken && left.why != SHIPPED);
+        let left = contents.left.iter().filter(|left| !left.broken && left.why != SHIPPED && left.why != NOT_READ);
         let left = left.map(|left| format!("realm {}: {} {}: {}", left.realm, left.what, left.id, left.why));
         let without_realm = contents.items.iter().filter(|item| !work.knows_realm(&item.realm));
         let without_realm = without_realm.map(|item| format!("there is no realm {}", item.realm));
@@ -39,7 +39,7 @@ impl Skipped {
     pub fn check(mut self, plans: &[RealmReport]) -> Result<(), Stopped> {
         let objects = || plans.iter().flat_map(|plan| plan.objects.iter().map(move |object| (&plan.realm, object)));
         for (realm, object) in objects().filter(|(_, object)| object.action == Action::Unsupported) {
-            if object.notes != [SHIPPED] {
+            if object.notes != [SHIPPED] && object.notes != [NOT_READ] {
                 self.0.insert(format!("realm {realm}: {}: {}", object.name, object.notes.join("; ")));
             }
         }

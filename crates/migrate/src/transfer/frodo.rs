@@ -19,7 +19,11 @@ use base64::{
 };
 use quorate_app::{
     scripts::{built_in, contexts, model::NOBODY},
-    state::{groups::MEMBERS, principal::named_user},
+    state::{
+        groups::MEMBERS,
+        principal::{named_user, user_id},
+        user_profile,
+    },
 };
 use quorate_crest::Object;
 use quorate_oauth2::uma;
@@ -77,6 +81,10 @@ pub fn read(object: &Object, realm: &str, known: &[Realm]) -> Result<Contents, U
     if let Some(tree) = object.get("tree").and_then(Value::as_object) {
         let id = tree.get("_id").and_then(Value::as_str).unwrap_or_default().to_owned();
         journey(&mut contents, realm, &id, object);
+        return Ok(contents);
+    }
+    if let Some(name) = object.get("_id").and_then(Value::as_str).and_then(|id| id.strip_prefix("emailTemplate/")) {
+        section(&mut contents, realm, "emailTemplate", &Object::from_iter([(name.to_owned(), object.clone().into())]));
         return Ok(contents);
     }
     let of_realms = object
@@ -395,6 +403,14 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, SkippedObject> {
             // A salt that the export withholds must not erase the server's, from which pairwise subjects are made.
             if let Some(Value::Object(advanced)) = item.body.get_mut("advancedOAuth2Config") {
                 advanced.retain(|name, value| name != "hashSalt" || !value.is_null());
+            }
+        }
+        "user" => {
+            // Applications know the user by this id.
+            let name = user_profile::USERNAME.get(&item.body).filter(|name| user_id(name) != user_id(&item.id));
+            if let Some(name) = name.map(str::to_owned) {
+                user_profile::SUBJECT.set(&mut item.body, &std::mem::replace(&mut item.id, name));
+                item.body.remove("_id");
             }
         }
         "userGroup" => with_members(&mut item),

@@ -44,15 +44,39 @@ const MEMBERS: [(&str, &str); 7] = [
 ];
 
 /// Returns the content of such a file in the form of frodo's exports; `None` if the file is something else.
-pub fn read(text: &str) -> Option<Object> {
+///
+/// What has no counterpart is added to `notes`.
+///
+/// # Errors
+/// If the file has such a format, and a value cannot be read.
+pub fn read(text: &str, notes: &mut Vec<String>) -> Result<Option<Object>, String> {
     let exported = match body::of_file(text).or_else(|_| body::of_file(&without_comments(text))) {
         Ok(document) => {
-            let settings = of_rules(&document).or_else(|| of_back_end(&document)).or_else(|| of_consul(&document));
-            settings.or_else(|| of_clients(document))?
+            let settings = of_rules(&document, notes)
+                .or_else(|| of_back_end(&document, notes))
+                .or_else(|| of_consul(&document, notes));
+            settings.or_else(|| of_clients(document, notes))
         }
-        Err(_) => of_module(text).or_else(|| of_variables(text))?,
+        Err(_) => match of_module(text) {
+            Some(module) => Some(module),
+            None => of_variables(text, notes)?,
+        },
     };
-    exported.as_object().cloned()
+    Ok(exported.and_then(|exported| exported.as_object().cloned()))
+}
+
+/// Notes the members of an object that are not read.
+fn note_others(object: &Value, read: &[&str], notes: &mut Vec<String>) {
+    let others = object
+        .as_object()
+        .into_iter()
+        .flat_map(Map::keys)
+        .filter(|name| !name.starts_with('_') && !read.contains(&name.as_str()));
+    for note in others.map(|name| format!("{name} is not known here and left out")) {
+        if !notes.contains(&note) {
+            notes.push(note);
+        }
+    }
 }
 
 fn without_comments(text: &str) -> String {
@@ -76,18 +100,48 @@ fn of_module(text: &str) -> Option<Value> {
 }
 
 /// Reads lines such as `TOKEN_ISSUER=https://sso.example.com`, also with `export` and quotes.
-fn of_variables(text: &str) -> Option<Value> {
-    let variables = statements(text).map(|line| {
-        let (name, value) = line.strip_prefix("export ").unwrap_or(line).split_once('=')?;
-        let (name, value) = (name.trim(), value.trim());
-        let quoted = ['"', '\''].into_iter().find_map(|mark| value.strip_prefix(mark)?.strip_suffix(mark));
-        Some((name, quoted.unwrap_or(value).to_owned()))
-    });
-    Some(named(&variables.collect::<Option<Vec<_>>>()?)).filter(|settings| !settings.is_empty()).map(of_service)
+fn of_variables(text: &str, notes: &mut Vec<String>) -> Result<Option<Value>, String> {
+    let mut variables = Vec::new();
+    let is_known = |line: &str| {
+        line.split_once('=').is_some_and(|(name, _)| {
+            TEXTS.iter().chain(&LISTS).any(|(known, _)| *known == name.trim_start_matches("export ").trim())
+        })
+    };
+    if !statements(text).any(is_known) {
+        return Ok(None);
+    }
+    for (line, number) in text.lines().zip(1..).filter_map(|(line, number)| Some((statements(line).next()?, number))) {
+        let assignment = line
+            .trim_start_matches("export ")
+            .split_once('=')
+            .and_then(|(name, value)| Some((name.trim(), unquoted(value)?)));
+        variables.push(assignment.ok_or_else(|| {
+            format!("line {number}: expected NAME=VALUE, with quotes around the whole value or none")
+        })?);
+        if is_known(line) && variables.last().is_some_and(|(_, value)| value.contains("${") || value.starts_with('$')) {
+            return Err(format!("line {number}: variables are not expanded: write the value, or &{{NAME}} with --set"));
+        }
+    }
+    Ok(Some(of_service(named(&variables, notes))))
+}
+
+/// Returns a value without its quotes and the comment after it, as a shell and Compose read it.
+fn unquoted(value: &str) -> Option<String> {
+    let Some(quote) = value.trim_start().chars().next().filter(|first| ['"', '\''].contains(first)) else {
+        return Some(value.split(" #").next()?.split("\t#").next()?.trim().to_owned());
+    };
+    let (mut rest, mut inside) = (value.trim_start().strip_prefix(quote)?.chars(), String::new());
+    loop {
+        match rest.next()? {
+            '\\' if quote == '"' && rest.as_str().starts_with(['"', '\\']) => inside.extend(rest.next()),
+            next if next == quote => return statements(rest.as_str()).next().is_none().then_some(inside),
+            next => inside.push(next),
+        }
+    }
 }
 
 /// Reads the output of `consul kv export`: `[{"key": "token-exchange/TOKEN_ISSUER", "value": "<base64>"}]`.
-fn of_consul(document: &Value) -> Option<Value> {
+fn of_consul(document: &Value, notes: &mut Vec<String>) -> Option<Value> {
     let mut folders = BTreeMap::<&str, Vec<_>>::new();
     for entry in document.as_array()? {
         let key = entry["key"].as_str()?;
@@ -95,17 +149,19 @@ fn of_consul(document: &Value) -> Option<Value> {
         let value = entry["value"].as_str().and_then(|value| String::from_utf8(STANDARD.decode(value).ok()?).ok());
         folders.entry(folder).or_default().extend(value.map(|value| (name, value)));
     }
-    let settings: Map<_, _> = folders.values().flat_map(|variables| named(variables)).collect();
+    let settings: Map<_, _> = folders.values().flat_map(|variables| named(variables, notes)).collect();
     (!settings.is_empty()).then(|| of_service(settings))
 }
 
 /// Reads the file of the back end `openam` or `opa`. Its placeholders are filled like those of any export.
-fn of_back_end(document: &Value) -> Option<Value> {
+fn of_back_end(document: &Value, notes: &mut Vec<String>) -> Option<Value> {
     let is_agent = |url: &&str| url.contains("/v0/data/") || url.contains("/v1/data/");
     if let Some(url) = document["url"].as_str().filter(is_agent) {
+        note_others(document, &["url"], notes);
         return Some(of_service(Map::from_iter([("opaUrl".to_owned(), url.into())])));
     }
     document.get("policySetId")?;
+    note_others(document, &MEMBERS.map(|(old, _)| old), notes);
     let settings = MEMBERS.into_iter().filter_map(|(old, own)| {
         let value = document.get(old)?;
         let is_switch = own == "copyAttributes" && value.is_string();
@@ -115,7 +171,7 @@ fn of_back_end(document: &Value) -> Option<Value> {
 }
 
 /// Returns the settings for those variables of one file or folder that have a meaning here.
-fn named(variables: &[(&str, String)]) -> Map<String, Value> {
+fn named(variables: &[(&str, String)], notes: &mut Vec<String>) -> Map<String, Value> {
     let mut settings = Map::new();
     for (name, value) in variables {
         let (name, value) = (*name, value.trim());
@@ -127,9 +183,17 @@ fn named(variables: &[(&str, String)]) -> Map<String, Value> {
         } else if let Some(own) = find(&LISTS) {
             let entries = value.split(',').map(str::trim).filter(|entry| !entry.is_empty());
             let entries: Vec<&str> = entries
-                .filter_map(|entry| if own == "exchangePolicies" { policy(entry) } else { Some(entry) })
+                .filter_map(|entry| {
+                    let known = if own == "exchangePolicies" { policy(entry) } else { Some(entry) };
+                    notes.extend(
+                        known.is_none().then(|| format!("{name}: the back end {entry} is not known here and left out")),
+                    );
+                    known
+                })
                 .collect();
             settings.insert(own.into(), json!(entries));
+        } else if !value.is_empty() {
+            notes.push(format!("{name} is not known here and left out"));
         }
     }
     // Two of the services have a `TOKEN_ISSUER`.
@@ -145,7 +209,7 @@ fn named(variables: &[(&str, String)]) -> Map<String, Value> {
 
 /// Returns the name of a policy back end here. `jwt` needs no policy, and is always there.
 fn policy(name: &str) -> Option<&'static str> {
-    match name {
+    match name.to_ascii_lowercase().as_str() {
         "openam" => Some("policySet"),
         "json" => Some("rules"),
         "opa" => Some("opa"),
@@ -155,15 +219,18 @@ fn policy(name: &str) -> Option<&'static str> {
 }
 
 /// Reads rules for exchanges: `{"resources": [{"patterns": …, "audience": …}]}`.
-fn of_rules(document: &Value) -> Option<Value> {
+fn of_rules(document: &Value, notes: &mut Vec<String>) -> Option<Value> {
     let rules = document.get("resources")?.as_array()?;
     let are_rules = !rules.is_empty() && rules.iter().all(|rule| rule["audience"].is_string());
+    if are_rules {
+        note_others(document, &["resources"], notes);
+    }
     let kept = json!({"resources": rules});
     are_rules.then(|| of_service(Map::from_iter([("rules".to_owned(), kept.to_string().into())])))
 }
 
 /// Reads clients: a record, a list of records, or an object with such a list.
-fn of_clients(document: Value) -> Option<Value> {
+fn of_clients(document: Value, notes: &mut Vec<String>) -> Option<Value> {
     let is_one = |record: &Value| record["clientId"].is_string() && record["clientSecret"].is_string();
     let records = match document {
         Value::Array(records) => records,
@@ -179,12 +246,20 @@ fn of_clients(document: Value) -> Option<Value> {
         let attributes = record["attributes"].as_object().into_iter().flatten();
         let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         let properties: Vec<String> = attributes.map(|(name, value)| format!("{name}={}", text(value))).collect();
+        note_others(record, &["clientId", "clientSecret", "scopes", "attributes", "tokenExpirationSeconds"], notes);
+        // The server rejects what is no whole number.
+        let lifetime = match &record["tokenExpirationSeconds"] {
+            Value::Null => json!(0),
+            given => {
+                text(given).trim().trim_end_matches(".0").parse::<u64>().map_or_else(|_| given.clone(), Value::from)
+            }
+        };
         let client = json!({
             "_id": id,
             "coreOAuth2ClientConfig": {
                 "userpassword": record["clientSecret"],
                 "scopes": record.get("scopes").cloned().unwrap_or_else(|| json!([])),
-                "accessTokenLifetime": record["tokenExpirationSeconds"].as_u64().unwrap_or(0),
+                "accessTokenLifetime": lifetime,
             },
             "advancedOAuth2ClientConfig": {"grantTypes": ["client_credentials"], "customProperties": properties},
         });
@@ -198,6 +273,10 @@ fn of_clients(document: Value) -> Option<Value> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn read(text: &str) -> Option<Object> {
+        super::read(text, &mut Vec::new()).unwrap()
+    }
 
     #[test]
     fn variables_become_settings() {

@@ -2,7 +2,7 @@
 
 use super::{Item, SkippedObject};
 use serde_json::{Value, json};
-use std::fmt;
+use std::{collections::BTreeMap, fmt};
 
 /// Result for an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,7 +32,7 @@ impl Verdict {
 }
 
 /// Accuracy of an imported object.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fidelity {
     /// Same as in the file.
     Exact,
@@ -67,6 +67,17 @@ impl Entry {
             _ if self.notes.is_empty() => Some(Fidelity::Exact),
             _ => Some(Fidelity::Adapted),
         }
+    }
+
+    /// Returns the entry as `--json` prints it.
+    pub fn to_json(&self) -> Value {
+        json!({
+                    "realm": self.realm,
+                    "object": self.object,
+                    "verdict": self.verdict.name(),
+                    "fidelity": self.fidelity().map(|_| self.fidelity_name()),
+                    "notes": self.notes,
+        })
     }
 
     fn fidelity_name(&self) -> &'static str {
@@ -105,13 +116,23 @@ pub struct Report {
     pub dry_run: bool,
     /// Entries in the order of import.
     pub entries: Vec<Entry>,
+    /// Numbers of further entries that are too many to keep.
+    pub tally: BTreeMap<(Verdict, Option<Fidelity>), usize>,
     /// Set if the import was aborted.
     pub unfinished: Option<Unfinished>,
 }
 
 impl Report {
     fn count(&self, verdict: Verdict) -> usize {
-        self.entries.iter().filter(|entry| entry.verdict == verdict).count()
+        self.count_if(|own, _| own == verdict)
+    }
+
+    fn count_if(&self, test: impl Fn(Verdict, Option<Fidelity>) -> bool) -> usize {
+        let kept = self.entries.iter().map(|entry| ((entry.verdict, entry.fidelity()), 1));
+        kept.chain(self.tally.clone())
+            .filter(|((verdict, fidelity), _)| test(*verdict, *fidelity))
+            .map(|(_, count)| count)
+            .sum()
     }
 
     /// Whether no import failed.
@@ -121,21 +142,12 @@ impl Report {
 
     /// Whether all objects were imported exactly as in the files.
     pub fn is_exact(&self) -> bool {
-        self.unfinished.is_none() && self.entries.iter().all(|entry| entry.fidelity() == Some(Fidelity::Exact))
+        self.unfinished.is_none() && self.count_if(|_, fidelity| fidelity != Some(Fidelity::Exact)) == 0
     }
 
     /// Returns the report as JSON.
     pub fn to_json(&self) -> Value {
-        let entries: Vec<Value> = self
-            .entries
-            .iter()
-            .map(|entry| {
-                json!({
-                    "realm": entry.realm, "object": entry.object, "verdict": entry.verdict.name(),
-                    "fidelity": entry.fidelity().map(|_| entry.fidelity_name()), "notes": entry.notes,
-                })
-            })
-            .collect();
+        let entries: Vec<Value> = self.entries.iter().map(Entry::to_json).collect();
         let mut json = json!({ "dryRun": self.dry_run, "objects": entries });
         if let Some(Unfinished { why, remaining }) = &self.unfinished {
             json["unfinished"] = json!({ "why": why, "remaining": remaining });
@@ -160,11 +172,11 @@ impl fmt::Display for Entry {
 impl Report {
     /// Returns the summary: the number of objects by result, and what is missing.
     pub fn summary(&self) -> String {
-        let adapted = self.entries.iter().filter(|entry| entry.fidelity() == Some(Fidelity::Adapted)).count();
+        let adapted = self.count_if(|_, fidelity| fidelity == Some(Fidelity::Adapted));
         let would = if self.dry_run { "nothing was written; would be: " } else { "" };
         let counted = format!(
             "{} objects: {would}{} created, {} updated, {} unchanged ({adapted} of them adapted), {} unsupported, {} failed",
-            self.entries.len(),
+            self.count_if(|_, _| true),
             self.count(Verdict::Created),
             self.count(Verdict::Updated),
             self.count(Verdict::Unchanged),
@@ -173,6 +185,9 @@ impl Report {
         );
         match &self.unfinished {
             None => counted,
+            Some(Unfinished { why, remaining }) if remaining.is_empty() => {
+                format!("{counted}\nstopped: {}\nrepeat the command to resume", printable(why))
+            }
             Some(Unfinished { why, remaining }) => format!(
                 "{counted}\nstopped before {}: {}\n{} objects are missing; repeat the command to resume",
                 printable(remaining.first().map_or("the end", String::as_str)),

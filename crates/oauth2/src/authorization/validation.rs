@@ -105,7 +105,7 @@ pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Resu
     };
     if signer.is_some() {
         // A subject that cannot be issued must not fail later, after a code exists.
-        asked.client.subject(&asked.provider, "")?;
+        asked.client.subject(asked.request.app, &asked.request.realm, "")?;
     }
     let requirements = Requirements::resolve(params, &asked.client, &asked.provider)?;
     Ok(ValidatedRequest { requirements, types, scope, claims, challenge, details, audience, nonce, signer, prompt })

@@ -304,8 +304,8 @@ fn hint(asked: &AuthorizeRequest<'_>) -> Result<Option<Hint>> {
 fn is_expected(asked: &AuthorizeRequest<'_>, hint: Option<&Hint>, subject: Option<&str>, owner: &Caller) -> bool {
     let Request { app, realm, .. } = asked.request;
     let is_subject =
-        |expected: &str| asked.client.subject(&asked.provider, owner.name()).is_ok_and(|subject| *subject == *expected);
-    hint.is_none_or(|hint| hint.is_about(app, realm, &asked.provider, owner.name())) && subject.is_none_or(is_subject)
+        |expected: &str| asked.client.subject(app, realm, owner.name()).is_ok_and(|subject| *subject == *expected);
+    hint.is_none_or(|hint| hint.is_about(app, realm, owner.name())) && subject.is_none_or(is_subject)
 }
 
 /// Returns the resource owner: a user of this realm with a valid session.

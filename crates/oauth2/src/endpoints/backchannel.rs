@@ -88,7 +88,7 @@ async fn admit(request: &Request<'_>, provider: &Provider) -> Result<Authenticat
     crate::settings::backchannel::check(client, profile, app.site())
         .map_err(|description| Error::new(Code::UnauthorizedClient, description))?;
     Signer::of_id_tokens(app, &request.realm, provider, client).await?;
-    client.subject(provider, "")?;
+    client.subject(request.app, &request.realm, "")?;
     if app.format_level() < FormatLevel::L2 {
         return Err(Error::upgrading());
     }

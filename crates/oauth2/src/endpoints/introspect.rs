@@ -43,6 +43,7 @@ use actix_web::{
     HttpResponse,
     http::{StatusCode, header},
 };
+use quorate_app::{app::AppState, identity::names};
 use quorate_crypto::secrets;
 use quorate_raft::{RealmPath, grant_sets::refresh::StoredRefresh};
 use serde::Serialize;
@@ -67,7 +68,7 @@ pub struct IntrospectionResponse<'t> {
     token_type: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
     exp: Option<u64>,
-    sub: &'t str,
+    sub: std::borrow::Cow<'t, str>,
     iss: &'t str,
     #[serde(skip_serializing_if = "Option::is_none")]
     subname: Option<&'t str>,
@@ -112,13 +113,19 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let found =
         active::find(app, request.http, token)?.filter(|token| may_introspect(request, &provider, &client, token));
     if let Some(token) = found {
-        return respond(request, &provider, &client, &of_access_token(&provider, &token)).await;
+        return respond(request, &provider, &client, &of_access_token(request.app, &provider, &token)).await;
     }
     if let Some((refresh, caveats)) = refresh_token(request, &client, token)? {
         let Some(scope) = Box::pin(refreshable_scope(request, &refresh, &caveats)).await? else {
             return respond(request, &provider, &client, &Inactive { active: false }).await;
         };
-        return respond(request, &provider, &client, &of_refresh_token(&refresh, &scope, caveats, &provider)).await;
+        return respond(
+            request,
+            &provider,
+            &client,
+            &of_refresh_token(request.app, &refresh, &scope, caveats, &provider),
+        )
+        .await;
     }
     respond(request, &provider, &client, &Inactive { active: false }).await
 }
@@ -159,7 +166,7 @@ async fn respond(
 }
 
 /// Returns what is told about an active access token.
-pub fn of_access_token<'t>(provider: &Provider, token: &'t ActiveToken) -> IntrospectionResponse<'t> {
+pub fn of_access_token<'t>(app: &AppState, provider: &Provider, token: &'t ActiveToken) -> IntrospectionResponse<'t> {
     let (facts, modification, of_am) = (token.metadata(), token.modification(), in_form_of_am(token));
     IntrospectionResponse {
         active: true,
@@ -170,7 +177,11 @@ pub fn of_access_token<'t>(provider: &Provider, token: &'t ActiveToken) -> Intro
         username: facts.owner,
         token_type: Confirmation::token_type(modification.cnf.as_ref()),
         exp: Some(facts.expires.unix_secs()),
-        sub: facts.owner,
+        sub: if facts.is_user {
+            names::subject(app.views(), &RealmPath::from(facts.realm), facts.owner)
+        } else {
+            facts.owner.into()
+        },
         iss: facts.issuer,
         subname: provider.subname.then_some(facts.owner),
         // As in AM's published answers, a client-based token has it among its own claims only.
@@ -231,6 +242,7 @@ async fn refreshable_scope(
 }
 
 fn of_refresh_token<'t>(
+    app: &AppState,
     stored: &'t StoredRefresh,
     scope: &[Arc<str>],
     caveats: Caveats,
@@ -247,7 +259,7 @@ fn of_refresh_token<'t>(
         username: owner,
         token_type: "Bearer",
         exp: stored.expires.map(|expires| caveats.expires(expires).unix_secs()).or(caveats.exp),
-        sub: owner,
+        sub: names::subject(app.views(), &authorization.realm, owner),
         iss: &authorization.issuer,
         subname: provider.subname.then_some(owner),
         auth_grant_id: secrets::grant_text(&authorization.grant),

@@ -65,7 +65,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     };
     let mut body = wanted.compute().await?;
     add_configured(&mut body, request, &client, (facts.owner, facts.scope), Place::UserInfo);
-    body.insert("sub".into(), client.subject(&provider, facts.owner)?.into());
+    body.insert("sub".into(), client.subject(app, &realm, facts.owner)?.into());
     // The name would show whom a pairwise subject stands for.
     if provider.subname && client.openid.subject_type == SubjectType::Public {
         body.insert("subname".into(), facts.owner.into());

@@ -35,7 +35,11 @@ use crate::{
     },
     tokens::{client_based, details::Details, token_subject::TokenSubject},
 };
-use quorate_app::{app::AppState, identity::base_url::BaseUrl, state::principal::user_id};
+use quorate_app::{
+    app::AppState,
+    identity::{base_url::BaseUrl, names},
+    state::principal::user_id,
+};
 use quorate_crypto::jose::RegisteredClaims;
 use quorate_raft::{RealmPath, Timestamp, events::Whose, grant_sets::Authorization};
 use serde::Serialize;
@@ -211,19 +215,19 @@ impl Hint {
     pub fn user(&self, app: &AppState, realm: &RealmPath) -> Whose {
         match Client::find(app, realm, &self.client) {
             Some((client, _)) if client.openid.subject_type != SubjectType::Pairwise => {
-                Whose::User(self.subject.as_str().into())
+                Whose::User(names::of_subject(app.views(), realm, &self.subject).as_str().into())
             }
             _ => Whose::Realm,
         }
     }
 
     /// Whether the token is about this user.
-    pub fn is_about(&self, app: &AppState, realm: &RealmPath, provider: &Provider, user: &str) -> bool {
+    pub fn is_about(&self, app: &AppState, realm: &RealmPath, user: &str) -> bool {
         match Client::find(app, realm, &self.client) {
             Some((client, _)) if client.openid.subject_type == SubjectType::Pairwise => {
-                client.subject(provider, user).is_ok_and(|subject| *subject == *self.subject)
+                client.subject(app, realm, user).is_ok_and(|subject| *subject == *self.subject)
             }
-            _ => user_id(&self.subject) == user_id(user),
+            _ => user_id(&names::of_subject(app.views(), realm, &self.subject)) == user_id(user),
         }
     }
 }
@@ -249,7 +253,7 @@ impl IdToken<'_> {
         let client = self.client.id.as_str();
         let details = Details::of(authorization);
         let owner = authorization.owner.as_str();
-        let sub = self.client.client.subject(provider, owner)?;
+        let sub = self.client.client.subject(self.app, self.realm, owner)?;
         let is_public = self.client.client.openid.subject_type == SubjectType::Public;
         let iat = self.issued.unix_secs();
         let hash = |text: &str| signer.half_hash(text);

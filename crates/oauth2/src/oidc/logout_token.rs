@@ -155,7 +155,7 @@ impl LogoutNotification {
         let claims = Claims {
             iss: issuer,
             aud: &self.client,
-            sub: &client.subject(&provider, &data.name)?,
+            sub: &client.subject(app, realm, &data.name)?,
             iat,
             exp: iat.saturating_add(LIFETIME),
             jti: self.id(),

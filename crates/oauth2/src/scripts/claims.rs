@@ -28,7 +28,7 @@ pub const CONTEXTS: [&str; 2] = ["OIDC_CLAIMS", "OIDC_CLAIMS_NEXT_GEN"];
 /// `invalid_request` if the script refuses; `server_error` if it fails.
 pub async fn compute(wanted: &UserClaims<'_>, id: &str) -> Result<Map<String, Value>> {
     let UserClaims { request, provider, client, owner, scope, requested, .. } = wanted;
-    let mut own = Map::from_iter([("sub".to_owned(), client.1.subject(provider, owner)?.into())]);
+    let mut own = Map::from_iter([("sub".to_owned(), client.1.subject(request.app, &request.realm, owner)?.into())]);
     // The name would show whom a pairwise subject stands for.
     if provider.subname && client.1.openid.subject_type == SubjectType::Public {
         own.insert("subname".into(), (*owner).into());

@@ -22,7 +22,7 @@ use super::{
     exchange::ExchangeSettings,
     grant_type::GrantTypes,
     may_act,
-    openid::OpenIdClient,
+    openid::{OpenIdClient, SubjectType},
     overrides::Overrides,
     protection::Protection,
     provider::{self, Provider},
@@ -32,7 +32,7 @@ use super::{
 use crate::error::Result;
 use quorate_app::{
     app::AppState,
-    identity::{party_keys::PartyKeys, realms},
+    identity::{names, party_keys::PartyKeys, realms},
     state::{
         inheritance,
         settings::SettingsGroup,
@@ -310,8 +310,11 @@ impl Client {
     ///
     /// # Errors
     /// As [`OpenIdClient::subject`].
-    pub fn subject<'o>(&self, provider: &Provider, owner: &'o str) -> Result<Cow<'o, str>> {
-        self.openid.subject(provider, &self.redirect_uris, owner)
+    pub fn subject<'o>(&self, app: &AppState, realm: &RealmPath, owner: &'o str) -> Result<Cow<'o, str>> {
+        if self.openid.subject_type == SubjectType::Public {
+            return Ok(names::subject(app.views(), realm, owner));
+        }
+        self.openid.subject(&Provider::of(app, realm), &self.redirect_uris, owner)
     }
 
     /// Returns the claims of a JWT if the client has signed it, with one of the algorithms `allowed`.

@@ -106,7 +106,7 @@ fn is_active(app: &AppState, claims: &AccessClaims<'_>) -> bool {
             app,
             &RealmPath::from(&*claims.realm),
             (&claims.client_id, secrets::grant_generation(&grant)),
-            claims.owner_generation().map(|generation| (&*claims.sub, generation)),
+            claims.owner_generation().map(|generation| (claims.owner(), generation)),
             &grant,
         )
 }

@@ -42,7 +42,7 @@ impl ActiveToken {
             Self::ClientBased(claims) => TokenMetadata {
                 realm: &claims.realm,
                 client: &claims.client_id,
-                owner: &claims.sub,
+                owner: claims.owner(),
                 is_user: claims.sub_generation.is_some(),
                 scope: &claims.scope,
                 grant_type: &claims.grant_type,
@@ -74,7 +74,7 @@ impl ActiveToken {
                 Origin {
                     token: Revocable::ClientBased(claims.jti_hash(), grant),
                     client: Some(((&*claims.client_id).into(), secrets::grant_generation(&grant))),
-                    owner: claims.owner_generation().map(|generation| ((&*claims.sub).into(), generation)),
+                    owner: claims.owner_generation().map(|generation| (claims.owner().into(), generation)),
                     session: None,
                     is_of_actor: false,
                 }

@@ -55,7 +55,7 @@ pub struct AccessClaims<'a> {
     /// Id that correlates audit records.
     #[serde(rename = "auditTrackingId")]
     pub audit_tracking_id: String,
-    /// Same value as `sub`.
+    /// Name of the owner. Always present if `sub` is not the name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subname: Option<Cow<'a, str>>,
     /// Issuer of the realm.
@@ -130,6 +130,11 @@ pub struct AccessClaims<'a> {
 }
 
 impl AccessClaims<'_> {
+    /// Returns the name of the resource owner, or the id of the client itself.
+    pub fn owner(&self) -> &str {
+        self.subname.as_deref().unwrap_or(&self.sub)
+    }
+
     /// Returns the claims in the form of RFC 9068 §2.2.3, in which scopes are words of one string.
     pub fn standard(&self) -> Value {
         let mut claims = json!(self);

@@ -29,7 +29,10 @@ use crate::{
     },
     single_use,
 };
-use quorate_app::{app::AppState, identity::issuers::RealmIssuers};
+use quorate_app::{
+    app::AppState,
+    identity::{issuers::RealmIssuers, names},
+};
 use quorate_crypto::{
     keys::{Algorithm, Purpose, Ring},
     secrets::{self, HandleKind, Minted},
@@ -315,16 +318,21 @@ impl Grant<'_> {
 
     fn claims(&self, jti: Minted, issued: Timestamp, expires: Timestamp) -> AccessClaims<'_> {
         let (iat, exp) = (issued.unix_secs(), expires.unix_secs());
-        let sub = match &self.owner {
+        let name = match &self.owner {
             Owner::Client => self.client.id.as_str(),
             Owner::User(name, _) | Owner::OtherClient(name) => name.as_str(),
         };
+        let sub = match &self.owner {
+            Owner::User(..) => names::subject(self.app.views(), self.realm, name),
+            Owner::Client | Owner::OtherClient(_) => name.into(),
+        };
         AccessClaims {
-            sub: sub.into(),
+            subname: (self.provider.subname || sub != name).then(|| name.into()),
+            sub,
             cts: client_based::CTS.into(),
             auth_level: self.auth_level,
             audit_tracking_id: client_based::audit_tracking_id(self.app.next_audit()),
-            subname: self.provider.subname.then(|| sub.into()),
+
             iss: (&*self.issuer).into(),
             token_name: client_based::ACCESS_TOKEN.into(),
             token_type: "Bearer".into(),

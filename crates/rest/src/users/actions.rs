@@ -51,6 +51,7 @@ pub(super) async fn run(call: &Call<'_>, id: Option<&str>, name: &str, content: 
         }
         (Some(id), "lockout") => lockout::read(call, id, content),
         (Some(id), "unlock") => lockout::unlock(call, id).await,
+        (None, "import") => Box::pin(super::import::run(call, content)).await,
         (None, "idFromSession") => id_from_session(call),
         (None, "validateGoto") => validate_goto(call, content),
         (None, open) if OPEN.contains(&open) => Err(self_service(open, content)),
@@ -127,7 +128,9 @@ fn self_service(action: &str, content: &Object) -> Error {
 pub(super) fn schema() -> Value {
     let property = |&Declaration { name, form, written_by, .. }: &Declaration| {
         let schema = match form {
-            Form::Name => json!({"title": "User name", "type": "string", "required": true}),
+            Form::Name if name == user_profile::USERNAME.name => {
+                json!({"title": "User name", "type": "string", "required": true})
+            }
             Form::PasswordHash => {
                 json!({"title": "Password", "type": "string", "format": "password", "required": true})
             }

@@ -92,7 +92,7 @@ pub async fn apply(call: &Call<'_>, id: &str, replacements: &[Replacement<'_>], 
         match replacement {
             Replacement::Password(password) => {
                 check_password(call, &key, password, ChosenBy::Administrator)?;
-                credentials::replace_password(&mut body, call.app.passwords().verifier(password).await?);
+                credentials::replace_password(&mut body, super::verifier(call, password).await?);
                 new_generation = true;
             }
             Replacement::Questions(given) => {

@@ -46,6 +46,7 @@ const READ_ONLY: &[&str] = &[
     "objectClass",
     "realm",
     "roles",
+    user_profile::SUBJECT.name,
     "universalid",
     user_profile::USERNAME.name,
 ];

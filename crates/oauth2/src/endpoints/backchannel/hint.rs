@@ -14,7 +14,7 @@ use crate::{
     request::Request,
     settings::provider::Provider,
 };
-use quorate_app::state::principal::resolve_user;
+use quorate_app::{identity::names, state::principal::resolve_user};
 use quorate_crypto::jose::{RegisteredClaims, UnverifiedJwt};
 use quorate_raft::DocumentKey;
 use serde_json::Value;
@@ -34,6 +34,7 @@ pub async fn user(request: &Request<'_>, provider: &Provider, asker: &Authentica
         [None, None, Some(token)] => of_hint_token(request, provider, asker, token).await?,
         _ => return Err(Error::invalid_request("Send exactly one of login_hint, id_token_hint and login_hint_token")),
     };
+    let name = names::of_subject(request.app.views(), &request.realm, &name);
     let user = resolve_user(request.app.views(), &request.realm, &name).filter(|user| user.id.len() <= MAX_BYTES);
     user.ok_or_else(|| Error::invalid_request("The hint must be a user name"))
 }

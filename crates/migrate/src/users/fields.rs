@@ -1,0 +1,282 @@
+//! Conversion of named fields to a user. All formats pass through here, so they know the same names, and report the
+//! same losses.
+
+use super::UserOptions;
+use quorate_app::state::{
+    attributes,
+    user_profile::{self, MAIL, PASSWORD, PASSWORD_RESET, STATUS, SUBJECT, Status, UNVERIFIED_MAIL, USERNAME},
+};
+use quorate_crest::Object;
+use quorate_crypto::password_schemes;
+use serde_json::{Value, json};
+
+/// Meaning of a field.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Target {
+    Username,
+    Subject,
+    /// A password, or its hash.
+    Password,
+    Hash,
+    Enabled,
+    Disabled,
+    MailVerified,
+    Temporary,
+    Groups,
+    Attribute(String),
+    /// Bookkeeping of the other system, or ignored on request.
+    Ignored,
+    Unknown,
+}
+
+/// Returns a name without the differences that people do not mean: `E-Mail` is `email`.
+pub(super) fn folded(name: &str) -> String {
+    name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
+/// Parses the value of `--map`.
+pub(super) fn mapping(text: &str) -> Result<(String, String), &'static str> {
+    match text.rsplit_once('=') {
+        Some((from, to)) if to.is_empty() || Target::named(to) != Target::Unknown => Ok((folded(from), to.to_owned())),
+        _ => Err(
+            "write FROM=TO, where TO is username, subject, passwordHash, enabled, groups, an attribute or custom-NAME",
+        ),
+    }
+}
+
+impl Target {
+    pub fn of(name: &str, options: &UserOptions) -> Self {
+        match options.mappings.iter().find(|(from, _)| *from == folded(name)) {
+            Some((_, to)) if to.is_empty() => Self::Ignored,
+            Some((_, to)) => Self::named(to),
+            None => Self::named(name),
+        }
+    }
+
+    fn named(name: &str) -> Self {
+        let attribute = |name: &str| Self::Attribute(name.to_owned());
+        match folded(name).as_str() {
+            "username" | "user" | "login" | "loginname" | "samaccountname" => Self::Username,
+            "subject" | "sub" | "id" | "userid" | "fridmuuid" => Self::Subject,
+            "password" | "userpassword" => Self::Password,
+            "passwordhash" | "hashedpassword" | "hash" => Self::Hash,
+            "enabled" | "active" | "isactive" | "status" | "accountstatus" | "inetuserstatus" => Self::Enabled,
+            "disabled" | "inactive" | "blocked" | "locked" | "suspended" | "nsaccountlock" | "dspwpaccountdisabled" => {
+                Self::Disabled
+            }
+            "emailverified" | "mailverified" => Self::MailVerified,
+            "pwdreset" => Self::Temporary,
+            "groups" | "group" => Self::Groups,
+            "email" | "emailaddress" => attribute(MAIL.name),
+            "firstname" => attribute(user_profile::GIVEN_NAME.name),
+            "lastname" | "surname" | "familyname" => attribute(user_profile::SURNAME.name),
+            "name" | "fullname" => attribute(user_profile::COMMON_NAME.name),
+            "phone" | "phonenumber" => attribute(user_profile::TELEPHONE_NUMBER.name),
+            "locale" => attribute(user_profile::PREFERRED_LOCALE.name),
+            "objectclass"
+            | "structuralobjectclass"
+            | "entryuuid"
+            | "entrycsn"
+            | "entrydn"
+            | "etag"
+            | "creatorsname"
+            | "modifiersname"
+            | "createtimestamp"
+            | "modifytimestamp"
+            | "createdtimestamp"
+            | "createdat"
+            | "updatedat"
+            | "pwdchangedtime"
+            | "dssynchist"
+            | "subschemasubentry"
+            | "hassubordinates" => Self::Ignored,
+            other => {
+                let declared = user_profile::editable().find(|known| known.eq_ignore_ascii_case(other));
+                declared
+                    .map(Into::into)
+                    .or_else(|| attributes::canonical(name.trim()))
+                    .map_or(Self::Unknown, |known| attribute(&known))
+            }
+        }
+    }
+
+    /// Whether the field can provide the user name.
+    pub fn is_name(&self) -> bool {
+        *self == Self::Username
+            || matches!(self, Self::Attribute(name) if [MAIL.name, user_profile::UID.name].contains(&name.as_str()))
+    }
+}
+
+/// User as a file has it.
+#[derive(Default)]
+pub(super) struct Fields {
+    /// Place in the file, such as `line 7`.
+    pub position: String,
+    pub dn: Option<String>,
+    /// DNs of groups that the directory lists at the user.
+    pub member_of: Vec<String>,
+    pub values: Vec<(String, String)>,
+    pub notes: Vec<String>,
+    /// Reason why the user cannot be imported.
+    pub problem: Option<String>,
+}
+
+/// User as the server takes it.
+#[derive(Default)]
+pub(super) struct User {
+    pub position: String,
+    pub dn: Option<String>,
+    /// DNs of groups that the directory lists at the user.
+    pub member_of: Vec<String>,
+    pub body: Object,
+    pub groups: Vec<String>,
+    pub notes: Vec<String>,
+    pub problem: Option<String>,
+    is_unverified: bool,
+}
+
+fn boolean(text: &str) -> Result<bool, &'static str> {
+    // Spreadsheets translate TRUE and FALSE.
+    match text.to_lowercase().as_str() {
+        "true" | "t" | "yes" | "y" | "1" | "wahr" | "vrai" | "verdadero" => Ok(true),
+        "false" | "f" | "no" | "n" | "0" | "falsch" | "faux" | "falso" => Ok(false),
+        _ => Err("must be true or false"),
+    }
+}
+
+fn is_enabled(text: &str) -> Result<bool, &'static str> {
+    match text.to_lowercase().as_str() {
+        "active" | "enabled" => Ok(true),
+        "inactive" | "disabled" | "blocked" | "locked" | "suspended" | "deleted" => Ok(false),
+        other => boolean(other).map_err(|_| "must be active, inactive, true or false"),
+    }
+}
+
+/// Whether a text looks like a digest without the name of its scheme.
+fn is_bare_digest(text: &str) -> bool {
+    let is_hex = [32, 40, 56, 64, 96, 128].contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    is_hex || ([24, 28, 44, 88].contains(&text.len()) && text.ends_with('='))
+}
+
+impl Fields {
+    pub fn at(position: String) -> Self {
+        Self { position, ..Self::default() }
+    }
+
+    pub fn push(&mut self, name: &str, value: impl Into<String>) {
+        self.values.push((name.to_owned(), value.into()));
+    }
+
+    /// Adds a JSON value: each element of an array, and each member of an object as `name.member`.
+    pub fn push_json(&mut self, name: &str, value: &Value) {
+        match value {
+            Value::Array(elements) => elements.iter().for_each(|element| self.push_json(name, element)),
+            Value::Object(members) => {
+                members.iter().for_each(|(member, value)| self.push_json(&format!("{name}.{member}"), value))
+            }
+            scalar => self.push(name, attributes::text(scalar).unwrap_or_default()),
+        }
+    }
+
+    pub fn into_user(self, options: &UserOptions) -> User {
+        let Self { position, dn, member_of, values, notes, problem } = self;
+        let (mut user, mut dropped) =
+            (User { position, dn, member_of, notes, problem, ..User::default() }, std::collections::BTreeSet::new());
+        for (name, value) in values.iter().filter(|(_, value)| !value.trim().is_empty()) {
+            match Target::of(name, options) {
+                Target::Unknown => {
+                    dropped.insert(name.as_str());
+                }
+                Target::Ignored => {}
+                target => {
+                    if let Err(problem) = user.set(target, value) {
+                        user.problem.get_or_insert_with(|| format!("{name} {problem}"));
+                    }
+                }
+            }
+        }
+        if !dropped.is_empty() {
+            user.notes.push(format!("not imported: {} (see --map)", Vec::from_iter(dropped).join(", ")));
+        }
+        user.complete();
+        user
+    }
+}
+
+impl User {
+    pub fn name(&self) -> &str {
+        USERNAME.get(&self.body).unwrap_or_default()
+    }
+
+    /// Errors never quote the value: in a shifted row, any field may be the password.
+    fn set(&mut self, target: Target, exact: &str) -> Result<(), &'static str> {
+        let value = exact.trim();
+        if value.contains(char::REPLACEMENT_CHARACTER) {
+            return Err("has bytes that are invalid in the file's encoding: see --encoding");
+        }
+        match target {
+            Target::Username | Target::Subject
+                if value.contains("E+") && value.replace(',', ".").parse::<f64>().is_ok() =>
+            {
+                return Err("is a number that a spreadsheet has rounded: format the column as text");
+            }
+            Target::Username => self.set_once(USERNAME.name, value)?,
+            Target::Subject => self.set_once(SUBJECT.name, value)?,
+            Target::Password | Target::Hash if password_schemes::of(value).is_some() => {
+                self.set_once(PASSWORD.name, value)?
+            }
+            Target::Password if !is_bare_digest(value) => self.set_once(PASSWORD.name, exact)?,
+            Target::Password | Target::Hash => {
+                return Err("is a hash that does not name its scheme: add a prefix such as {SSHA256}, or remove it");
+            }
+            Target::Enabled => self.set_active(is_enabled(value)?),
+            Target::Disabled => self.set_active(!boolean(value)?),
+            Target::MailVerified => self.is_unverified = !boolean(value)?,
+            Target::Temporary => PASSWORD_RESET.set(&mut self.body, boolean(value)?.then_some("true")),
+            Target::Groups => self.groups.push(value.to_owned()),
+            Target::Attribute(name) => {
+                if let Value::Array(values) = self.body.entry(name).or_insert_with(|| json!([])) {
+                    values.push(value.into());
+                }
+            }
+            Target::Ignored | Target::Unknown => {}
+        }
+        Ok(())
+    }
+
+    fn set_once(&mut self, name: &str, value: &str) -> Result<(), &'static str> {
+        match *self.body.entry(name).or_insert_with(|| value.into()) == value {
+            true => Ok(()),
+            false => Err("contradicts another value of this user: keep one of them"),
+        }
+    }
+
+    /// One field that disables the account is enough.
+    fn set_active(&mut self, is_active: bool) {
+        let status = if is_active { STATUS.get(&self.body) } else { Status::Inactive };
+        STATUS.set(&mut self.body, status);
+    }
+
+    fn complete(&mut self) {
+        let body = &mut self.body;
+        match USERNAME.get(body).or(user_profile::UID.first(body)).or(MAIL.first(body)).map(str::to_owned) {
+            Some(name) => USERNAME.set(body, &name),
+            None => {
+                self.problem.get_or_insert_with(|| "there is no username, uid or mail: see --map".to_owned());
+            }
+        }
+        if self.is_unverified
+            && let Some(addresses) = MAIL.stored(body).cloned()
+        {
+            body.insert(UNVERIFIED_MAIL.name.into(), addresses);
+        }
+        let names: Vec<&str> =
+            [user_profile::GIVEN_NAME, user_profile::SURNAME].iter().filter_map(|part| part.first(body)).collect();
+        if let Some(full_name) = Some(names.join(" ")).filter(|name| !name.is_empty()) {
+            body.entry(user_profile::COMMON_NAME.name).or_insert_with(|| json!([full_name]));
+        }
+        if body.entry(PASSWORD.name).or_insert(Value::Null).is_null() {
+            self.notes.push("it has no password in the file".to_owned());
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! Exports of a Keycloak realm (`kc.sh export`), in one file or with separate files for users.
+
+mod client;
+
+use super::{
+    Group, Record, Sink,
+    fields::Fields,
+    input::{Input, RecordSize},
+    json::{Elements, is_blank, list, text},
+};
+use serde::de::{self, Deserializer, MapAccess, Visitor};
+use serde_json::Value;
+use std::{
+    fmt,
+    io::{self, BufReader},
+};
+
+pub(super) fn read(input: Input<'_>, sink: &mut Sink<'_>) -> io::Result<()> {
+    let size = input.size.clone();
+    let mut parser = serde_json::Deserializer::from_reader(BufReader::new(input));
+    parser.deserialize_map(Realm { sink, size })?;
+    Ok(parser.end()?)
+}
+
+struct Realm<'r, 's> {
+    sink: &'r mut Sink<'s>,
+    size: RecordSize,
+}
+
+impl<'de> Visitor<'de> for Realm<'_, '_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("one realm: export it with --realm")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {
+        let (mut dropped, mut count) = (Vec::new(), 0_u64);
+        while let Some(name) = members.next_key::<String>()? {
+            if ["users", "groups", "clients"].contains(&name.as_str()) {
+                members.next_value_seed(Elements(|element| {
+                    self.size.reset();
+                    match name.as_str() {
+                        "users" => {
+                            count += 1;
+                            (self.sink)(user(count, &element))
+                        }
+                        "groups" => groups("", &element, self.sink),
+                        _ => (self.sink)(client::convert(&element)),
+                    }
+                }))?;
+                continue;
+            }
+            let value: Value = members.next_value()?;
+            match name.as_str() {
+                "realm" => (self.sink)(Record::Realm(text(&value).to_owned())).map_err(de::Error::custom)?,
+                "id" | "keycloakVersion" => {}
+                "enabled" => dropped.extend((value != true).then_some(name)),
+                _ => dropped.extend((!is_blank(&value)).then_some(name)),
+            }
+        }
+        if dropped.is_empty() {
+            return Ok(());
+        }
+        let why = format!("not imported: {}", dropped.join(", "));
+        (self.sink)(Record::Skipped { object: "realm settings".into(), why }).map_err(de::Error::custom)
+    }
+}
+
+/// Returns the name for a group path. Groups are flat here: `/staff/sales` becomes the name `staff/sales`.
+fn group_name(path: &str) -> String {
+    path.trim_start_matches('/').to_owned()
+}
+
+fn groups(parent: &str, group: &Value, sink: &mut Sink<'_>) -> io::Result<()> {
+    let path = format!("{parent}/{}", text(&group["name"]));
+    let dropped = ["attributes", "realmRoles", "clientRoles"].into_iter().filter(|name| !is_blank(&group[name]));
+    let mut notes: Vec<String> = dropped.map(|name| format!("not imported: {name}")).collect();
+    notes.extend((!parent.is_empty()).then(|| format!("it was the subgroup {path}; groups are not nested here")));
+    let description = group["description"].as_str().filter(|text| !text.is_empty()).map(str::to_owned);
+    sink(Record::Group(Group {
+        name: group_name(&path),
+        origin: path.clone(),
+        description,
+        members: Vec::new(),
+        notes,
+    }))?;
+    list(&group["subGroups"]).iter().try_for_each(|child| groups(&path, child, sink))
+}
+
+fn user(number: u64, user: &Value) -> Record {
+    if !is_blank(&user["serviceAccountClientId"]) {
+        let why = "a client needs no service account here: give it access to APIs instead of roles".to_owned();
+        return Record::Skipped { object: format!("user {}", text(&user["username"])), why };
+    }
+    let mut fields = Fields::at(format!("user {number}"));
+    if user["enabled"].is_null() {
+        fields.push("enabled", "false");
+        fields.notes.push("it is inactive, as in Keycloak, because `enabled` is missing".to_owned());
+    }
+    for (name, value) in user.as_object().into_iter().flatten() {
+        match (name.as_str(), value) {
+            ("credentials", Value::Array(all)) => all.iter().for_each(|one| credential(&mut fields, one)),
+            ("groups", Value::Array(paths)) => paths.iter().for_each(|path| fields.push(name, group_name(text(path)))),
+            // Users may have written these, so they never become attributes with a meaning here.
+            ("attributes", Value::Object(all)) => {
+                for (name, values) in all {
+                    fields.push_json(&if name == "locale" { name.clone() } else { format!("custom-{name}") }, values);
+                }
+            }
+            ("requiredActions", Value::Array(actions)) => {
+                for action in actions.iter().map(text) {
+                    match action {
+                        "UPDATE_PASSWORD" => fields.push("pwdReset", "true"),
+                        _ => fields.push(&format!("{name}.{action}"), "true"),
+                    }
+                }
+            }
+            ("realmRoles", Value::Array(roles)) => roles
+                .iter()
+                .map(text)
+                .filter(|role| !role.starts_with("default-roles-"))
+                .for_each(|role| fields.push(name, role)),
+            ("totp" | "notBefore", _) => {}
+            _ => fields.push_json(name, value),
+        }
+    }
+    Record::User(fields)
+}
+
+fn credential(fields: &mut Fields, credential: &Value) {
+    let kind = text(&credential["type"]);
+    if kind != "password" {
+        return fields.notes.push(format!("its credential of type {kind} is not imported"));
+    }
+    if credential["temporary"] == true {
+        fields.push("pwdReset", "true");
+    }
+    match credential["value"].as_str() {
+        Some(password) => fields.push("password", password),
+        None => match hash(credential) {
+            Ok(hash) => fields.push("passwordHash", hash),
+            Err(problem) => fields.problem = Some(problem),
+        },
+    }
+}
+
+/// Returns the hash of a password in the PHC string format.
+fn hash(credential: &Value) -> Result<String, String> {
+    // Before Keycloak 8, the members of both were in the credential itself.
+    let [secret, data] = ["secretData", "credentialData"]
+        .map(|name| serde_json::from_str::<Value>(text(&credential[name])).unwrap_or_else(|_| credential.clone()));
+    let value = secret.get("value").unwrap_or(&secret["hashedSaltedValue"]);
+    let [hash, salt] = [value, &secret["salt"]].map(|encoded| text(encoded).trim_end_matches('='));
+    let iterations = &data["hashIterations"];
+    let parameter = |name: &str| text(&data["additionalParameters"][name][0]);
+    match text(&data["algorithm"]) {
+        _ if hash.is_empty() => Err("its password has no hash: export the realm with kc.sh export".to_owned()),
+        scheme @ ("pbkdf2" | "pbkdf2-sha256" | "pbkdf2-sha512") => {
+            Ok(format!("${scheme}$i={iterations}${salt}${hash}"))
+        }
+        "argon2" => {
+            let [variant, memory, lanes] = ["type", "memory", "parallelism"].map(parameter);
+            let version = if parameter("version") == "1.0" { 16 } else { 19 };
+            Ok(format!("$argon2{variant}$v={version}$m={memory},t={iterations},p={lanes}${salt}${hash}"))
+        }
+        "bcrypt" => Ok(hash.to_owned()),
+        other => Err(format!("its password has the scheme `{other}`, which is not supported: remove the credential")),
+    }
+}

@@ -1,0 +1,151 @@
+//! Directory entries in LDIF (RFC 2849), as `export-ldif`, `slapcat` and `ldapsearch` write them.
+
+use super::{
+    Group, Member, Record, Sink, UserOptions,
+    fields::{Fields, Target},
+    input::Input,
+    malformed,
+};
+use base64::{Engine, engine::general_purpose::STANDARD};
+use std::io::{self, BufRead, BufReader};
+
+const PEOPLE: [&str; 7] =
+    ["person", "organizationalperson", "inetorgperson", "inetuser", "posixaccount", "account", "user"];
+const GROUPS: [&str; 5] = ["groupofnames", "groupofuniquenames", "groupofentries", "posixgroup", "group"];
+const CONTAINERS: [&str; 6] = ["organizationalunit", "organization", "domain", "dcobject", "container", "country"];
+
+struct Entry {
+    line: u64,
+    dn: String,
+    attributes: Vec<(String, String)>,
+}
+
+pub(super) fn read(input: Input<'_>, options: &UserOptions, sink: &mut Sink<'_>) -> io::Result<()> {
+    let size = input.size.clone();
+    let (mut entry, mut unfolded, mut start) = (None, String::new(), 0);
+    for (text, line) in BufReader::new(input).lines().chain([Ok(String::new())]).zip(1..) {
+        let text = text.map_err(|error| malformed(line, error))?;
+        if let Some(rest) = text.strip_prefix(' ').filter(|_| !unfolded.is_empty()) {
+            unfolded.push_str(rest);
+            continue;
+        }
+        if !unfolded.trim().is_empty() && !unfolded.starts_with('#') {
+            add_line(&mut entry, &unfolded, start).map_err(|problem| malformed(start, problem))?;
+        }
+        if text.is_empty() {
+            size.reset();
+            entry.take().and_then(|entry| entry.into_record(options)).map_or(Ok(()), &mut *sink)?;
+        }
+        (unfolded, start) = (text, line);
+    }
+    Ok(())
+}
+
+fn add_line(entry: &mut Option<Entry>, text: &str, line: u64) -> Result<(), &'static str> {
+    let is_name = |name: &str| {
+        !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.;=*".contains(&byte))
+    };
+    let (name, value) = text
+        .split_once(':')
+        .filter(|(name, _)| is_name(name))
+        .ok_or("expected `attribute: value`; a continued line starts with a space")?;
+    let value = match value.strip_prefix(':') {
+        Some(encoded) => String::from_utf8_lossy(
+            &STANDARD.decode(encoded.trim()).map_err(|_| "the value is not Base64, or is truncated")?,
+        )
+        .into_owned(),
+        None if value.starts_with('<') => return Err("values from URLs are not read: export the value itself"),
+        None => value.trim_start_matches(' ').to_owned(),
+    };
+    match (name.to_ascii_lowercase().as_str(), entry.as_mut()) {
+        ("dn", None) => *entry = Some(Entry { line, dn: value, attributes: Vec::new() }),
+        ("dn", Some(_)) => return Err("an empty line is missing before this entry"),
+        ("changetype", _) if value.trim().eq_ignore_ascii_case("add") => {}
+        ("changetype", _) => return Err("change records are not supported: export the entries"),
+        (_, Some(entry)) => entry.attributes.push((name.to_owned(), value)),
+        ("result", None) if !value.starts_with('0') => {
+            return Err("the search ended with an error, so entries are missing: export them again");
+        }
+        ("version" | "search" | "result" | "control" | "pagedresults" | "ref", None) => {}
+        (_, None) => return Err("an entry must start with `dn:`"),
+    }
+    Ok(())
+}
+
+impl Entry {
+    fn values(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.attributes.iter().filter(move |(own, _)| own.eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
+    }
+
+    fn is_one_of(&self, classes: &[&str]) -> bool {
+        self.values("objectClass").any(|class| classes.iter().any(|known| known.eq_ignore_ascii_case(class)))
+    }
+
+    /// Returns the value of an attribute that is in the entry's RDN, or else the first.
+    fn naming(&self, name: &str) -> Option<String> {
+        let dn = self.dn.to_lowercase();
+        let named = self.values(name).find(|value| dn.starts_with(&format!("{name}={},", value.to_lowercase())));
+        named.or_else(|| self.values(name).next()).map(str::to_owned)
+    }
+
+    fn into_record(self, options: &UserOptions) -> Option<Record> {
+        if self.is_one_of(&GROUPS) {
+            Some(Record::Group(self.into_group(options)))
+        } else if (self.is_one_of(&PEOPLE) || self.values("objectClass").next().is_none())
+            && !self.is_one_of(&["computer"])
+        {
+            Some(Record::User(self.into_fields()))
+        } else if self.is_one_of(&CONTAINERS) {
+            None
+        } else {
+            Some(Record::Skipped {
+                object: format!("entry {}", self.dn),
+                why: format!("line {}: it is neither a person nor a static group", self.line),
+            })
+        }
+    }
+
+    fn into_fields(mut self) -> Fields {
+        /// Flag in Active Directory's `userAccountControl`.
+        const ACCOUNT_DISABLED: u32 = 2;
+        let uid = self.naming("uid");
+        // The first `uid` becomes the user name.
+        self.attributes.sort_by_key(|(name, value)| !(name.eq_ignore_ascii_case("uid") && Some(value) == uid.as_ref()));
+        let mut fields = Fields { dn: Some(self.dn), ..Fields::at(format!("line {}", self.line)) };
+        // Directories enable an account by removing an attribute.
+        fields.push("enabled", "true");
+        for (name, value) in self.attributes {
+            match name.to_ascii_lowercase().as_str() {
+                "pwdaccountlockedtime" => fields.push("locked", "true"),
+                "useraccountcontrol" => fields.push(
+                    "enabled",
+                    value
+                        .trim()
+                        .parse::<u32>()
+                        .map_or(value.clone(), |flags| (flags & ACCOUNT_DISABLED == 0).to_string()),
+                ),
+                "memberof" | "ismemberof" => fields.member_of.push(value),
+                _ => fields.push(&name, value),
+            }
+        }
+        fields
+    }
+
+    fn into_group(self, options: &UserOptions) -> Group {
+        let mut group = Group { name: self.naming("cn").unwrap_or_default(), origin: self.dn, ..Group::default() };
+        let mut dropped = std::collections::BTreeSet::new();
+        for (name, value) in self.attributes.into_iter().filter(|(_, value)| !value.is_empty()) {
+            match name.to_ascii_lowercase().as_str() {
+                "member" | "uniquemember" => group.members.push(Member::Dn(value)),
+                "memberuid" => group.members.push(Member::Name(value)),
+                "description" if group.description.is_none() => group.description = Some(value),
+                "cn" => {}
+                _ => dropped.extend((Target::of(&name, options) != Target::Ignored).then_some(name)),
+            }
+        }
+        group
+            .notes
+            .extend((!dropped.is_empty()).then(|| format!("not imported: {}", Vec::from_iter(dropped).join(", "))));
+        group
+    }
+}

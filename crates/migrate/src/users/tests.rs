@@ -1,0 +1,122 @@
+use super::*;
+use proptest::prelude::*;
+use serde_json::json;
+
+const HASH: &str = "{SSHA}AAECAwQFBgcICQoLDA0ODwABAgMEBQYH";
+
+fn users(format: Format, text: impl AsRef<[u8]>) -> Vec<Result<Object, String>> {
+    preview(format, text.as_ref()).unwrap()
+}
+
+#[test]
+fn csv_gives_the_same_users_however_it_is_saved() {
+    let plain = format!("username,mail,sn,passwordHash\nann,a@example.com,Åström,{HASH}\nbob,,\"O\"\"Neil\",{HASH}\n");
+    let expected = users(Format::Csv, &plain);
+    assert_eq!(
+        json!([expected[0].as_ref().unwrap()["sn"], expected[1].as_ref().unwrap()["sn"]]),
+        json!([["Åström"], ["O\"Neil"]])
+    );
+    for separator in [",", ";", "\t", "|"] {
+        for ending in ["\n", "\r\n", "\r", "\n,,,\n\n", ",,\n"] {
+            for title in ["", "Users of 2026,,,\n\n", "sep=,\n", "User\n"] {
+                let text =
+                    format!("\u{feff}{title}{}", plain.replace("username,mail,sn", "User Name, E-MAIL ,Last name"));
+                let text = text.replace('\n', ending).replace(',', separator);
+                assert_eq!(users(Format::Csv, text.trim_end()), expected, "{text:?}");
+                assert_eq!(
+                    users(Format::Csv, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>()),
+                    expected
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn malformed_files_name_the_line_and_the_cause() {
+    for (format, text, expected) in [
+        (Format::Csv, "ann,a@example.com\n", "line 1: there is no header"),
+        (Format::Csv, "Title\nusername,login\n", "line 2: the columns `username` and `login` mean the same"),
+        (Format::Csv, "ann,a@example.com\nusername,mail\n", "line 1: this looks like a user above the header"),
+        (Format::Csv, "username,description\r\n\r\nann,\"open\r\nbob,x\r\n", "line 3: a quote is not closed"),
+        (Format::Csv, "username,sn\n\nann,\"open\nbob,x\"\n", "line 3: `sn` spans several lines"),
+        (Format::Ldif, "dn: uid=a\nuid: a\ndn: uid=b\n", "line 3: an empty line is missing"),
+        (Format::Ldif, "dn: uid=a\nsn:: w4Vzd\n", "line 2: the value is not Base64"),
+        (Format::Ldif, "dn: uid=a\nsn:< file:///name\n", "line 2: values from URLs"),
+        (Format::Ldif, "dn: uid=a\nchangetype: delete\n", "line 2: change records"),
+        (Format::Ldif, "search: 2\nresult: 4 Size limit exceeded\n", "line 2: the search ended with an error"),
+        (Format::Auth0, "{\"email\": \"a\"}\n\n{\"email\": \"b", "line 3: expected one complete JSON object"),
+        (Format::Keycloak, "{\"realm\": \"a\",\n\"users\": [{}", "EOF while parsing a list at line 2"),
+        (Format::Keycloak, "[{\"realm\": \"a\"}]", "export it with --realm"),
+    ] {
+        let error = preview(format, text.as_bytes()).expect_err(text).to_string();
+        assert!(error.contains(expected), "{text:?}: {error}");
+    }
+    let endless = preview(Format::Ldif, io::repeat(b'x')).unwrap_err();
+    assert!(endless.to_string().contains("larger than 32 MiB"));
+}
+
+#[test]
+fn ambiguous_values_fail_their_user() {
+    for (column, value, expected) in [
+        ("status", "pending", "must be active, inactive"),
+        ("passwordHash", "not-a-known-hash", "does not name its scheme"),
+        ("password", "5f4dcc3b5aa765d61d8327deb882cf99", "does not name its scheme"),
+        ("id", "1.23457E+17", "a spreadsheet has rounded"),
+        ("sn", "Smith, Jr.", "the row has 3 fields"),
+        ("sn,status", "Smith", "the row has 2 fields"),
+    ] {
+        let problem = users(Format::Csv, format!("username,{column}\nann,{value}\n")).remove(0).unwrap_err();
+        assert!(problem.contains(expected) && !problem.contains(value), "{problem}");
+    }
+}
+
+#[test]
+fn every_way_to_disable_a_directory_entry_counts() {
+    for line in [
+        "inetUserStatus: Inactive",
+        "ds-pwp-account-disabled: true",
+        "nsAccountLock: TRUE",
+        "pwdAccountLockedTime: 000001010000Z",
+        "userAccountControl: 514",
+    ] {
+        let user = users(Format::Ldif, format!("dn: uid=ann,o=x\nuid: alias\nuid: ann\n{line}\nstatus: active"))
+            .remove(0)
+            .unwrap();
+        assert_eq!(json!([user["username"], user["inetUserStatus"]]), json!(["ann", ["Inactive"]]), "{line}");
+    }
+}
+
+#[test]
+fn the_index_finds_what_was_inserted() {
+    let mut index = index::Index::new().unwrap();
+    (0..20_000).for_each(|n| index.insert(&format!("key {n}"), &n.to_string()).unwrap());
+    for n in 0..21_000 {
+        assert_eq!(index.get(&format!("key {n}")).unwrap(), (n < 20_000).then(|| n.to_string()));
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(2000))]
+
+    #[test]
+    fn damaged_files_give_an_error_or_named_users(
+        sample in 0..4_usize,
+        edits in prop::collection::vec((0..200_usize, 0..9_usize, prop::sample::select(&b"\"\n\r ,;:{}[]\\\0\xc3\xff1a"[..])), 1..6),
+    ) {
+        let (format, text) = [
+            (Format::Csv, "Title\nusername;sn;groups;enabled\nann;\"Å;s\";a|b;true\n\nbob;B;;0\n"),
+            (Format::Ldif, "version: 1\n\ndn: uid=a\nuid: a\nsn:: w4Vz\n dHLDtm0=\n\ndn: cn=g\nobjectClass: group\nmember: uid=a\n"),
+            (Format::Auth0, "{\"_id\":{\"$oid\":\"1\"},\"email\":\"a\",\"blocked\":true}\n{\"email\":[\"b\"]}\n"),
+            (Format::Keycloak, r#"{"groups":[{"subGroups":[1]}],"clients":[{"secret":"s"}],"users":[{"username":"a","credentials":[{"type":"password"}]}]}"#),
+        ][sample];
+        let mut bytes = text.as_bytes().to_vec();
+        for (at, removed, inserted) in edits {
+            let at = at % bytes.len();
+            bytes.splice(at..bytes.len().min(at + removed), [inserted]);
+        }
+        for user in preview(format, &bytes[..]).into_iter().flatten().flatten() {
+            prop_assert!(!user["username"].as_str().unwrap().is_empty());
+        }
+    }
+}

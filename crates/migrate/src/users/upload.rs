@@ -1,0 +1,207 @@
+//! Sends users to the server in batches. The server compares them with what it has, so repeating the command resumes
+//! an interrupted import.
+
+mod groups;
+
+use super::{Member, Record, UserFile, UserOptions, fields::User, index::Index};
+use crate::{
+    admin::{RetryTimer, Session},
+    transfer::{
+        realm_path,
+        report::{Entry, Verdict},
+    },
+};
+use groups::Groups;
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use quorate_app::state::{
+    principal::user_id,
+    user_profile::{PASSWORD, SUBJECT},
+};
+use quorate_crypto::password_schemes;
+use serde_json::{Value, json};
+use std::io::{self, IsTerminal};
+
+/// Limits of a batch, and of one user. A request has at most 1 MiB.
+const BATCH_ITEMS: usize = 250;
+const BATCH_BYTES: usize = 400 << 10;
+
+/// With more users, a terminal shows only those that need attention.
+const MAX_LISTED: u64 = 1000;
+
+/// Realm that receives an import.
+struct Server<'s> {
+    session: &'s mut Session,
+    realm: &'s str,
+    dry_run: bool,
+}
+
+impl Server<'_> {
+    /// Returns the result of each item, with the server's message if it failed.
+    fn import(&mut self, collection: &str, items: &[Value]) -> io::Result<Vec<(Verdict, Option<String>)>> {
+        let path = format!("{}/{collection}?_action=import", realm_path(self.realm));
+        let (body, mut timer) = (json!({ "items": items, "dryRun": self.dry_run }), RetryTimer::default());
+        let reply = loop {
+            match self.session.send("POST", &path, "protocol=2.1,resource=4.0", Some(&body)) {
+                Ok(reply) => break reply,
+                Err(error) => timer.wait_after(error).map_err(io::Error::other)?,
+            }
+        };
+        let results = reply.json["results"].as_array().filter(|results| results.len() == items.len());
+        let results = results.ok_or_else(|| {
+            io::Error::other(match reply.status {
+                501 => "this server's release cannot import users: upgrade it".to_owned(),
+                404 => format!("there is no realm {}: create it first", self.realm),
+                _ => reply.message(),
+            })
+        })?;
+        let verdict = |result: &Value| match result["result"].as_str() {
+            Some("created") => Verdict::Created,
+            Some("updated") => Verdict::Updated,
+            Some("unchanged") => Verdict::Unchanged,
+            _ => Verdict::Failed,
+        };
+        Ok(results.iter().map(|result| (verdict(result), result["message"].as_str().map(str::to_owned))).collect())
+    }
+
+    fn entry(&self, object: String, verdict: Verdict, notes: Vec<String>) -> Entry {
+        Entry { realm: self.realm.to_owned(), object, verdict, notes }
+    }
+}
+
+/// Returns a DN without differences in letter case, and in spaces around separators.
+fn normalized(dn: &str) -> String {
+    dn.to_lowercase().split([',', '=']).map(str::trim).collect::<Vec<_>>().join(",")
+}
+
+impl Member {
+    /// Returns the key under which the index has the name of the user, if it was imported.
+    fn key(&self) -> String {
+        match self {
+            Self::Dn(dn) => format!("dn {}", normalized(dn)),
+            Self::Name(name) => format!("imported {}", user_id(name)),
+        }
+    }
+}
+
+struct Upload<'u> {
+    server: Server<'u>,
+    index: Index,
+    groups: Groups,
+    batch: Vec<User>,
+    bytes: usize,
+    progress: ProgressBar,
+    lists_all: bool,
+    tell: &'u mut dyn FnMut(&Entry, bool),
+}
+
+/// Imports the users and groups of `files` into `realm`. Calls `tell` with each result, and whether it is worth showing.
+pub(crate) fn upload(
+    session: &mut Session,
+    (realm, dry_run): (&str, bool),
+    files: &[UserFile],
+    options: &UserOptions,
+    tell: &mut dyn FnMut(&Entry, bool),
+) -> io::Result<()> {
+    let total = files.iter().map(|file| file.users).sum();
+    let style = ProgressStyle::with_template("{wide_bar} {pos}/{len} users, {eta} left").map_err(io::Error::other)?;
+    let mut upload = Upload {
+        server: Server { session, realm, dry_run },
+        index: Index::new()?,
+        groups: Groups::default(),
+        batch: Vec::new(),
+        bytes: 0,
+        progress: ProgressBar::new(total).with_style(style).with_finish(ProgressFinish::AndClear),
+        lists_all: total <= MAX_LISTED || !io::stdout().is_terminal(),
+        tell,
+    };
+    let each_group = |action: &mut dyn FnMut(super::Group) -> io::Result<()>| {
+        files.iter().filter(|file| file.has_groups).try_for_each(|file| {
+            file.read(options, &mut |record| match record {
+                Record::Group(group) => action(group),
+                _ => Ok(()),
+            })
+        })
+    };
+    each_group(&mut |group| {
+        upload.groups.declare(group);
+        Ok(())
+    })?;
+    for file in files {
+        let is_guessed = options.encoding.is_none() && file.encoding == encoding_rs::WINDOWS_1252;
+        file.read(options, &mut |record| match record {
+            Record::User(mut fields) => {
+                fields.position = format!("{}: {}", file.path.display(), fields.position);
+                if is_guessed && fields.values.iter().any(|(_, value)| !value.is_ascii()) {
+                    fields.notes.push(
+                        "the file is not UTF-8 and was read as windows-1252: confirm or correct this with --encoding"
+                            .to_owned(),
+                    );
+                }
+                upload.add(fields.into_user(options))
+            }
+            Record::Skipped { object, why } => {
+                upload.report(&[upload.server.entry(object, Verdict::Unsupported, vec![why])]);
+                Ok(())
+            }
+            Record::Group(_) | Record::Client(_) | Record::Realm(_) => Ok(()),
+        })?;
+    }
+    upload.flush()?;
+    each_group(&mut |group| upload.groups.add_members(&mut upload.server, &group, &upload.index))?;
+    let entries = upload.groups.finish(&mut upload.server)?;
+    upload.report(&entries);
+    Ok(())
+}
+
+impl Upload<'_> {
+    fn add(&mut self, mut user: User) -> io::Result<()> {
+        let bytes = serde_json::to_vec(&user.body)?.len();
+        if bytes > BATCH_BYTES {
+            user.problem = Some("its attributes are larger than a profile can be".to_owned());
+        }
+        let keys = [("name", Some(user.name())), ("subject", SUBJECT.get(&user.body))];
+        for (what, key) in keys.map(|(what, value)| (what, value.map(|value| format!("{what} {}", user_id(value))))) {
+            let Some(key) = key.filter(|_| user.problem.is_none()) else { continue };
+            match self.index.get(&key)? {
+                Some(first) => user.problem = Some(format!("the same {what} is in {first}: keep one of the two")),
+                None => self.index.insert(&key, &user.position)?,
+            }
+        }
+        // The server hashes a password in plain text, so few of them fill a batch.
+        let is_plain = PASSWORD.hash(&user.body).is_some_and(|password| password_schemes::of(password).is_none());
+        self.bytes += bytes + if is_plain { BATCH_BYTES / 20 } else { 0 };
+        self.batch.push(user);
+        if self.batch.len() >= BATCH_ITEMS || self.bytes >= BATCH_BYTES { self.flush() } else { Ok(()) }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        let (batch, mut entries) = (std::mem::take(&mut self.batch), Vec::new());
+        self.bytes = 0;
+        let valid: Vec<Value> =
+            batch.iter().filter(|user| user.problem.is_none()).map(|user| user.body.clone().into()).collect();
+        let mut results = self.server.import("users", &valid)?.into_iter();
+        for mut user in batch {
+            let result = if user.problem.is_none() { results.next() } else { None };
+            let (verdict, problem) = result.unwrap_or((Verdict::Failed, user.problem.take()));
+            let name = user.name().to_owned();
+            if verdict == Verdict::Failed {
+                user.notes = vec![format!("{}: {}", user.position, problem.unwrap_or_default())];
+            } else {
+                // Only now: the groups of a user that failed must not go to another user of that name.
+                for member in user.dn.take().map(Member::Dn).into_iter().chain([Member::Name(name.clone())]) {
+                    self.index.insert(&member.key(), &name)?;
+                }
+                self.groups.add_user(&mut self.server, &mut user)?;
+            }
+            entries.push(self.server.entry(format!("user {name:.255}"), verdict, user.notes));
+        }
+        self.progress.inc(entries.len() as u64);
+        self.report(&entries);
+        Ok(())
+    }
+
+    fn report(&mut self, entries: &[Entry]) {
+        self.progress
+            .suspend(|| entries.iter().for_each(|entry| (self.tell)(entry, self.lists_all || !entry.notes.is_empty())));
+    }
+}
