@@ -18,6 +18,7 @@ mod client;
 pub mod id_token;
 mod metadata;
 pub mod settings;
+pub mod vendor;
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use metadata::{METADATA, Metadata};
@@ -156,7 +157,8 @@ pub fn all(app: &AppState, realm: &RealmPath) -> Vec<RealmProvider> {
     let rows = app.rows(realm, Kind::Service);
     let found = rows.iter().filter_map(|row| {
         let name = name(&row.id)?;
-        let provider = row.entry.typed(|json| Provider::new(ProviderSettings::read(json)));
+        let vendor = vendor::Vendor::of_type(row.id.split('/').nth(1)?);
+        let provider = row.entry.typed(|json| Provider::new(vendor.adapt(ProviderSettings::read(json))));
         let key = DocumentKey::new(realm, Kind::Service, &row.id);
         let secret = settings::secret(app, &key, row.entry.json());
         provider.settings.enabled.then(|| RealmProvider { name: name.to_owned(), provider, secret })
@@ -260,7 +262,7 @@ impl Provider {
             return Err(ProviderError::of(format!("it answered {error}")));
         }
         match &answer.iss {
-            Some(iss) if !issuer.is_empty() && !self.settings.is_issuer(&issuer, iss) => {
+            Some(iss) if !issuer.is_empty() && !self.settings.is_issuer(&issuer, iss, None) => {
                 return Err(ProviderError::of("another provider has answered"));
             }
             None if self.metadata(app).await.authorization_response_iss_parameter_supported => {
@@ -270,7 +272,10 @@ impl Provider {
         }
         let code = answer.code.as_deref().ok_or_else(|| ProviderError::of("its answer has no code"))?;
         let tokens = self.tokens(app, realm, secret, request, code).await?;
-        let mut profile = self.of_tokens(app, secret, tokens, Some(&request.nonce)).await?;
+        let id_token = tokens.get("id_token").and_then(Value::as_str).and_then(UnverifiedJwt::parse);
+        let is_omitted = self.settings.vendor.omits_nonce()
+            && id_token.is_some_and(|token| token.unverified_claim("nonce").is_none());
+        let mut profile = self.of_tokens(app, secret, tokens, (!is_omitted).then_some(&request.nonce)).await?;
         let told = answer.user.as_deref().and_then(|user| json::object(user.as_bytes(), MAX_VALUES));
         if let Some(name) = told.and_then(|mut told| told.remove("name")) {
             profile.claims.entry("name").or_insert(name);
@@ -293,18 +298,29 @@ impl Provider {
         let issuer = self.issuer(app).await;
         let mut claims = match text("id_token").filter(|_| !issuer.is_empty()) {
             Some(id_token) => id_token::claims(self, app, secret, &issuer, nonce, id_token).await?,
+            None if issuer.is_empty() && self.metadata.is_none() && self.settings.vendor.works_without_issuer() => {
+                Map::new()
+            }
+            None if issuer.is_empty() && self.settings.is_openid() => {
+                return Err(ProviderError::of("its issuer is not known: set wellKnownEndpoint or issuer"));
+            }
             None if self.settings.is_openid() => return Err(ProviderError::of("it sent no ID token")),
             None => Map::new(),
         };
         let configured = &self.settings.user_info_endpoint;
         let url = self.endpoint(app, configured, |metadata| &metadata.userinfo_endpoint).await;
-        if let (Some(url), Some(token)) = (url, text("access_token")) {
-            let told = self.user_info(app, url, token).await?;
-            let subject = |claims: &Map<String, Value>| claims.get("sub").cloned();
-            if subject(&claims).is_some() && subject(&claims) != subject(&told) {
-                return Err(ProviderError::of("its profile is that of somebody else"));
+        if let Some((url, token)) = url.zip(text("access_token")).filter(|_| !self.settings.skips_user_info) {
+            match self.user_info(app, url, token).await {
+                Ok(profile) if claims.contains_key("sub") && !self.settings.vendor.is_same_user(&claims, &profile) => {
+                    return Err(ProviderError::of("its profile is that of somebody else"));
+                }
+                Ok(profile) => claims.extend(profile),
+                // Only the metadata names the endpoint, and the ID token identifies the user.
+                Err(error) if configured.is_empty() && claims.contains_key(&self.settings.id_claim) => {
+                    tracing::warn!(%error, "using only the provider's ID token; set useUserInfo to false if that is enough")
+                }
+                Err(error) => return Err(error),
             }
-            claims.extend(told);
         }
         let subject = self.settings.subject(&claims)?;
         Ok(Profile { subject, claims, tokens })

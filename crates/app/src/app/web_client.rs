@@ -264,6 +264,14 @@ impl WebClient {
         let response = self.send_within(FETCH_TIMEOUT, request, max_body).await.map_err(|error| error.to_string())?;
         match response.status().as_u16() {
             200 => Ok(response.into_body()),
+            status @ 300..400 => {
+                let location =
+                    response.headers().get("location").and_then(|value| value.to_str().ok()?.split('?').next());
+                Err(format!(
+                    "the server responded with status {status}; redirects are not followed, so configure {:.200}",
+                    location.unwrap_or("its target")
+                ))
+            }
             status => Err(format!("the server responded with status {status}")),
         }
     }

@@ -43,9 +43,7 @@ async fn send(
     let response = sent.map_err(|_| told(&"no response within 10 seconds"))?.map_err(|error| told(&error))?;
     let status = response.status();
     if !status.is_success() {
-        let error = json::object(response.body(), MAX_VALUES);
-        let error = error.as_ref().and_then(|body| body.get("error")).and_then(Value::as_str).unwrap_or_default();
-        let error: String = error.chars().filter(char::is_ascii_graphic).take(64).collect();
+        let error = error_code(&json::object(response.body(), MAX_VALUES).unwrap_or_default());
         return Err(ProviderError::of(format!("its {what} answered {} {error}", status.as_u16())));
     }
     let media_type = response.headers().get("content-type").and_then(|value| value.to_str().ok());
@@ -54,6 +52,17 @@ async fn send(
 
 fn encoded(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect()
+}
+
+/// Returns the member `error` of a response, in a form that is safe to log.
+fn error_code(body: &Map<String, Value>) -> String {
+    body.get("error")
+        .and_then(Value::as_str)
+        .unwrap_or_default()
+        .chars()
+        .filter(char::is_ascii_graphic)
+        .take(64)
+        .collect()
 }
 
 impl Provider {
@@ -88,7 +97,13 @@ impl Provider {
             true => Some(form_urlencoded::parse(&body).map(|(k, v)| (k.into_owned(), v.into_owned().into())).collect()),
             false => json::object(&body, MAX_VALUES),
         };
-        tokens.ok_or_else(|| ProviderError::of("its token endpoint answered with something else than tokens"))
+        let tokens: Map<String, Value> =
+            tokens.ok_or_else(|| ProviderError::of("its token endpoint answered with something else than tokens"))?;
+        // GitHub sends errors with status 200.
+        match error_code(&tokens).as_str() {
+            "" => Ok(tokens),
+            error => Err(ProviderError::of(format!("its token endpoint answered {error}"))),
+        }
     }
 
     /// Adds to `form` what authenticates this server. Returns a header if that is the way.
@@ -142,9 +157,7 @@ impl Provider {
     ) -> Result<Map<String, Value>, ProviderError> {
         let get = HttpRequest::get(url.as_str())
             .header("authorization", format!("Bearer {token}"))
-            .header("accept", "application/json, application/jwt")
-            // Some providers refuse requests without it.
-            .header("user-agent", "Quorate");
+            .header("accept", "application/json, application/jwt");
         let (media_type, body) = send(app, "userInfoEndpoint", &url, get.body(Full::default())).await?;
         let unreadable = || ProviderError::of("its userInfoEndpoint answered with something else than a profile");
         if !media_type.starts_with("application/jwt") {

@@ -46,13 +46,17 @@ pub async fn claims(
     let client = provider.settings.client_id.as_str();
     let RegisteredClaims { iss, aud, exp, iat, .. } = RegisteredClaims::of(&claims);
     let is_for_client = aud.single() == Some(client) || aud.any(|one| one == client) && text("azp") == Some(client);
+    let is_of_other_party = claims.get("azp").is_some_and(|party| party != client);
     let now = app.views().now().unix_secs();
     let is_from_future = iat.seconds().optional().map_or(true, |issued| issued > Some(now + SKEW));
     match () {
-        () if !iss.value().is_some_and(|iss| provider.settings.is_issuer(issuer, iss)) => {
+        () if !iss
+            .value()
+            .is_some_and(|iss| provider.settings.is_issuer(issuer, iss, Some(text("tid").unwrap_or_default()))) =>
+        {
             Err(wrong("has another issuer than is configured"))
         }
-        () if !is_for_client || claims.get("azp").is_some_and(|party| party != client) => {
+        () if !is_for_client || (is_of_other_party && !provider.settings.vendor.has_cross_client_tokens()) => {
             Err(wrong("is for another client"))
         }
         () if exp.seconds().value().is_none_or(|end| end + SKEW <= now) => Err(wrong("has expired")),

@@ -18,7 +18,11 @@ pub struct Metadata {
 
 pub static METADATA: Format<Metadata> = Format {
     accept: "application/json",
-    parse: |text| serde_json::from_slice(text).ok(),
+    parse: |text| {
+        let mut members: serde_json::Map<_, _> = serde_json::from_slice(text).ok()?;
+        members.retain(|_, value| !value.is_null());
+        Metadata::deserialize(members).ok()
+    },
     unreadable: "the response is no metadata of a provider",
     advice: "the metadata of a provider cannot be fetched: look at its `wellKnownEndpoint`",
 };

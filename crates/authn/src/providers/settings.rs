@@ -1,6 +1,6 @@
 //! Settings of a provider, as in AM's service `SocialIdentityProviders` and in the older journey nodes.
 
-use super::{ProviderError, Request};
+use super::{ProviderError, Request, vendor::Vendor};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{app::AppState, scripts::contexts::EMPTY, state::layers::Layers};
 use quorate_crypto::{encrypted_attribute::decrypt_attribute, secrets};
@@ -48,6 +48,10 @@ pub enum Method {
 /// Settings of a provider. Addresses may be empty; then they come from its metadata.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ProviderSettings {
+    /// Deviations from the specifications.
+    pub vendor: Vendor,
+    /// Whether the profile endpoint is left unused.
+    pub skips_user_info: bool,
     /// Whether people can choose it.
     pub enabled: bool,
     /// Id of this server there.
@@ -125,6 +129,8 @@ impl ProviderSettings {
         };
         let or = |text: String, usual: &str| if text.is_empty() { usual.to_owned() } else { text };
         Self {
+            vendor: Vendor::Standard,
+            skips_user_info: stored.get("useUserInfo") == Some(&Value::Bool(false)),
             enabled: stored.get("enabled") != Some(&Value::Bool(false)),
             client_id: text("clientId"),
             authentication: match text("clientAuthenticationMethod").as_str() {
@@ -171,10 +177,10 @@ impl ProviderSettings {
     }
 
     /// Whether `iss` is the configured issuer.
-    pub fn is_issuer(&self, configured: &str, iss: &str) -> bool {
+    pub fn is_issuer(&self, configured: &str, iss: &str, tenant: Option<&str>) -> bool {
         match self.issuer_is_pattern {
             true => Regex::new(&format!("^(?:{configured})$")).is_ok_and(|pattern| pattern.is_match(iss)),
-            false => configured == iss,
+            false => configured == iss || self.vendor.is_issuer_alias(configured, iss, tenant),
         }
     }
 

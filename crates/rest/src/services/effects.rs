@@ -224,6 +224,7 @@ pub const EFFECTS: &[Row] = &[
             "authorizationEndpoint",
             "tokenEndpoint",
             "userInfoEndpoint",
+            "useUserInfo",
             "introspectEndpoint",
             "jwksUriEndpoint",
             "redirectURI",

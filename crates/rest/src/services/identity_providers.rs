@@ -48,6 +48,7 @@ macro_rules! provider {
                         url("authorizationEndpoint", "Authentication Endpoint URL", $authorize),
                         url("tokenEndpoint", "Access Token Endpoint URL", $token),
                         url("userInfoEndpoint", "User Profile Service URL", $profile),
+                        A::flag("useUserInfo", "Request the User Profile", true),
                         url("introspectEndpoint", "Token Introspection Endpoint URL", ""),
                         url("jwksUriEndpoint", "JWKS URI Endpoint", ""),
                         url("redirectURI", "Redirect URL", ""),
@@ -71,7 +72,7 @@ macro_rules! provider {
 }
 
 /// All types.
-pub static TYPES: [InstanceType; 12] = [
+pub static TYPES: [InstanceType; 13] = [
     provider!(
         "oidcConfig",
         "Client configuration for providers that implement the OpenID Connect specification.",
@@ -105,6 +106,17 @@ pub static TYPES: [InstanceType; 12] = [
             "https://login.microsoftonline.com/common/oauth2/v2.0/authorize",
             "https://login.microsoftonline.com/common/oauth2/v2.0/token",
             "https://graph.microsoft.com/v1.0/me"
+        ]
+    ),
+    provider!(
+        "githubConfig",
+        "Client configuration for GitHub.",
+        "id",
+        [
+            "",
+            "https://github.com/login/oauth/authorize",
+            "https://github.com/login/oauth/access_token",
+            "https://api.github.com/user"
         ]
     ),
     provider!(
