@@ -151,7 +151,7 @@ async fn check(
 ) -> Result<DirectoryVerdict, LoginError> {
     let app = state.app();
     let (directory, directories) = (&source.directory, app.directories());
-    let password = spelling::password(password);
+    // Directories compare bytes, so the password is not normalized.
     if !is_name(name) || password.is_empty() {
         return Ok(DirectoryVerdict::Wrong);
     }
@@ -164,7 +164,7 @@ async fn check(
     let Some(person) = person else {
         // Takes as long as for a person whom the directory has.
         let nobody = format!("cn={:032x},{}", host::random_id(), directory.bases.first().map_or("", String::as_str));
-        directories.verify(directory, &nobody, &password).await?;
+        directories.verify(directory, &nobody, password).await?;
         return Ok(DirectoryVerdict::Wrong);
     };
     let typed = user.clone();
@@ -177,7 +177,7 @@ async fn check(
         return Ok(DirectoryVerdict::Locked);
     }
     let verify = async {
-        Ok(match directories.verify(directory, &person.dn, &password).await? {
+        Ok(match directories.verify(directory, &person.dn, password).await? {
             Verdict::Right(_) if source.is_inactive(&person) => DirectoryVerdict::Locked,
             Verdict::Right(notice) => DirectoryVerdict::Right(Box::new(person), notice),
             Verdict::MustChange => DirectoryVerdict::MustChange(Box::new(person)),
@@ -205,8 +205,7 @@ pub async fn change(
     old: &str,
     new: &str,
 ) -> Result<Option<PasswordRejection>, LoginError> {
-    let (old, new) = (spelling::password(old), spelling::password(new));
-    Ok(app.directories().change(&source.directory, &person.dn, &old, &new).await?)
+    Ok(app.directories().change(&source.directory, &person.dn, old, new).await?)
 }
 
 /// Returns the alias that ties a user to the people below `base`, or to one entry.

@@ -137,7 +137,16 @@ pub struct Person {
 impl Person {
     /// Returns the values of an attribute. Letter case in its name does not count.
     pub fn values(&self, name: &str) -> &[String] {
-        let own = self.attributes.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
+        // Servers return an attribute under its primary name (RFC 4519).
+        const ALIASES: [(&str, &str); 5] = [
+            ("userid", "uid"),
+            ("commonName", "cn"),
+            ("surname", "sn"),
+            ("gn", "givenName"),
+            ("rfc822Mailbox", "mail"),
+        ];
+        let find = |name: &str| self.attributes.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
+        let own = find(name).or_else(|| find(ALIASES.iter().find(|(alias, _)| alias.eq_ignore_ascii_case(name))?.1));
         own.map(|(_, values)| values.as_slice()).unwrap_or_default()
     }
 }
@@ -176,20 +185,35 @@ impl ServerFailure {
 
     /// Returns the reason for a result that is neither yes nor no.
     fn refused(what: &str, result: &LdapResult) -> Self {
-        let code = result.rc;
-        match code {
+        match result.rc {
             // Busy, unavailable.
-            51 | 52 => Self::Busy(format!("it answers {what} with code {code}")),
-            _ => Self::Final(Failure::Misconfigured(Cow::Owned(format!(
-                "the directory answers {what} with code {code} (RFC 4511, appendix A.2)"
-            )))),
+            51 | 52 => Self::Busy(describe(what, result)),
+            _ => Self::Final(Failure::Misconfigured(describe(what, result).into())),
+        }
+    }
+
+    /// As [`refused`](Self::refused), for an operation whose result does not depend on a user's account.
+    fn of_server(what: &str, result: &LdapResult) -> Self {
+        match result.rc {
+            // Operations error, time limit, administrative limit, unwilling to perform, other.
+            1 | 3 | 11 | 53 | 80 => Self::Busy(describe(what, result)),
+            _ => Self::refused(what, result),
         }
     }
 }
 
+/// Returns the code and diagnostic message of a result, for the log.
+fn describe(what: &str, result: &LdapResult) -> String {
+    let diagnostic: String = result.text.chars().filter(|c| !c.is_control()).take(256).collect();
+    format!("the directory answers {what} with code {} (RFC 4511, appendix A.2) {diagnostic:?}", result.rc)
+}
+
 impl From<io::Error> for ServerFailure {
     fn from(error: io::Error) -> Self {
-        Self::Broken(error.to_string())
+        Self::Broken(match error.to_string() {
+cause if cause.contains("CaUsedAsEndEntity") => "its certificate is a self-signed CA certificate: create it with `-addext basicConstraints=CA:FALSE`, or issue it from a CA".to_owned(),
+cause => cause,
+})
     }
 }
 
@@ -246,22 +270,37 @@ impl Job for Find {
     const SEARCHES: bool = true;
 
     async fn run(&self, directory: &Directory, client: &mut Ldap) -> Result<Vec<Person>, ServerFailure> {
-        let (filter, mut people) = (directory.filter(&self.0)?, Vec::new());
+        let (filter, mut people, mut missing) = (directory.filter(&self.0)?, Vec::<Person>::new(), 0);
         for base in &directory.bases {
             let searched = client
                 .with_search_options(SearchOptions::new().sizelimit(2))
                 .search(base, directory.scope, &filter, &directory.attributes)
                 .await?;
             let (entries, result) = (searched.0, searched.1);
+            // A referral, or no such object. If that holds for all bases, the settings are wrong.
+            if matches!(result.rc, 10 | 32) && missing + 1 < directory.bases.len() {
+                missing += 1;
+                tracing::warn!(
+                    base,
+                    cause = describe("a search", &result),
+                    "skipping a base DN that the directory does not have"
+                );
+                continue;
+            }
             // More people than were wanted are a result, too.
             if result.rc != 0 && !(result.rc == 4 && entries.len() > 1) {
-                return Err(ServerFailure::refused("a search", &result));
+                return Err(ServerFailure::of_server("a search", &result));
             }
-            people.extend(entries.into_iter().map(SearchEntry::construct).map(|entry| Person {
-                dn: entry.dn,
-                base: base.clone(),
-                attributes: entry.attrs.into_iter().collect(),
-            }));
+            for entry in entries.into_iter().map(SearchEntry::construct) {
+                // Bases may overlap.
+                if people.iter().all(|known| known.dn != entry.dn) {
+                    people.push(Person {
+                        dn: entry.dn,
+                        base: base.clone(),
+                        attributes: entry.attrs.into_iter().collect(),
+                    });
+                }
+            }
         }
         Ok(people)
     }

@@ -222,9 +222,15 @@ impl Source {
     /// Returns the name of the user that a person is; `None` if there is not exactly one that can be used.
     pub fn user_name<'p>(&self, person: &'p Person) -> Option<&'p str> {
         match person.values(&self.profile) {
-            [name] => Some(name.as_str()).filter(|name| is_name(name)),
-            _ => None,
+            [name] => Some(name),
+            // The order of values is not defined, but the one in the RDN is stable.
+            names => {
+                let (_, named) = person.dn.split([',', '+']).next()?.split_once('=')?;
+                names.iter().find(|name| name.eq_ignore_ascii_case(named))
+            }
         }
+        .map(String::as_str)
+        .filter(|name| is_name(name))
     }
 
     /// Whether the directory has switched off the account, as AM does.

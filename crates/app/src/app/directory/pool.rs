@@ -205,7 +205,7 @@ impl Pool {
             }
             let result = client.simple_bind(dn, password).await?;
             if result.rc != 0 {
-                return Err(ServerFailure::refused("the login of the service account", &result));
+                return Err(ServerFailure::of_server("the login of the service account", &result));
             }
         }
         Ok(client)

@@ -236,3 +236,27 @@ async fn settings_that_the_server_refuses_are_no_outage() {
     }
     assert_eq!(names(&client, &right, "ada").await, ["ada"]);
 }
+
+#[actix_web::test]
+async fn server_errors_fail_over_to_the_next_server() {
+    for (operation, code) in [("bind", 53), ("bind", 80), ("search", 1), ("search", 3), ("search", 11), ("search", 53)]
+    {
+        let (first, second) = (MockLdapServer::start(&[]).await, MockLdapServer::start(&[Entry::new("ada")]).await);
+        first.inject(operation, InjectedFault::Code(code));
+        assert_eq!(names(&asking(short()), &Arc::new(directory(&[&first, &second])), "ada").await, ["ada"], "{code}");
+        first.inject(operation, InjectedFault::Code(code));
+        assert_eq!(asking(short()).find(&Arc::new(directory(&[&first])), "ada").await, Err(Failure::Away));
+    }
+}
+
+#[actix_web::test]
+async fn bases_may_overlap_or_be_missing() {
+    let (server, client) = (MockLdapServer::start(&[Entry::new("ada")]).await, asking(short()));
+    let both =
+        Arc::new(Directory { bases: vec!["dc=example,dc=com".into(), "dc=com".into()], ..directory(&[&server]) });
+    assert_eq!(names(&client, &both, "ada").await, ["ada"]);
+    for code in [10, 32] {
+        server.inject("search", InjectedFault::Code(code));
+        assert_eq!(client.find(&both, "ada").await.unwrap()[0].values("userid"), ["ada"]);
+    }
+}

@@ -117,6 +117,8 @@ pub(super) fn of_bind(result: &LdapResult) -> Result<Verdict, ServerFailure> {
         (49, _) => of_active_directory(&result.text).unwrap_or(Verdict::Wrong),
         // No such object, or one that has no password.
         (32 | 48, _) => Verdict::Wrong,
+        // OpenLDAP during maintenance.
+        (53, _) if result.text == "operation restricted" => return Err(ServerFailure::of_server("a login", result)),
         // Too many attempts in some directories; switched off in others.
         (19 | 53, _) => Verdict::Locked,
         _ => return Err(ServerFailure::refused("a login", result)),
