@@ -12,6 +12,7 @@
 
 pub mod message;
 pub mod mock_smtp;
+pub mod oauth2;
 pub mod server;
 mod wire;
 
@@ -70,6 +71,9 @@ pub enum Failure {
     /// No connection.
     #[error("no connection to the mail server: {0}")]
     Unreachable(String),
+    /// The token endpoint for XOAUTH2 issued no token.
+    #[error("no access token for the mail server: {0}")]
+    NoToken(String),
     /// The server has refused the letter or the login.
     #[error("the mail server refused with code {code}")]
     Rejected {
@@ -93,7 +97,7 @@ impl Failure {
     /// Whether to try again. Where the server may have the letter, a second one could arrive.
     pub const fn is_temporary(&self) -> bool {
         match self {
-            Self::Unreachable(_) | Self::Late => true,
+            Self::Unreachable(_) | Self::NoToken(_) | Self::Late => true,
             Self::Rejected { is_temporary, .. } => *is_temporary,
             Self::Invalid(_) | Self::NotAllowed | Self::Unclear | Self::NotClaimed => false,
         }
@@ -137,6 +141,7 @@ struct Shared {
     waiting: Arc<Semaphore>,
     /// Places for connections.
     connections: Semaphore,
+    tokens: oauth2::Tokens,
 }
 
 impl Mailer {
@@ -150,6 +155,7 @@ impl Mailer {
             tls,
             waiting: Arc::new(Semaphore::new(MAX_WAITING as usize)),
             connections: Semaphore::new(MAX_CONNECTIONS),
+            tokens: oauth2::Tokens::default(),
         })))
     }
 
@@ -220,14 +226,17 @@ impl Shared {
         let reach = self.reach(server).ok_or(Failure::NotAllowed)?;
         let connect = async {
             let place = self.connections.acquire().await;
-            server.connect(reach, &self.tls, letter.domain()).await.map(|connection| (connection, place))
+            server.connect(reach, &self.tls, &self.tokens, letter.domain()).await.map(|connection| (connection, place))
         };
         let (mut connection, _place) = timeout_at(end, connect).await.unwrap_or(Err(Failure::Late))?;
         let left = end.saturating_duration_since(Instant::now());
         if !claim.await {
             return Err(Failure::NotClaimed);
         }
-        match timeout(left, connection.send(&letter.envelope, &letter.message)).await {
+        // The server has no message before the final dot (RFC 5321 §4.1.1.4), so a failure until then can be retried.
+        let end = Instant::now() + left;
+        timeout_at(end, server::send_envelope(&mut connection, letter)).await.unwrap_or(Err(Failure::Late))?;
+        match timeout_at(end, connection.message(&letter.message)).await {
             Ok(Ok(_)) => {
                 // The server has the letter, however the conversation ends.
                 drop(timeout(GOODBYE, connection.quit()).await);

@@ -11,7 +11,7 @@
 use quorate_app::{
     app::{
         AppState,
-        mail::{Login, Security, Server},
+        mail::{Login, Security, Server, oauth2::OAuth2Client},
     },
     scripts::contexts::EMPTY,
     state::{
@@ -89,7 +89,20 @@ impl MailSettings {
         let password = stored.map(|stored| decrypt_attribute(app.keys(), &key, stored, "password"));
         let password = password.transpose().map_err(|_| NotConfigured::Password)?.flatten();
         let username = value("username").and_then(Value::as_str).filter(|name| !name.is_empty());
-        let login = username.zip(password).map(|(name, password)| Login { username: name.to_owned(), password });
+        let oauth2 = match required("oauth2TokenEndpoint").ok() {
+            Some(url) if !app.site().may_call(url) => return Err(NotConfigured::Attribute("oauth2TokenEndpoint")),
+            Some(_) if username.is_none() => return Err(NotConfigured::Attribute("username")),
+            Some(_) if password.is_none() => return Err(NotConfigured::Attribute("password")),
+            Some(url) => Some(OAuth2Client {
+                http: app.web_client().clone(),
+                token_endpoint: url.to_owned(),
+                id: required("oauth2ClientId")?.to_owned(),
+                scope: required("oauth2Scope")?.to_owned(),
+            }),
+            None => None,
+        };
+        let login =
+            username.zip(password).map(|(name, password)| Login { username: name.to_owned(), password, oauth2 });
         let port = value("port").and_then(Value::as_i64).unwrap_or(PORT);
         let security = value("sslState").and_then(Value::as_str).map_or(Some(Security::default()), Security::named);
         Ok(Self {

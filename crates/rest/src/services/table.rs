@@ -55,6 +55,9 @@ macro_rules! mail_server {
             A::text("username", "Mail Server Authentication Username"),
             A::secret("password", "Mail Server Authentication Password"),
             A::checked_or("sslState", "Mail Server Secure Connection", crate::services::table::is_security, "SSL"),
+            A::text("oauth2TokenEndpoint", "XOAUTH2 Token Endpoint"),
+            A::text("oauth2ClientId", "XOAUTH2 Client ID"),
+            A::text("oauth2Scope", "XOAUTH2 Scope"),
             $($other),*
         ]
     };

@@ -51,7 +51,12 @@ fn one_line(text: &str) -> String {
 
 /// Parses an address. One with quotes may contain blanks and brackets, and nobody has such a one.
 fn address(text: &str) -> Option<Address> {
-    text.parse().ok().filter(|_| !text.contains('"'))
+    let address: Address = text.parse().ok().filter(|_| !text.contains('"'))?;
+    if address.domain().is_ascii() {
+        return Some(address);
+    }
+    // In its ASCII form (RFC 5890), a domain needs no SMTPUTF8.
+    Address::new(address.user(), url::Host::parse(address.domain()).ok()?.to_string()).ok()
 }
 
 /// Parses a sender.

@@ -148,7 +148,7 @@ impl MockSmtpServer {
             };
             match verb {
                 "AUTH" => {
-                    let login = STANDARD.decode(rest.trim_start_matches("PLAIN ")).unwrap_or_default();
+                    let login = STANDARD.decode(rest.rsplit(' ').next().unwrap_or_default()).unwrap_or_default();
                     mail.login = String::from_utf8_lossy(&login).into_owned();
                 }
                 "MAIL" => mail.from = rest.to_owned(),

@@ -1,14 +1,16 @@
 //! Mail servers: how they are reached, and how this server logs in.
 
 use super::{
-    Failure,
+    Failure, MailMessage,
+    oauth2::{OAuth2Client, Tokens},
     wire::{self, Wire},
 };
 use crate::app::web_client::addresses;
 use lettre::transport::smtp::{
-    authentication::{Credentials, DEFAULT_MECHANISMS},
+    authentication::{Credentials, DEFAULT_MECHANISMS, Mechanism},
     client::AsyncSmtpConnection,
-    extension::ClientId,
+    commands::{Data, Mail, Rcpt},
+    extension::{ClientId, Extension, MailBodyParameter, MailParameter},
 };
 use quorate_base::text::egress::EgressPolicy;
 use rustls_pki_types::ServerName;
@@ -53,6 +55,8 @@ pub struct Login {
     pub username: String,
     /// Password.
     pub password: Zeroizing<String>,
+    /// Client for XOAUTH2. The password is then its secret.
+    pub oauth2: Option<OAuth2Client>,
 }
 
 /// Server that takes mail for delivery.
@@ -75,6 +79,7 @@ impl Server {
         &self,
         reach: EgressPolicy,
         tls: &TlsConnector,
+        tokens: &Tokens,
         hello: &str,
     ) -> Result<AsyncSmtpConnection, Failure> {
         let unreachable = |error: io::Error| Failure::Unreachable(error.to_string());
@@ -95,13 +100,42 @@ impl Server {
             }
         };
         let mut connection = greeted.map_err(|error| Failure::before(&error))?;
-        if let Some(Login { username, password }) = &self.login {
-            let login = Credentials::new(username.clone(), password.to_string());
-            let accepted = connection.auth(DEFAULT_MECHANISMS, &login).await;
+        if let Some(Login { username, password, oauth2 }) = &self.login {
+            let (mechanisms, missing) = match oauth2 {
+                Some(_) => (&[Mechanism::Xoauth2][..], "the mail server does not offer AUTH XOAUTH2"),
+                None => (
+                    DEFAULT_MECHANISMS,
+                    "the mail server offers neither AUTH PLAIN nor LOGIN: for XOAUTH2, set oauth2TokenEndpoint",
+                ),
+            };
+            connection.server_info().get_auth_mechanism(mechanisms).ok_or(Failure::Invalid(missing))?;
+            let secret = match oauth2 {
+                Some(client) => Box::pin(tokens.get(client, password)).await?,
+                None => password.clone(),
+            };
+            let accepted = connection.auth(mechanisms, &Credentials::new(username.clone(), secret.to_string())).await;
             accepted.map_err(|error| Failure::before(&error))?;
         }
         Ok(connection)
     }
+}
+
+/// Sends the commands that precede the content of a message.
+pub(super) async fn send_envelope(connection: &mut AsyncSmtpConnection, message: &MailMessage) -> Result<(), Failure> {
+    let mut parameters = Vec::new();
+    // Everything but the local parts of addresses is encoded as ASCII.
+    if !message.message.is_ascii() {
+        if !connection.server_info().supports_feature(Extension::SmtpUtfEight) {
+            return Err(Failure::Invalid("the mail server does not offer SMTPUTF8, which an address needs"));
+        }
+        parameters = vec![MailParameter::SmtpUtfEight, MailParameter::Body(MailBodyParameter::EightBitMime)];
+    }
+    let failed = |error| Failure::before(&error);
+    connection.command(Mail::new(message.envelope.from().cloned(), parameters)).await.map_err(failed)?;
+    for recipient in message.envelope.to() {
+        connection.command(Rcpt::new(recipient.clone(), Vec::new())).await.map_err(failed)?;
+    }
+    connection.command(Data).await.map(drop).map_err(failed)
 }
 
 /// Connects to the first address of a host that is within `reach` and accepts.

@@ -31,7 +31,7 @@ async fn sent(overrides: ReplyOverrides) -> (Result<(), Failure>, MockSmtpServer
 async fn a_letter_arrives() {
     let smtp = MockSmtpServer::start().await;
     let password = "secret".to_owned().into();
-    let login = Some(Login { username: "us".into(), password });
+    let login = Some(Login { username: "us".into(), password, oauth2: None });
     let server = Server { login, ..server(smtp.port, Security::Plain) };
     assert_eq!(mailer(mailer_settings()).send(&server, &letter()).await, Ok(()));
     let arrived = smtp.message(1).await;
@@ -80,6 +80,9 @@ async fn failures_tell_whether_to_try_again() {
         (vec![("RCPT", Some("450 later you@example.com"))], refused("450", true)),
         (vec![("RCPT", Some("550 nobody like you@example.com"))], refused("550", false)),
         (vec![(".", Some("451 later"))], refused("451", true)),
+        (vec![("MAIL", None)], Err(Failure::Late)),
+        (vec![("RCPT", None)], Err(Failure::Late)),
+        (vec![("DATA", None)], Err(Failure::Late)),
         // The server may have the letter.
         (vec![(".", None)], Err(Failure::Unclear)),
         // It has the letter for sure.

@@ -133,7 +133,7 @@ impl OneTimePasswordSmtpSender {
             host: self.host_name.clone(),
             port: self.host_port,
             security: Security::named(&self.ssl_option).ok_or_else(|| NodeError::of("its sslOption is unknown"))?,
-            login: login.map(|password| Login { username: self.username.clone(), password }),
+            login: login.map(|password| Login { username: self.username.clone(), password, oauth2: None }),
         })
     }
 }
