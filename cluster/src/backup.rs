@@ -535,7 +535,7 @@ pub struct BackupStream {
 }
 
 impl BackupStream {
-    /// Returns the next piece, which has at least `size` bytes unless it is the last. Empty after the last one.
+    /// Returns the next piece, which has exactly `size` bytes unless it is the last. Empty after the last one.
     ///
     /// # Errors
     /// Errors of the disk; `InvalidData` if the snapshot is damaged.
@@ -555,6 +555,8 @@ impl BackupStream {
                 write_record(&mut piece, &part)?;
             }
         }
+        // Some object stores reject parts that differ in size.
+        self.head = piece.split_off(size.min(piece.len()));
         Ok(piece)
     }
 }

@@ -185,7 +185,8 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let master = config.master_key.open().during("opening the master key")?;
     let certificates = HttpCertificates::open(config).map_err(|error| ServeError::Tls(error.to_string()))?;
     roots::warn_if_missing();
-    let backups = config.backups.as_ref().map(|backups| Ok((backups.clone(), BackupTarget::open(backups)?)));
+    let backups =
+        config.backups.as_ref().map(|backups| Ok((backups.clone(), BackupTarget::open(backups, &config.outbound)?)));
     let backups = backups.transpose().during("reading CA certificates (backups.ca)")?;
     let arbiters: Vec<Arbiter> = (0..if cores() < 8 { 1 } else { 2 }).map(|_| Arbiter::new()).collect();
     let handles: Vec<_> = arbiters.iter().map(Arbiter::handle).collect();

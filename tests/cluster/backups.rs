@@ -5,6 +5,7 @@ use crate::{
     stand_in::{self, Answer, Asked, answer, until, value},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
+use md5::{Digest, Md5};
 use reqwest::Method;
 use serde_json::json;
 use std::{
@@ -17,6 +18,7 @@ use std::{
 };
 
 const SECRET: &str = "the-secret-of-the-access-key";
+const DETAILS: &str = "<Size>1</Size><LastModified>2026-01-01T00:00:00Z</LastModified>";
 const FAILED: &str = "quorate_backups_total{outcome=\"failed\"}";
 const WRITTEN: &str = "quorate_backups_total{outcome=\"written\"}";
 
@@ -30,6 +32,7 @@ struct Bucket {
     parts: BTreeMap<usize, Vec<u8>>,
     /// Number of requests so far. Every seventh finds the store busy.
     requests: usize,
+    required: Vec<(&'static str, &'static str)>,
     /// Whether it changes a byte of each backup.
     spoils: bool,
     refuses_removal: bool,
@@ -44,17 +47,26 @@ impl Bucket {
         if !asked.headers["authorization"].starts_with("AWS4-HMAC-SHA256 Credential=the-key/") {
             return refusal(403, "InvalidAccessKeyId");
         }
+        // As a bucket with Object Lock, and with a policy that demands headers.
+        let has = |name: &str, value: &str| asked.headers.get(name).is_some_and(|sent| sent == value);
+        if asked.method == "PUT"
+            && !(has("content-md5", &STANDARD.encode(Md5::digest(&asked.body)))
+                && self.required.iter().all(|(name, value)| has(name, value)))
+        {
+            return refusal(400, "InvalidRequest");
+        }
         if self.requests.is_multiple_of(7) {
             return refusal(503, "SlowDown");
         }
-        let (key, query) = (asked.path.strip_prefix("/vault/").expect("the bucket").to_owned(), &asked.query);
+        let (key, query) =
+            (asked.path.strip_prefix("/vault").expect("the bucket").trim_start_matches('/').to_owned(), &asked.query);
         Some(match (&*asked.method, query.contains_key("uploadId")) {
             ("GET", _) if key.is_empty() => {
                 let after = query.get("continuation-token").map_or("", |token| &token["a+/=".len()..]);
                 let keys = self.objects.keys().filter(|key| key.starts_with(&query["prefix"]) && key.as_str() > after);
                 let keys: Vec<_> = keys.take(2).collect();
                 let contents: String =
-                    keys.iter().map(|key| format!("<Contents><Key>{key}</Key></Contents>")).collect();
+                    keys.iter().map(|key| format!("<Contents><Key>{key}</Key>{DETAILS}</Contents>")).collect();
                 let more = keys.get(1).map(|last| {
                     format!("<IsTruncated>true</IsTruncated><NextContinuationToken>a+/={last}</NextContinuationToken>")
                 });
@@ -74,19 +86,19 @@ impl Bucket {
                 (200, format!("ETag: \"e{}\"\r\n", query["partNumber"]), Vec::new())
             }
             ("POST", true) => {
-                let named = String::from_utf8(asked.body).expect("text");
+                let named = String::from_utf8(asked.body).expect("text").replace("&quot;", "\"");
                 let is_named =
-                    |n: &usize| named.contains(&format!("<PartNumber>{n}</PartNumber><ETag>\"e{n}\"</ETag>"));
+                    |n: &usize| named.contains(&format!("<ETag>\"e{n}\"</ETag><PartNumber>{n}</PartNumber>"));
                 let parts = self.parts.iter().filter(|(number, _)| is_named(number));
                 self.objects.insert(key, parts.map(|(_, part)| &part[..]).collect::<Vec<_>>().concat());
-                answer(200, "<CompleteMultipartUploadResult/>")
+                answer(200, "<CompleteMultipartUploadResult><ETag>e</ETag></CompleteMultipartUploadResult>")
             }
             ("PUT", false) => {
                 let mut body = asked.body;
                 body[20] ^= u8::from(self.spoils && key.ends_with(".backup"));
                 let hangs = self.hangs_at.take_if(|end| key.ends_with(*end)).is_some();
                 self.objects.insert(key, body);
-                (!hangs).then(|| answer(200, ""))?
+                (!hangs).then(|| (200, "ETag: e\r\n".to_owned(), Vec::new()))?
             }
             ("DELETE", _) if self.refuses_removal => return refusal(403, "AccessDenied"),
             _ => {
@@ -219,6 +231,7 @@ async fn a_large_backup_travels_in_parts_and_makes_a_new_cluster() {
     cluster.nodes[0].start_with(&settings);
     until("a backup", async || store.keys().len() == 2).await;
     assert!(store.bucket().parts.len() > 1);
+    assert!(store.bucket().parts.values().rev().skip(1).all(|part| part.len() == 8 << 20));
 
     let (node, dir) = (&mut cluster.nodes[0], tempfile::tempdir().expect("a directory"));
     node.stop();
@@ -291,4 +304,70 @@ async fn a_folder_keeps_the_newest_and_a_drill_tells_whether_they_are_of_use() {
     assert!(backups(node, &settings, &["list", "--check"]).expect_err("fails").contains("damaged backups: 1"));
     backups(node, &settings, &[&drill[..], &["--name", whole[0]]].concat()).expect("the one before is whole");
     assert_eq!(fs::read_dir(&work).expect("a folder").count(), 0, "no drill leaves data behind");
+}
+
+#[actix_web::test]
+async fn roles_get_temporary_credentials_only_from_the_configured_service() {
+    let paths = Arc::new(Mutex::new(Vec::new()));
+    let seen = paths.clone();
+    let service = stand_in::serve(move |asked| {
+        seen.lock().unwrap().push(asked.path.clone());
+        let fields = [
+            ("AccessKeyId", "the-key"),
+            ("SecretAccessKey", SECRET),
+            ("Token", "temporary"),
+            ("SessionToken", "temporary"),
+            ("Expiration", "2999-01-01T00:00:00Z"),
+        ];
+        let xml = fields.map(|(name, value)| format!("<{name}>{value}</{name}>")).concat();
+        match asked.path.as_str() {
+            "/denied" => answer(403, "<Code>InvalidIdentityToken</Code>"),
+            "/sts" => answer(
+                200,
+                format!(
+                    "<R><AssumeRoleWithWebIdentityResult><Credentials>{xml}</Credentials></AssumeRoleWithWebIdentityResult></R>"
+                ),
+            ),
+            path if path.ends_with("/role") => answer(200, json!(BTreeMap::from(fields)).to_string()),
+            _ => answer(200, "role"),
+        }
+    });
+    let [metadata, sts, container, denied] =
+        ["", "sts", "role", "denied"].map(|path| format!("http://{service}/{path}"));
+    let token = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&token, "the-web-identity").unwrap();
+    let token = token.path().to_str().unwrap();
+    for (source, first_path) in [("web_identity", "/sts"), ("container", "/role"), ("instance", "/latest/api/token")] {
+        let required = vec![
+            ("x-amz-security-token", "temporary"),
+            ("x-amz-server-side-encryption", "aws:kms"),
+            ("x-amz-server-side-encryption-aws-kms-key-id", "k"),
+        ];
+        let store = Store::open(Bucket { required, ..Bucket::default() });
+        let settings = store.settings(&[
+            ("QUORATE_BACKUPS_ACCESS_KEY_ID", ""),
+            ("QUORATE_BACKUPS_CREDENTIALS", source),
+            ("QUORATE_BACKUPS_ENCRYPTION", "aws:kms"),
+            ("QUORATE_BACKUPS_KMS_KEY_ID", "k"),
+            ("AWS_EC2_METADATA_SERVICE_ENDPOINT", &metadata),
+            ("AWS_ENDPOINT_URL_STS", &sts),
+            ("AWS_ROLE_ARN", "arn"),
+            ("AWS_WEB_IDENTITY_TOKEN_FILE", token),
+            ("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", ""),
+            ("AWS_CONTAINER_CREDENTIALS_FULL_URI", &container),
+            ("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", token),
+        ]);
+        paths.lock().unwrap().clear();
+        let cluster = Cluster::with(1, &settings).await;
+        until("a backup", async || store.keys().len() == 2).await;
+        assert_eq!(paths.lock().unwrap().drain(..).next().unwrap(), first_path);
+        let list = |source| {
+            let more =
+                [("QUORATE_BACKUPS_CREDENTIALS", Path::new(source)), ("AWS_ENDPOINT_URL_STS", Path::new(&denied))];
+            backups(&cluster.nodes[0], &[&settings[..], &more].concat(), &["list"]).unwrap_err()
+        };
+        assert!(list("keys").contains("access_key_id") && paths.lock().unwrap().is_empty());
+        let rejected = list("web_identity");
+        assert!(rejected.contains("403 InvalidIdentityToken") && !rejected.contains("the-web-identity"), "{rejected}");
+    }
 }

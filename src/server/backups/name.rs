@@ -28,7 +28,7 @@ pub struct Name {
 pub struct NoName;
 
 /// Formats seconds since the epoch in the basic format of ISO 8601.
-pub fn compact_time(seconds: u64) -> String {
+fn compact_time(seconds: u64) -> String {
     let time = i64::try_from(seconds).ok().and_then(|seconds| Timestamp::from_second(seconds).ok());
     time.unwrap_or_default().strftime(TIME).to_string()
 }

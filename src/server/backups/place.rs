@@ -6,7 +6,7 @@ use super::{
     name::{Name, PREFIX},
     s3::Bucket,
 };
-use crate::server::config::{Backups, backups::Destination};
+use crate::server::config::{Backups, Outbound, backups::Destination};
 use aws_lc_rs::digest::{Context, SHA256};
 use bytes::Bytes;
 use futures_util::{
@@ -72,10 +72,12 @@ impl BackupTarget {
     ///
     /// # Errors
     /// If the CA certificates cannot be read.
-    pub fn open(settings: &Backups) -> io::Result<Self> {
+    pub fn open(settings: &Backups, outbound: &Outbound) -> io::Result<Self> {
         Ok(Self(match &settings.destination {
             Destination::Folder(path) => Store::Folder(Folder(path.clone())),
-            Destination::Bucket(bucket) => Store::Bucket(Box::new(Bucket::new(bucket)?)),
+            Destination::Bucket(bucket) => {
+                Store::Bucket(Box::new(Bucket::new(bucket, outbound.egress(bucket.ca.as_deref())?)?))
+            }
         }))
     }
 

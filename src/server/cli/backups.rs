@@ -93,7 +93,7 @@ pub fn run(command: &Backups) -> Exit {
 
 fn place(config: &Config) -> Outcome<BackupTarget> {
     let unset = "`backups.place` is not set: pass a node's settings with --config or as variables";
-    Ok(BackupTarget::open(config.backups.as_ref().ok_or(unset)?)?)
+    Ok(BackupTarget::open(config.backups.as_ref().ok_or(unset)?, &config.outbound)?)
 }
 
 fn age(name: Name) -> String {

@@ -1,5 +1,7 @@
 //! Settings for scheduled backups.
 
+mod aws;
+
 use super::{reader::Reader, tls::check_certificates};
 use quorate_base::{secret::Secret, text::egress};
 use std::{
@@ -42,10 +44,10 @@ pub struct BucketSettings {
     pub prefix: String,
     /// Region, which is part of signatures.
     pub region: String,
-    /// Id of the access key.
-    pub key_id: String,
-    /// Its secret.
-    pub secret: Secret,
+    /// Name of the bucket.
+    pub name: String,
+    /// Credentials and encryption, by the names of the AWS environment variables.
+    pub options: Vec<(&'static str, Secret)>,
     /// File of CAs that the store may have in addition to the system's.
     pub ca: Option<PathBuf>,
 }
@@ -133,22 +135,14 @@ fn bucket(reader: &mut Reader<'_>, name: &str, prefix: String) -> Option<BucketS
         true => Ok(text.to_owned()),
         false => Err("must be like eu-central-1"),
     });
-    let key_id = reader.required("backups.access_key_id", |text| {
-        match !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic() && !b"/,".contains(&byte)) {
-            true => Ok(text.to_owned()),
-            false => Err("must be printable, without spaces, commas and slashes"),
-        }
-    });
-    let secret = reader.secret("backups.secret_access_key");
-    if secret == Some(None) {
-        reader.reject("backups.secret_access_key", "must be set");
-    }
+    let (credentials, encryption) = (aws::credentials(reader), aws::encryption(reader));
     let plaintext = reader.switch("backups.plaintext");
     let ca = reader.path("backups.ca");
     if let Some(Some(ca)) = &ca {
         check_certificates(reader, "backups.ca", ca)?;
     }
     let region = region?;
+    let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
     let url = match endpoint? {
         Some(url) if url.scheme() == "http" && !is_loopback(&url) && !plaintext? => {
             let problem = "must begin with https://, or `backups.plaintext` must be set: backups hold personal data";
@@ -157,11 +151,18 @@ fn bucket(reader: &mut Reader<'_>, name: &str, prefix: String) -> Option<BucketS
         }
         Some(url) => format!("{}/{name}/", url.as_str().trim_end_matches('/')),
         // Amazon's certificates cover only one more label.
-        None if name.contains('.') => format!("https://s3.{region}.amazonaws.com/{name}/"),
-        None => format!("https://{name}.s3.{region}.amazonaws.com/"),
+        None if name.contains('.') => format!("https://s3.{region}.{domain}/{name}/"),
+        None => format!("https://{name}.s3.{region}.{domain}/"),
     };
     let url = Url::parse(&url).map_err(|error| reader.reject("backups.place", error)).ok()?;
-    Some(BucketSettings { url, prefix, region, key_id: key_id?, secret: secret??, ca: ca? })
+    Some(BucketSettings {
+        url,
+        prefix,
+        region,
+        name: name.to_owned(),
+        options: [credentials?, encryption?].concat(),
+        ca: ca?,
+    })
 }
 
 fn is_loopback(url: &Url) -> bool {

@@ -528,6 +528,22 @@ pub const SETTINGS: &[Setting] = &[
     setting("backups.region", Text, Some("us-east-1"), None, "region of the bucket"),
     setting("backups.access_key_id", Text, None, None, "access key ID for the bucket"),
     setting("backups.secret_access_key", Secret, None, None, "secret access key for the bucket"),
+    setting("backups.session_token", Secret, None, None, "session token of temporary access keys"),
+    setting(
+        "backups.credentials",
+        Text,
+        Some("keys"),
+        None,
+        "source of the bucket's credentials: `keys`, `web_identity`, `container` or `instance`",
+    ),
+    setting(
+        "backups.encryption",
+        Text,
+        None,
+        None,
+        "server-side encryption: `AES256`, `aws:kms` or `aws:kms:dsse`; unset: the bucket's default",
+    ),
+    setting("backups.kms_key_id", Text, None, None, "KMS key for server-side encryption"),
     setting("backups.ca", Text, None, None, "PEM file: CAs of the store, in addition to the system's"),
     setting(
         "backups.plaintext",
