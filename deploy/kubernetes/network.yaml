@@ -24,5 +24,12 @@ spec:
         - podSelector:
             matchLabels: { app.kubernetes.io/name: quorate }
     - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
-    # Scripts call other servers, and clients are told of logouts. Add the ports of those in your own network.
-    - ports: [{ port: 443 }]
+    # Remove the ports that you do not use, and add those of other servers that scripts and clients name.
+    - ports:
+        - port: 443 # identity providers, key sets, back-channel logout, signals, S3
+        - port: 465 # SMTP over TLS
+        - port: 587 # SMTP with STARTTLS
+        - port: 389 # LDAP with StartTLS
+        - port: 636 # LDAPS
+        - port: 3128 # forward proxy
+        - port: 4318 # OTLP over HTTP

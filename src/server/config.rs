@@ -29,6 +29,7 @@ mod findings;
 mod kubernetes;
 pub mod mail;
 mod members;
+mod otel;
 mod outbound;
 pub mod peers;
 mod print;

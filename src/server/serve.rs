@@ -138,9 +138,18 @@ pub fn run(config: &Config) -> Result<(), ServeError> {
     rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)
         .map_err(std::io::Error::from)
         .during("disabling core dumps")?;
-    let export = config.traces.as_ref().map(|traces| traces::Export::start(traces, config.node_id));
+    let export = config.traces.as_ref().map(|traces| traces::Export::start(traces, &config.outbound, config.node_id));
     let export = export.transpose().during("starting the trace exporter (traces.ca, traces.endpoint)")?;
     telemetry::log::start(&config.log, audit::context::transaction, export.as_ref().map(traces::Export::layer))?;
+    if export.is_none()
+        && ["OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"]
+            .iter()
+            .any(|name| std::env::var_os(name).is_some())
+    {
+        tracing::warn!(
+            "no traces are exported: the OTEL_ variables disable them, or name no endpoint for OTLP over HTTP"
+        );
+    }
     let metrics = Metrics::install(env!("VERSION_AND_COMMIT"))?;
     let connections = connections(config, files::raise_limit());
     // One provider for the whole process; installing it again has no effect.

@@ -13,6 +13,7 @@ mod payload;
 mod pipeline;
 
 use super::config::Traces;
+use crate::server::config::Outbound;
 use actix_web::{HttpRequest, http::header::HeaderMap};
 use export::Exporter;
 use opentelemetry::KeyValue;
@@ -50,13 +51,17 @@ impl Export {
     ///
     /// # Errors
     /// If the CA certificates cannot be read.
-    pub fn start(settings: &Traces, node_id: u64) -> io::Result<Self> {
-        let resource = Resource::builder_empty().with_attributes([
+    pub fn start(settings: &Traces, outbound: &Outbound, node_id: u64) -> io::Result<Self> {
+        let configured = settings.resource.iter().cloned().map(|(name, value)| KeyValue::new(name, value));
+        let resource = Resource::builder_empty().with_attributes(configured).with_attributes([
             KeyValue::new("service.name", settings.service_name.clone()),
             KeyValue::new("service.version", env!("VERSION_AND_COMMIT")),
             KeyValue::new("service.instance.id", node_id.to_string()),
         ]);
-        Ok(Self(pipeline::provider(Exporter::new(settings)?, resource.build())))
+        Ok(Self(pipeline::provider(
+            Exporter::new(settings, outbound.egress(settings.ca.as_deref())?)?,
+            resource.build(),
+        )))
     }
 
     /// Returns the `tracing` layer that feeds the export.

@@ -86,7 +86,9 @@ impl MergedSettings {
             let flag = settings::find(key).and_then(|setting| setting.flag).unwrap_or(key);
             figment = figment.merge(Layer::of(flag, [(*key, text.clone())]));
         }
-        Self { figment, env: sources.env.clone() }
+        let own = Self { figment, env: sources.env.clone() };
+        let implied = Layer::of("OTEL_ variables", super::otel::defaults(&own));
+        Self { figment: own.figment.merge(implied), ..own }
     }
 
     /// Returns the effective value.

@@ -3,7 +3,10 @@
 use super::{reader::Reader, site::networks, tls::check_certificates};
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 use quorate_app::audit::Share;
-use quorate_base::{secret::Secret, text::network::Network};
+use quorate_base::{
+    secret::Secret,
+    text::{network::Network, percent},
+};
 use std::path::PathBuf;
 use url::Url;
 
@@ -24,6 +27,8 @@ pub struct Traces {
     pub trusted_callers: Vec<Network>,
     /// Largest number of requests that are traced in a second.
     pub per_second: u64,
+    /// Attributes from `OTEL_RESOURCE_ATTRIBUTES`.
+    pub resource: Vec<(String, String)>,
 }
 
 impl Traces {
@@ -52,7 +57,12 @@ impl Traces {
         if endpoint.path() == "/" {
             endpoint.set_path("/v1/traces");
         }
+        let resource = reader.variable(&["OTEL_RESOURCE_ATTRIBUTES"]).unwrap_or_default();
+        let resource = resource.split(',').filter_map(|pair| pair.split_once('=')).map(|(name, value)| {
+            (name.trim().to_owned(), String::from_utf8_lossy(&percent::decode_all(value.trim())).into_owned())
+        });
         Some(Some(Self {
+            resource: resource.collect(),
             endpoint,
             headers: headers?,
             ca: ca?,
@@ -67,7 +77,7 @@ impl Traces {
 fn headers(text: &Secret) -> Option<HeaderMap> {
     let header = |pair: &str| {
         let (name, value) = pair.split_once('=')?;
-        let mut value: HeaderValue = value.trim().parse().ok()?;
+        let mut value = HeaderValue::from_bytes(&percent::decode_all(value.trim())).ok()?;
         value.set_sensitive(true);
         Some((name.trim().parse::<HeaderName>().ok()?, value))
     };

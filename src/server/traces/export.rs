@@ -20,10 +20,12 @@ use opentelemetry_sdk::{
     error::OTelSdkResult,
     trace::{SpanData, SpanExporter},
 };
-use quorate_app::app::tls::roots;
-use quorate_app::app::web_client::{
-    Options,
-    blocking::{BlockingClient, Limits},
+use quorate_app::app::{
+    tls::roots,
+    web_client::{
+        Egress, Options,
+        blocking::{BlockingClient, Limits},
+    },
 };
 use quorate_base::telemetry::{SPANS, label, log::LogLimiter};
 use std::{
@@ -55,10 +57,10 @@ pub(super) struct Exporter {
 }
 
 impl Exporter {
-    pub(super) fn new(settings: &Traces) -> io::Result<Self> {
+    pub(super) fn new(settings: &Traces, egress: Egress) -> io::Result<Self> {
         let mut headers = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("application/json"))]);
         headers.extend(settings.headers.clone());
-        let client = BlockingClient::new(Options::trusting(roots::system_and(settings.ca.as_deref())?), LIMITS)?;
+        let client = BlockingClient::new(Options::trusting(egress), LIMITS)?;
         let collector = Arc::new(Collector { client, headers, last_attempt: Mutex::default() });
         let retries = RetryPolicy::recommended()
             .with_max_retries(RETRIES)

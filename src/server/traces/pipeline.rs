@@ -1,6 +1,6 @@
 //! The way of a span to the exporter: the `tracing` layer, the attribute filter and the bounded queue.
 //!
-//! Every option of the SDK is set here, so that `OTEL_*` environment variables have no effect.
+//! Every option of the SDK is set here, so that only the configuration reads `OTEL_*` environment variables.
 
 use metrics::counter;
 use opentelemetry::{Context, Value, trace::TracerProvider};
