@@ -75,7 +75,7 @@ async fn errors_name_their_place() {
     for (source, expected) in [
         ("var a = 1;\nnothing.x", "ReferenceError: nothing is not defined (line 2, column 1)"),
         ("var a = 1;\n  a b", "SyntaxError: expecting ';' (line 2, column 5)"),
-        ("throw 'text'", "string: text"),
+        ("var a = 1;\nString(a);\n\nthrow 'text'", "string: text (line 4, column 1)"),
         ("throw new java.lang.RuntimeException('no')", "java.lang.RuntimeException: no"),
         (
             "new java.util.Foo()",

@@ -81,9 +81,9 @@ export function declared(globals) {
 }
 
 /** Describes what a script has thrown, as JSON. */
-export function describe(thrown) {
+export function describe(thrown, backTrace) {
   const isObject = typeof thrown === "object" && thrown !== null;
-  const place = /\bscript:(\d+):(\d+)/.exec(isObject ? String(thrown.stack) : "");
+  const place = /\bscript:(\d+):(\d+)/.exec(`${isObject ? String(thrown.stack) : ""}\n${backTrace}`);
   return JSON.stringify({
     class: className(thrown) ?? (isObject ? String(thrown.name ?? "Object") : typeof thrown),
     message: exceptionMessage(thrown) ?? String(isObject && "message" in thrown ? thrown.message : thrown),

@@ -206,7 +206,7 @@ impl Library {
         if !error.is_exception() {
             return Failure::Threw { error: Thrown { message: error.to_string(), ..Thrown::default() } };
         }
-        let describe = || self.functions.describe.clone().restore(ctx)?.call::<_, String>((thrown,));
+        let describe = || self.functions.describe.clone().restore(ctx)?.call::<_, String>((thrown, back_trace(ctx)));
         let described = describe().catch(ctx).ok().and_then(|text| serde_json::from_str::<Thrown>(&text).ok());
         match described {
             Some(error) if !error.is_memory() => Failure::Threw { error },
@@ -224,6 +224,19 @@ impl Thrown {
     /// Whether the engine threw this because it got no memory.
     fn is_memory(&self) -> bool {
         self.class == "InternalError" && self.message == "out of memory"
+    }
+}
+
+/// Takes the stack of the exception that ended a script. The engine records it also for a value that is no `Error`.
+#[allow(unsafe_code, reason = "rquickjs has no wrapper for this stack")]
+fn back_trace<'js>(ctx: &Ctx<'js>) -> Value<'js> {
+    const ERROR_BACK_TRACE: std::ffi::c_int = 2;
+    let mut stack = qjs::JS_UNDEFINED;
+    // SAFETY: this command takes a context and a pointer to a value. `ctx` is live and its runtime is locked. The engine
+    // moves an owned reference into `stack`, which `Value` releases. Check the command when upgrading QuickJS.
+    unsafe {
+        qjs::js_std_cmd(ERROR_BACK_TRACE, ctx.as_raw().as_ptr(), &raw mut stack);
+        Value::from_raw(ctx.clone(), stack)
     }
 }
 

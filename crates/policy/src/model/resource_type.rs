@@ -103,13 +103,13 @@ impl ResourceType {
 
     /// Whether a policy of this type may have `resource`. A pattern without canonical form accepts nothing.
     ///
-    /// A type belongs to no set. Its patterns may therefore be globs while the policies of a set use regular
-    /// expressions, as in the built-in delegation set. Such a pattern is compared with the text of the expression.
+    /// A type belongs to no set. Its patterns may therefore be globs while the policies of a set use exact IDs or
+    /// regular expressions. Such a pattern is compared with the text of the ID or expression.
     pub fn accepts(&self, resource: &Pattern) -> bool {
         let covers = |pattern: Pattern| pattern.accepts(resource);
         let accepts = |pattern: &str| Pattern::parse_for(resource.comparator(), pattern).is_ok_and(covers);
         let text = match resource.comparator() {
-            Comparator::Regex => Pattern::parse(resource.canonical()).ok(),
+            Comparator::Regex | Comparator::Exact => Pattern::parse(resource.canonical()).ok(),
             _ => None,
         };
         let accepts_text = |pattern: &str| {
