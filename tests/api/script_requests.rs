@@ -376,8 +376,10 @@ async fn a_script_decides_about_the_request_but_not_about_the_connection() {
         assert_eq!((answer.status, &*answer.body, answer.cause), (200, "hi", None));
         assert_eq!(answer.headers, [("content-length".to_owned(), "2".to_owned())]);
     }
-    let expected =
-        format!("PUT /a?b=c%20d HTTP/1.1\r\nx-test: nÃ¤h\r\nhost: {address}\r\ncontent-length: 4\r\n\r\nbody");
+    let expected = format!(
+        "PUT /a?b=c%20d HTTP/1.1\r\nx-test: nÃ¤h\r\nuser-agent: Quorate/{}\r\nhost: {address}\r\ncontent-length: 4\r\n\r\nbody",
+        env!("CARGO_PKG_VERSION")
+    );
     assert_eq!(remote.heard(), [expected.clone(), expected]);
     assert_eq!(*remote.connections.lock().expect("no panic"), 1, "it is used again");
 

@@ -31,7 +31,7 @@ use quorate_app::{
         views::Entry,
     },
 };
-use quorate_base::{host, text::spelling};
+use quorate_base::host;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use std::{borrow::Cow, net::IpAddr, time::Duration};
 use tokio::time::Instant;

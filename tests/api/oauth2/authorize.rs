@@ -120,8 +120,8 @@ async fn what_the_client_did_wrong_is_told_to_the_client() {
     for (more, code, says) in cases {
         assert_sent(&get(&server, &session, more).await, code, says);
     }
-    let says = "Prompt parameter select_account is invalid or unsupported";
-    assert_page(&get(&server, &session, &[("prompt", "select_account")]).await, 400, "bad_request", says);
+    let says = "Prompt parameter create is invalid or unsupported";
+    assert_sent(&get(&server, &session, &[("prompt", "create")]).await, "invalid_request", says);
 }
 
 #[actix_web::test]
@@ -292,11 +292,13 @@ async fn the_consent_page_is_safe_and_posts_back() {
     // The CSRF token is not valid for another request, for another session, or later.
     let mut wider = inputs.clone();
     wider.iter_mut().filter(|(name, _)| name == "scope").for_each(|(_, value)| value.push_str(" write"));
-    assert_page(&send(wider, session.clone(), "allow").await, 400, "bad_request", "");
+    let asks_again =
+        |reply: Response| assert!(reply.status == 200 && reply.text.contains("name=\"decision\""), "{}", reply.text);
+    asks_again(send(wider, session.clone(), "allow").await);
     let other = server.alpha_session("demo").await;
-    assert_page(&send(inputs.clone(), other, "allow").await, 400, "bad_request", "");
+    asks_again(send(inputs.clone(), other, "allow").await);
     server.advance_clock(601).await;
-    assert_page(&send(inputs, session, "allow").await, 400, "bad_request", "");
+    asks_again(send(inputs, session, "allow").await);
 }
 
 #[actix_web::test]

@@ -66,7 +66,12 @@ async fn every_end_reaches_tokens_and_clients() {
             "handle" => assert_eq!(sessions::end_by_key(app, owner.hash).await, Ok(true)),
             "all" => sessions::end_all(app, &owner.session.data.subject).await.expect("ends"),
             "others" => sessions::end_others(app, &sign_in(&server, None).await.1).await.expect("ends"),
-            "upgrade" => assert_eq!(clients_to_tell(&server, &sign_in(&server, Some(owner.clone())).await.0), ["c"]),
+            "upgrade" => {
+                let (next, successor) = sign_in(&server, Some(owner.clone())).await;
+                assert_eq!(clients_to_tell(&server, &next), ["c"]);
+                assert!(server.is_active("c", token).await, "an upgrade is no logout");
+                assert_eq!(sessions::end(app, &successor).await, Ok(true));
+            }
             _ => server.advance_clock(660).await,
         }
         assert!(lookup_session(app, &session).is_none() && !server.is_active("c", token).await, "{way}");

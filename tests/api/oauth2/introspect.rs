@@ -68,12 +68,14 @@ async fn privileged_clients_introspect_what_is_not_theirs() {
     server.client("/alpha", "all", scopes("am-introspect-all-tokens")).await;
     server.client("/beta", "all", scopes("am-introspect-all-tokens")).await;
     server.client("/beta", "any", scopes("am-introspect-all-tokens-any-realm")).await;
+    server.client("/", "any", scopes("am-introspect-all-tokens-any-realm")).await;
+    server.write("/", Kind::Service, quorate_oauth2::settings::provider::PROVIDER, json!({})).await;
     for client in ["c", "js"] {
         let token = server.token(client, "read").await;
         assert!(server.is_active("all", &token).await);
-        for (id, active) in [("all", false), ("any", true)] {
+        for (realm, id, active) in [("/beta", "all", false), ("/beta", "any", false), ("", "any", true)] {
             let asked = [("token", token.as_str()), ("client_id", id), ("client_secret", SECRET)];
-            let reply = server.form_request("/am/oauth2/beta/introspect", &asked).send().await;
+            let reply = server.form_request(&format!("/am/oauth2{realm}/introspect"), &asked).send().await;
             assert_eq!(reply.json()["active"], active, "{client} {id}");
         }
     }

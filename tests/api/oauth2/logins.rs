@@ -140,7 +140,7 @@ async fn single_claims_come_with_consent_and_only_with_accepted_values() {
         assert_eq!((&id_token["name"], id_token.get("given_name")), (&json!("Demo User"), None));
         let access = tokens["access_token"].as_str().expect("one");
         let shown = server.get(&format!("{ALPHA}/userinfo")).bearer(access).send().await.json();
-        assert_eq!((&shown["email"][0], shown.get("name")), (&json!("demo@example.com"), None));
+        assert_eq!((&shown["email"], shown.get("name")), (&json!("demo@example.com"), None));
         let about = server.get(&format!("{ALPHA}/tokeninfo")).bearer(access).send().await.json();
         assert_eq!(about.get("userinfo"), None);
     }

@@ -156,7 +156,7 @@ async fn a_pushed_request_is_checked_when_it_is_pushed() {
         (&[("response_mode", "web_message")], 400, "invalid_request"),
         (&[("scope", "read nope")], 400, "invalid_scope"),
         (&[("max_age", "soon")], 400, "invalid_request"),
-        (&[("prompt", "select_account")], 400, "bad_request"),
+        (&[("prompt", "create")], 400, "invalid_request"),
         (&[("state", &long), ("nonce", &long[..2048])], 413, "invalid_request"),
     ];
     for (more, status, code) in cases {

@@ -21,7 +21,7 @@ async fn scopes_show_claims() {
     for mode in [json!({}), stateless()] {
         let token = token(&server, mode, "openid profile email").await;
         let expected = json!({ "sub": "demo", "subname": "demo", "given_name": "Demo", "family_name": "User",
-            "name": "Demo User", "email": ["demo@example.com", "d@example.com"] });
+            "name": "Demo User", "email": "demo@example.com", "email_verified": true, "preferred_username": "demo" });
         assert_eq!(userinfo(&server, &token).await.json(), expected);
         let posted = server.post_endpoint("userinfo", &[("access_token", &token)]).await;
         assert_eq!(posted.json(), expected);

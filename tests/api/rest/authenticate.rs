@@ -50,7 +50,7 @@ async fn the_endpoint_answers_as_in_am() {
 
     let success = server.login_with_headers(&named("Example"), "demo", PASSWORD).await;
     let cookies: Vec<&str> = success.headers.get_all("Set-Cookie").map(|value| value.to_str().expect("text")).collect();
-    assert_eq!(cookies[0], format!("iPlanetDirectoryPro={}; HttpOnly; Path=/", token(&success)));
+    assert_eq!(cookies[0], format!("iPlanetDirectoryPro={}; HttpOnly; SameSite=Lax; Path=/", token(&success)));
     assert_eq!(cookies[1], "amlbcookie=01; HttpOnly; Path=/");
 }
 
@@ -160,7 +160,7 @@ async fn parameters_choose_the_journey() {
     assert_eq!(failed(&module), (404, "Authentication Module Not Found."));
 
     server.put(Kind::AuthenticationModule, "datastore/Strong", &json!({"authenticationLevel": 7})).await;
-    server.put(Kind::AuthenticationModule, "ldap/Directory", &json!({"authenticationLevel": 9})).await;
+    server.put(Kind::AuthenticationModule, "radius/Remote", &json!({"authenticationLevel": 9})).await;
     let level = |level: &str| format!("?authIndexType=level&authIndexValue={level}");
     assert_eq!(failed(&server.authenticate(&level("high")).send().await), (400, "Invalid Auth Level."));
     assert_eq!(failed(&server.authenticate(&level("8")).send().await), none);

@@ -84,7 +84,7 @@ async fn tools_of_the_hosted_service_set_secrets_and_read_no_value() {
     let (status, secret) = ask("PUT", "secrets/esv-key", body.clone()).await;
     let shown = json!({
         "activeVersion": "1", "description": "", "encoding": "generic", "lastChangedBy": "amAdmin", "loaded": true,
-        "loadedVersion": "1", "useInPlaceholders": true,
+        "loadedVersion": "1", "useInPlaceholders": true, "shared": true,
     });
     assert_eq!((status, without_dates(secret)), (200, shown));
     let (status, again) = ask("PUT", "secrets/esv-key", body).await;

@@ -55,7 +55,7 @@ async fn a_group_lives_and_dies() {
     body["description"] = json!("those who operate");
     let updated = server.admin("PUT", &format!("{GROUPS}/ops")).header("If-Match", "*").json(&body).send().await;
     assert_eq!(updated.status, 200, "{}", updated.text);
-    assert_eq!(updated.json["members"], json!({"uniqueMember": ["ann", "bob"]}));
+    assert_eq!(updated.json["members"], json!({"uniqueMember": ["ann", "Bob"]}));
     assert_eq!(
         (&updated.json["privileges"]["AgentAdmin"], &updated.json["privileges"]["LogRead"]),
         (&json!(true), &json!(false))

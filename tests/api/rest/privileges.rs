@@ -280,7 +280,7 @@ async fn agents_evaluate_and_do_nothing_else() {
     let session = server.session(&"/alpha".into(), Kind::IdentityGateway, "ig").await;
     for realm in [ROOT, ALPHA, GAMMA] {
         let (code, message) = status(&server, &session, "POST", &format!("{realm}/policies?_action=evaluate")).await;
-        assert_eq!(code, 200, "{message}");
+        assert_eq!(code, if realm == ALPHA { 200 } else { 403 }, "{message}");
         for (method, path) in [
             ("POST", "policies?_action=explain"),
             ("GET", "policies?_queryFilter=true"),

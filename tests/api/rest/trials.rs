@@ -121,7 +121,10 @@ async fn trials_are_few_and_their_owners_own() {
     assert_eq!(server.rest("GET", &sets).send().await.status, 401);
     assert_eq!(server.admin("DELETE", &trial).send().await.error(), (404, ENDED));
     begin(&server).await;
-    let full = server.admin_send("POST", "/global-config/trials?_action=create", json!({})).await;
+    let third = server.session(&RealmPath::root(), Kind::User, "ann").await;
+    let full = server.rest("POST", "/global-config/trials?_action=create").session(&third).json(json!({})).send().await;
+    let apply = server.admin_send("POST", "/global-config/trials?_action=create&purpose=apply", json!({})).await;
+    assert_eq!(apply.status, 201, "dry runs never block an apply");
     assert_eq!(full.error(), (503, "2 trials are running on this node: wait for one to end"));
     assert_eq!(full.json["result"], Value::Null);
 }

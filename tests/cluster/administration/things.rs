@@ -536,6 +536,8 @@ pub const THINGS: &[Thing] = &[
 
 /// Writable paths that need not be in the table, with the reasons.
 pub const EXEMPT: &[(&str, &str)] = &[
+    ("/realms/root/realm-config/secrets/mappings", "the same resource as the cluster's mappings"),
+    ("/realms/root/realm-config/secrets/mappings/{id}", "the same resource as the cluster's mappings"),
     ("/global-audit/{topic}", "events are reported, and nobody changes one"),
     ("/realms/root/realm-audit/{topic}", "events are reported, and nobody changes one"),
     ("/realms/root/realms", "the realms of /global-config/realms, by the same code"),

@@ -283,7 +283,7 @@ impl Pending<'_> {
         if !self.topics.records(topic)
             || is_history(key)
             || is_edits(key)
-            || names::is_reservation(key)
+            || crate::state::principal::is_reservation(key)
             || key.kind.is_bookkeeping()
         {
             return Ok(());

@@ -6,7 +6,7 @@
 use crate::{
     app::put,
     state::{
-        principal::{user_id, user_key},
+        principal::{DELETED, SUBJECT, user_id, user_key},
         user_profile::{self, Document},
         views::Views,
     },
@@ -57,17 +57,9 @@ pub fn absent(key: &DocumentKey) -> Write {
     Write { key: key.clone(), when: Precondition::Absent, change: Change::Keep }
 }
 
-/// Prefix of the documents that remember deleted users, by a digest of their id.
-const DELETED: &str = "deleted-user/";
-
 fn tombstone_key(user: &DocumentKey) -> DocumentKey {
     let digest = hex::encode(&sha256(user_id(&user.id).as_bytes()));
     DocumentKey::new(&user.realm, Kind::Settings, &format!("{DELETED}{digest}"))
-}
-
-/// Whether a document only reserves the name of a deleted user, or a subject.
-pub fn is_reservation(key: &DocumentKey) -> bool {
-    key.kind == Kind::Settings && (key.id.starts_with(DELETED) || key.id.starts_with(SUBJECT))
 }
 
 /// Returns the write that accompanies the deletion of a user.
@@ -81,9 +73,6 @@ pub fn tombstone(user: &DocumentKey, profile: &impl Document) -> Write {
 pub fn is_retired(views: &Views, user: &DocumentKey, is_thing: bool) -> bool {
     views.entry(&tombstone_key(user)).is_some_and(|tombstone| !is_thing || tombstone.json()["thing"] != true)
 }
-
-/// Prefix of the documents that reserve the subjects of imported users. They outlive the users.
-const SUBJECT: &str = "subject/";
 
 fn subject_key(realm: &RealmPath, subject: &str) -> DocumentKey {
     let digest = hex::encode(&sha256(user_id(subject).as_bytes()));

@@ -126,6 +126,17 @@ pub fn escaped(value: &str) -> String {
     spelled
 }
 
+/// Prefix of the documents that remember deleted users, by a digest of their id.
+pub(crate) const DELETED: &str = "deleted-user/";
+
+/// Prefix of the documents that reserve the subjects of imported users. They outlive the users.
+pub(crate) const SUBJECT: &str = "subject/";
+
+/// Whether a document only reserves the name of a deleted user, or a subject.
+pub fn is_reservation(key: &DocumentKey) -> bool {
+    key.kind == Kind::Settings && (key.id.starts_with(DELETED) || key.id.starts_with(SUBJECT))
+}
+
 /// Whether `name` is a valid id of a user, client or agent. Ids appear in paths, subjects and logs.
 pub fn is_name(name: &str) -> bool {
     let bounded = !name.is_empty() && name.len() <= 255;

@@ -54,15 +54,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn prompt_takes_three_words() {
+    fn prompt_takes_the_standard_values() {
         let some = |none, login, consent| Ok(Prompt { none, login, consent, select_account: false });
         assert_eq!(Prompt::parse(None), some(false, false, false));
         assert_eq!(Prompt::parse(Some("Login consent")), some(false, true, true));
         assert_eq!(Prompt::parse(Some("none")), some(true, false, false));
-        for wrong in ["none login", "select_account", "login x"] {
+        for wrong in ["none login", "none select_account", "login x"] {
             let error = Prompt::parse(Some(wrong)).expect_err(wrong);
             assert_eq!(error.description(), format!("Prompt parameter {wrong} is invalid or unsupported"));
-            assert_eq!(error.code(), Code::BadRequest);
+            assert_eq!(error.code(), Code::InvalidRequest);
         }
         assert!(!Prompt::parse(Some(&"x".repeat(4000))).expect_err("long").description().contains("xx"));
     }

@@ -33,8 +33,9 @@ pub async fn compute(wanted: &UserClaims<'_>, id: &str) -> Result<Map<String, Va
     if provider.subname && client.1.openid.subject_type == SubjectType::Public {
         own.insert("subname".into(), (*owner).into());
     }
-    let updated_at = wanted.standard().remove(standard_claims::UPDATED_AT);
-    own.extend(updated_at.map(|at| (standard_claims::UPDATED_AT.to_owned(), at)));
+    // No attribute has these, so a script could not compute them.
+    let computed = [standard_claims::UPDATED_AT, standard_claims::PREFERRED_USERNAME];
+    own.extend(wanted.standard().into_iter().filter(|(name, _)| computed.contains(&name.as_str())));
 
     let mut input = input(request, client.0, Some(owner));
     let named = requested

@@ -12,7 +12,7 @@ use quorate_app::{
     state::{
         attributes,
         email::Source,
-        principal::user_id,
+        principal::{is_reservation, user_id},
         user_profile::{self, SUBJECT, USERNAME},
     },
 };
@@ -63,7 +63,7 @@ impl NewUser {
         }
         let rivals = names::rivals(call.realm, name, Named::User);
         match rivals.iter().find(|rival| views.entry(rival).is_some()) {
-            Some(rival) if names::is_reservation(rival) => {
+            Some(rival) if is_reservation(rival) => {
                 return Err(Error::new(409, format!("{name} is the subject of another user")));
             }
             Some(_) => return Err(name_taken(name)),

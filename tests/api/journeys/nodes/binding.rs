@@ -103,7 +103,12 @@ async fn an_app_is_bound_to_a_user_and_signs_for_them() {
     server.store_user("babs", json!({})).await;
     for (user, status) in [("babs", 403), ("demo", 200), ("demo", 404)] {
         let session = server.session(&RealmPath::root(), Kind::User, user).await;
-        let gone = server.rest("DELETE", &format!("{place}/k1")).session(&session).send().await;
+        let gone = server
+            .rest("DELETE", &format!("{place}/k1"))
+            .session(&session)
+            .header("currentpassword", PASSWORD)
+            .send()
+            .await;
         assert_eq!(gone.status, status, "{}", gone.text);
     }
     assert!(bound(&server).is_empty());
@@ -178,10 +183,10 @@ async fn apps_report_errors_and_are_few() {
         assert_eq!(outcome(&reply), expected, "{error}");
     }
     assert_eq!(bind(&server, &DeviceKey::new("1"), json!({"maxSavedDevices": 2})).await, "success");
-    // Two apps at once: the log decides.
+    // A new factor ends the journeys that began before it.
     let (one, two) = (start(&server, BINDING, json!({"maxSavedDevices": 2})).await, DeviceKey::new("2"));
     assert_eq!(bind(&server, &DeviceKey::new("3"), json!({"maxSavedDevices": 2})).await, "success");
-    assert_eq!(send(&server, &one, &signed(&two, &one, &json!({}))).await, "exceedDeviceLimit");
+    assert_eq!(send(&server, &one, &signed(&two, &one, &json!({}))).await, "401");
     assert_eq!(outcome(&start(&server, BINDING, json!({"maxSavedDevices": 2})).await), "exceedDeviceLimit");
     assert_eq!(outcome(&start(&server, BINDING, json!({"attestation": true})).await), "401", "it cannot be checked");
     let step = start(&server, SIGNING, json!({})).await;

@@ -115,7 +115,7 @@ async fn a_passkey_is_registered_and_signs_in() {
         ("userId", json!("ZGVtbw")),
         ("userName", json!("demo")),
         ("displayName", json!("demo")),
-        ("relyingPartyName", json!("ForgeRock")),
+        ("relyingPartyName", json!("am.example.com")),
         ("relyingPartyId", json!("id: \"am.example.com\",")),
         ("_relyingPartyId", json!("am.example.com")),
         ("attestationPreference", json!("none")),
@@ -336,13 +336,13 @@ async fn devices_are_limited_and_not_registered_twice() {
     assert_eq!(question(&step)["_excludeCredentials"].as_array().map(Vec::len), Some(1));
     let twice = created(&authenticator, &challenge(&step));
     assert_eq!(outcome(&server.submit(&step, &[twice.into()]).await), "failure");
-    // Two registrations that began before the limit was reached.
+    // Two registrations that began before the limit was reached. The first new factor ends the other journey.
     let steps =
         [start(&server, REGISTRATION, config.clone()).await, start(&server, REGISTRATION, config.clone()).await];
-    for (step, expected) in steps.iter().zip(["success", "exceedDeviceLimit"]) {
+    for (step, expected) in steps.iter().zip([200, 401]) {
         authenticator.id.push(1);
         let answer = created(&authenticator, &challenge(step));
-        assert_eq!(outcome(&server.submit(step, &[answer.into()]).await), expected);
+        assert_eq!(server.submit(step, &[answer.into()]).await.status, expected);
     }
     assert_eq!(outcome(&start(&server, REGISTRATION, config).await), "exceedDeviceLimit");
     assert_eq!(server.profile("demo")[WEBAUTHN_DEVICES].as_array().map(Vec::len), Some(2));
@@ -415,11 +415,12 @@ async fn devices_are_stored_later() {
         ("codes", "RecoveryCodeDisplayNode", json!({}), &[("outcome", "SUCCESS")]),
     ];
     server.tree("Later", &plan).await;
-    for (name, is_stored) in [("late", true), ("late", false), ("nobody", false)] {
+    for (name, is_stored) in [("demo", true), ("demo", false), ("late", false), ("nobody", false)] {
         let step = server.submit(&server.start_journey("Later").await, &[json!(name)]).await;
         let step = server.submit(&step, &[created(&authenticator, &challenge(&step)).into()]).await;
         assert_eq!(outcome(&step), "pause");
-        if is_stored {
+        // An account that somebody else creates meanwhile must not get this passkey.
+        if name == "late" {
             server.store_user(name, json!({})).await;
         }
         let done = server.submit(&step, &[json!(0)]).await;

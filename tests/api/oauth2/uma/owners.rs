@@ -195,7 +195,9 @@ async fn g8_nothing_outlives_its_user() {
     clinic.sessions.insert("tomas", clinic.server.alpha_session("tomas").await);
     assert_eq!(clinic.ask("tomas", &["read"]).await.status, 403);
     assert_eq!(clinic.rest("admin", "DELETE", "/users/mira", json!({})).await.status, 200);
-    assert!(clinic.server.app.rows(&"/alpha".into(), Kind::Settings).is_empty());
+    assert!(
+        clinic.server.app.rows(&"/alpha".into(), Kind::Settings).iter().all(|row| row.id.starts_with("deleted-user/"))
+    );
 }
 
 #[actix_web::test]

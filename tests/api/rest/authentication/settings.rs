@@ -11,7 +11,7 @@ fn recorded() -> Value {
             "userAttributeSessionMapping": [], "loginFailureUrl": []},
         "security": {"zeroPageLoginEnabled": false, "zeroPageLoginReferrerWhiteList": [],
             "zeroPageLoginAllowedWithoutReferrer": true, "moduleBasedAuthEnabled": true, "sharedSecret": null,
-            "addClearSiteDataHeader": true},
+            "addClearSiteDataHeader": true, "commonPasswords": "allow", "sameSiteLax": false, "shareNewSecrets": true},
         "trees": {"suspendedAuthenticationTimeout": 5, "authenticationSessionsStateManagement": "JWT",
             "authenticationSessionsMaxDuration": 5, "authenticationTreeCookieHttpOnly": true,
             "authenticationSessionsWhitelist": false},
@@ -20,10 +20,17 @@ fn recorded() -> Value {
             "loginFailureDuration": 300},
         "core": {"adminAuthModule": "ldapService", "orgConfig": "ldapService"},
         "general": {"userStatusCallbackPlugins": [], "statelessSessionsEnabled": false, "locale": "en_US",
-            "twoFactorRequired": false, "identityType": ["agent", "user"], "defaultAuthLevel": 0},
+            "twoFactorRequired": false, "identityType": ["agent", "user"], "defaultAuthLevel": 0, "mfaPolicy": "off"},
         "userprofile": {"dynamicProfileCreation": "false", "defaultRole": [], "aliasAttributeName": ["uid"]},
         "_id": "", "_type": {"_id": "EMPTY", "name": "Core", "collection": false},
     })
+}
+
+fn of_new_realm() -> Value {
+    let mut settings = recorded();
+    settings["security"]["commonPasswords"] = json!("rejectForUsers");
+    settings["security"]["sameSiteLax"] = json!(true);
+    settings
 }
 
 #[actix_web::test]
@@ -32,11 +39,14 @@ async fn a_new_realm_has_the_recorded_settings() {
     let read = server.admin("GET", BASE).header("Accept-API-Version", "protocol=1.0,resource=2.0").send().await;
     assert_eq!(read.status, 200, "{}", read.text);
     assert_eq!(read.header("Content-API-Version"), Some("resource=2.0"));
-    assert_eq!(read.json, recorded());
+    assert_eq!(read.json, of_new_realm());
     let first = server.admin("GET", BASE).header("Accept-API-Version", "resource=1.0").send().await;
     assert_eq!(first.header("Content-API-Version"), Some("resource=1.0"));
     assert!(first.text.starts_with("{\"_id\":\"\",\"_rev\":\""), "{}", first.text);
-    assert_eq!(stored(&server, Kind::Service, SETTINGS), None, "nothing was said");
+    assert_eq!(
+        stored(&server, Kind::Service, SETTINGS),
+        Some(json!({"security": {"commonPasswords": "rejectForUsers", "sameSiteLax": true}}))
+    );
 }
 
 #[actix_web::test]
@@ -46,7 +56,7 @@ async fn a_put_changes_what_it_names() {
         "userprofile": {"dynamicProfileCreation": "ignore"}, "_id": "", "_rev": "0", "_type": {"_id": "x"}});
     let updated = server.admin_send("PUT", BASE, said).await;
     assert_eq!(updated.status, 200, "{}", updated.text);
-    let mut expected = recorded();
+    let mut expected = of_new_realm();
     expected["core"]["orgConfig"] = json!("AgentLogin");
     expected["accountlockout"]["loginFailureLockoutMode"] = json!(true);
     expected["userprofile"]["dynamicProfileCreation"] = json!("ignore");

@@ -28,7 +28,15 @@ fn stored(server: &TestServer) -> Value {
 #[actix_web::test]
 async fn devices_are_listed_deleted_and_reset() {
     let (server, demo) = setup().await;
-    let ask = async |method: &str, path: &str| server.rest(method, path).session(&demo).send().await;
+    assert_eq!(server.rest("DELETE", &format!("{OATH}/two")).session(&demo).send().await.status, 403);
+    let ask = async |method: &str, path: &str| {
+        server
+            .rest(method, path)
+            .session(&demo)
+            .header("currentpassword", crate::support::journeys::PASSWORD)
+            .send()
+            .await
+    };
     let listed = ask("GET", &format!("{OATH}?_queryFilter=true")).await;
     assert_eq!((&listed.json["resultCount"], &listed.json["result"][0]["_id"]), (&json!(3), &json!("one")));
     assert!(!listed.text.contains("never shown") && !listed.text.contains("neither"), "{}", listed.text);

@@ -147,9 +147,11 @@ mod tests {
             ("10.0.0.1", coded, &[&format!(":{base64}:")], true),
             ("10.0.0.1", listed, &[&envoy], true),
             ("10.0.0.1", listed, &[&format!("Hash=00;Chain=\"{both}\"")], true),
-            // Another form, nothing, or more than one.
-            ("10.0.0.1", escaped, &[&base64], false),
-            ("10.0.0.1", coded, &[&pem], false),
+            // Proxies differ in whether they keep the PEM delimiters.
+            ("10.0.0.1", escaped, &[&base64], true),
+            ("10.0.0.1", coded, &[&pem], true),
+            // No certificate, or more than one.
+            ("10.0.0.1", coded, &[&format!("{base64},{base64}")], false),
             ("10.0.0.1", coded, &["AAAA"], false),
             ("10.0.0.1", escaped, &[""], false),
             ("10.0.0.1", escaped, &[], false),

@@ -47,14 +47,7 @@
             address.put("formatted", values[0]);
             return address;
         }
-        if (values.length === 1) {
-            return values[0];
-        }
-        var list = new fr.ArrayList();
-        values.forEach(function (value) {
-            list.add(value);
-        });
-        return list;
+        return values[0];
     }
 
     var computed = new fr.LinkedHashMap();

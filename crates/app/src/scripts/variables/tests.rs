@@ -20,7 +20,10 @@ fn variable(value: &str, expression: ExpressionType) -> Stored {
 
 fn secret(app: &AppState, realm: &RealmPath, name: &str, value: &str) -> Secret {
     let place = key(realm, name);
-    Secret::new((Encoding::Generic, true), VariableInfo::default(), value, (app.keys(), &place)).expect("a secret")
+    let mut secret =
+        Secret::new((Encoding::Generic, true), VariableInfo::default(), value, (app.keys(), &place)).expect("a secret");
+    secret.is_shared = true;
+    secret
 }
 
 async fn set(app: &AppState, realm: &str, name: &str, stored: &Stored) {
