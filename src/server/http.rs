@@ -353,6 +353,7 @@ pub fn service_with(
         )
         .route("/livez", reading().to(live))
         .route("/readyz", reading().to(ready))
+        .route("/", reading().to(browser::home))
         .configure(oauth2::routes::configure_root)
         .configure(signals::configure_root)
         .configure(authzen::configure_root)

@@ -8,6 +8,7 @@ use quorate_app::{
     audit::{Audit, trail::TrailSearch},
     state::{actors::Actors, views::Views},
 };
+use quorate_base::{host, telemetry::rate::ISSUED_TOKENS};
 use quorate_cluster::{
     Node, Operation, Role, Space,
     wire::{admin::AdminResponse, status::FaultTolerance},
@@ -15,7 +16,12 @@ use quorate_cluster::{
 use serde_json::{Value, json};
 
 fn facts(space: Space) -> Value {
-    json!({"version": env!("CARGO_PKG_VERSION"), "freeBytes": space.free, "neededBytes": space.needed})
+    json!({
+            "version": env!("CARGO_PKG_VERSION"),
+            "freeBytes": space.free,
+            "neededBytes": space.needed,
+            "tokensPerMinute": ISSUED_TOKENS.last_hour(host::now().unix_secs()),
+    })
 }
 
 /// Answers a question of another node. Blocks.

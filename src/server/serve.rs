@@ -353,6 +353,13 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let backups =
         backups.map(|(settings, place)| actix_web::rt::spawn(backups::run(app.clone(), node.clone(), settings, place)));
     tracing::info!(node.id = config.node_id, http = %config.http, "serving {}{}", config.base_url(), config.site.context_path);
+    if config.site.console {
+        tracing::info!(
+            "the console is at {}{}/console; the administrator is amAdmin",
+            config.base_url(),
+            config.site.context_path
+        );
+    }
 
     let ended = tokio::select! {
         stopped = stop_signal() => stopped.during("waiting for signals"),

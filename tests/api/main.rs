@@ -10,6 +10,7 @@ mod journeys;
 mod keys;
 mod microservices;
 mod oauth2;
+mod openapi;
 mod release_tokens;
 mod rest;
 mod routes;

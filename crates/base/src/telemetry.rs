@@ -10,6 +10,7 @@ use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 mod cause;
 pub mod log;
 mod passing;
+pub mod rate;
 mod targets;
 pub mod trace;
 

@@ -121,7 +121,7 @@ impl Endpoint {
     }
 
     /// Allowed methods, as text for the error message and for the `Allow` header.
-    pub(crate) const fn methods(self) -> (&'static str, &'static str) {
+    pub const fn methods(self) -> (&'static str, &'static str) {
         match self {
             Self::AccessToken
             | Self::PushedRequest

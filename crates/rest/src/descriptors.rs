@@ -4,6 +4,10 @@
 //! Callers need a session, because the descriptors show what the server can do. Each document is built from the table
 //! of routes when it is requested; resources only contribute their descriptions.
 
+mod complete;
+mod oauth2;
+mod policies;
+
 use crate::routes::Routes;
 use actix_web::{HttpRequest, HttpResponse};
 use quorate_app::{
@@ -71,12 +75,19 @@ pub(super) async fn answer(
     let endpoints = below.endpoints(&realm);
     let document = match wanted {
         DescriptorFormat::OpenApi => {
+            let deployment = BaseUrl::in_realm(app, &realm, request).deployment();
             let about = ServerDescription {
-                server: format!("{}/json", BaseUrl::in_realm(app, &realm, request).deployment()),
+                server: format!("{deployment}/json"),
                 cookie_name: &app.site().cookie_name,
                 csrf: settings.csrf,
             };
-            openapi::document(&endpoints, &about)
+            match params.get("_api") {
+                Some("complete") => complete::document(
+                    openapi::document(&below.endpoints(&quorate_raft::RealmPath::root()), &about),
+                    &deployment,
+                ),
+                _ => openapi::document(&endpoints, &about),
+            }
         }
         DescriptorFormat::Native => native::document(&endpoints),
     };

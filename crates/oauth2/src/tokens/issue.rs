@@ -33,6 +33,7 @@ use quorate_app::{
     app::AppState,
     identity::{issuers::RealmIssuers, names},
 };
+use quorate_base::telemetry::rate::ISSUED_TOKENS;
 use quorate_crypto::{
     keys::{Algorithm, Purpose, Ring},
     secrets::{self, HandleKind, Minted},
@@ -309,6 +310,7 @@ impl Grant<'_> {
     }
 
     fn record_usage(&self, issued: Timestamp) {
+        ISSUED_TOKENS.record(issued.unix_secs());
         let Some(declared) = &self.content.api else { return };
         let (client, is_self_registered) = (self.client.id.as_str(), self.client.client.is_self_registered);
         for scope in self.content.scope.iter().filter(|scope| declared.api.scopes.contains_key(*scope)) {
