@@ -314,9 +314,13 @@ async fn a_leader_reads_only_while_the_follower_that_it_asks_still_follows_it() 
     let (own, later) = (Vote::new_committed(term, leader), Vote::new(term + 1, others[1]));
     let told = Cell::new(Some(own));
     let reads = async {
-        // A follower that died during a request is taken for an older build for a while.
-        timeout(TIMEOUT, async { while node.read_barrier().await.is_err() {} }).await.expect("confirmed by the vote");
-        for (vote, expected) in [(Some(later), Err(ReadError::NoQuorum)), (Some(own), Ok(())), (None, Ok(()))] {
+        // After a failed check, the leader may ask the dead follower next, and then wait for heartbeats that only this
+        // stand-in rejects. A follower that died during a request is also taken for an older build for a while.
+        for (vote, expected) in [(Some(own), Ok(())), (Some(later), Err(ReadError::NoQuorum)), (None, Ok(()))] {
+            told.set(Some(own));
+            timeout(TIMEOUT, async { while node.read_barrier().await.is_err() {} })
+                .await
+                .expect("confirmed by the vote");
             told.set(vote);
             assert_eq!(node.read_barrier().await, expected, "{vote:?}");
         }
