@@ -329,3 +329,22 @@ async fn metadata_names_its_endpoints() {
         assert_eq!(call(&server, "GET", &format!("{WELL_KNOWN}{path}"), &[], "").await.status, 404, "{path}");
     }
 }
+
+#[actix_web::test]
+async fn a_policy_set_can_match_ids_exactly() {
+    let server = setup().await;
+    let set = json!({"applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": ["D"],
+        "resourceComparator": "com.sun.identity.entitlement.ExactMatchResourceName"});
+    let policy = json!({"applicationName": "ids", "resourceTypeUuid": "D", "resources": ["Doc-AbC", "a?b"], "active": true,
+        "actionValues": {"can_read": true}, "subject": {"type": "JwtClaim", "claimName": "sub", "claimValue": "alice"}});
+    for (path, body) in [("/alpha/applications/ids", set), ("/alpha/policies/exact", policy)] {
+        let created = server.admin_send("PUT", path, body).await;
+        assert_eq!(created.status, 201, "{}", created.text);
+    }
+    for (id, decision) in [("Doc-AbC", true), ("a?b", true), ("doc-abc", false), ("x/../Doc-AbC", false), ("*", false)]
+    {
+        let request =
+            json!({"subject": alice(), "action": {"name": "can_read"}, "resource": {"type": "ids", "id": id}});
+        assert_eq!(ask(&server, "evaluation", request).await.json["decision"], decision, "{id}");
+    }
+}

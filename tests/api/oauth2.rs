@@ -1,6 +1,7 @@
 //! Tests of the endpoints over HTTP, on a cluster with one node. There is one file per endpoint; this one has the
 //! rules for all endpoints.
 
+mod accounts;
 mod admission;
 mod api_usage;
 mod apis;

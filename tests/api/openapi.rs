@@ -9,19 +9,23 @@ async fn the_complete_document_takes_the_realm_as_a_parameter() {
     let server = TestServer::for_oauth2().await;
     let document = server.admin_get("?_api=complete").await.json;
     quorate_crest::openapi::testing::check(&document);
-    let put = &document["paths"]["/json/realms/root/policies/{id}"]["put"];
+    let put = &document["paths"]["/json/policies/{id}"]["put"];
     assert_eq!(put["requestBody"]["content"]["application/json"]["schema"]["$ref"], "#/components/schemas/Policy");
     assert_eq!(document["components"]["schemas"]["PolicyCondition"]["properties"]["authLevel"]["type"], "integer");
-    for operation in [put, &document["paths"]["/oauth2/realms/root/access_token"]["post"]] {
+    for operation in [put, &document["paths"]["/oauth2/access_token"]["post"]] {
         assert!(
             operation["parameters"].as_array().unwrap().contains(&json!({"$ref": "#/components/parameters/realm"}))
         );
     }
     server.client("/alpha", "c", json!({})).await;
-    assert_eq!(server.admin_get("/realms/root/realm-config/agents/OAuth2Client/c?realm=%2Falpha").await.status, 200);
+    assert_eq!(server.admin_get("/realm-config/agents/OAuth2Client/c?realm=%2Falpha").await.status, 200);
     let form = [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", "c"), ("client_secret", SECRET)];
-    let issued = server.form_request("/am/oauth2/realms/root/access_token?realm=%2Falpha", &form).send().await;
+    let issued = server.form_request("/am/oauth2/access_token?realm=%2Falpha", &form).send().await;
     assert!(server.is_active("c", issued.json()["access_token"].as_str().unwrap()).await);
+}
+
+fn has_realm(item: &Value) -> bool {
+    item.to_string().contains("#/components/parameters/realm")
 }
 
 fn row(path: &str, item: &Value) -> String {
@@ -40,7 +44,11 @@ fn row(path: &str, item: &Value) -> String {
         .flatten()
         .filter_map(Value::as_str)
         .collect();
-    let path = path.replace("/json/realms/root", "R").replace("/oauth2/realms/root", "O");
+    let path = match path.strip_prefix("/oauth2") {
+        Some(rest) => format!("O{rest}"),
+        None if has_realm(item) => path.replacen("/json", "R", 1),
+        None => path.to_owned(),
+    };
     format!(
         "| `{path}` | {} | {} | {} |\n",
         methods.join(", ").to_uppercase(),
@@ -59,11 +67,15 @@ async fn endpoint_reference_is_up_to_date() {
     let mut paths: Vec<_> = document["paths"].as_object().unwrap().iter().collect();
     for (title, prefix) in [
         ("OAuth 2.0 and OpenID Connect", "/oauth2"),
-        ("REST API of a realm", "/json/realms"),
+        ("REST API of a realm", "/json"),
         ("REST API of the cluster", "/"),
     ] {
         page += &format!("\n## {title}\n\n| path | methods | `_action` | purpose |\n|---|---|---|---|\n");
-        page.extend(paths.extract_if(.., |(path, _)| path.starts_with(prefix)).map(|(path, item)| row(path, item)));
+        page.extend(
+            paths
+                .extract_if(.., |(path, item)| path.starts_with(prefix) && has_realm(item) == (prefix != "/"))
+                .map(|(path, item)| row(path, item)),
+        );
     }
     if env::var_os("QUORATE_WRITE_DOCS").is_some() {
         fs::write(&file, &page).unwrap();

@@ -490,3 +490,51 @@ fn traces_need_a_collector() {
     let mistake = case("http://collector.test", "hush-hush").mistake();
     assert!(mistake.contains("must be NAME=VALUE") && !mistake.contains("hush-hush"), "{mistake}");
 }
+
+#[test]
+fn otel_variables_are_defaults_for_traces() {
+    let case = || {
+        Case::new()
+            .var("OTEL_EXPORTER_OTLP_ENDPOINT", "http://127.0.0.1:4318/otlp/")
+            .var("OTEL_EXPORTER_OTLP_HEADERS", "Authorization=Basic%20x")
+            .var("OTEL_TRACES_SAMPLER", "traceidratio")
+            .var("OTEL_TRACES_SAMPLER_ARG", "0.25")
+    };
+    let traces = case().load().traces.unwrap();
+    assert_eq!(
+        (traces.endpoint.path(), traces.headers["authorization"].as_bytes()),
+        ("/otlp/v1/traces", &b"Basic x"[..])
+    );
+    assert_eq!(traces.share, "25%".parse().unwrap());
+    assert!(case().var("QUORATE_TRACES_ENDPOINT", "http://127.0.0.1:1").load().traces.unwrap().headers.is_empty());
+    assert_eq!(case().var("OTEL_SDK_DISABLED", "true").load().traces, None);
+    assert_eq!(case().var("OTEL_EXPORTER_OTLP_PROTOCOL", "grpc").load().traces, None);
+}
+
+#[test]
+fn a_time_of_day_needs_no_quotes() {
+    assert_eq!(
+        Case::new().toml("[backups]\nplace = '/backups'\nat = 03:15:00").load().backups.unwrap().schedule.at,
+        11_700
+    );
+}
+
+#[test]
+fn certificates_in_other_forms_are_read_or_named() {
+    let certificate = rcgen::generate_simple_self_signed(["a.example".to_owned()]).unwrap().cert;
+    let indented: String = certificate.pem().lines().map(|line| format!("  {line}\n")).collect();
+    for (content, named) in [
+        (indented.into_bytes(), None),
+        (certificate.der().to_vec(), Some("DER")),
+        (certificate.pem().replace("CERTIFICATE", "PKCS7").into(), Some("PKCS #7")),
+    ] {
+        let case = Case::new();
+        let path = case.file("ca", "");
+        fs::write(&path, content).unwrap();
+        let case = case.var("QUORATE_OUTBOUND_CA", path);
+        match named {
+            Some(form) => assert!(case.mistake().contains(form), "{}", case.mistake()),
+            None => drop(case.load()),
+        }
+    }
+}

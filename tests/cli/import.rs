@@ -1,7 +1,9 @@
 //! `quorate import` and `quorate export` with real nodes: configuration here, users and journeys in [`people`].
 
 mod environment;
+mod misreads;
 mod people;
+mod users;
 
 use crate::harness::{ADMIN_PASSWORD, Cluster, plain_command};
 use base64::{Engine, engine::general_purpose::STANDARD};

@@ -29,6 +29,22 @@ async fn form(stream: &mut TcpStream) -> String {
 
 #[actix_web::test]
 async fn a_client_learns_of_a_logout_although_the_first_attempt_fails() {
+    expect_logout_token(None).await;
+}
+
+#[actix_web::test]
+async fn a_client_learns_of_sessions_that_an_account_change_ends() {
+    for change in [
+        (Method::PUT, json!({"inetUserStatus": "Inactive"})),
+        (Method::PUT, json!({"userpassword": "another password"})),
+        (Method::DELETE, json!({})),
+    ] {
+        expect_logout_token(Some(change)).await;
+    }
+}
+
+/// Ends a session by a change of its user, or else by a logout.
+async fn expect_logout_token(change: Option<(Method, serde_json::Value)>) {
     let cluster = Cluster::of(3).await;
     let client = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = format!("http://{}/logout", client.local_addr().expect("an address"));
@@ -40,7 +56,7 @@ async fn a_client_learns_of_a_logout_although_the_first_attempt_fails() {
             { "backchannel_logout_uri": address, "backchannel_logout_session_required": true },
     });
     cluster.register(0, &admin, "root", "web", settings).await;
-    let body = json!({"username": "demo", "userpassword": "correct horse"});
+    let body = json!({"username": "demo", "userpassword": "correct horse", "subject": "u-17"});
     cluster.administer(0, &admin, Method::POST, "/json/realms/root/users?_action=create", body).await;
     let session = cluster.login(0, "root", "demo", "correct horse").await.expect("logs in");
 
@@ -70,7 +86,10 @@ async fn a_client_learns_of_a_logout_although_the_first_attempt_fails() {
     let logout = cluster.request(2, Method::POST, "/json/realms/root/sessions?_action=logout");
     let logout =
         logout.header("iPlanetDirectoryPro", &session).header("Accept-API-Version", "resource=4.0").json(&json!({}));
-    assert!(logout.send().await.expect("an answer").status().is_success());
+    match change {
+        Some((method, body)) => drop(cluster.administer(2, &admin, method, "/json/realms/root/users/demo", body).await),
+        None => assert!(logout.send().await.expect("an answer").status().is_success()),
+    }
 
     // Nobody answers the first attempt, as if its node had died.
     let patience = Duration::from_secs(60);

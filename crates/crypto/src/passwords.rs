@@ -12,7 +12,7 @@ pub use stored::UnusableHash;
 pub use workers::Queue;
 
 use crate::{password_schemes, secrets};
-use argon2::{Algorithm, Argon2, Params, PasswordHasher, PasswordVerifier, Version};
+use argon2::{Algorithm, Argon2, Params, PasswordHasher, Version};
 use aws_lc_rs::hmac;
 use futures_util::{
     FutureExt,

@@ -209,7 +209,7 @@ impl<'c> Thing<'c> {
             facts.realm == call.realm.as_str() && facts.client == client
         });
         let provider = Provider::of(&call.app, &call.realm);
-        let answer = found.map(|token| serde_json::to_value(introspect::of_access_token(call.app, &provider, &token)));
+        let answer = found.map(|token| serde_json::to_value(introspect::of_access_token(&call.app, &provider, &token)));
         answer.unwrap_or_else(|| Ok(json!({"active": false}))).map_err(|_| Error::plain(500))
     }
 }

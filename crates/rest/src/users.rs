@@ -35,19 +35,16 @@ pub mod profile;
 pub mod services;
 pub mod uma;
 
-use crate::{
-    groups,
-    identity::{self, NotCreated, is_taken},
-};
+use crate::groups;
 use actix_web::HttpMessage;
 use creation::NewUser;
 use futures_util::TryFutureExt;
-use profile::{Changes, PASSWORD, Profiles, is_administrator, own, shown, text};
+use profile::{Changes, PASSWORD, Profiles, is_administrator, own, shown};
 use quorate_app::{
     app::{WriteError, delete, put},
-    identity::{caller::Role, mfa, names, names::Named, origin},
+    identity::{caller::Role, mfa, names, origin},
     state::{
-        attributes::{self, stamped},
+        attributes::stamped,
         credentials,
         email::Source,
         principal::{user_id, user_key},

@@ -20,12 +20,9 @@ use opentelemetry_sdk::{
     error::OTelSdkResult,
     trace::{SpanData, SpanExporter},
 };
-use quorate_app::app::{
-    tls::roots,
-    web_client::{
-        Egress, Options,
-        blocking::{BlockingClient, Limits},
-    },
+use quorate_app::app::web_client::{
+    Egress, Options,
+    blocking::{BlockingClient, Limits},
 };
 use quorate_base::telemetry::{SPANS, label, log::LogLimiter};
 use std::{

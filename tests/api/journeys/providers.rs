@@ -124,3 +124,51 @@ async fn a_provider_that_is_away_or_not_secure_is_named() {
         provider.profile(&ordinary.app, &"/".into(), Some(SECRET), &request, &answer).await.expect_err("no https");
     assert!(failed.to_string().ends_with("only https is allowed"), "{failed}");
 }
+
+/// Each row behaves as the provider's documentation says. Only that provider's type accepts it.
+#[actix_web::test]
+async fn deviations_are_accepted_from_their_provider_only() {
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    let (url, oidc, graph) = (&there.url, json!({"sub": "7"}), json!({"id": "7"}));
+    let tenants = json!({"issuer": "https://login.example/{tenantid}/v2.0"});
+    let of_tenant =
+        |tid| json!({"iss": "https://login.example/t1/v2.0", "tid": tid, "sub": "pairwise", "oid": "0000-7"});
+    let rows = [
+        ("linkedIn", json!({}), &oidc, json!({"nonce": null}), [true, false]),
+        ("linkedIn", json!({}), &oidc, json!({"nonce": "other"}), [false, false]),
+        ("google", json!({}), &oidc, json!({"azp": "android"}), [true, false]),
+        ("google", json!({}), &oidc, json!({"azp": "us", "aud": "them"}), [false, false]),
+        ("google", json!({}), &oidc, json!({"iss": url.trim_start_matches("http://")}), [true, false]),
+        ("microsoft", json!({"wellKnownEndpoint": null, "scopes": ["openid"]}), &graph, json!({}), [true, false]),
+        ("microsoft", json!({}), &graph, json!({"sub": "pairwise", "oid": "8"}), [false, false]),
+        ("microsoft", tenants.clone(), &graph, of_tenant("t1"), [true, false]),
+        ("microsoft", tenants, &graph, of_tenant("t2"), [false, false]),
+        ("apple", json!({"useUserInfo": false}), &json!({"sub": "other"}), oidc.clone(), [true, true]),
+        ("github", json!({"wellKnownEndpoint": null}), &json!({"id": 7}), json!({}), [true, true]),
+    ];
+    for (row, (vendor, settings, profile, id_token, expected)) in rows.into_iter().enumerate() {
+        for (kind, is_accepted) in [vendor, "oidc"].into_iter().zip(expected) {
+            let endpoints = json!({"clientId": "us", "wellKnownEndpoint": format!("{url}/.well-known/openid-configuration"),
+                "authorizationEndpoint": url, "tokenEndpoint": format!("{url}/token"), "userInfoEndpoint": format!("{url}/userinfo")});
+            let path = format!("/realm-config/services/SocialIdentityProviders/{kind}Config/there");
+            assert_eq!(
+                server.admin_send("PUT", &path, crate::support::oauth2::merged(endpoints, &settings)).await.status,
+                201
+            );
+            let provider = quorate_authn::providers::all(&server.app, &"/".into()).remove(0).provider;
+            let (request, address) = asked(&server, &provider).await;
+            assert_eq!(
+                [address.contains("code_challenge"), address.contains("form_post")],
+                [kind != "linkedIn", kind == "apple"]
+            );
+            let back = answer(&there.sign_in_as(&address, profile, &id_token));
+            let subject = provider
+                .profile(&server.app, &"/".into(), Some(SECRET), &request, &back)
+                .await
+                .map(|profile| profile.subject);
+            assert_eq!(subject.as_deref().ok(), is_accepted.then_some("7"), "row {row}, {kind}: {subject:?}");
+            assert_eq!(server.admin("DELETE", &path).send().await.status, 200);
+        }
+    }
+}

@@ -60,7 +60,7 @@ async fn metadata(shared: Shared) -> HttpResponse {
     let url = &shared.1;
     HttpResponse::Ok().json(json!({
         "issuer": url, "authorization_endpoint": format!("{url}/authorize"), "token_endpoint": format!("{url}/token"),
-        "userinfo_endpoint": format!("{url}/userinfo"), "jwks_uri": format!("{url}/keys"),
+        "userinfo_endpoint": format!("{url}/userinfo"), "jwks_uri": format!("{url}/keys"), "introspection_endpoint": null,
     }))
 }
 
@@ -80,7 +80,8 @@ async fn token(shared: Shared, form: web::Form<BTreeMap<String, String>>) -> Htt
     let Some(grant) = grants.lock().expect("a lock").remove(&said("code")) else { return refuse("invalid_grant") };
     let asked = |name: &str| grant.request.get(name).cloned().unwrap_or_default();
     let challenge = URL_SAFE_NO_PAD.encode(s256(&said("code_verifier")).0);
-    if challenge != asked("code_challenge") || said("redirect_uri") != asked("redirect_uri") {
+    let has_pkce = grant.request.contains_key("code_challenge") || form.contains_key("code_verifier");
+    if (has_pkce && challenge != asked("code_challenge")) || said("redirect_uri") != asked("redirect_uri") {
         return refuse("invalid_grant");
     }
     let now = app.views().now().unix_secs();

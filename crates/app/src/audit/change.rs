@@ -20,15 +20,12 @@ use super::{
     context::{self, Context, INTERNAL},
     redact::Redactor,
 };
-use crate::{
-    identity::names,
-    state::{
-        applied::is_edits,
-        groups::group_id,
-        history::is_history,
-        principal::universal_id,
-        views::{EndedSession, Entry, Object, Views},
-    },
+use crate::state::{
+    applied::is_edits,
+    groups::group_id,
+    history::is_history,
+    principal::universal_id,
+    views::{EndedSession, Entry, Object, Views},
 };
 use quorate_base::host;
 use quorate_raft::{

@@ -96,7 +96,7 @@ pub(super) fn detect_encoding(path: &Path) -> io::Result<&'static Encoding> {
         last = [last[1], last[2], byte?];
         match last {
             [0xef, 0xbf, 0xbd] => invalid += 1,
-            [.., 0xc0..] => beyond_ascii += 1,
+            [.., 0xc0..=0xff] => beyond_ascii += 1,
             [.., b'\n' | b'}'] => size.reset(),
             _ => {}
         }

@@ -19,7 +19,8 @@ pub(super) fn document(mut document: Value, deployment: &str) -> Value {
             if path.starts_with(ROOT) {
                 item.as_object_mut().into_iter().flat_map(Map::values_mut).for_each(add_realm);
             }
-            (format!("{service}{path}"), item)
+            // A realm in the path would override the parameter.
+            (format!("{service}{}", path.trim_start_matches(ROOT)), item)
         })
         .collect();
     document["paths"] = paths.into();

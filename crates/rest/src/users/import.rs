@@ -7,7 +7,7 @@ use super::{
     Stored, check_password,
     creation::NewUser,
     find, outranked,
-    profile::{Changes, PASSWORD, text},
+    profile::{Changes, PASSWORD},
     verifier,
 };
 use crate::batch::{self, Planned};

@@ -118,3 +118,38 @@ async fn realms_use_only_servers_that_the_configuration_allows() {
     let settings = MailerSettings { allowed_hosts: vec![named], public_hosts: false, ..MailerSettings::default() };
     assert_eq!(mailer(settings).send(&server(smtp.port, Security::Plain), &letter()).await, Ok(()));
 }
+
+#[actix_web::test]
+async fn xoauth2_gets_one_token_for_several_messages() {
+    use crate::app::web_client::{Options, WebClient, testing::scripted_server};
+    let issued = "HTTP/1.1 200 OK\r\ncontent-length: 38\r\n\r\n{\"access_token\":\"t\",\"expires_in\":3600}";
+    let (token_endpoint, _requests) = scripted_server(vec![vec![issued]]).expect("a port");
+    let http = WebClient::with_options(Options::trusting(RootCertStore::empty()));
+    let client = oauth2::OAuth2Client { http, token_endpoint, id: "c".into(), scope: "s".into() };
+    let smtp = MockSmtpServer::with(TlsMode::Plain, vec![("EHLO", Some("250-mock\r\n250 AUTH XOAUTH2")); 3]).await;
+    let mailer = mailer(mailer_settings());
+    let send = async |oauth2| {
+        let login = Some(Login { username: "us".into(), password: "secret".to_owned().into(), oauth2 });
+        mailer.send(&Server { login, ..server(smtp.port, Security::Plain) }, &letter()).await
+    };
+    assert!(send(None).await.expect_err("no password is sent").to_string().contains("XOAUTH2"));
+    assert_eq!([send(Some(client.clone())).await, send(Some(client)).await], [Ok(()), Ok(())]);
+    assert_eq!(smtp.message(2).await.login, "user=us\x01auth=Bearer t\x01\x01");
+}
+
+#[actix_web::test]
+async fn only_a_local_part_needs_smtputf8() {
+    let smtp = MockSmtpServer::start().await;
+    for (to, is_sent) in [("b@bücher.example", true), ("ü@example.com", false)] {
+        let message =
+            MailMessage::write(Content {
+                from: "Bü <a@bücher.example>", to, subject: "ü", text: "ü", is_html: false
+            })
+            .expect("valid");
+        assert_eq!(
+            mailer(mailer_settings()).send(&server(smtp.port, Security::Plain), &message).await.is_ok(),
+            is_sent
+        );
+    }
+    assert_eq!(smtp.message(1).await.to, ["TO:<b@xn--bcher-kva.example>"]);
+}

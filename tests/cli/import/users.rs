@@ -1,0 +1,76 @@
+//! Users of other systems, with their password hashes.
+
+use super::{fixture, report, run, text};
+use crate::harness::Cluster;
+use reqwest::Method;
+use serde_json::json;
+use std::fs;
+
+#[actix_web::test]
+async fn users_of_each_format_keep_password_subject_status_and_groups() {
+    let cluster = Cluster::of(1).await;
+    let admin = cluster.admin(0).await;
+    for (file, realm) in
+        ["people.ldif", "people.csv", "auth0.ndjson", "keycloak.json"].into_iter().zip(["a", "b", "c", "d"])
+    {
+        let body = json!({"name": realm, "parentPath": "/", "active": true, "aliases": []});
+        cluster.administer(0, &admin, Method::POST, "/json/global-config/realms?_action=create", body).await;
+        let path = fixture("users").join(file);
+        let import = |more: &[&str], verdict: &str| {
+            let output = run(
+                &cluster,
+                0,
+                &[&["import", "--json", "--strict", "--realm", realm, path.to_str().unwrap()], more].concat(),
+            );
+            assert!(
+                output.status.success() && report(&output).values().all(|entry| entry.0 == verdict),
+                "{}",
+                text(&output)
+            );
+        };
+        import(&["--dry-run"], "created");
+        import(&[], "created");
+        let place = format!("root/realms/{realm}");
+        assert!(cluster.login(0, &place, "kim", "correct horse").await.is_some(), "{file}");
+        assert!(cluster.login(0, &place, "lee", "correct horse").await.is_none(), "{file}");
+        import(&[], "unchanged");
+        let read = async |path| {
+            let request =
+                cluster.request(0, Method::GET, &format!("/json/{realm}/{path}")).header("iPlanetDirectoryPro", &admin);
+            request.send().await.unwrap().json::<serde_json::Value>().await.unwrap()
+        };
+        let (kim, staff) = (read("users/kim").await, read("groups/staff").await);
+        assert_eq!(
+            json!([kim["sn"], kim["subject"], staff["members"]["uniqueMember"]]),
+            json!([["Ström"], "auth0|1", ["kim"]]),
+            "{file}"
+        );
+    }
+}
+
+#[actix_web::test]
+async fn what_is_not_imported_is_named() {
+    let (cluster, dir) = (Cluster::of(1).await, tempfile::tempdir().unwrap());
+    let cases: [(&str, &[u8], &str); 9] = [
+        ("a.csv", b"username,sn\nfirst,A\nsecond,\"B", "line 3: a quote is not closed"),
+        ("a.csv", b"username,shoe size\nfirst,44", "created     adapted"),
+        ("a.csv", b"username,sn\nj\xfcrgen,A", "j\u{fc}rgen"),
+        ("a.csv", b"username\nkim\nKIM", "line 3: the same name is in"),
+        ("a.csv", b"username,password,groups\namadmin,taken over,staff", "exists and was not imported"),
+        ("a.csv", b"username,hash\nlee,{SMD5}AAECAwQFBgcICQoLDA0ODwABAgM=", "{SMD5}, which is not supported"),
+        ("a.xlsx", b"PK\x03\x04", "save it as CSV"),
+        ("a.ldif", b"dn: cn=g\nobjectClass: groupOfNames\ncn: g\nmember: uid=amadmin", "1 members are left out"),
+        (
+            "a.json",
+            br#"{"realm": "r", "enabled": true, "clients": [{"clientId": "w", "redirectUris": ["/*"]}]}"#,
+            "because of redirectUris",
+        ),
+    ];
+    for (name, content, expected) in cases {
+        let file = dir.path().join(name);
+        fs::write(&file, content).unwrap();
+        let output = run(&cluster, 0, &["import", "--strict", file.to_str().unwrap()]);
+        assert!(output.status.code() == Some(1) && text(&output).contains(expected), "{expected}: {}", text(&output));
+    }
+    cluster.admin(0).await;
+}
