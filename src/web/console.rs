@@ -42,6 +42,7 @@ const FILES: &[(&str, &str)] = files![
     "clients/access.js",
     "clients/clients.js",
     "clients/commands.js",
+    "clients/connection.js",
     "clients/detail.js",
     "clients/new.js",
     "clients/settings.js",
@@ -57,6 +58,12 @@ const FILES: &[(&str, &str)] = files![
     "editor.js",
     "fields.js",
     "form.js",
+    "forms/group.js",
+    "forms/policies.js",
+    "forms/policy-tree.js",
+    "forms/realm.js",
+    "forms/schema.js",
+    "forms/settings.js",
     "frame.js",
     "generated/collection.js",
     "generated/create.js",
@@ -66,22 +73,17 @@ const FILES: &[(&str, &str)] = files![
     "generated/starts.js",
     "journeys/graph.js",
     "journeys/journeys.js",
+    "journeys/templates.js",
     "keys.js",
     "list.js",
     "main.js",
     "mark.svg",
     "menu.js",
     "notice.js",
-    "people/groups.js",
-    "people/holdings.js",
-    "people/new.js",
-    "people/people.js",
-    "people/person.js",
-    "people/sessions.js",
+    "overview.js",
     "policies/answer.js",
     "policies/ask.js",
     "policies/draft.js",
-    "policies/new.js",
     "policies/question.js",
     "policies/saved.js",
     "references.js",
@@ -93,11 +95,17 @@ const FILES: &[(&str, &str)] = files![
     "scripts/scripts.js",
     "search.js",
     "secret.js",
+    "security.js",
     "session.js",
     "start.js",
     "tabs.js",
     "tokens/token.js",
     "transfer.js",
+    "users/holdings.js",
+    "users/new.js",
+    "users/sessions.js",
+    "users/user.js",
+    "users/users.js",
     "workloads.js",
 ];
 
@@ -112,9 +120,15 @@ const SHARED: &[(&str, &str)] = &[
     ("gateways/traefik.yml", include_str!("../../deploy/gateways/traefik/traefik.yml")),
 ];
 
+/// Shipped journeys, which the console adds to a realm.
+const JOURNEYS: &[(&str, &str)] = &[
+    ("journeys/mfa.json", include_str!("../../deploy/journeys/mfa.json")),
+    ("journeys/self-service.json", include_str!("../../deploy/journeys/self-service.json")),
+];
+
 /// All files as they are served.
 static SERVED: LazyLock<Vec<(&str, String)>> = LazyLock::new(|| {
-    let own = FILES.iter().map(|&(name, content)| (name, without_jsdoc(content)));
+    let own = FILES.iter().chain(JOURNEYS).map(|&(name, content)| (name, compact(&without_jsdoc(content))));
     own.chain(SHARED.iter().map(|&(name, content)| (name, content.to_owned()))).collect()
 });
 
@@ -144,6 +158,20 @@ fn without_jsdoc(mut source: &str) -> String {
         source = after;
     }
     code + source
+}
+
+/// Removes indentation and comment lines outside of template literals. Line numbers stay the same.
+fn compact(source: &str) -> String {
+    let (mut code, mut in_template) = (String::with_capacity(source.len()), false);
+    for line in source.lines() {
+        let line = if in_template { line } else { line.trim_start() };
+        if in_template || !line.starts_with("//") {
+            in_template ^= (line.matches('`').count() - line.matches("\\`").count()) % 2 == 1;
+            code.push_str(line);
+        }
+        code.push('\n');
+    }
+    code
 }
 
 /// Returns the page of all screens.
@@ -217,6 +245,11 @@ mod tests {
     fn jsdoc_is_removed_and_lines_are_kept() {
         let source = "/**\n * @param {string} a\n */\nconst f = (a) => /** @type {any} */ (a + '/items/*'); // */\n";
         assert_eq!(without_jsdoc(source), "\n\n\nconst f = (a) =>  (a + '/items/*'); // */\n");
+    }
+
+    #[test]
+    fn template_literals_keep_their_indentation() {
+        assert_eq!(compact("  // `\n  a(`\n  // \\`\n  b`);\n  c"), "\na(`\n  // \\`\n  b`);\nc\n");
     }
 
     #[test]

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { assertAccessible } from './accessibility.js';
 import { asClient, says, signedIn } from './person.js';
 import { ADMIN, PASSWORD, world } from './world.js';
 
-const axe = await readFile(new URL('./node_modules/axe-core/axe.min.js', import.meta.url), 'utf8');
 const GATEWAYS = { nginx: 'forward-auth', Caddy: 'forward-auth', Traefik: 'forward-auth', Envoy: 'ext-authz' };
 const MARKUP = '<img src=x onerror=alert(1)>';
 const HOSTILE_CLIENT = `it's $(echo x) & co`;
@@ -54,21 +54,6 @@ async function snippet(title) {
   return await page.getByRole('tabpanel').textContent() ?? '';
 }
 
-/** Checks the open screen with axe, light and dark, and at the width of a phone. */
-async function assertAccessible() {
-  await page.evaluate(axe);
-  for (const colorScheme of /** @type {const} */ (['dark', 'light'])) {
-    await page.emulateMedia({ colorScheme });
-    const rules = colorScheme === 'dark' ? ['color-contrast'] : ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa'];
-    /** @type {import('axe-core').AxeResults} */
-    const { violations } = await page.evaluate(`axe.run({ runOnly: ${JSON.stringify(rules)} })`);
-    assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html)}`), []);
-  }
-  await page.setViewportSize({ width: 320, height: 600 });
-  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 320);
-  await page.setViewportSize({ width: 1280, height: 800 });
-}
-
 test('an API is declared, and a denial becomes a rule in one step', async () => {
   await page.getByRole('link', { name: 'Let one service call another' }).click();
   await page.getByLabel('Name', { exact: true }).fill('stock');
@@ -89,7 +74,7 @@ test('an API is declared, and a denial becomes a rule in one step', async () => 
   await page.locator('[aria-invalid=true]:focus').fill('/items/*');
   await press('Create');
   await row('Rule 1').getByText('Invalid access[0].client').waitFor();
-  await assertAccessible();
+  await assertAccessible(page);
   await page.locator('[aria-invalid=true]:focus').fill('reports');
   await press('Create');
   await says(page, 'stock is saved.');
@@ -102,7 +87,7 @@ test('an API is declared, and a denial becomes a rule in one step', async () => 
   await page.reload();
   await press('Why? read to orders, acting for itself');
   await region('Why?').getByText('Not allowed').waitFor();
-  await assertAccessible();
+  await assertAccessible(page);
   await press('Allow read to orders, acting for itself');
   await says(page, 'A rule now grants read to orders');
   await region('Who may call it').getByRole('link', { name: 'orders' }).waitFor();
@@ -163,7 +148,7 @@ test('the service map marks an unused grant, and removes it', async () => {
   await region('Services').getByRole('button', { name: 'prices' }).press('Enter');
   const callers = region('Map of prices').getByRole('button');
   assert.deepEqual(await callers.allTextContents(), ['orders read', 'reports unused: read']);
-  await assertAccessible();
+  await assertAccessible(page);
   await page.getByLabel('Only unused grants').check();
   assert.deepEqual(await callers.allTextContents(), ['reports unused: read']);
   assert.deepEqual(requests.filter((url) => url.includes('/json/')), []);
@@ -200,7 +185,7 @@ test('the page of a client shows what it may call, its API, and its workload bin
   await row('Claim 1').getByLabel('Value').fill('system:serviceaccount:shop:reports');
   await press('Create');
   await row('Binding 1').getByText('clients[0].client:').waitFor();
-  await assertAccessible();
+  await assertAccessible(page);
   await page.locator('[aria-invalid=true]:focus').fill('reports');
   await press('Create');
   await says(page, 'kubernetes is saved.');

@@ -38,55 +38,46 @@ test('one API calls another, set up by mouse', async () => {
   }
 
   await create('Realms', { Name: 'alpha' });
-  await page.reload();
-  await choose('Realm', 'alpha');
-  await menu('Services');
-  await click(/^OAuth2 Provider/, 'link');
-  await click('Save');
-  await says(page, 'Saved.');
   const clientSecrets = {};
   for (const name of ['orders', 'stock']) {
     await menu('Clients');
     await click('New client', 'link');
-    await fill('What is it called?', name);
+    await fill('Client ID', name);
     if (name === 'orders') await picture('client');
     await click('Register');
     clientSecrets[name] = await page.locator('.secret code').textContent();
   }
 
-  await create('Gateways', { Name: 'evaluator', Password: PASSWORD });
+  await create('Identity Gateway agents', { Name: 'evaluator', Password: PASSWORD });
   await menu('Journeys');
   await click('AgentLogin', 'link');
   await says(page, 'First step');
   await picture('journey');
   const secrets = { 'url': `${am.base}/am`, 'cookie': 'iPlanetDirectoryPro', 'gateway': 'evaluator', 'gateway-password': PASSWORD };
   for (const [name, Value] of Object.entries(secrets)) await create('Secrets', { Name: `esv-demo-${name}`, Value });
-  const scripts = {};
   for (const [Name, context] of [['scope', 'OAuth2 validate scope'], ['policy', 'OAuth2 access token modification']]) {
     const Source = await readFile(file(`src/server/cli/demo/scripts/${Name}.js`), 'utf8');
     await create('Scripts', { Name, Source }, () => choose('Runs for', context));
-    scripts[Name] = new URL(page.url()).pathname.split('/').at(-1);
   }
 
-  await create('Resource types', { name: 'stock', patterns: 'api://stock/*', actions: '{"GRANT": true}' });
-  await create('Policy sets', { name: 'stock' }, () => choose('By name', 'stock').then(() => click('Add')));
-  await create('Policies', { 'Name': 'read', 'Resources': SCOPE, 'For whom': 'orders' }, async () => {
+  await create('Resource types', { Name: 'stock', Patterns: 'api://stock/*', Actions: 'GRANT' });
+  await create('Policy sets', { Name: 'stock' }, () => click('stock', 'checkbox'));
+  await create('Policies', { 'Name': 'read', 'Resources': SCOPE, 'Claim value': 'orders' }, async () => {
     await choose('Policy set', 'stock');
-    await click('GRANT', 'checkbox');
+    await choose('GRANT', 'Allow');
     await picture('policy');
   });
 
   await menu('Clients');
   await click('orders', 'link');
   await click('Edit', 'link');
-  await fill('Grant Types', 'client_credentials\nauthorization_code');
-  await page.locator('summary', { hasText: 'Core' }).click();
-  await fill('Redirection URIs', am.end.url);
+  await click('Authorization code', 'checkbox');
+  await fill('Redirect URIs', am.end.url);
   await page.locator('summary', { hasText: 'OAuth2 Provider Overrides' }).click();
   await click('Enable OAuth2 Provider Overrides', 'checkbox');
-  for (const [plugin, script] of [['Scope Validation', scripts.scope], ['Access Token Modification', scripts.policy]]) {
-    await choose(`${plugin} Plugin Type`, 'SCRIPTED');
-    await fill(`${plugin} Script`, script);
+  for (const [plugin, script] of [['Scope Validation', 'scope'], ['Access Token Modification', 'policy']]) {
+    await choose(`${plugin} Plugin Type`, 'Script');
+    await choose(`${plugin} Script`, script);
   }
   await click('Save');
   await says(page, 'Saved.');
@@ -110,6 +101,7 @@ test('one API calls another, set up by mouse', async () => {
 
   await am.put('/alpha/users/ada', { username: 'ada', userpassword: PASSWORD }, '4.1');
   await menu('Why? Ask a policy');
+  await choose('Kind', 'user');
   await fill('Who', 'ada');
   await fill('With what', SCOPE);
   await click('Ask');
@@ -148,7 +140,7 @@ test('one API calls another, set up by mouse', async () => {
   await click('Look again');
   await says(page, /Node 3: unreachable.*If one more node fails, nobody can sign in/);
   await picture('nodes');
-  await menu('Who did what?');
+  await menu('Audit log');
   await says(page, 'Events may be missing: node 3 did not answer.');
   assert.deepEqual(page.violations, []);
 

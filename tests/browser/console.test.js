@@ -91,8 +91,8 @@ async function askAboutShop(person) {
 const TASKS = {
   'register a client and get its first token': [6, 'AgentAdmin', async (page, person, round) => {
     await person.click('Register a client', 'link');
-    await person.fill('What is it called?', `robot${round}`);
-    await person.fill('What may it ask for?', 'read');
+    await person.fill('Client ID', `robot${round}`);
+    await person.fill('Scopes', 'read');
     await person.click('Register');
     await person.click('Try it now');
     await says(page, 'It works: a token for 1 hour, with read.');
@@ -177,7 +177,7 @@ const TASKS = {
   }],
   'see who changed something, and undo it': [3, 'RealmAdmin', async (page, person) => {
     await am.put(`${CLIENTS}/leaky`, { coreOAuth2ClientConfig: { scopes: ['<b>all</b>'] } });
-    await person.menu('Who did what?');
+    await person.menu('Audit log');
     await person.click('leaky', 'link');
     await says(page, 'Until amadmin changed it');
     await says(page, '<b>all</b>');
@@ -197,7 +197,7 @@ const TASKS = {
     assert.deepEqual([await scopesOf(page, 'leaky'), await scopesOf(page, 'unwanted')], [['moved'], undefined]);
   }],
   'rotate a key': [2, 'RealmAdmin', async (page, person, round) => {
-    const use = `${round ? 'ID tokens' : 'Client-based tokens'}, ES256`;
+    const use = `${round ? 'ID tokens' : 'JWT access tokens'}, ES256`;
     await person.menu('Keys');
     await person.click(`Rotate ${use}`);
     await page.getByRole('row', { name: new RegExp(`^${use}.*removed.*in use from`) }).waitFor();
@@ -257,7 +257,8 @@ test('a policy gets a condition, and loses it', async () => {
   const page = await open('/edit/policies/write-stock');
   const person = at(page);
   for (const condition of [{ type: 'AuthLevel', authLevel: 2 }, undefined]) {
-    await person.fill('condition', JSON.stringify(condition) ?? '');
+    await person.choose('Condition type', condition ? 'Minimum authentication level' : 'No condition');
+    if (condition) await person.fill('Level', '2');
     await person.click('Save');
     await page.locator('form[data-changed]').waitFor({ state: 'detached' });
     assert.deepEqual((await read(page, '/policies/write-stock')).condition, condition);
@@ -267,7 +268,7 @@ test('a policy gets a condition, and loses it', async () => {
 test('an override follows the provider until it is chosen', async () => {
   await am.put(`${CLIENTS}/overriding`, { overrideOAuth2ClientConfig: { providerOverridesEnabled: true } });
   const page = await open(`/edit${CLIENTS}/overriding`);
-  const format = page.getByLabel('Use Client-Based Access & Refresh Tokens', { exact: true });
+  const format = page.getByLabel('JWT access tokens', { exact: true });
   const refresh = page.getByLabel('Issue Refresh Tokens', { exact: true });
   for (const [label, value] of [['No', 'false'], ['As the provider', '']]) {
     await page.getByLabel('Find a setting').fill('statelessTokensEnabled');
@@ -282,7 +283,7 @@ test('an override follows the provider until it is chosen', async () => {
 test('two administrators lose nothing', async () => {
   const page = await open(`/edit${CLIENTS}/batch`);
   await am.put(`${CLIENTS}/batch`, { coreOAuth2ClientConfig: { scopes: ['theirs'] } });
-  await page.getByLabel('Scope(s)', { exact: true }).fill('mine');
+  await page.getByLabel('Scopes', { exact: true }).fill('mine');
   await page.getByLabel('Find a setting').fill('contacts');
   await page.getByLabel('Contacts').fill('me@example.com');
   await page.keyboard.press('Control+s');
@@ -291,7 +292,7 @@ test('two administrators lose nothing', async () => {
   await page.getByRole('radio', { name: /scopes.*theirs$/ }).check();
   await page.getByRole('button', { name: 'Save this choice' }).click();
   await says(page, 'Saved.');
-  assert.equal(await page.getByLabel('Scope(s)', { exact: true }).inputValue(), 'theirs');
+  assert.equal(await page.getByLabel('Scopes', { exact: true }).inputValue(), 'theirs');
   assert.equal(await page.getByLabel('Contacts').inputValue(), 'me@example.com');
 });
 
@@ -361,12 +362,12 @@ test('a lockout and a pause are shown, and the lockout can be ended', async () =
     await am.put(`/users/${name}`, { username: name, userpassword: PASSWORD }, '4.1');
     for (let count = 0; count < failures; count++) await session(name, 'wrong');
   }
-  await go(page, '/people/lars');
+  await go(page, '/users/lars');
   await says(page, 'Locked until');
   await at(page).click('Unlock');
   await says(page, 'lars can sign in again.');
   assert.ok(await session('lars'));
-  await go(page, '/people/pia');
+  await go(page, '/users/pia');
   await says(page, 'After too many wrong attempts, until');
   await lockout(false);
 });
@@ -374,7 +375,7 @@ test('a lockout and a pause are shown, and the lockout can be ended', async () =
 test('an outage does not look as if somebody held nothing', async () => {
   const page = await open();
   await page.route('**/oauth2/applications?*', (route) => route.fulfill({ status: 503 }));
-  assert.match((await go(page, '/people/babs')).join(), /Too few nodes are up/);
+  assert.match((await go(page, '/users/babs')).join(), /Too few nodes are up/);
 });
 
 test('an access token is explained, also after it was revoked', async () => {
@@ -432,7 +433,7 @@ test('deleting can be undone', async () => {
   await page.getByRole('button', { name: 'Delete' }).click();
   await page.getByRole('button', { name: 'Undo' }).click();
   await says(page, 'spare is back.');
-  assert.equal(await page.getByLabel('patterns').inputValue(), 'spare://*');
+  assert.equal(await page.getByLabel('Patterns').inputValue(), 'spare://*');
 });
 
 test('long lists come page by page', async () => {
@@ -473,8 +474,8 @@ test('people see what their rights allow, and are told what not', async () => {
 /** Screens with all colours that there are. */
 const COLOURFUL = ['/clients/shop', '/ask?set=stock&who=shop&what=api://stock/write', '/journeys/Example'];
 const SCREENS = [
-  '', ...COLOURFUL, '/new-client', '/people/babs', '/scripts/new', '/token', '/list/policies', `/edit${CLIENTS}/shop`,
-  '/audit', `/history${CLIENTS}?id=batch`, '/keys', '/cluster', '/new-policy', '/sessions?of=amadmin', '/new-person', '/transfer',
+  '', ...COLOURFUL, '/new-client', '/users/babs', '/scripts/new', '/token', '/list/policies', `/edit${CLIENTS}/shop`,
+  '/audit', `/history${CLIENTS}?id=batch`, '/keys', '/cluster', '/new-policy', '/sessions?of=amadmin', '/new-user', '/transfer',
   '/edit/policies/write-stock', '/journeys',
 ];
 

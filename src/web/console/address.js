@@ -6,7 +6,7 @@ export const CONTEXT = new URL('../..', import.meta.url).pathname.replace(/\/$/,
 
 const HOME = `${CONTEXT}/console`;
 
-/** Realm of the person who is signed in. The address names the realm of a screen only if it is another. */
+/** Realm of the user who is signed in. The address names the realm of a screen only if it is another. */
 let own = '/';
 
 /** @param {string} realm */
@@ -57,3 +57,6 @@ export function go(address) {
 /** Address of the login that comes back to this screen. */
 export const login = () =>
   `${CONTEXT}/UI/Login?${new URLSearchParams({ realm: own, goto: location.pathname + location.search })}`;
+
+/** URL of the account page for users of the realm. */
+export const accountUrl = () => `${location.origin}${CONTEXT}/account?${new URLSearchParams({ realm: realm() })}`;

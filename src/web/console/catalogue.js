@@ -27,7 +27,7 @@ const SCREENS = {
   'realm-config/agents/OAuth2Client': 'clients',
   // The older API for realms lists only their paths.
   'realms': 'list/global-config/realms',
-  'users': 'people',
+  'users': 'users',
   'scripts': 'scripts',
   'sessions': 'sessions',
   'global-config/cluster': 'cluster',

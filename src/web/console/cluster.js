@@ -8,7 +8,7 @@ import { button, h, message, table } from './dom.js';
 const isShort = (node) => node.freeBytes < 2 * node.neededBytes;
 
 /** @param {{ nodes: any[], mayFail: number }} state */
-function outlook({ nodes, mayFail }) {
+export function outlook({ nodes, mayFail }) {
   const troubles = [
     ...nodes.filter(({ state }) => state !== 'healthy').map(({ id, state }) => `Node ${id}: ${state}. `),
     ...nodes.filter(isShort).map(({ id }) => `The disk of node ${id} is nearly full. `),
@@ -32,7 +32,7 @@ export async function cluster() {
   ]);
   const nodes = table(['Node', 'Role', 'State', 'Entries behind', 'Free disk', 'Version'], rows);
   return {
-    title: 'Is the cluster well?',
+    title: 'Cluster health',
     actions: [button('Look again', () => go(location.href))],
     content: [outlook(data), h('div.sheet.rows', { tabindex: 0, role: 'region', 'aria-label': 'Nodes' }, nodes)],
   };

@@ -1,12 +1,12 @@
 // @ts-check
 // Controls for values, chosen by their schema. `read` returns the value, or throws what is wrong with it.
 import { decoded, encoded } from './base64.js';
-import { button, copyButton, h, span } from './dom.js';
+import { button, copyButton, h, select, span, tick } from './dom.js';
 import { isObject, isTexts } from './schema.js';
 import { newSecret } from './secret.js';
 
-/** @typedef {HTMLInputElement | HTMLSelectElement | HTMLTextAreaElement} Input */
-/** @typedef {{ input: Input, read: () => any, beside?: HTMLElement }} Control */
+/** @typedef {HTMLInputElement | HTMLSelectElement | HTMLTextAreaElement | HTMLFieldSetElement} Input */
+/** @typedef {{ input: Input, read: () => any, beside?: HTMLElement, below?: HTMLElement }} Control */
 
 /** @param {any} value @returns {Control} */
 function tickbox(value) {
@@ -110,6 +110,7 @@ function text(value) {
 
 /** @param {import('./schema.js').Schema} schema @param {any} value @param {string} title @returns {Control} */
 export function control(schema, value, title) {
+  if (schema.control) return schema.control(value);
   if (schema.type === 'boolean') return schema.inherits ? override(value) : tickbox(value);
   if (schema.enum) return choice(value, schema.enum);
   if (schema.format === 'password') return secret();
@@ -119,3 +120,21 @@ export function control(schema, value, title) {
   if (schema.type === 'object' || schema.type === 'array' || isObject(value)) return json(value);
   return title === 'valueBase64' ? base64(value) : text(value);
 }
+
+/** One of some values. A stored value that is not among them stays. @param {Record<string, string>} labels by value */
+export const oneOf = (labels) => (/** @type {any} */ value) => {
+  const chosen = String(value ?? '');
+  const input = select(chosen, Object.entries(chosen ? { ...labels, [chosen]: labels[chosen] ?? chosen } : labels));
+  return { input, read: () => input.value || null };
+};
+
+/** Any number of values, as checkboxes. @param {Record<string, string>} labels by value */
+export const anyOf = (labels) => (/** @type {string[] | undefined} */ values) => {
+  const all = [...new Set([...Object.keys(labels), ...values ?? []])];
+  const boxes = all.map((value) => h('input', { type: 'checkbox', value, checked: values?.includes(value) }));
+  const input = h('fieldset', h('div.ticks', boxes.map((box) => tick(labels[box.value] ?? box.value, box))));
+  return { input, read: () => boxes.filter(({ checked }) => checked).map(({ value }) => value) };
+};
+
+/** @param {import('./fields.js').Part} part @returns {Control} */
+export const ofPart = ({ element, read }) => ({ input: h('fieldset', element), read: () => read('', new Map()) });

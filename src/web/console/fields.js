@@ -34,7 +34,7 @@ export const text = (label, control, hint) =>
 
 /**
  * An input that suggests ids of a collection. Without the privilege to list them, it is a plain input.
- * @param {string} collection
+ * @param {string | (() => string)} collection
  * @param {string} [value]
  */
 export function picker(collection, value) {
@@ -47,7 +47,8 @@ export function picker(collection, value) {
   }
   async function suggest() {
     const typed = input.value;
-    const page = await search(collection, typed, { size: 20, fields: '_id' }).catch(() => null);
+    const name = typeof collection === 'string' ? collection : collection();
+    const page = await search(name, typed, { size: 20, fields: '_id' }).catch(() => null);
     if (typed !== input.value) return;
     fill(options, page?.result.map(({ _id }) => h('option', { value: _id })));
     input.after(options);

@@ -1,8 +1,8 @@
 // @ts-check
 // A form for any object. It changes what was changed, and leaves the rest of the object as it was.
-import { control } from './controls.js';
-import { fill, freshId, h, message } from './dom.js';
-import { refer } from './references.js';
+import { control, parsed } from './controls.js';
+import { attempt, button, field, fill, freshId, h, message, submitted } from './dom.js';
+import { reference } from './references.js';
 import { isEmpty, isSame, isWrapped, plain, put, settings } from './schema.js';
 
 /** @typedef {import('./schema.js').Setting} Setting */
@@ -16,10 +16,11 @@ const INERT = 'Kept without effect';
 /** One setting with its label. @param {Setting} setting */
 function row({ path, schema, initial, standard, section }) {
   const name = path.at(-1) ?? '';
-  // People type the text itself.
+  // Users type the text itself.
   const isEncoded = name === 'valueBase64';
   const title = isEncoded ? 'Value' : schema.title || name;
-  const { input, read, beside } = control(schema, plain(initial), isEncoded ? name : title);
+  const { input, read, beside, below } = reference(name, plain(initial))
+    ?? control(schema, plain(initial), isEncoded ? name : title);
   const wrong = h('span.wrong', { id: freshId(), hidden: true });
   input.id = freshId();
   input.setAttribute('aria-describedby', wrong.id);
@@ -28,17 +29,19 @@ function row({ path, schema, initial, standard, section }) {
 
   const isInherited = isWrapped(initial) && initial.inherited;
   const hint = isInherited ? 'From its group, until you change it' : schema.noEffect ? `No effect: ${schema.noEffect}` : schema.description;
-  const more = [hint && h('span.hint', hint), !hint && title !== name && !isEncoded && h('span.hint.id', name)];
+  const more = [hint && h('span.hint', hint), !hint && !schema.isMain && title !== name && !isEncoded && h('span.hint.id', name)];
   const label = h('label', { for: input.id }, title);
+  const isGroup = input instanceof HTMLFieldSetElement;
+  if (isGroup) input.prepend(h('legend', title), h('div', more));
   const line = schema.type === 'boolean' && !schema.inherits
     ? [h('div.tick', input, label), ...more]
-    : [label, ...more, h('div.beside', input, beside), ...refer(name, input)];
+    : isGroup ? [input] : [label, ...more, h('div.beside', input, beside), below];
   return {
     name,
     title,
     path,
-    section: schema.noEffect ? INERT : section,
-    isUnset: isEmpty(plain(initial)) && !schema.required,
+    section: schema.noEffect ? INERT : schema.isMain ? '' : section,
+    isUnset: isEmpty(plain(initial)) && !schema.required && !schema.isMain,
     differs: initial !== undefined && !isSame(plain(initial), plain(standard)),
     field: h('div.field.setting', line, wrong),
     /** @param {string} text */
@@ -70,9 +73,9 @@ function arrange(rows, hasDefaults) {
     const fields = others.filter((one) => sectionOf(one) === name).map(({ field }) => field);
     return h('details', h('summary', name), h('div.settings', fields));
   });
-  const first = rows.filter(isFirst).map(({ field }) => field);
+  const first = rows.filter(isFirst).sort((a, b) => Number(a.section !== '') - Number(b.section !== '')).map(({ field }) => field);
   if (folded[0] && !first.length) folded[0].open = true;
-  const title = rows.some(({ section }) => section) ? 'Different from the defaults' : 'Set';
+  const title = rows.some(({ section }) => section) ? 'Main and changed settings' : 'Set';
   return { first: h('div.settings', folded.length > 0 && first.length > 0 && h('h2', title), first), folded };
 }
 
@@ -85,7 +88,8 @@ function arrange(rows, hasDefaults) {
  * @param {import('./dom.js').Child[]} [options.before] fields in front of the settings
  * @param {string} [options.button]
  */
-export function form({ schema, object, template, save, before = [], button = 'Save' }) {
+export function form(options) {
+  const { schema, object, template, save, before = [], button: label = 'Save' } = options;
   const rows = settings(schema, object, template).map(row);
   const { first, folded } = arrange(rows, Boolean(template));
   const said = h('div.said');
@@ -153,12 +157,47 @@ export function form({ schema, object, template, save, before = [], button = 'Sa
     else fill(said, message('no', text));
   }
 
+  function showJson() {
+    const result = changed();
+    if (result) switchView(element, jsonForm({ ...options, object: result }));
+  }
+
   const element = h('form.sheet.form', { novalidate: true, oninput: change, onsubmit: submit },
-    h('div.head.bar-of-form', rows.length > MANY && find, h('button.main', button)),
+    h('div.head.bar-of-form', views(0, showJson), rows.length > MANY && find, h('button.main', label)),
     said,
     before.length > 0 && h('div.settings', before),
     first,
     folded);
+  return element;
+}
+
+/** @param {number} current index of the view that is shown @param {() => void} showOther */
+function views(current, showOther) {
+  const tab = (/** @type {string} */ name, /** @type {number} */ at) =>
+    button(name, () => at === current || showOther(), { role: 'tab', 'aria-selected': String(at === current) });
+  return h('div.tabs', { role: 'tablist', 'aria-label': 'View' }, ['Form', 'Advanced (JSON)'].map(tab));
+}
+
+/** @param {HTMLFormElement} from @param {HTMLFormElement} next */
+function switchView(from, next) {
+  Object.assign(next.dataset, from.dataset);
+  from.replaceWith(next);
+  /** @type {HTMLElement | null} */ (next.querySelector('[aria-selected=true]'))?.focus();
+}
+
+/** The whole object as JSON. @param {Parameters<typeof form>[0]} options @returns {HTMLFormElement} */
+function jsonForm(options) {
+  const area = h('textarea.id', { rows: 24, value: JSON.stringify(options.object, null, 2), spellcheck: 'false' });
+  const said = h('div.said');
+  const showForm = attempt(said, async () => switchView(element, form({ ...options, object: parsed(area.value) })));
+  const save = attempt(said, () => options.save(parsed(area.value)));
+  const change = () => {
+    element.dataset.changed = '';
+  };
+  const element = h('form.sheet.form', { oninput: change, onsubmit: submitted(save) },
+    h('div.head.bar-of-form', views(1, showForm), h('button.main', options.button ?? 'Save')),
+    said,
+    h('div.detail', options.before, field('JSON', area)));
   return element;
 }
 

@@ -20,7 +20,7 @@ function inAnotherRealm([screen = '', ...rest]) {
   return ['list', 'new', 'settings'].includes(screen) ? [screen, ...rest] : [screen].filter(Boolean);
 }
 
-/** @param {string} own realm of the person */
+/** @param {string} own realm of the user */
 async function realmChoice(own) {
   const found = await query('global-config/realms').catch(() => null);
   const pathOf = (/** @type {any} */ { name, parentPath }) =>
@@ -28,10 +28,13 @@ async function realmChoice(own) {
   const paths = [...new Set([own, realm(), ...(found?.result ?? []).map(pathOf)])].sort();
   const nameOf = (/** @type {string} */ path) => (path === '/' ? 'Top-level realm' : path.slice(1));
   const options = paths.map((path) => /** @type {[string, string]} */ ([path, nameOf(path)]));
-  const change = () => go(to(inAnotherRealm(parts()), { realm: choice.value }));
-  const choice = select(realm(), options, { id: 'realm', onchange: change });
+  const change = () => go(choice.value
+    ? to(inAnotherRealm(parts()), { realm: choice.value })
+    : to(['new', 'global-config', 'realms']));
+  const choice = select(realm(), [...options, ['', 'New realm…']], { id: 'realm', onchange: change });
   const follow = () => {
     choice.value = realm();
+    if (choice.selectedIndex < 0) choice.add(new Option(nameOf(realm()), realm(), true, true), choice.length - 1);
   };
   // By then it is decided whether the screen is left.
   addEventListener('popstate', () => setTimeout(follow));

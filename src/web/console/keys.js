@@ -1,16 +1,17 @@
 // @ts-check
 // Keys of the cluster: their use, and the dates of their rotation.
-import { go } from './address.js';
-import { act, ask, path, query } from './api.js';
+import { go, realm } from './address.js';
+import { act, ask, noneIf, path, query } from './api.js';
 import { screenOf } from './catalogue.js';
 import { attempt, button, field, h, link, moment, table } from './dom.js';
 import { notice } from './notice.js';
 
 const MAPPINGS = 'global-config/secrets/stores/KeyStoreSecretStore/default-keystore/mappings';
+const OWN = 'realm-config/secrets/mappings';
 
 /** Uses by the part of a label that tells them. */
 const USES = {
-  'stateless.signing': 'Client-based tokens',
+  'stateless.signing': 'JWT access tokens',
   'oidc.signing': 'ID tokens',
   'oidc.decryption': 'Encrypted requests',
   'authenticity.signing': 'The server’s own state',
@@ -34,7 +35,9 @@ function life(alias, isActive, steps) {
 
 /** @returns {Promise<import('./main.js').Screen>} */
 export async function keys() {
-  const [mappings, rotations] = await Promise.all([query(MAPPINGS), act(MAPPINGS, 'rotations')]);
+  const hasOwn = realm() !== '/' && Boolean((await query(OWN).catch(noneIf(404)))?.result.length);
+  const collection = hasOwn ? OWN : MAPPINGS;
+  const [mappings, rotations] = await Promise.all([query(collection), act(collection, 'rotations')]);
   const said = h('div');
   const amount = (/** @type {number} */ value) => h('input.number', { type: 'number', min: 0, required: true, value });
   const [hours, days] = [amount(24), amount(30)];
@@ -43,18 +46,19 @@ export async function keys() {
     const rotate = attempt(said, async () => {
       if (!hours.reportValidity() || !days.reportValidity()) return;
       const body = { publishSeconds: hours.valueAsNumber * 3600, keepSeconds: days.valueAsNumber * 86400 };
-      const { data } = await ask(path(MAPPINGS, _id), { query: { _action: 'rotate' }, body });
+      const { data } = await ask(path(collection, _id), { query: { _action: 'rotate' }, body });
       notice(`${useOf(_id)}: the new key takes over on ${moment(data.steps[0].at * 1000)}.`);
       go(location.href);
     });
     return [
-      link(useOf(_id), screenOf(MAPPINGS, _id)),
+      link(useOf(_id), screenOf(collection, _id)),
       aliases.map((/** @type {string} */ alias) => life(alias, alias === aliases[0], steps)),
       steps.length ? 'Under way' : button('Rotate', rotate, { 'aria-label': `Rotate ${useOf(_id)}` }),
     ];
   });
   return {
     title: 'Keys',
+    hint: hasOwn ? `Signing keys of ${realm()}` : 'Keys of the cluster',
     content: [
       h('div.sheet.ask',
         field('Hours until a new key takes over', hours, 'Clients need time to fetch it.'),

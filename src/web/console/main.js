@@ -33,11 +33,11 @@ const SCREENS = {
   'ask': async () => (await import('./policies/ask.js')).ask,
   'journeys': async () => (await import('./journeys/journeys.js')).journeys,
   'scripts': async () => (await import('./scripts/scripts.js')).scripts,
-  'people': async () => (await import('./people/people.js')).people,
-  'new-person': async () => (await import('./people/new.js')).newPerson,
-  'sessions': async () => (await import('./people/sessions.js')).sessions,
+  'users': async () => (await import('./users/users.js')).users,
+  'new-user': async () => (await import('./users/new.js')).newUser,
+  'sessions': async () => (await import('./users/sessions.js')).sessions,
   'token': async () => (await import('./tokens/token.js')).token,
-  'new-policy': async () => (await import('./policies/new.js')).newPolicy,
+  'security': async () => (await import('./security.js')).security,
   'audit': async () => (await import('./audit/audit.js')).audit,
   'history': async () => (await import('./audit/history.js')).history,
   'transfer': async () => (await import('./transfer.js')).transfer,
@@ -50,10 +50,13 @@ const SCREENS = {
   'settings': async () => (await import('./generated/object.js')).settings,
 };
 
+/** Addresses that users may have bookmarked. @type {Record<string, string[]>} */
+const ALIASES = { 'people': ['users'], 'new-person': ['new-user'], 'new-policy': ['new', 'policies'] };
+
 let asked = 0;
 async function show() {
   const mine = ++asked;
-  const [name = '', ...rest] = parts();
+  const [name = '', ...rest] = parts().flatMap((part, at) => (at === 0 && ALIASES[part]) || part);
   drawMenu();
   work.ariaBusy = 'true';
   /** @type {Screen} */

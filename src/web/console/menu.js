@@ -10,7 +10,7 @@ const MENU = {
     'Service map': 'service-map',
     'Clients': 'clients',
     'Workload issuers': 'workload-issuers',
-    'Gateways': 'list/realm-config/agents/IdentityGatewayAgent',
+    'Identity Gateway agents': 'list/realm-config/agents/IdentityGatewayAgent',
     'Why? Ask a policy': 'ask',
     'Policies': 'list/policies',
     'Policy sets': 'list/applications',
@@ -18,25 +18,26 @@ const MENU = {
     'Journeys': 'journeys',
     'Scripts': 'scripts',
   },
-  People: {
-    'People': 'people',
+  Users: {
+    'Users': 'users',
     'Groups': 'list/groups',
     'Sessions': 'sessions',
     'What is this token?': 'token',
   },
   Realm: {
     'Services': 'list/realm-config/services',
-    'Sign-in settings': 'settings/realm-config/authentication',
+    'Authentication settings': 'settings/realm-config/authentication',
     'Variables': 'list/realm-config/environment/variables',
     'Secrets': 'list/realm-config/environment/secrets',
-    'Who did what?': 'audit',
+    'Audit log': 'audit',
     'Import and export': 'transfer',
-    'Everything': 'everything',
+    'All resources': 'everything',
   },
   Cluster: {
     'Realms': 'list/global-config/realms',
     'Keys': 'keys',
     'Nodes': 'cluster',
+    'Security review': 'security',
   },
 };
 

@@ -1,55 +1,61 @@
 // @ts-check
-// Settings that hold the id of something else: offers what there is, by name, and leads to it.
+// Settings that hold the ID of another object, which is chosen by its name.
 import { query } from './api.js';
 import { screenOf } from './catalogue.js';
-import { button, fill, freshId, h, link } from './dom.js';
+import { oneOf } from './controls.js';
+import { fill, h, link } from './dom.js';
 
-const TREES = 'realm-config/authentication/authenticationtrees/trees';
-
-/** Names of settings, and the collection that their value is from. @type {[RegExp, string][]} */
-const COLLECTIONS = [
-  [/^(applicationName|scopesPolicySet)$/, 'applications'],
-  [/^resourceTypeUuids?$/, 'resourcetypes'],
-  [/^agentgroup$/, 'realm-config/agents/groups/OAuth2Client'],
-  [/Script$|^script$/, 'scripts'],
-  [/^(tree|defaultTree|orgConfig)$/, TREES],
-];
-
-/** @param {string} collection */
-const options = async (collection) => {
-  const { result } = await query(collection, { size: 500, fields: '_id,name' }).catch(() => ({ result: [] }));
-  return result.map((one) => h('option', { value: one._id, label: one.name ?? one._id }));
-};
-
-/** A choice that adds a line to a list of ids. @param {string} collection @param {HTMLTextAreaElement} area */
-function adder(collection, area) {
-  const choice = h('select', { 'aria-label': 'By name' });
-  options(collection).then((all) => fill(choice, all));
-  return h('div.beside', choice, button('Add', () => {
-    area.value = `${area.value}\n${choice.value}`.trim();
-    area.dispatchEvent(new Event('input', { bubbles: true }));
-  }));
-}
+export const TREES = 'realm-config/authentication/authenticationtrees/trees';
 
 /**
- * Adds the offer to a text field, and a link to what is chosen.
- * @param {string} name of the setting
- * @param {HTMLElement} input
+ * Names of settings, the collections of their values, and the contexts of the scripts that fit.
+ * @type {[RegExp, string[], RegExp?][]}
  */
-export function refer(name, input) {
-  const collection = COLLECTIONS.find(([names]) => names.test(name))?.[1];
-  if (collection && input instanceof HTMLTextAreaElement && name.endsWith('s')) return [adder(collection, input)];
-  if (!collection || !(input instanceof HTMLInputElement)) return [];
-  const offer = h('datalist', { id: freshId() });
-  const chosen = h('span.hint');
-  const tell = () => {
-    const isNothing = ['', '[Empty]'].includes(input.value);
-    fill(chosen, !isNothing && link('Open it', screenOf(collection, input.value)));
+const REFERENCES = [
+  [/^scopesPolicySet$/, ['applications']],
+  [/^agentgroup$/, ['realm-config/agents/groups/OAuth2Client']],
+  [/^(tree|defaultTree)$/, [TREES]],
+  [/^(orgConfig|adminAuthModule|authenticateToService)$/, [TREES, 'realm-config/authentication/chains']],
+  [/MayActScript$/, ['scripts'], /MAY_ACT/],
+  [/ModificationScript$/, ['scripts'], /MODIFICATION/],
+  [/DataProviderScript$/, ['scripts'], /DATA_PROVIDER/],
+  [/^evaluateScopeScript$/, ['scripts'], /EVALUATE_SCOPE/],
+  [/^validateScopeScript$/, ['scripts'], /VALIDATE_SCOPE/],
+  [/^oidcClaimsScript$/, ['scripts'], /OIDC_CLAIMS/],
+  [/^scriptId$/, ['scripts'], /POLICY_CONDITION/],
+  [/^script$/, ['scripts'], /NODE|SOCIAL/],
+];
+
+/** Returns the objects of a collection; none without the privilege to list them. @param {string} collection */
+export const objectsOf = (collection, fields = '') =>
+  query(collection, { size: 1000, fields }).then(({ result }) => result, () => []);
+
+/**
+ * Returns the control of a setting that refers to another object, or `null` for other settings.
+ * @param {string} name @param {any} value
+ * @returns {import('./controls.js').Control | null}
+ */
+export function reference(name, value) {
+  const [, collections, contexts] = REFERENCES.find(([names]) => names.test(name)) ?? [];
+  // In a custom node type, `script` is the source itself. Each type of agent has its own groups.
+  if (!collections || /\/node-designer\/|\/agents\/(?!(groups\/)?OAuth2Client)/.test(location.pathname)) return null;
+  const none = value === '[Empty]' || name.endsWith('Script') ? '[Empty]' : '';
+  const { input, read } = oneOf({ [none]: '(none)' })(value);
+  const beside = h('span.hint');
+  const showLink = () => {
+    const address = input.selectedOptions[0]?.dataset.address;
+    fill(beside, address && link('Open', address));
   };
-  const load = async () => fill(offer, await options(collection));
-  input.setAttribute('list', offer.id);
-  input.addEventListener('change', tell);
-  input.addEventListener('focus', load, { once: true });
-  tell();
-  return [offer, chosen];
+  collections.forEach(async (collection) => {
+    for (const { _id, name: title, context } of await objectsOf(collection, '_id,name,context')) {
+      const known = [...input.options].find((option) => option.value === _id);
+      if (!known && contexts?.test(context) === false) continue;
+      const option = known ?? input.appendChild(new Option('', _id));
+      option.text = title ?? _id;
+      option.dataset.address = screenOf(collection, _id);
+    }
+    showLink();
+  });
+  input.addEventListener('change', showLink);
+  return { input, read, beside };
 }

@@ -14,6 +14,8 @@
  * @property {Record<string, Schema>} [properties]
  * @property {number} [propertyOrder]
  * @property {any} [required]
+ * @property {(value: any) => import('./controls.js').Control} [control] replaces the control of its type
+ * @property {boolean} [isMain] it stands first in the form, outside of its section
  */
 /**
  * @typedef {object} Setting

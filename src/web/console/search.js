@@ -8,7 +8,7 @@ import { fill, h } from './dom.js';
 const PLACES = [
   ['Client', 'realm-config/agents/OAuth2Client'],
   ['API', 'apis'],
-  ['Person', 'users'],
+  ['User', 'users'],
   ['Group', 'groups'],
   ['Policy', 'policies'],
   ['Policy set', 'applications'],
@@ -38,7 +38,7 @@ export function searchBox() {
     id: 'find',
     type: 'search',
     role: 'combobox',
-    placeholder: 'Find a client, person, policy … or paste a token',
+    placeholder: 'Find a client, user, policy … or paste a token',
     autocomplete: 'off',
     spellcheck: 'false',
     'aria-expanded': 'false',

@@ -5,10 +5,10 @@ import { ask, hasSession, path, whenSignedOut } from './api.js';
 import { button, fill, h, message } from './dom.js';
 import { hasChanges } from './form.js';
 
-/** Where people are told that their session has ended. */
+/** Where users are told that their session has ended. */
 export const alarm = h('div', { id: 'alarm' });
 
-/** Realm of the last login: it is where people sign in again. */
+/** Realm of the last login: it is where users sign in again. */
 const REALM = 'realm';
 
 /** Without a session, this leads to the login. @returns {Promise<{ id: string, realm: string }>} */

@@ -1,31 +1,47 @@
 // @ts-check
-// The first screen: what people come for.
-import { to } from './address.js';
+// The first screen: first steps in an empty realm, otherwise an overview, and then common tasks.
+import { realm, to } from './address.js';
+import { query } from './api.js';
+import { CLIENTS } from './clients/settings.js';
 import { h, link } from './dom.js';
+import { overview } from './overview.js';
 
-/** @type {[string, string, string[]][]} */
-const TASKS = [
-  ['Let one service call another', 'Declare an API with its scopes, and name the clients that may call it.', ['new-api']],
-  ['Who may call whom?', 'The service map shows all grants, and marks those that are unused.', ['service-map']],
-  ['Why is this allowed, or refused?',
-    'Ask a policy set: who, what, which action. See what decided, and try a change before you save it.', ['ask']],
-  ['Register a client', 'Four questions, then a command that gets its first token.', ['new-client']],
-  ['Help somebody who can’t sign in', 'Status, sessions, second factors and connected applications of a person.', [
-    'people',
-  ]],
-  ['End somebody’s sessions', 'On all nodes at once.', ['sessions']],
-  ['What is this token?', 'Paste it here or into the search box: whose it is, what it may do, until when.', ['token']],
-  ['Change a script', 'Check it, and run it without effects.', ['scripts']],
-  ['How do people sign in?', 'The steps of each journey, and where they lead.', ['journeys']],
-  ['Who changed this?', 'The audit trail, earlier versions, and the way back to one.', ['audit']],
-  ['Everything else', 'Every collection and setting that the REST API has.', ['everything']],
+/** @typedef {[title: string, text: string, screen: string]} Task */
+
+/** @type {Task[]} */
+const FIRST_STEPS = [
+  ['Create a realm', 'Keep the top-level realm for administrators.', 'new/global-config/realms'],
+  ['Add a user', 'To move existing users, run quorate import.', 'new-user'],
+  ['Connect an application', 'Register it as an OpenID Connect client, or as a service.', 'new-client'],
+  ['Review security', 'See which settings to change before production.', 'security'],
 ];
 
-/** @returns {import('./main.js').Screen} */
-export const start = () => ({
-  title: 'What do you want to do?',
-  content: [
-    h('ul.tasks',
-      TASKS.map(([title, text, path]) => h('li.sheet.detail', h('h2', link(title, to(path))), h('p.hint', text)))),
-  ],
-});
+/** @type {Task[]} */
+const TASKS = [
+  ['Let one service call another', 'Declare an API with its scopes, and name the clients that may call it.', 'new-api'],
+  ['Who may call whom?', 'The service map shows all grants, and marks those that are unused.', 'service-map'],
+  ['Why was a request denied?', 'See which policy decided, and try a change before you save it.', 'ask'],
+  ['Register a client', 'A service, a web application, an app or a device.', 'new-client'],
+  ['Require MFA', 'Set the MFA policy and the default journey.', 'settings/realm-config/authentication'],
+  ['Help a user, or revoke access', 'Status, sessions, second factors and connected applications.', 'users'],
+  ['What is this token?', 'Paste a token to see its owner, scopes and expiry.', 'token'],
+  ['Who changed this?', 'The audit log, earlier versions, and rollback.', 'audit'],
+  ['All resources', 'Every collection and setting of the REST API.', 'everything'],
+];
+
+function firstSteps() {
+  const steps = FIRST_STEPS.slice(realm() === '/' ? 0 : 1);
+  const items = steps.map(([title, text, screen]) => h('li', link(title, to(screen.split('/'))), h('p.hint', text)));
+  return h('section.sheet.detail', h('h2', 'First steps'), h('ol.numbered', items));
+}
+
+/** @returns {Promise<import('./main.js').Screen>} */
+export async function start() {
+  const clients = await query(CLIENTS, { size: 1, fields: '_id' }).catch(() => null);
+  const tasks = TASKS.map(([title, text, screen]) =>
+    h('li.sheet.detail', h('h3', link(title, to(screen.split('/')))), h('p.hint', text)));
+  return {
+    title: 'Overview',
+    content: [clients?.result.length === 0 ? firstSteps() : overview(), h('h2', 'Common tasks'), h('ul.tasks', tasks)],
+  };
+}

@@ -50,7 +50,10 @@ impl Realm {
             include_str!("../../../deploy/journeys/self-service.json"),
             include_str!("../../../deploy/journeys/mfa.json"),
         ] {
-            for item in frodo::read(&serde_json::from_str(journeys).unwrap(), "/alpha", &[]).unwrap().items {
+            for item in frodo::read(&serde_json::from_str(journeys).expect("well-formed"), "/alpha", &[])
+                .expect("well-formed")
+                .items
+            {
                 let stored = realm.admin_send("PUT", &item.path(), item.body.into()).await;
                 assert_eq!(stored.status, 201, "{}", stored.text);
             }
@@ -125,7 +128,13 @@ impl Realm {
     /// Returns the link in the `n`th mail.
     async fn link(&self, n: usize) -> String {
         let text = self.smtp.message(n).await.text;
-        text.split_once("https://am.example.com:8443").unwrap().1.split('"').next().unwrap().replace("&#38;", "&")
+        text.split_once("https://am.example.com:8443")
+            .expect("well-formed")
+            .1
+            .split('"')
+            .next()
+            .expect("well-formed")
+            .replace("&#38;", "&")
     }
 
     async fn request_reset(&self, address: &str) {
@@ -146,7 +155,7 @@ impl Realm {
         let step = self.with_password("").await;
         assert_eq!(output(&step, "prompt"), "Set up a second factor to continue");
         let step = self.answer(&step, &[]).await;
-        let uri = step.text.split('"').find(|text| text.starts_with("otpauth://")).unwrap();
+        let uri = step.text.split('"').find(|text| text.starts_with("otpauth://")).expect("well-formed");
         assert_eq!(uri_parameter(uri, "issuer"), "alpha");
         let secret = from_base32(uri_parameter(uri, "secret").trim_end_matches("%3D").trim_end_matches('='));
         let step = self.answer(&step, &[]).await;

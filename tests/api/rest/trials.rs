@@ -1,5 +1,6 @@
 use crate::support::TestServer;
 use quorate_app::app::staging_copy::{ENDED, PATH};
+use quorate_raft::{Kind, RealmPath};
 use serde_json::{Value, json};
 
 async fn begin(server: &TestServer) -> String {

@@ -211,6 +211,7 @@ mod tests {
             notes: notes.iter().map(|&note| note.to_owned()).collect(),
         };
         let mut report = Report {
+            tally: BTreeMap::new(),
             dry_run: true,
             entries: vec![entry(Verdict::Created, &[]), entry(Verdict::Unchanged, &[])],
             unfinished: None,

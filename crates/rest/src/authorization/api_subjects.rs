@@ -52,10 +52,22 @@ impl<'r> TokenRequester<'r> {
         let login = Login { address, ..Login::new(0, now().cast_unsigned() / 1000) };
         let subject = self.user.as_deref().map_or(TokenSubject::Client(client), |name| TokenSubject::User(name, login));
         let (who, environment) = ApiQuestion { app, realm, api, client, is_self_registered, subject, address }.input();
-        // Otherwise response attributes would show any user's profile to a caller who may only manage policies.
-        let may_read_users = call.caller.is_some_and(|caller| caller.may(Endpoint::Users, Right::Read, realm));
-        (if may_read_users { who } else { who.with_empty_profile() }, environment)
+        (visible(call, who), environment)
     }
+}
+
+/// Otherwise response attributes would show any user's profile to a caller who may only manage policies.
+fn visible(call: &Call<'_>, who: DecisionSubject) -> DecisionSubject {
+    let may_read_users = call.caller.is_some_and(|caller| caller.may(Endpoint::Users, Right::Read, call.realm));
+    if may_read_users { who } else { who.with_empty_profile() }
+}
+
+/// Returns the user, with groups, whom the claims of a dry run name by `sub` and `subject_type`.
+pub(super) fn user(call: &Call<'_>, claims: &Claims) -> Option<DecisionSubject> {
+    claims.get("subject_type").filter(|kind| **kind == "user")?;
+    let name = user_name(call, claims.get("sub")?.as_str()?)?;
+    let user = TokenSubject::User(&name, Login::new(0, now().cast_unsigned() / 1000));
+    Some(visible(call, user.for_policies(call.app, call.realm, claims.clone())))
 }
 
 /// Returns the canonical name of a user of the realm.

@@ -132,7 +132,7 @@ impl<'q> ParsedQuestion<'q> {
     }
 
     /// Creates a request of `explain` or `whatif`. For the set of an API, claims that name a client or a user are
-    /// completed as for a token.
+    /// completed as for a token. For other sets, they can name a user.
     fn dry_run(
         call: &'q Call<'q>,
         name: String,
@@ -143,6 +143,9 @@ impl<'q> ParsedQuestion<'q> {
         let completed = match (&presented, api_of(call, &name)) {
             (Presented::Principals { sso_token: None, claims: Some(claims) }, Some(api)) => {
                 api_subjects::completed(call, &api, claims, &environment)
+            }
+            (Presented::Principals { sso_token: None, claims: Some(claims) }, None) => {
+                api_subjects::user(call, claims).map(|who| (who, environment.clone()))
             }
             _ => None,
         };

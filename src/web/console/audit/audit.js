@@ -7,7 +7,7 @@ import { events } from './events.js';
 /** @type {[string, string][]} */
 const TOPICS = [
   ['config', 'Configuration'],
-  ['activity', 'People, groups, sessions'],
+  ['activity', 'Users, groups, sessions'],
   ['authentication', 'Sign-ins'],
   ['access', 'Requests'],
 ];
@@ -23,10 +23,10 @@ export function audit() {
   const form = h('form.sheet.ask', { onsubmit: submitted(find) },
     field('About', topic),
     field('Object', input('object')),
-    field('Person', input('person')),
+    field('User', input('person')),
     field('From', input('from', 'datetime-local')),
     field('Until', input('to', 'datetime-local')),
     h('button.main', 'Search'));
   const conditions = { topics: [topic.value], object: text('object'), person: text('person'), from: time('from'), to: time('to') };
-  return { title: 'Who did what?', content: [form, events('Newest first', conditions, 'No such event is recorded.')] };
+  return { title: 'Audit log', content: [form, events('Newest first', conditions, 'No such event is recorded.')] };
 }

@@ -1,7 +1,8 @@
 // @ts-check
 // Tabs with programs that get a token. With the secret at hand, it can be tried at once.
+import { to } from '../address.js';
 import { ask } from '../api.js';
-import { attempt, button, fill, h, message, span } from '../dom.js';
+import { attempt, button, fill, h, link, message, span } from '../dom.js';
 import { sampleTabs } from '../tabs.js';
 import { curl, endpoints, java, node } from './snippets.js';
 
@@ -25,6 +26,10 @@ async function tryNow({ id, scopes, method }, secret) {
 
 /** @param {Client} client @param {string} [secret] */
 export function commands(client, secret) {
+  if (client.scopes.length === 0) {
+    return h('p', 'It has no scopes of its own. ', link('Give it access to an API', to(['apis'])),
+      ', whose page then shows the token request.');
+  }
   const isService = client.grants.includes('client_credentials') && !client.isPublic;
   const programs = { curl: curl(client), ...(isService && { Node: node(client), Java: java(client) }) };
   const answer = h('div');

@@ -8,6 +8,7 @@ import { attempt, button, facts, fill, h, link, span } from '../dom.js';
 import { newSecret, shownOnce } from '../secret.js';
 import { callableApis, workloadBindings } from './access.js';
 import { commands } from './commands.js';
+import { connection } from './connection.js';
 import { CLIENTS, state, summary } from './settings.js';
 import { tokens } from './tokens.js';
 
@@ -39,7 +40,7 @@ export async function detail(id) {
   const options = { above: to(['clients']), hasSecret: !client.isPublic, around: said };
 
   const signsIn = client.grants.includes('authorization_code');
-  const consent = client.isConsentImplied ? 'nobody is asked, if the realm lets clients skip it' : 'people are asked';
+  const consent = client.isConsentImplied ? 'nobody is asked, if the realm lets clients skip it' : 'users are asked';
   return h('section.sheet.detail', { 'aria-labelledby': 'chosen' },
     h('div.head', h('h2.id', { id: 'chosen' }, id), h('div.end',
       link('Edit', to(['edit', ...CLIENTS.split('/'), id]), 'button'),
@@ -47,12 +48,13 @@ export async function detail(id) {
       !client.isPublic && button('New secret', renew),
       button('Delete', () => deleting(CLIENTS, id, data, options)))),
     said,
+    connection(client),
     facts([
       ['Name', client.name],
       ['State', state(client)],
-      ['Proves itself by', PROOFS[client.isPublic ? 'none' : client.method] ?? client.method],
-      ['People return to', client.redirects.map((uri) => h('div.id', uri))],
-      ['Tokens live', client.lifetime > 0 ? span(client.lifetime) : 'as long as the realm says'],
+      ['Authentication', PROOFS[client.isPublic ? 'none' : client.method] ?? client.method],
+      ['Redirect URIs', client.redirects.map((uri) => h('div.id', uri))],
+      ['Token lifetime', client.lifetime > 0 ? span(client.lifetime) : 'as long as the realm says'],
       ['Consent', signsIn && consent],
     ]),
     callableApis(id),

@@ -2,9 +2,10 @@
 // Four questions, and then a command that works.
 import { realm, to } from '../address.js';
 import { ask, path, Refused } from '../api.js';
-import { attempt, field, fill, h, link, message, submitted, tick } from '../dom.js';
+import { attempt, field, fill, h, link, submitted, tick } from '../dom.js';
 import { newSecret, shownOnce } from '../secret.js';
 import { commands } from './commands.js';
+import { connection } from './connection.js';
 import { CLIENTS, summary } from './settings.js';
 
 /**
@@ -13,7 +14,7 @@ import { CLIENTS, summary } from './settings.js';
  * @property {string} text
  * @property {string[]} grants
  * @property {boolean} [isPublic] it cannot keep a secret
- * @property {boolean} [returns] people come back to it after signing in
+ * @property {boolean} [returns] users come back to it after signing in
  */
 
 /** @type {Record<string, Kind>} */
@@ -21,7 +22,7 @@ const KINDS = {
   service: { title: 'A service', text: 'calls APIs on its own behalf', grants: ['client_credentials'] },
   web: {
     title: 'A web application',
-    text: 'signs people in, and can keep a secret on its server',
+    text: 'signs users in, and can keep a secret on its server',
     grants: ['authorization_code', 'refresh_token'],
     returns: true,
   },
@@ -34,34 +35,39 @@ const KINDS = {
   },
   device: {
     title: 'A device',
-    text: 'has no browser: people sign in on another one',
+    text: 'has no browser: users sign in on another one',
     grants: ['urn:ietf:params:oauth:grant-type:device_code', 'refresh_token'],
     isPublic: true,
   },
 };
 
+/** @param {Kind} kind */
+const usualScopes = (kind) => (kind === KINDS.service ? '' : 'openid profile email');
+
 const PROVIDER = ['realm-config', 'services', 'oauth-oidc'];
 
-/** Tells that people are asked all the same, where the realm wants it so. */
-async function consent() {
+/** @returns {Promise<import('../main.js').Screen>} */
+export async function newClient() {
   const provider = await ask(path(PROVIDER.join('/'))).catch(() => null);
-  if (provider?.data.consent?.clientsCanSkipConsent) return null;
-  const change = link('Change that', to(['settings', ...PROVIDER]));
-  return message('warn', 'People are still asked for consent: this realm does not let clients skip it. ', change);
-}
-
-/** @returns {import('../main.js').Screen} */
-export function newClient() {
+  const canSkipConsent = provider?.data.consent?.clientsCanSkipConsent === true;
   const name = h('input.id', { required: true, autocomplete: 'off', spellcheck: 'false' });
   const redirect = h('input.id', { type: 'url', placeholder: 'https://shop.example.com/callback' });
   const scopes = h('input.id', { placeholder: 'orders:read orders:write' });
-  const isOurs = h('input', { type: 'checkbox', checked: true });
+  const isOurs = h('input', { type: 'checkbox', checked: canSkipConsent });
+  const hasGroups = h('input', { type: 'checkbox' });
   const returns = h('div.stack', { hidden: true },
-    field('Where do people come back to?', redirect), tick('It is our own: do not ask people for consent', isOurs));
+    field('Redirect URI', redirect),
+    tick('Send the user’s groups as the claim groups', hasGroups),
+    canSkipConsent
+      ? tick('First-party application: do not ask users for consent', isOurs)
+      : h('p.hint', 'Users are asked for consent. ', link('Let clients skip it', to(['settings', ...PROVIDER]))));
 
   let kind = /** @type {Kind} */ (KINDS.service);
   const choices = Object.values(KINDS).map((one) => {
     const choose = () => {
+      // Scopes that the user has typed stay.
+      if (scopes.value === usualScopes(kind)) scopes.value = usualScopes(one);
+      redirect.required = one.returns === true;
       kind = one;
       returns.hidden = !one.returns;
     };
@@ -76,10 +82,11 @@ export function newClient() {
       coreOAuth2ClientConfig: {
         status: 'Active',
         clientType: kind.isPublic ? 'Public' : 'Confidential',
-        scopes: scopes.value.split(/\s+/).filter(Boolean),
+        scopes: [...new Set([...scopes.value.split(/\s+/), kind.returns && hasGroups.checked && 'groups'])].filter(Boolean),
         redirectionUris: kind.returns ? [redirect.value.trim()].filter(Boolean) : [],
         userpassword: secret,
       },
+      coreOpenIDClientConfig: { scopeClaimsInIdToken: kind !== KINDS.service },
       advancedOAuth2ClientConfig: {
         grantTypes: kind.grants,
         responseTypes: ['code'],
@@ -93,18 +100,18 @@ export function newClient() {
     });
     fill(place, h('div.sheet.detail.narrow',
       h('h2', `${id} is registered in ${realm() === '/' ? 'the top-level realm' : realm()}`),
-      kind.returns && isOurs.checked && await consent(),
+      connection(summary(data)),
       secret && shownOnce(`The secret of ${id}`, secret),
       h('h3', 'Get its first token'),
       commands(summary(data), secret),
-      h('p', link(`Everything about ${id}`, to(['clients', id])))));
+      h('p', link(`Open ${id}`, to(['clients', id])))));
   });
 
   const place = h('div', h('form.sheet.detail.narrow', { onsubmit: submitted(register) },
-    h('fieldset', h('legend', 'What is it?'), choices),
-    field('What is it called?', name, 'Its client_id, such as shop'),
+    h('fieldset', h('legend', 'Client type'), choices),
+    field('Client ID', name, 'For example, shop'),
     returns,
-    field('What may it ask for?', scopes, 'Scopes, with spaces between them'),
+    field('Scopes', scopes, 'Separated by spaces. The scopes of declared APIs need not be listed.'),
     said,
     h('div', h('button.main', 'Register'))));
   return { title: 'Register a client', hint: link('Clients', to(['clients'])), content: [place] };

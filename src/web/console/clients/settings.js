@@ -7,19 +7,20 @@ export const CLIENTS = 'realm-config/agents/OAuth2Client';
 
 /** Grant types in words. @type {Record<string, string>} */
 export const GRANTS = {
-  'authorization_code': 'signing people in',
-  'client_credentials': 'tokens of its own',
-  'refresh_token': 'refreshing tokens',
-  'password': 'passwords of people',
-  'implicit': 'tokens in addresses (old)',
-  'urn:ietf:params:oauth:grant-type:device_code': 'devices without a browser',
-  'urn:ietf:params:oauth:grant-type:jwt-bearer': 'signed assertions',
-  'urn:ietf:params:oauth:grant-type:saml2-bearer': 'SAML assertions',
-  'urn:ietf:params:oauth:grant-type:token-exchange': 'exchanging tokens',
-  'urn:openid:params:grant-type:ciba': 'confirming on a phone',
+  'authorization_code': 'Authorization code',
+  'client_credentials': 'Client credentials',
+  'refresh_token': 'Refresh token',
+  'password': 'Password',
+  'implicit': 'Implicit',
+  'urn:ietf:params:oauth:grant-type:device_code': 'Device code',
+  'urn:ietf:params:oauth:grant-type:jwt-bearer': 'JWT bearer',
+  'urn:ietf:params:oauth:grant-type:saml2-bearer': 'SAML bearer',
+  'urn:ietf:params:oauth:grant-type:token-exchange': 'Token exchange',
+  'urn:ietf:params:oauth:grant-type:uma-ticket': 'UMA',
+  'urn:openid:params:grant-type:ciba': 'CIBA',
 };
 
-/** A scope may have a description for people: `read|Your orders`. @param {string} scope */
+/** A scope may have a description for users: `read|Your orders`. @param {string} scope */
 export const scopeName = (scope) => scope.split('|')[0] ?? scope;
 
 /** Values of a client that is read alone are wrapped. @param {any} value */

@@ -36,7 +36,7 @@ export function curl(client) {
     return [
       ...start,
       [`curl -s $O/device/code ${who}`, ...scope].join(' \\\n'),
-      '# Show user_code and verification_uri to the person, and ask every 5 seconds:',
+      '# Show user_code and verification_uri to the user, and ask every 5 seconds:',
       token(`  -d grant_type=${DEVICE}`, '  -d device_code=…'),
     ].join('\n');
   }

@@ -19,5 +19,5 @@ export function tokens(id) {
   });
   count();
   return h('div.stack', h('div.head', h('h3', 'What it holds'), h('div.end', button('End all its tokens', end))),
-    h('div', held, h('div.hint', 'Client-based access tokens cannot be counted, but end, too.')), said);
+    h('div', held, h('div.hint', 'JWT access tokens cannot be counted, but end, too.')), said);
 }

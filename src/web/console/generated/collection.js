@@ -13,6 +13,7 @@ import { isTexts } from '../schema.js';
 const QUIET = new Set([
   ...['name', 'username', 'uuid', 'uid', 'cn', 'dn', 'universalid', 'objectclass', 'objectClass', 'realm', 'script'],
   ...['createdBy', 'lastModifiedBy', 'creationDate', 'createTimestamp', 'modifyTimestamp', 'default'],
+  ...['resourceTypeUuid', 'resourceTypeUuids'],
 ]);
 
 /** @param {any} value */
@@ -37,7 +38,7 @@ function columns(kind, rows) {
     { title: 'Name', cell: (/** @type {any} */ row) => {
       const address = addressOf(kind, row);
       const name = row.name ?? row.displayName ?? row._id;
-      return [address ? link(name, address) : String(name), name !== row._id && h('div.hint.id', row._id)];
+      return [address ? link(name, address) : String(name), name !== row._id && !kind.name.endsWith('/realms') && h('div.hint.id', row._id)];
     } },
     ...(types.size > 1 || kind.name.endsWith('nodes')
       ? [{ title: 'Type', cell: (/** @type {any} */ row) => row._type?.name ?? '' }]
@@ -68,7 +69,7 @@ export async function collection(...parts) {
         types.map((/** @type {any} */ type) => h('li', link(type.name, to(['settings', ...parts, type._id]))))));
   return {
     title: kind.title,
-    actions: kind.isCreatable && !types ? [link('New', to(name === 'policies' ? ['new-policy'] : ['new', ...parts]), 'button main')] : [],
+    actions: kind.isCreatable && !types ? [link('New', to(['new', ...parts]), 'button main')] : [],
     content: [rows.element, missing],
   };
 }

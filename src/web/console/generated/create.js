@@ -22,10 +22,8 @@ export async function create(...parts) {
   const { version } = kind;
   const told = await shape(kind);
   const object = STARTS[name] ?? told.template ?? (told.schema ? {} : await example(name));
-  // A realm needs its list of aliases, even an empty one.
-  if (name === 'global-config/realms') object.aliases ??= [];
   // These have a name of their own, and get their id from the server.
-  const isNamed = name === 'global-config/realms' || 'name' in (STARTS[name] ?? {});
+  const isNamed = 'name' in (STARTS[name] ?? {});
   const id = h('input', { autocomplete: 'off', spellcheck: 'false' });
 
   /** @param {string} chosen @param {any} content */
@@ -39,9 +37,10 @@ export async function create(...parts) {
     const chosen = isNamed ? content.name : id.value.trim();
     if (!chosen) throw new Error('It needs a name.');
     const { data, headers } = await send(chosen, content);
-    delete body.dataset.changed;
+    document.querySelector('form[data-changed]')?.removeAttribute('data-changed');
     notice(`${chosen} is created. `, warnings(headers));
-    go(screenOf(name, data._id || chosen));
+    const isRealm = name === 'global-config/realms';
+    go(isRealm ? await (await import('../forms/realm.js')).setUp(data) : screenOf(name, data._id || chosen));
   };
 
   const body = form({ ...told, object, save, button: 'Create', before: isNamed ? [] : [field('Name', id)] });

@@ -25,5 +25,5 @@ export async function everything() {
     fill(body, group('This realm', (kind) => !isGlobal(kind)), group('The whole cluster', isGlobal));
   }
   show();
-  return { title: 'Everything', content: [h('div.filter', find), body] };
+  return { title: 'All resources', content: [h('div.filter', find), body] };
 }

@@ -28,7 +28,7 @@ export async function settings(...parts) {
   const above = parts.slice(0, -1);
   const isService = above.at(-1) === 'services';
   const services = { title: 'Services', address: to(['list', ...above]) };
-  return screen(kind, undefined, isService ? services : { title: 'Everything', address: to(['everything']) });
+  return screen(kind, undefined, isService ? services : { title: 'All resources', address: to(['everything']) });
 }
 
 /**

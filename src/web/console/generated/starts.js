@@ -1,6 +1,5 @@
 // @ts-check
 // Collections without a schema: a new object starts from these members, and they stand first in the form.
-// `undefined` is an object that may be left out.
 
 /** @type {Record<string, Record<string, any>>} */
 export const STARTS = {
@@ -16,22 +15,12 @@ export const STARTS = {
     subjects: [],
     conditions: [],
   },
-  policies: {
-    name: '',
-    description: '',
-    active: true,
-    applicationName: '',
-    resourceTypeUuid: '',
-    resources: [],
-    actionValues: { GET: true },
-    subject: { type: 'AuthenticatedUsers' },
-    condition: undefined,
-  },
+  policies: { name: '', active: true, resources: [], subject: { type: 'JwtClaim', claimName: 'subject' } },
+  'global-config/realms': { name: '', parentPath: '/', aliases: [], active: true, ownKeys: true },
 };
 
 /** @param {string} name of the collection @param {any} object */
 export function inOrder(name, object) {
-  const start = STARTS[name] ?? {};
-  const first = Object.keys(start).filter((member) => member in object || start[member] === undefined);
+  const first = Object.keys(STARTS[name] ?? {}).filter((member) => member in object);
   return { ...Object.fromEntries(first.map((member) => [member, object[member]])), ...object };
 }

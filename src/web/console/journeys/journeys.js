@@ -1,5 +1,5 @@
 // @ts-check
-// How people sign in: the steps of a journey in order, and where each outcome leads.
+// How users sign in: the steps of a journey in order, and where each outcome leads.
 import { CONTEXT, go, parameter, realm, to } from '../address.js';
 import { act, ask, path, query, Refused } from '../api.js';
 import { historyLink } from '../audit/history.js';
@@ -9,10 +9,11 @@ import { attempt, button, field, fill, h, link, message, select, submitted } fro
 import { warnings } from '../generated/shape.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
+import { TREES } from '../references.js';
 import { saver } from '../save.js';
-import { graph } from './graph.js';
+import { depths, graph } from './graph.js';
+import { templates } from './templates.js';
 
-const TREES = 'realm-config/authentication/authenticationtrees/trees';
 const NODES = 'realm-config/authentication/authenticationtrees/nodes';
 const REFUSED = 'e301438c-0bd0-429c-ab0c-66126501069a';
 /** Every journey ends at one of these. @type {Record<string, [string, string]>} */
@@ -38,8 +39,8 @@ export async function journeys(name) {
       { title: 'State', cell: (row) => (row.enabled === false ? h('span.mark.off', 'Off') : h('span.mark.yes', 'On')) },
     ],
   });
-  const settings = link('Which one is used?', to(['settings', 'realm-config', 'authentication']), 'button');
-  return { title: 'Journeys', actions: [settings], content: [rows.element, creation()] };
+  const settings = link('Choose the default', to(['settings', 'realm-config', 'authentication']), 'button');
+  return { title: 'Journeys', actions: [settings], content: [rows.element, templates(), creation()] };
 }
 
 /** The form for a new journey. Without steps, it refuses everybody. */
@@ -56,22 +57,30 @@ function creation() {
   return h('form.sheet.ask', { onsubmit: submitted(create) }, field('New journey', input), h('button', 'Create'), said);
 }
 
-/** Steps as people meet them, and those that nobody can reach. @param {any} tree */
+/** Steps as users meet them, and those that nobody can reach. @param {any} tree */
 function inOrder(tree) {
-  /** @type {Map<string, Step>} */
-  const left = new Map(Object.entries(tree.nodes ?? {}).map(([id, node]) => [id, { id, ...node }]));
   /** @type {Step[]} */
-  const steps = [];
-  const waiting = [tree.entryNodeId];
-  for (let id = waiting.shift(); id !== undefined; id = waiting.shift()) {
-    const step = left.get(id);
-    if (!step) continue;
-    left.delete(id);
-    steps.push(step);
-    waiting.push(...Object.values(step.connections));
-  }
-  return { steps, lost: [...left.values()] };
+  const all = Object.entries(tree.nodes ?? {}).map(([id, node]) => ({ id, ...node }));
+  const depth = depths(tree.entryNodeId, (id) => Object.values(tree.nodes?.[id]?.connections ?? {}));
+  const steps = all.filter(({ id }) => depth.has(id)).sort((a, b) => (depth.get(a.id) ?? 0) - (depth.get(b.id) ?? 0));
+  return { steps, lost: all.filter(({ id }) => !depth.has(id)) };
 }
+
+/** A node type is in the first category that matches its ID. */
+const CATEGORIES = Object.entries({
+  'Basic': /^(Username|Password|DataStore|Page|Choice|Message|InnerTree|Scripted|Ldap)/,
+  'MFA': /Oath|WebAuthn|Recovery|OneTime|Push|Device/,
+  'Social login': /Social|IdP|Oidc/,
+  'Self-service': /Object|Attribute|Email|Validated|Kba|Terms/,
+  'Other': /./,
+});
+
+/** @param {{ _id: string, name: string }[]} types */
+const typeChoice = (types) => h('select', CATEGORIES.map(([label]) => {
+  const own = types.filter(({ _id }) => CATEGORIES.find(([, ids]) => ids.test(_id))?.[0] === label);
+  own.sort((a, b) => a.name.localeCompare(b.name));
+  return h('optgroup', { label }, own.map(({ _id, name }) => new Option(name, _id)));
+}));
 
 /** Returns a random UUID. Browsers make them only over https. */
 const uuid = () => 'xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx'
@@ -149,7 +158,7 @@ async function journey(name) {
       h('ul.outcomes', ways));
   }
 
-  const type = select('', types.result.map((/** @type {any} */ one) => [one._id, one.name]).sort());
+  const type = typeChoice(types.result);
   const add = attempt(said, async () => {
     const [id, nodeType, displayName] = [uuid(), type.value, type.selectedOptions[0]?.text];
     const settings = await act(`${NODES}/${nodeType}`, 'template');

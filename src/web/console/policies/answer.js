@@ -11,7 +11,7 @@ const VERDICTS = {
   applies: ['yes', 'Applies'],
   fault: ['no', 'Faulty'],
   conditionFails: ['no', 'Other circumstances'],
-  subjectDiffers: ['no', 'Other people'],
+  subjectDiffers: ['no', 'Other users'],
   inactive: ['off', 'Switched off'],
   resourceDiffers: ['off', 'Other resource'],
 };

@@ -10,12 +10,15 @@
  */
 
 /** Who can ask. @type {[string, string][]} */
-export const ASKERS = [['client', 'client'], ['session', 'session'], ['claims', 'claims'], ['me', 'myself']];
+export const ASKERS = [
+  ['client', 'client'], ['user', 'user'], ['session', 'session'], ['claims', 'claims'], ['me', 'myself'],
+];
 
 /** @param {string} kind one of `ASKERS` @param {string} text */
 export function subject(kind, text) {
   // The claims by which the server decides about a client's token.
   if (kind === 'client') return { claims: { sub: text, subject: text, client: text } };
+  if (kind === 'user') return { claims: { sub: text, subject: text, subject_type: 'user' } };
   if (kind === 'session') return { ssoToken: text };
   if (kind !== 'claims') return undefined;
   try {

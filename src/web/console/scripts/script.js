@@ -117,7 +117,7 @@ export async function script(id) {
     h('div.two.wide-first',
       h('section.sheet', { 'aria-label': 'Editor' }, source.element, h('div.listfoot', said)),
       h('section.sheet.detail', { 'aria-label': 'Test' },
-        field('Run it with', bindings, 'Made-up data: no person, session or setting is read or changed.'),
+        field('Run it with', bindings, 'Made-up data: no user, session or setting is read or changed.'),
         h('div', button('Run', tryOut)),
         run)));
   sample();

@@ -19,7 +19,7 @@ function claims(token) {
 }
 
 /** @param {string} realm @param {string} name @param {string} text */
-const person = (realm, name, text) => link(text, to(['people', name], { realm }));
+const person = (realm, name, text) => link(text, to(['users', name], { realm }));
 
 /** @param {string} token */
 async function session(token) {

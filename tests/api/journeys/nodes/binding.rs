@@ -1,6 +1,6 @@
 use crate::support::{
     Response, TestServer,
-    journeys::{DeviceKey, Plan, output, token, types},
+    journeys::{DeviceKey, PASSWORD, Plan, output, token, types},
 };
 use quorate_app::testing::lookup_session;
 use quorate_authn::profile::BOUND_DEVICES;

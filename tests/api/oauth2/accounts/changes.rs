@@ -68,7 +68,7 @@ impl Change {
             let proof =
                 flow.start(&realm, &secret, &session).await.unwrap_or_else(|| panic!("{flow:?} does not start"));
             self.apply(&realm).await;
-            wrong.extend((Box::pin(proof.is_accepted(&realm)).await == self.ends(&flow)).then_some(flow));
+            wrong.extend((Box::pin(proof.succeeds(&realm)).await == self.ends(&flow)).then_some(flow));
         }
         assert_eq!(wrong, [], "{self:?}");
     }

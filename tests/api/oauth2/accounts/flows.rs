@@ -141,7 +141,7 @@ async fn shared_resource(realm: &Realm) -> String {
 
 impl Proof {
     /// Whether the proof gives a session or an active token.
-    pub async fn is_accepted(self, realm: &Realm) -> bool {
+    pub async fn succeeds(self, realm: &Realm) -> bool {
         match self {
             Self::AccessToken(token) => realm.is_active("c", &token).await,
             Self::Grant(grant, pairs) => {

@@ -13,7 +13,7 @@ async fn a_password_or_mailbox_alone_gets_nothing_in_any_flow() {
         let earlier = token(&realm.with_password("").await);
         realm.enrol().await;
         if let Some(proof) = flow.start(&realm, b"another secret", &earlier).await {
-            assert!(!Box::pin(proof.is_accepted(&realm)).await, "{flow:?}");
+            assert!(!Box::pin(proof.succeeds(&realm)).await, "{flow:?}");
         }
     }
 }
@@ -54,7 +54,7 @@ async fn without_a_policy_a_reset_needs_the_factor_and_modules_can_be_disabled()
             json!({"general": {"mfaPolicy": "off"}, "security": {"moduleBasedAuthEnabled": false}}),
         )
         .await;
-    assert!(!Flow::ResetLink.start(&realm, b"another secret", "").await.unwrap().is_accepted(&realm).await);
+    assert!(!Flow::ResetLink.start(&realm, b"another secret", "").await.unwrap().succeeds(&realm).await);
     assert!(realm.with_password("?authIndexType=level&authIndexValue=0").await.status >= 400);
     let session = token(&realm.with_password("").await);
     assert_eq!(
@@ -82,7 +82,7 @@ async fn the_shipped_journey_asks_for_the_code_once() {
 async fn a_temporary_password_must_be_replaced_by_an_uncommon_one() {
     let realm = Realm::new().await;
     realm.set("users/demo", json!({"pwdReset": "true"})).await;
-    assert!(!Flow::Grant(GrantType::Password).start(&realm, b"", "").await.unwrap().is_accepted(&realm).await);
+    assert!(!Flow::Grant(GrantType::Password).start(&realm, b"", "").await.unwrap().succeeds(&realm).await);
     let mut step = realm.with_password("").await;
     for new in ["password", PASSWORD, "mine and nobody else's"] {
         step = realm.answer(&step, &[new, new]).await;

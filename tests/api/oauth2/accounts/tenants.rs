@@ -16,11 +16,11 @@ async fn a_tenant_reaches_no_resource_of_a_sibling_or_parent() {
     let tenant = administrator(&realm, "/beta", "RealmAdmin").await;
     realm.create_user("/beta", "plain").await;
     let plain = token(&realm.sign_in("/beta", "ldapService", "plain", PASSWORD).await);
-    let mut requests = 0;
+    let (parameter, mut requests) = (regex::Regex::new(r"\{\w+\}").unwrap(), 0);
     for other in ["/realms/root", "/realms/root/realms/alpha"] {
         let document = realm.admin_get(&format!("{other}?_api")).await.json;
         for (path, item) in document["paths"].as_object().unwrap() {
-            let path = regex::Regex::new(r"\{\w+\}").unwrap().replace_all(path, "demo");
+            let path = parameter.replace_all(path, "demo");
             let actions = item["post"]["parameters"]
                 .as_array()
                 .into_iter()

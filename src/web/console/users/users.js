@@ -1,24 +1,24 @@
 // @ts-check
-// People who sign in.
+// Users who sign in.
 import { to } from '../address.js';
 import { search } from '../catalogue.js';
 import { link } from '../dom.js';
 import { list } from '../list.js';
-import { person, state, text } from './person.js';
+import { state, text, userScreen } from './user.js';
 
 /** @param {string} [name] @returns {Promise<import('../main.js').Screen>} */
-export async function people(name) {
-  if (name !== undefined) return person(name);
+export async function users(name) {
+  if (name !== undefined) return userScreen(name);
   const rows = list({
-    title: 'People',
+    title: 'Users',
     hint: 'Filter by user name, name or mail',
     load: (wanted, from) => search('users', wanted, { from, fields: '_id,username,cn,mail,inetUserStatus' }),
     columns: [
-      { title: 'User name', cell: (user) => link(user.username ?? user._id, to(['people', user._id]), 'id') },
+      { title: 'User name', cell: (user) => link(user.username ?? user._id, to(['users', user._id]), 'id') },
       { title: 'Name', cell: (user) => text(user.cn) },
-      { title: 'Mail', cell: (user) => text(user.mail) },
+      { title: 'Email', cell: (user) => text(user.mail) },
       { title: 'State', cell: state },
     ],
   });
-  return { title: 'People', actions: [link('New person', to(['new-person']), 'button main')], content: [rows.element] };
+  return { title: 'Users', actions: [link('New user', to(['new-user']), 'button main')], content: [rows.element] };
 }

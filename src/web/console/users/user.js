@@ -1,6 +1,6 @@
 // @ts-check
 // One person, with everything that help desks are asked for.
-import { to } from '../address.js';
+import { accountUrl, to } from '../address.js';
 import { act, ask, path } from '../api.js';
 import { events } from '../audit/events.js';
 import { deleting } from '../delete.js';
@@ -34,7 +34,7 @@ async function lockout(name) {
 }
 
 /** @param {string} name @returns {Promise<import('../main.js').Screen>} */
-export async function person(name) {
+export async function userScreen(name) {
   const place = path('users', name);
   const said = h('div');
   const about = h('section.sheet.detail', { 'aria-label': 'About' });
@@ -50,7 +50,7 @@ export async function person(name) {
 
   /** @param {Record<string, any>} attributes */
   async function change(attributes) {
-    // Only these attributes are written, so no other change is lost, and the person's own attempts are no conflict.
+    // Only these attributes are written, so no other change is lost, and the user's own attempts are no conflict.
     now = (await ask(place, { method: 'PUT', body: attributes, revision: '*' })).data;
     show();
   }
@@ -66,7 +66,7 @@ export async function person(name) {
   }
   async function renew() {
     const password = newSecret().slice(0, 16);
-    await change({ userpassword: password });
+    await change({ userpassword: password, pwdReset: 'true' });
     fill(said, shownOnce(`The new password of ${name}`, password));
   }
 
@@ -79,7 +79,9 @@ export async function person(name) {
         ['State', timed || state(now)],
         ['Paused', pausedUntil && `After too many wrong attempts, until ${moment(pausedUntil)}. This ends by itself.`],
         ['Name', text(now.cn)],
-        ['Mail', text(now.mail)],
+        ['Email', text(now.mail)],
+        ['Unverified', text(now.unverifiedMail)],
+        ['Account page', h('span.id', accountUrl())],
         ['Phone', text(now.telephoneNumber)],
         ['Groups', groups.map(({ _id, groupname }) => link(groupname ?? _id, to(['edit', 'groups', _id]), 'tag'))],
         ['Changed', moment(stamp(now.modifyTimestamp?.[0]))],
@@ -91,15 +93,15 @@ export async function person(name) {
   show();
 
   const [second, held, sessions] = others;
-  const failures = events('Refused sign-ins', refusals(name), 'None is recorded.');
+  const failures = events('Failed sign-ins', refusals(name), 'None is recorded.');
   return {
     title: now.username ?? name,
     isName: true,
-    hint: link('People', to(['people'])),
+    hint: link('Users', to(['users'])),
     actions: [
       link('Edit', to(['edit', 'users', name]), 'button'),
       link('History', to(['audit'], { topic: 'activity', object: name }), 'button'),
-      button('Delete', () => deleting('users', name, now, { above: to(['people']), hasSecret: true, around: said })),
+      button('Delete', () => deleting('users', name, now, { above: to(['users']), hasSecret: true, around: said })),
     ],
     content: [said, h('div.two', h('div.stack', about, second), h('div.stack', sessions, held)), failures],
   };

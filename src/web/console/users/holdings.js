@@ -1,5 +1,5 @@
 // @ts-check
-// What belongs to a person and can be taken away: connected applications and second factors.
+// What belongs to a user and can be taken away: connected applications and second factors.
 import { ask, noneIf, path, query } from '../api.js';
 import { attempt, button, fill, h, message, moment } from '../dom.js';
 
@@ -25,7 +25,7 @@ const FACTORS = {
 const below = (name) => `users/${encodeURIComponent(name)}`;
 
 /**
- * A collection of a person; empty if one may not see it.
+ * A collection of a user; empty if one may not see it.
  * @param {string} name @param {string} what
  * @returns {Promise<any[]>}
  */

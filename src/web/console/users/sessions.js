@@ -1,5 +1,5 @@
 // @ts-check
-// Sessions of a person, and how to end them.
+// Sessions of a user, and how to end them.
 import { go, parameter, realm, to } from '../address.js';
 import { ask, path, query, quoted } from '../api.js';
 import { attempt, button, field, fill, h, message, moment, submitted, table } from '../dom.js';

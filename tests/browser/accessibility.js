@@ -1,0 +1,28 @@
+// Accessibility checks of a page.
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+
+const axe = await readFile(new URL('./node_modules/axe-core/axe.min.js', import.meta.url), 'utf8');
+
+/**
+ * Checks the open screen with axe, light and dark, and at the width of a phone. With SCREENSHOTS=DIR, it also
+ * saves pictures at both widths.
+ * @param {import('playwright-core').Page} page
+ */
+export async function assertAccessible(page) {
+  const directory = process.env.SCREENSHOTS;
+  const picture = async () => directory && page.screenshot({ path: `${directory}/${Date.now()}.png`, fullPage: true });
+  await picture();
+  await page.evaluate(axe);
+  for (const colorScheme of /** @type {const} */ (['dark', 'light'])) {
+    await page.emulateMedia({ colorScheme });
+    const rules = colorScheme === 'dark' ? ['color-contrast'] : ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa'];
+    /** @type {import('axe-core').AxeResults} */
+    const { violations } = await page.evaluate(`axe.run({ runOnly: ${JSON.stringify(rules)} })`);
+    assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html)}`), []);
+  }
+  await page.setViewportSize({ width: 320, height: 600 });
+  await picture();
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 320);
+  await page.setViewportSize({ width: 1280, height: 800 });
+}
