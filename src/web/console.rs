@@ -109,10 +109,8 @@ const FILES: &[(&str, &str)] = files![
     "workloads.js",
 ];
 
-/// Files from outside the console's directory: the styles of all pages, and the tested gateway configurations, which an
-/// API's page adapts.
-const SHARED: &[(&str, &str)] = &[
-    ("base.css", quorate_pages::BASE_CSS),
+/// The tested gateway configurations, which an API's page adapts.
+const GATEWAYS: &[(&str, &str)] = &[
     ("gateways/Caddyfile", include_str!("../../deploy/gateways/Caddyfile")),
     ("gateways/envoy.yaml", include_str!("../../deploy/gateways/envoy.yaml")),
     ("gateways/nginx.conf", include_str!("../../deploy/gateways/nginx.conf")),
@@ -120,16 +118,13 @@ const SHARED: &[(&str, &str)] = &[
     ("gateways/traefik.yml", include_str!("../../deploy/gateways/traefik/traefik.yml")),
 ];
 
-/// Shipped journeys, which the console adds to a realm.
-const JOURNEYS: &[(&str, &str)] = &[
-    ("journeys/mfa.json", include_str!("../../deploy/journeys/mfa.json")),
-    ("journeys/self-service.json", include_str!("../../deploy/journeys/self-service.json")),
-];
-
 /// All files as they are served.
 static SERVED: LazyLock<Vec<(&str, String)>> = LazyLock::new(|| {
-    let own = FILES.iter().chain(JOURNEYS).map(|&(name, content)| (name, compact(&without_jsdoc(content))));
-    own.chain(SHARED.iter().map(|&(name, content)| (name, content.to_owned()))).collect()
+    let own = FILES
+        .iter()
+        .chain(&[("base.css", quorate_pages::BASE_CSS)])
+        .map(|&(name, content)| (name, compact(name, &without_jsdoc(content))));
+    own.chain(GATEWAYS.iter().map(|&(name, content)| (name, content.to_owned()))).collect()
 });
 
 /// Hash over names and contents.
@@ -160,18 +155,21 @@ fn without_jsdoc(mut source: &str) -> String {
     code + source
 }
 
-/// Removes indentation and comment lines outside of template literals. Line numbers stay the same.
-fn compact(source: &str) -> String {
-    let (mut code, mut in_template) = (String::with_capacity(source.len()), false);
-    for line in source.lines() {
-        let line = if in_template { line } else { line.trim_start() };
-        if in_template || !line.starts_with("//") {
-            in_template ^= (line.matches('`').count() - line.matches("\\`").count()) % 2 == 1;
-            code.push_str(line);
-        }
-        code.push('\n');
+/// Removes indentation, comment lines, and spaces in CSS. Line numbers stay the same. A file with a template literal of
+/// several lines is left as it is.
+fn compact(name: &str, source: &str) -> String {
+    if source.lines().any(|line| line.matches('`').count() % 2 == 1) {
+        return source.to_owned();
     }
-    code
+    let code: String = source
+        .lines()
+        .map(str::trim_start)
+        .flat_map(|line| [if line.starts_with("//") { "" } else { line }, "\n"])
+        .collect();
+    match name.ends_with(".css") {
+        true => [" { ", "; ", ": ", ", "].iter().fold(code, |code, mark| code.replace(mark, mark.trim())),
+        false => code,
+    }
 }
 
 /// Returns the page of all screens.
@@ -249,7 +247,8 @@ mod tests {
 
     #[test]
     fn template_literals_keep_their_indentation() {
-        assert_eq!(compact("  // `\n  a(`\n  // \\`\n  b`);\n  c"), "\na(`\n  // \\`\n  b`);\nc\n");
+        assert_eq!(compact("a.js", "  // a\n  b(`c`);"), "\nb(`c`);\n");
+        assert_eq!(compact("a.js", "  b(`\n  // c`);"), "  b(`\n  // c`);");
     }
 
     #[test]

@@ -94,9 +94,8 @@ test('require MFA, and sign in with the ready-made passkey journey', async () =>
   await says(ada, 'Set up a second factor');
   await assertAccessible(ada);
   await ada.getByText('Passkey', { exact: true }).click();
-  await ada.getByRole('button').first().click();
-  await ada.getByRole('button', { name: /passkey/i }).click();
   await says(ada, /recovery codes/i);
+  await ada.getByRole('checkbox').check();
   await ada.getByRole('button', { name: 'Continue' }).click();
   await ada.waitForURL(/\/am\/account/);
   await assertAccessible(ada);

@@ -309,9 +309,9 @@ async fn files_that_are_read_in_part_prune_nothing() {
 }
 
 #[actix_web::test]
-async fn a_user_with_a_password_hash_fails() {
+async fn a_user_with_an_unusable_password_hash_fails() {
     let it = Described::new().await;
-    let hash = "$2b$10$abcdefghijklmnopqrstuuIhCoPVlXa9Jlk2eeHTbLyyiwtRAAZHm";
+    let hash = "$2b$20$abcdefghijklmnopqrstuuIhCoPVlXa9Jlk2eeHTbLyyiwtRAAZHm";
     it.write("ann.json", &json!({"user": {"ann": {"username": "ann", "userpassword": hash}}}));
     for command in [&["import", "--dry-run"][..], &["import"], &["plan"], &["apply"]] {
         let told = it.run(command, 1);

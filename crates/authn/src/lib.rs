@@ -143,11 +143,12 @@ pub async fn verify_password(
 /// next login tries again.
 async fn rehash(app: &AppState, key: &DocumentKey, outdated: &str, password: &str) {
     let Ok(hash) = app.passwords().rehash(password).await else { return };
+    let Ok(replaced) = app.passwords().rehash(outdated).await else { return };
     let written = profile::amend(app, key, |user| {
         if user_profile::PASSWORD.hash(user) != Some(outdated) {
             return profile::Amended::Kept(());
         }
-        credentials::rehash(user, hash.clone());
+        credentials::rehash(user, hash.clone(), Some(replaced.clone()));
         profile::Amended::Changed { value: (), ends: false }
     });
     if let Err(error) = written.await {

@@ -248,9 +248,8 @@ impl Passwords {
     /// [`Overloaded`] if the queue is full.
     pub async fn is_unchanged(&self, verifier: Option<&str>, secret: &str) -> Result<bool, Overloaded> {
         let (Some((threads, _)), Some(verifier)) = (&self.of_files, verifier) else { return Ok(false) };
-        let is_brought = secrets::equal(verifier.as_bytes(), secret.as_bytes());
-        if is_brought || password_schemes::of(secret).is_some() {
-            return Ok(is_brought);
+        if password_schemes::of(secret).is_some() {
+            return Ok(false);
         }
         if lock(&self.compared).contains(&self.digest(Some(verifier), secret)) {
             return Ok(true);
@@ -263,6 +262,25 @@ impl Passwords {
             self.remember(verifier, secret);
         }
         Ok(fits)
+    }
+
+    /// Whether `sent` is a hash that a user has, or had until a login replaced it. `replaced` is the hash of that hash.
+    ///
+    /// # Errors
+    /// [`Overloaded`] if the queue is full.
+    pub async fn is_known_hash(
+        &self,
+        stored: Option<&str>,
+        replaced: Option<&str>,
+        sent: &str,
+    ) -> Result<bool, Overloaded> {
+        let sent = sent.trim();
+        let is_stored = stored.is_some_and(|stored| secrets::equal(stored.as_bytes(), sent.as_bytes()));
+        let Some(replaced) = replaced.filter(|_| !is_stored && is_verifier(sent)) else { return Ok(is_stored) };
+        let (result, verified) = oneshot::channel();
+        let job = Job::Verify { verifier: replaced.to_owned(), password: Zeroizing::new(sent.to_owned()), result };
+        self.of_files.as_ref().map_or(&self.jobs, |(threads, _)| threads).submit(Queue::Administrators, job)?;
+        verified.await.map_err(|_| Overloaded)
     }
 
     fn remember(&self, verifier: &str, secret: &str) {
@@ -320,7 +338,7 @@ impl Passwords {
         Ok(password.trim().to_owned())
     }
 
-    /// Hashes a password that was just verified with an outdated hash.
+    /// Hashes a password that was just verified with an outdated hash, or that hash.
     ///
     /// # Errors
     /// [`Overloaded`] if the queue is full.

@@ -75,8 +75,8 @@ async fn errors_name_their_place() {
     for (source, expected) in [
         ("var a = 1;\nnothing.x", "ReferenceError: nothing is not defined (line 2, column 1)"),
         ("var a = 1;\n  a b", "SyntaxError: expecting ';' (line 2, column 5)"),
-        ("var a = 1;\nString(a);\n\nthrow 'text'", "string: text (line 4, column 1)"),
-        ("throw new java.lang.RuntimeException('no')", "java.lang.RuntimeException: no"),
+        ("var a = 1;\nString(a);\n\nthrow 'text'", "string: text (line 4, column 7)"),
+        ("throw new java.lang.RuntimeException('no')", "java.lang.RuntimeException: no (line 1, column 38)"),
         (
             "new java.util.Foo()",
             "TypeError: [JavaPackage java.util.Foo] is not a function, it is object. (line 1, column 5)",
@@ -344,7 +344,14 @@ async fn scripts_that_come_together_each_have_their_own_result_and_their_effects
         let (input, host) = (json!({"request": true, "requestedScopes": [n.to_string()]}), Noting::default());
         let job = Job { context: "OAUTH2_VALIDATE_SCOPE", input, setting: setting.clone(), ..job(&source) };
         let result = engine.run(&job, &host).await.map_err(|failure| failure.to_string());
-        assert_eq!(result, if middle == failing { Err(format!("string: {n}")) } else { Ok(json!([n.to_string()])) });
+        assert_eq!(
+            result,
+            if middle == failing {
+                Err(format!("string: {n} (line 1, column 88)"))
+            } else {
+                Ok(json!([n.to_string()]))
+            }
+        );
         let asked = (middle == asking).then(|| "asks for input".to_owned());
         assert_eq!(host.0.take(), [n.to_string()].into_iter().chain(asked).collect::<Vec<_>>());
     };

@@ -130,6 +130,8 @@ fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<Report
     let mut step = |work: &mut Work, item: &Item| work.persist(item).map(Some);
     let mut report = import_all(&mut work, contents, import.dry_run, &mut step, &mut |entry| tell(entry, true));
     if report.unfinished.is_none() && !user_files.is_empty() {
+        // Batches have their own dry run.
+        work.session().end_trial();
         let uploaded = users::upload(
             work.session(),
             (&realm, import.dry_run),

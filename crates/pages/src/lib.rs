@@ -64,6 +64,8 @@ pub struct Frame {
     pub logo: Option<String>,
     /// Host that people see in the address bar.
     pub host: String,
+    /// Path of the realm without its first slash. Pages show it unless they have a name.
+    pub realm: String,
     /// Path of the server: `/am`.
     pub context: String,
     /// Whether the browser may load the page again: it was not the answer to a form.
@@ -127,6 +129,7 @@ impl Frame {
             logo: None,
             nonce: URL_SAFE_NO_PAD.encode(host::random::<16>()),
             host: authority.to_owned(),
+            realm: String::new(),
             context: app.site().context_path.clone(),
             can_reload: request.method().is_safe(),
             here: here.filter(|here| here.len() <= MAX_HERE_BYTES),
@@ -145,7 +148,7 @@ impl Frame {
             query.extend_pairs(self.is_preview().then_some(("preview", "")));
             format!("{}/UI/logo/{version}?{}", self.context, query.finish())
         });
-        Self { look, logo, ..self }
+        Self { look, logo, realm: realm.as_str().trim_start_matches('/').to_owned(), ..self }
     }
 
     /// Takes the look and the texts of the realm's draft. The page says so.

@@ -26,6 +26,7 @@ pub mod instances;
 pub mod modules;
 pub mod secrets;
 pub mod settings;
+pub mod templates;
 pub mod trees;
 
 use crate::{

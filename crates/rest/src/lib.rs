@@ -137,6 +137,7 @@ pub fn routes() -> Routes {
         .resource(Scope::Realm, "workload-issuers", workload_issuers::WorkloadIssuers)
         .resource(Scope::Realm, "dashboard", dashboard::Dashboard)
         .below(Scope::Realm, "apis/{name}/usage", |ids| api_usage::ApiUsage(ids.concat()))
+        .resource(Scope::Realm, "realm-config/authentication/templates", authentication::templates::JourneyTemplates)
         .resource(Scope::Realm, "api-usage", api_usage::RealmUsage)
         .resource(Scope::Realm, "token/macaroon", macaroons::Macaroons)
         .resource(Scope::Realm, "serverinfo", serverinfo::ServerInfo)

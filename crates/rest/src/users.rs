@@ -363,7 +363,7 @@ impl Resource for Users {
         let temporary = changes.get(user_profile::PASSWORD_RESET.name).filter(|flag| **flag != json!([])).cloned();
         changes.differing(&stored.body);
         self.may_write(call, &stored, &changes).await?;
-        let Stored { key, mut body, .. } = stored;
+        let (key, mut body) = (stored.key, stored.body.clone());
         let before = user_profile::STATUS.stored(&body).cloned();
         let is_new_address = !is_trusted && changes.get(user_profile::MAIL.name).is_some();
         changes.apply(&mut body, if is_trusted { Source::Trusted } else { Source::User { confirmed: &[] } })?;
@@ -376,7 +376,13 @@ impl Resource for Users {
         if let Some(password) = password {
             check_password(call, &key, password, ChosenBy::Administrator)?;
             let passwords = call.app.passwords();
-            if !passwords.is_unchanged(user_profile::PASSWORD.hash(&body), password).await? {
+            let (hash, replaced) =
+                (user_profile::PASSWORD.hash(&body), body.get(credentials::REPLACED_HASH).and_then(Value::as_str));
+            if passwords.is_known_hash(hash, replaced, password).await? {
+                if body == stored.body {
+                    return Ok(current);
+                }
+            } else if !passwords.is_unchanged(hash, password).await? {
                 credentials::replace_password(&mut body, verifier(call, password).await?);
                 body.extend(temporary.map(|flag| (user_profile::PASSWORD_RESET.name.to_owned(), flag)));
                 new_generation = true;

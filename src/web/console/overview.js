@@ -13,7 +13,7 @@ function tokenRate(nodes) {
   const counts = Array.from({ length: 60 }, (_, at) => nodes.reduce((sum, node) => sum + (node.tokensPerMinute?.[at] ?? 0), 0));
   const [peak, total] = [Math.max(...counts), counts.reduce((sum, count) => sum + count)];
   const bars = counts.map((count, at) => {
-    const height = 0.5 + (39.5 * count) / (peak || 1);
+    const height = 1 + (39 * count) / (peak || 1);
     return svg('rect', { x: at * 4, y: 40 - height, width: 3, height });
   });
   return card('Access tokens per minute', 'clients',

@@ -65,7 +65,8 @@ impl Realm {
         realm
             .set(
                 "realm-config/services/oauth-oidc",
-                json!({"advancedOAuth2Config": {"grantTypes": GrantType::ALL.map(GrantType::name)}}),
+                json!({"advancedOAuth2Config": {"grantTypes": GrantType::ALL.map(GrantType::name),
+                    "responseTypeClasses": ["code|a", "token|b"]}}),
             )
             .await;
         realm.configure_client(json!({})).await;

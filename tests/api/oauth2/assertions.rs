@@ -296,3 +296,20 @@ async fn the_long_path_of_the_top_level_realm_is_its_audience_only() {
         assert_eq!(reply.status == 200, is_accepted, "{}", reply.text);
     }
 }
+
+#[actix_web::test]
+async fn a_key_may_lack_the_leading_zero_of_a_coordinate() {
+    use aws_lc_rs::{
+        rand::SystemRandom,
+        signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair},
+    };
+    use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
+    let mut keys = (0..100_000).map(|_| EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).unwrap());
+    let key = keys.find(|key| key.public_key().as_ref()[1] == 0).unwrap();
+    let (server, point) = (TestServer::for_oauth2().await, key.public_key().as_ref());
+    let jwk = json!({"kty": "EC", "crv": "P-256", "x": BASE64.encode(&point[2..33]), "y": BASE64.encode(&point[33..])});
+    server.client("/alpha", "c", with_keys(&[jwk])).await;
+    let message = [json!({"alg": "ES256"}), claims("c", "1")].map(|part| BASE64.encode(part.to_string())).join(".");
+    let signature = BASE64.encode(key.sign(&SystemRandom::new(), message.as_bytes()).unwrap());
+    assert_eq!(ask(&server, &format!("{message}.{signature}"), &[]).await.status, 200);
+}

@@ -294,7 +294,7 @@ async fn the_consent_page_is_safe_and_posts_back() {
     wider.iter_mut().filter(|(name, _)| name == "scope").for_each(|(_, value)| value.push_str(" write"));
     let asks_again =
         |reply: Response| assert!(reply.status == 200 && reply.text.contains("name=\"decision\""), "{}", reply.text);
-    asks_again(send(wider, session.clone(), "allow").await);
+    assert_page(&send(wider, session.clone(), "allow").await, 400, "bad_request", "");
     let other = server.alpha_session("demo").await;
     asks_again(send(inputs.clone(), other, "allow").await);
     server.advance_clock(601).await;

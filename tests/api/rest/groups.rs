@@ -63,7 +63,7 @@ async fn a_group_lives_and_dies() {
     assert_eq!(updated.json["description"], json!(["those who operate"]));
     assert_eq!((groups_of(&server, "ann"), groups_of(&server, "bob")), ("ops".into(), "ops".into()));
     let kept = server.admin_send("PUT", &format!("{GROUPS}/ops"), json!({"description": []})).await;
-    assert_eq!(kept.json["members"], json!({"uniqueMember": ["ann", "bob"]}), "what is not named stays");
+    assert_eq!(kept.json["members"], json!({"uniqueMember": ["ann", "Bob"]}), "what is not named stays");
     assert_eq!((kept.json.get("description"), &kept.json["privileges"]["AgentAdmin"]), (None, &json!(true)));
 
     // Lists, and versions up to 3.0, have LDAP names and no privileges.

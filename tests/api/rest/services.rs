@@ -511,6 +511,7 @@ async fn realms_have_other_providers() {
         "googleConfig",
         "appleConfig",
         "microsoftConfig",
+        "githubConfig",
         "facebookConfig",
         "linkedInConfig",
         "amazonConfig",

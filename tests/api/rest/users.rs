@@ -36,11 +36,17 @@ async fn a_hash_never_becomes_a_password() {
     let hash = "{SSHA}SaVzp8nwItq8/MxjO6gTx5D0/UIAAQID";
     let agents = "/realms/root/realms/alpha/realm-config/agents";
     let change = json!({"currentpassword": "{my}pa$$word$1", "userpassword": hash});
+    // Administrators can set a complete one for a user.
+    let truncated = "{SSHA}SaVzp8nwItq8";
     for (method, path, body) in [
-        ("POST", format!("{USERS}?_action=create"), json!({"username": "new", "userpassword": hash})),
-        ("PUT", format!("{USERS}/new"), json!({"userPassword": [hash]})),
-        ("PUT", format!("{USERS}/demo"), json!({"userpassword": hash})),
-        ("PATCH", format!("{USERS}/demo"), json!([{"operation": "replace", "field": "userPassword", "value": hash}])),
+        ("POST", format!("{USERS}?_action=create"), json!({"username": "new", "userpassword": truncated})),
+        ("PUT", format!("{USERS}/new"), json!({"userPassword": [truncated]})),
+        ("PUT", format!("{USERS}/demo"), json!({"userpassword": truncated})),
+        (
+            "PATCH",
+            format!("{USERS}/demo"),
+            json!([{"operation": "replace", "field": "userPassword", "value": truncated}]),
+        ),
         ("POST", format!("{USERS}/demo?_action=changePassword"), change),
         ("PUT", format!("{agents}/OAuth2Client/app"), json!({"coreOAuth2ClientConfig": {"userpassword": hash}})),
         ("PUT", format!("{agents}/IdentityGateway/gw"), json!({"userpassword": hash})),

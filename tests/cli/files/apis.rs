@@ -213,12 +213,14 @@ async fn files_are_read_as_editors_save_them() {
     it.save("traefik.yml", "api: {dashboard: true}\n");
     it.save("chart/service.yaml", "{{- if .Values.enabled }}\nkind: !Ref [\n");
     it.save("latin.yaml", b"name: caf\xe9\n");
-    it.run(&["apply", "--prune", "--strict"], 0);
+    has(&it.run(&["plan", "--strict"], 1), &["compose.yaml", "traefik.yml", "service.yaml", "latin.yaml"]);
+    it.run(&["apply", "--prune"], 0);
     let api = it.object("apis/no").await;
     assert_eq!(api["scopes"], json!({"1.10": "on", "secret": ""}));
     let anyone = json!({"selfRegistered": true, "user": "*", "scopes": ["1.10"]});
     assert_eq!(api["access"], json!([{"client": "007", "scopes": ["1.10"]}, anyone]));
     assert_eq!(it.object("realms/alpha/apis/on").await["scopes"], json!({"off": ""}));
+    ["compose.yaml", "traefik.yml", "chart/service.yaml", "latin.yaml"].into_iter().for_each(|name| it.remove(name));
     it.is_clean(it.directory.path());
 }
 

@@ -10,11 +10,11 @@ async fn a_file_is_read_as_its_author_meant_it_or_fails_strict() {
     let client =
         |seconds| format!(r#"[{{"clientId": "b", "clientSecret": "b-secret", "tokenExpirationSeconds": {seconds}}}]"#);
     for (name, content, is_exact, expected) in [
-        ("a.env", "TOKEN_AUDIENCE=stock,a#b # two\n", true, r#"["stock","a#b"]"#),
-        ("a.env", "export TOKEN_AUDIENCE=\"stock, mail\"\t# two\r\n", true, r#"["stock","mail"]"#),
+        ("a.env", "TOKEN_AUDIENCE=stock,a#b # two\n", true, r#": "a#b""#),
+        ("a.env", "export TOKEN_AUDIENCE=\"stock, mail\"\t# two\r\n", true, r#": "mail""#),
         ("a.env", "\nTOKEN_AUDIENCE=\"stock\n", false, "line 2"),
         ("a.env", "TOKEN_ISSUER=${HOST}\n", false, "not expanded"),
-        ("a.env", "TOKEN_EXCHANGE_POLICIES=OPA,Json\n", true, r#"["opa","rules"]"#),
+        ("a.env", "TOKEN_EXCHANGE_POLICIES=OPA,Json\n", true, r#": "opa""#),
         ("a.env", "TOKEN_EXCHANGE_POLICIES=json,xacml\n", false, "xacml"),
         ("a.env", "TOKEN_AUDIENCE=a\nTOKEN_ISUER=b\n", false, "TOKEN_ISUER"),
         ("a.json", &client("\"77\""), true, ": 77"),

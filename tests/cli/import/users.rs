@@ -74,3 +74,19 @@ async fn what_is_not_imported_is_named() {
     }
     cluster.admin(0).await;
 }
+
+#[actix_web::test]
+async fn a_hash_in_an_am_export_is_set_once() {
+    let (cluster, dir) = (Cluster::of(1).await, tempfile::tempdir().unwrap());
+    let (file, users) = (dir.path().join("a.json"), fs::read_to_string(fixture("users/people.csv")).unwrap());
+    let hash = users.trim_end().rsplit(';').next().unwrap();
+    fs::write(&file, json!({"user": {"kim": {"userpassword": hash}}}).to_string()).unwrap();
+    for (command, expected) in [("import", "1 created"), ("import", "1 unchanged"), ("plan", "")] {
+        let output = run(&cluster, 0, &[command, file.to_str().unwrap()]);
+        assert!(output.status.success() && text(&output).contains(expected), "{}", text(&output));
+        assert!(
+            cluster.login(0, "root", "kim", hash).await.is_none()
+                && cluster.login(0, "root", "kim", "correct horse").await.is_some()
+        );
+    }
+}

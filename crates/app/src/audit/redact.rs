@@ -119,6 +119,7 @@ const NEVER: &[&str] = &[
     "tokenId",
     "userpassword",
     "_verifier",
+    "_replacedHash",
     "_registration",
 ];
 

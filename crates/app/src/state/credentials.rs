@@ -34,7 +34,7 @@ pub fn has_temporary_password(user: &impl Document) -> bool {
 /// Replaces a user's password. The write must start a new generation. Whoever knew the previous password may have
 /// linked a provider account with it, so those links end.
 pub fn replace_password(user: &mut Map<String, Value>, hash: String) {
-    rehash(user, hash);
+    rehash(user, hash, None);
     user.remove(PASSWORD_RESET.name);
     unlink_if(user, |_, _| true);
 }
@@ -71,8 +71,14 @@ pub(super) fn unlink_if(user: &mut Map<String, Value>, has_ended: impl Fn(&Map<S
 /// Member that is present while a later import may replace the password, because it was not changed or rehashed here.
 pub const IMPORTED_PASSWORD: &str = "_importedPassword";
 
-/// Stores another hash of the same password.
-pub fn rehash(user: &mut Map<String, Value>, hash: String) {
+/// Member with the Argon2id hash of the imported hash that a login has replaced. A file that still has that hash then
+/// changes nothing.
+pub const REPLACED_HASH: &str = "_replacedHash";
+
+/// Stores another hash of the same password, and the value of [`REPLACED_HASH`].
+pub fn rehash(user: &mut Map<String, Value>, hash: String, replaced: Option<String>) {
     PASSWORD.set_hash(user, hash);
+    user.remove(REPLACED_HASH);
+    user.extend(replaced.map(|replaced| (REPLACED_HASH.to_owned(), replaced.into())));
     user.remove(IMPORTED_PASSWORD);
 }

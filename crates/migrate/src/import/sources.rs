@@ -572,7 +572,7 @@ mod tests {
         let found = contents(&[directory.path().to_owned()]).expect("contents");
         assert_eq!(found.items.iter().map(ToString::to_string).collect::<Vec<_>>(), ["policy p"]);
         let left: Vec<(&str, bool)> = found.left.iter().map(|left| (left.what.as_str(), left.broken)).collect();
-        assert_eq!(left, [("file", true), ("global authentication", false), ("file", false)]);
+        assert_eq!(left, [("file", true), ("global authentication", false), ("file", false), ("file", false)]);
         let unknown = directory.path().join("global/server/01/sdk.properties.server.json");
         let refused = contents(&[unknown]).expect_err("is named");
         assert!(refused[0].contains("neither an export of frodo nor of Amster"), "{refused:?}");

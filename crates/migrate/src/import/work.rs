@@ -191,6 +191,10 @@ impl Work {
 
     /// Whether a write has changed nothing, because the file only spells its values differently than the server.
     fn is_as_before(&mut self, item: &Item) -> Result<bool, Unreachable> {
+        // A user keeps its revision if it already has the hash.
+        if item.kind.member == "user" && secret(&item.body).and_then(password_schemes::of).is_some() {
+            return Ok(self.stored(item)?.get("_rev") == self.former.get("_rev"));
+        }
         let has_secret = item.body.keys().any(|name| references::is_secret(item.kind, name));
         if !item.kind.exact || has_secret || self.session.compares_secrets() {
             return Ok(false);

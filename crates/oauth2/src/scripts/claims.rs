@@ -54,6 +54,12 @@ pub async fn compute(wanted: &UserClaims<'_>, id: &str) -> Result<Map<String, Va
     })?;
 
     let Value::Object(mut claims) = result else { return Err(failed()) };
+    // AM's default script, and its copies, return all values of an attribute. These claims are strings (OIDC Core §5.1).
+    for (_, name, _) in standard_claims::CLAIMS.iter().filter(|(.., attribute)| !attribute.is_empty()) {
+        if let Some(claim) = claims.get_mut(*name).filter(|claim| claim.is_array()) {
+            *claim = claim[0].clone();
+        }
+    }
     let mut ignored = Vec::new();
     claims.retain(|name, value| {
         let is_protected =

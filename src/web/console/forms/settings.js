@@ -11,7 +11,7 @@ const main = (title, more) => ({ title, isMain: true, ...more });
 
 /** @type {Record<string, Schema>} */
 const AUTHENTICATION = {
-  orgConfig: main('Default journey'),
+  orgConfig: main('Default journey', { description: 'It runs if a login names no other.' }),
   mfaPolicy: main('MFA policy', {
     control: oneOf({ off: 'Off', optional: 'Optional', required: 'Required' }),
   }),

@@ -8,22 +8,21 @@ import { TREES } from '../references.js';
 
 /** @type {[string, string][]} */
 const TEMPLATES = [
-  ['mfa/PasswordAndCode', 'Password and authenticator app'],
-  ['mfa/Passkey', 'Passkey, or else password'],
-  ['self-service/ForgottenPassword', 'Password reset by email'],
-  ['self-service/Registration', 'Self-registration by email'],
+  ['PasswordAndCode', 'Password and authenticator app'],
+  ['Passkey', 'Passkey, or else password'],
+  ['ForgottenPassword', 'Password reset by email'],
+  ['Registration', 'Self-registration by email'],
 ];
 
-/** @param {string} template */
-async function install(template) {
-  const [file, name = ''] = template.split('/');
+/** @param {string} name */
+async function install(name) {
   if (await ask(path(TREES, name)).catch(noneIf(404))) throw new Error(`There is already a journey ${name}.`);
-  const { innerNodes, nodes, tree } = (await (await fetch(new URL(`${file}.json`, import.meta.url))).json()).trees[name];
+  const { innerNodes, nodes, tree } = (await ask(path('realm-config/authentication/templates'))).data.trees[name];
   for (const body of Object.values({ ...innerNodes, ...nodes })) {
     await ask(path(TREES.replace(/trees$/, `nodes/${body._type._id}`), body._id), { method: 'PUT', body });
   }
   await ask(path(TREES, name), { method: 'PUT', body: tree, isNew: true });
-  notice(`${name} is created.`, file === 'self-service' && ' It needs the email service.');
+  notice(`${name} is created.`, JSON.stringify(tree).includes('EmailSuspend') && ' It needs the email service.');
   go(to(['journeys', name]));
 }
 

@@ -429,7 +429,10 @@ async fn devices_are_stored_later() {
             assert_eq!(outcome(&done).lines().count(), 11, "ten codes below a text");
         }
     }
-    assert_eq!(server.profile("late")[WEBAUTHN_DEVICES].as_array().map(Vec::len), Some(1));
+    assert_eq!(
+        ["demo", "late"].map(|name| server.profile(name)[WEBAUTHN_DEVICES].as_array().map(Vec::len)),
+        [Some(1), None]
+    );
 }
 
 #[actix_web::test]

@@ -62,8 +62,8 @@ impl Flow {
 
 async fn start_grant(grant: GrantType, realm: &Realm, session: &str) -> Option<Proof> {
     let authorize = async |response_type, member| {
-        let response =
-            realm.allow(session, "c", "openid read", &[("response_type", response_type), ("nonce", "n")]).await;
+        let scope = if response_type == "code" { "openid read" } else { "read" };
+        let response = realm.allow(session, "c", scope, &[("response_type", response_type), ("nonce", "n")]).await;
         parameters(response.header_text("location").strip_prefix(CALLBACK)?).remove(member)
     };
     let issued = async |member| Some(realm.redeem("c", &authorize("code", "code").await?, &[]).await.field(member));

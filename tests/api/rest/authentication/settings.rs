@@ -65,6 +65,7 @@ async fn a_put_changes_what_it_names() {
     assert_eq!(
         stored(&server, Kind::Service, SETTINGS),
         Some(json!({"core": {"orgConfig": "AgentLogin"}, "accountlockout": {"loginFailureLockoutMode": true},
+            "security": {"commonPasswords": "rejectForUsers", "sameSiteLax": true},
             "userprofile": {"dynamicProfileCreation": "ignore"}})),
         "what was never said is not stored"
     );

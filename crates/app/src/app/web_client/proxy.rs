@@ -65,3 +65,27 @@ impl Route {
         Ok(tunnel.call(target.parse().map_err(io::Error::other)?).await.map_err(|error| failed(&error))?.into_inner())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::app::web_client::{Egress, WebClient, testing::scripted_server};
+
+    #[tokio::test]
+    async fn the_proxy_has_exceptions_and_keeps_the_egress_filter() {
+        let server = |response| scripted_server(vec![vec![response]]).unwrap();
+        for (exceptions, by_name, reach, expected) in [
+            ("", false, EgressPolicy::Anywhere, Ok("proxy")),
+            ("example.com, 127.0.0.0/8", false, EgressPolicy::Anywhere, Ok("plain")),
+            ("", false, EgressPolicy::Outside, Err("blocked")),
+            ("", true, EgressPolicy::Public, Err("blocked")),
+        ] {
+            let (proxy, _at_proxy) = server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nproxy");
+            let (origin, _at_origin) = server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nplain");
+            let egress =
+                Egress { roots: rustls::RootCertStore::empty(), proxy: Proxy::new("", &proxy, exceptions, by_name) };
+            let body = WebClient::new(egress, reach, "blocked").fetch(&origin, "*/*", 16).await;
+            assert_eq!(body, expected.map(Into::into).map_err(Into::into));
+        }
+    }
+}

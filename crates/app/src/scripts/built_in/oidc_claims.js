@@ -47,7 +47,14 @@
             address.put("formatted", values[0]);
             return address;
         }
-        return values[0];
+        if (values.length === 1) {
+            return values[0];
+        }
+        var list = new fr.ArrayList();
+        values.forEach(function (value) {
+            list.add(value);
+        });
+        return list;
     }
 
     var computed = new fr.LinkedHashMap();
