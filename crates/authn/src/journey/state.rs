@@ -112,6 +112,10 @@ impl NodeState {
 
     /// Sets a member of the object at `key`, in shared or transient state.
     pub fn put_member(&mut self, transient: bool, key: &str, member: &str, value: impl Into<Value>) {
+        // Otherwise a provider's attribute, which is transient, would hide what the user enters later.
+        if !transient {
+            self.remove_member(key, member);
+        }
         let values = if transient { &mut self.transient } else { &mut self.shared };
         // Transient state replaces secure state at the next pause, so it goes on from there.
         let secure = if transient { self.secure.get(key) } else { None };
