@@ -6,6 +6,7 @@
 pub mod remote;
 pub mod transport;
 
+use base64::{Engine, engine::general_purpose::STANDARD};
 use clap::Args;
 use quorate_app::{
     app::staging_copy::{ENDED as TRIAL_ENDED, PATH as TRIALS, Purpose},
@@ -402,11 +403,18 @@ impl Session {
     ///
     /// # Errors
     /// Without a response.
-    pub fn knows_client(&mut self, realm: &str, id: &str, secret: &str) -> Result<bool, Unreachable> {
+    pub fn knows_client(&mut self, realm: &str, id: &str, secret: &str, uses_basic: bool) -> Result<bool, Unreachable> {
         let field = |text: &str| quorate_base::text::percent::encode(text);
-        let form = format!("token=none&client_id={}&client_secret={}", field(id), field(secret));
+        let (id, secret) = (field(id), field(secret));
+        let basic = format!("Basic {}", STANDARD.encode(format!("{id}:{secret}")));
+        let form = if uses_basic {
+            "token=none".to_owned()
+        } else {
+            format!("token=none&client_id={id}&client_secret={secret}")
+        };
         let target = format!("{}/oauth2{}/introspect", self.context, crate::transfer::realm_path(realm));
-        let headers = [("Content-Type", "application/x-www-form-urlencoded")];
+        let mut headers = vec![("Content-Type", "application/x-www-form-urlencoded")];
+        headers.extend(uses_basic.then_some(("Authorization", basic.as_str())));
         let response = self.http.send("POST", &target, &headers, Some(form.as_bytes()));
         Ok(response.map_err(|source| Unreachable::NoResponse { url: self.base.clone(), source })?.status == 200)
     }

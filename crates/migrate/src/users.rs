@@ -66,7 +66,7 @@ enum Record {
     },
 }
 
-/// Group, as a file declares it.
+/// Group, as a file declares it. A large one comes in several parts.
 #[derive(Default)]
 struct Group {
     name: String,

@@ -291,7 +291,13 @@ impl Work {
             return Ok(false);
         }
         let fits = match item.kind.member {
-            "application" => self.session.knows_client(&item.realm, &item.id, secret)?,
+            "application" => {
+                let method =
+                    item.body.get("advancedOAuth2ClientConfig").and_then(|it| it.get("tokenEndpointAuthMethod"));
+                let uses_basic =
+                    method.and_then(crate::transfer::compare::value).is_some_and(|it| it == "client_secret_basic");
+                self.session.knows_client(&item.realm, &item.id, secret, uses_basic)?
+            }
             "user" => self.session.knows_password(&item.realm, "ldapService", &item.id, secret)?,
             "agent" => self.session.knows_password(&item.realm, "Agent", &item.id, secret)?,
             _ => return Ok(false), // nobody signs in with it

@@ -6,6 +6,7 @@ use quorate_app::state::{
     attributes,
     user_profile::{self, MAIL, PASSWORD, PASSWORD_RESET, STATUS, SUBJECT, Status, UNVERIFIED_MAIL, USERNAME},
 };
+use quorate_base::text::spelling;
 use quorate_crest::Object;
 use quorate_crypto::password_schemes;
 use serde_json::{Value, json};
@@ -198,6 +199,9 @@ impl Fields {
         if !dropped.is_empty() {
             user.notes.push(format!("not imported: {} (see --map)", Vec::from_iter(dropped).join(", ")));
         }
+        if user.name().is_empty() && values.iter().any(|(name, _)| Target::of(name, options) == Target::Username) {
+            user.notes.push("its user name is empty, so its uid or mail is used".to_owned());
+        }
         user.complete();
         user
     }
@@ -210,7 +214,10 @@ impl User {
 
     /// Errors never quote the value: in a shifted row, any field may be the password.
     fn set(&mut self, target: Target, exact: &str) -> Result<(), &'static str> {
-        let value = exact.trim();
+        let value = &*spelling::composed(exact.trim());
+        if value.contains('\0') {
+            return Err("has a NUL character");
+        }
         if value.contains(char::REPLACEMENT_CHARACTER) {
             return Err("has bytes that are invalid in the file's encoding: see --encoding");
         }
@@ -235,7 +242,9 @@ impl User {
             Target::Temporary => PASSWORD_RESET.set(&mut self.body, boolean(value)?.then_some("true")),
             Target::Groups => self.groups.push(value.to_owned()),
             Target::Attribute(name) => {
-                if let Value::Array(values) = self.body.entry(name).or_insert_with(|| json!([])) {
+                if let Value::Array(values) = self.body.entry(name).or_insert_with(|| json!([]))
+                    && values.last().is_none_or(|last| last != value)
+                {
                     values.push(value.into());
                 }
             }

@@ -10,7 +10,7 @@ use std::{
     rc::Rc,
 };
 
-/// Maximum size of one record. An LDIF group of 250 000 members fits.
+/// Maximum size of one record.
 const MAX_RECORD: usize = 32 << 20;
 
 /// Size of the start of a file from which its format or header is detected.

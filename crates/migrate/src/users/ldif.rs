@@ -23,8 +23,12 @@ struct Entry {
 pub(super) fn read(input: Input<'_>, options: &UserOptions, sink: &mut Sink<'_>) -> io::Result<()> {
     let size = input.size.clone();
     let (mut entry, mut unfolded, mut start) = (None, String::new(), 0);
-    for (text, line) in BufReader::new(input).lines().chain([Ok(String::new())]).zip(1..) {
-        let text = text.map_err(|error| malformed(line, error))?;
+    let (mut input, mut is_cut) = (BufReader::new(input), false);
+    for line in 1.. {
+        let mut text = String::new();
+        let is_end = input.read_line(&mut text).map_err(|error| malformed(line, error))? == 0;
+        is_cut |= !is_end && !text.ends_with('\n');
+        text.truncate(text.trim_end_matches('\n').len());
         if let Some(rest) = text.strip_prefix(' ').filter(|_| !unfolded.is_empty()) {
             unfolded.push_str(rest);
             continue;
@@ -32,9 +36,21 @@ pub(super) fn read(input: Input<'_>, options: &UserOptions, sink: &mut Sink<'_>)
         if !unfolded.trim().is_empty() && !unfolded.starts_with('#') {
             add_line(&mut entry, &unfolded, start).map_err(|problem| malformed(start, problem))?;
         }
-        if text.is_empty() {
+        let is_inside = entry.is_some();
+        let record = match text.is_empty() {
+            true => entry.take().and_then(|entry| entry.into_record(options)),
+            false => entry.as_mut().and_then(|entry| entry.take_members(options)),
+        };
+        if text.is_empty() || record.is_some() {
             size.reset();
-            entry.take().and_then(|entry| entry.into_record(options)).map_or(Ok(()), &mut *sink)?;
+        }
+        record.map_or(Ok(()), &mut *sink)?;
+        if is_end && is_cut && is_inside {
+            let why = format!("line {start} has no line break, so the file may be truncated: check the last entry");
+            sink(Record::Skipped { object: "end of the file".into(), why })?;
+        }
+        if is_end {
+            break;
         }
         (unfolded, start) = (text, line);
     }
@@ -86,6 +102,17 @@ impl Entry {
         let dn = self.dn.to_lowercase();
         let named = self.values(name).find(|value| dn.starts_with(&format!("{name}={},", value.to_lowercase())));
         named.or_else(|| self.values(name).next()).map(str::to_owned)
+    }
+
+    /// Returns a part of a large group, so that it is never in memory as a whole.
+    fn take_members(&mut self, options: &UserOptions) -> Option<Record> {
+        const PART: usize = 4096;
+        if self.attributes.len() != PART || !self.is_one_of(&GROUPS) {
+            return None;
+        }
+        let kept = vec![("objectClass".to_owned(), "group".to_owned()), ("cn".to_owned(), self.naming("cn")?)];
+        Self { line: self.line, dn: self.dn.clone(), attributes: std::mem::replace(&mut self.attributes, kept) }
+            .into_record(options)
     }
 
     fn into_record(self, options: &UserOptions) -> Option<Record> {

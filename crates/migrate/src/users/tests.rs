@@ -63,6 +63,7 @@ fn ambiguous_values_fail_their_user() {
         ("passwordHash", "not-a-known-hash", "does not name its scheme"),
         ("password", "5f4dcc3b5aa765d61d8327deb882cf99", "does not name its scheme"),
         ("id", "1.23457E+17", "a spreadsheet has rounded"),
+        ("sn", "a\0b", "NUL"),
         ("sn", "Smith, Jr.", "the row has 3 fields"),
         ("sn,status", "Smith", "the row has 2 fields"),
     ] {
@@ -85,6 +86,18 @@ fn every_way_to_disable_a_directory_entry_counts() {
             .unwrap();
         assert_eq!(json!([user["username"], user["inetUserStatus"]]), json!(["ann", ["Inactive"]]), "{line}");
     }
+}
+
+#[test]
+fn a_large_group_comes_in_parts_and_a_cut_line_is_reported() {
+    let text = format!("dn: cn=g\nobjectClass: groupOfNames\ncn: g\n{}member: u", "member: uid=a\n".repeat(9999));
+    let mut sizes = Vec::new();
+    let mut sink = |record| {
+        sizes.push(if let Record::Group(group) = record { group.members.len() } else { 0 });
+        Ok(())
+    };
+    ldif::read(Input::new(text.as_bytes(), encoding_rs::UTF_8), &UserOptions::default(), &mut sink).unwrap();
+    assert_eq!(sizes, [4094, 4094, 1812, 0]);
 }
 
 #[test]

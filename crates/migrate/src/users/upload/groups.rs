@@ -32,12 +32,17 @@ impl Groups {
     /// Registers a group without its members.
     pub fn declare(&mut self, group: Group) {
         self.names_by_origin.insert(normalized(&group.origin), group.name.clone());
-        let origin = group.origin.clone();
-        let state = self
-            .by_id
-            .entry(user_id(&group.name))
-            .or_insert_with(|| State { group: Group { members: Vec::new(), ..group }, ..State::default() });
-        if state.group.origin != origin {
+        let Group { name, origin, description, notes, .. } = group;
+        let state = self.by_id.entry(user_id(&name)).or_insert_with(|| State {
+            group: Group { name, origin: origin.clone(), ..Group::default() },
+            ..State::default()
+        });
+        state.group.notes.extend(notes);
+        state.group.description = state.group.description.take().or(description);
+        if state.group.name.contains('\0') || state.group.description.as_ref().is_some_and(|text| text.contains('\0')) {
+            state.verdict = Some(Verdict::Failed);
+            state.group.notes.push("it has a NUL character".to_owned());
+        } else if state.group.origin != origin {
             state.verdict = Some(Verdict::Failed);
             state.group.notes.push(format!("{} and {origin} would have the same name: rename one", state.group.origin));
         }
