@@ -538,3 +538,12 @@ fn certificates_in_other_forms_are_read_or_named() {
         }
     }
 }
+
+#[test]
+fn certificates_joined_without_a_line_break_are_all_read() {
+    let pem =
+        |name: &str| rcgen::generate_simple_self_signed([name.to_owned()]).unwrap().cert.pem().trim_end().to_owned();
+    let case = Case::new();
+    let (file, outbound) = (case.file("ca", &(pem("a.example") + &pem("b.example"))), case.load().outbound);
+    assert_eq!(outbound.egress(Some(&file)).unwrap().roots.len(), outbound.egress(None).unwrap().roots.len() + 2);
+}

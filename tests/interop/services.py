@@ -14,6 +14,10 @@ from tests.interop.lab import HOST, ISSUER, PASSWORD, SECRET, Browser, Lab, put,
 TREES = "realm-config/authentication/authenticationtrees"
 SUCCESS = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
 NOBODY = 65534
+SOCIAL_LOGIN: Mapping[str, tuple[object, str]] = {
+    "SelectIdPNode": ({"includeLocalAuthentication": False}, "socialAuthentication"),
+    "SocialProviderHandlerNode": ({}, "ACCOUNT_EXISTS"),
+}
 
 
 def journey(node: Node, steps: Mapping[str, tuple[object, str]]) -> None:
@@ -126,13 +130,7 @@ def proxy(lab: Lab, binary: str) -> None:
     path = "realm-config/services/SocialIdentityProviders/oidcConfig/there"
     put(node, path, provider)
     put(node, "users/ann", {"userpassword": None, "iplanet-am-user-alias-list": "there-member"})
-    journey(
-        node,
-        {
-            "SelectIdPNode": ({"includeLocalAuthentication": False}, "socialAuthentication"),
-            "SocialProviderHandlerNode": ({}, "ACCOUNT_EXISTS"),
-        },
-    )
+    journey(node, SOCIAL_LOGIN)
     browser = Browser(lab)
     browser.sign_in(f"{base}/am/UI/Login?service=Test", "member")
     require(browser.url.endswith("/am/account"), f"{browser.url}: {node.state()}")
@@ -147,6 +145,18 @@ def proxy(lab: Lab, binary: str) -> None:
     put(node, path, {**provider, "wellKnownEndpoint": "https://localhost:7001/"})
     browser.open(f"{base}/am/UI/Login?service=Test")
     require(":7000" in log.read_text() and ":7001" not in log.read_text(), "the proxy bypasses the egress filter")
+
+    for port, allowed in [(8130, ""), (8140, HOST)]:
+        strict = lab.node(
+            [binary],
+            port,
+            QUORATE_OUTBOUND_CA=lab.ca,
+            QUORATE_OUTBOUND_PRIVATE_NETWORKS="false",
+            QUORATE_OUTBOUND_ALLOWED_HOSTS=allowed,
+        )
+        put(strict, path, provider)
+        journey(strict, SOCIAL_LOGIN)
+        require((strict.request("GET", "/am/UI/Login?service=Test")[0] == 302) == bool(allowed), strict.state())
 
     source = b64encode(b"// " + b"x" * 500_000).decode()
     for n in range(14):

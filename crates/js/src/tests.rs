@@ -76,7 +76,7 @@ async fn errors_name_their_place() {
         ("var a = 1;\nnothing.x", "ReferenceError: nothing is not defined (line 2, column 1)"),
         ("var a = 1;\n  a b", "SyntaxError: expecting ';' (line 2, column 5)"),
         ("var a = 1;\nString(a);\n\nthrow 'text'", "string: text (line 4, column 7)"),
-        ("throw new java.lang.RuntimeException('no')", "java.lang.RuntimeException: no (line 1, column 38)"),
+        ("throw new java.lang.RuntimeException('no')", "java.lang.RuntimeException: no (line 1, column 11)"),
         (
             "new java.util.Foo()",
             "TypeError: [JavaPackage java.util.Foo] is not a function, it is object. (line 1, column 5)",

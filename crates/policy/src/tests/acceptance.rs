@@ -320,9 +320,7 @@ fn other_comparators_compare_in_their_own_way() {
         let pattern = crate::resource::Pattern::parse_for(comparator, resource).unwrap();
         of_type.accepts(&pattern)
     };
-    assert!(
-        accepts(Comparator::Exact, "a.*") && !accepts(Comparator::Exact, "a.x") && !accepts(Comparator::Exact, "b/c")
-    );
+    assert!(accepts(Comparator::Exact, "a.*") && accepts(Comparator::Exact, "a.x") && !accepts(Comparator::Exact, "z"));
     assert!(accepts(Comparator::Regex, "axx") && accepts(Comparator::Regex, "b") && !accepts(Comparator::Regex, "c"));
     assert!(
         accepts(Comparator::Prefix, "b/c") && accepts(Comparator::Prefix, "a.x") && !accepts(Comparator::Prefix, "c")

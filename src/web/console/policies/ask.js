@@ -60,7 +60,7 @@ export async function ask() {
       environment: environment(circumstances.value),
     };
     const [before] = await act('policies', 'explain', question);
-    const client = asker.value === 'client' ? who.value.trim() : '';
+    const client = ['client', 'user'].includes(asker.value) ? who.value.trim() : '';
     const change = (/** @type {string} */ policy, /** @type {boolean} */ letsIn) => {
       then.hidden = false;
       const options = { policy, question, action: action.value, client: letsIn ? client : '', before };

@@ -118,6 +118,10 @@ async fn hearsay_opens_no_account() {
     assert_eq!(name(&server, &server.submit(&step, &[json!(PASSWORD)]).await), "victim");
     assert_eq!(server.profile("victim")[ALIASES.name], json!(["there-666"]));
     assert_eq!(name(&server, &arrive("Succeeds").await), "victim");
+    // G14: the link ends with that password.
+    assert_eq!(server.admin_send("PUT", "/users/victim", json!({ "userpassword": PASSWORD })).await.status, 200);
+    assert_eq!(arrive("Succeeds").await.status, 401);
+    token(&server.submit(&arrive("Asks").await, &[json!(PASSWORD)]).await);
 }
 
 #[actix_web::test]

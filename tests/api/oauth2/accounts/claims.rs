@@ -97,3 +97,20 @@ async fn a_login_replaces_an_imported_hash_and_a_later_import_keeps_local_change
     assert_eq!([stored("sn"), stored("inetUserStatus")], [r#"["B"]"#, r#"["Inactive"]"#]);
     assert!(stored("userpassword").contains("$argon2id$"));
 }
+
+#[actix_web::test]
+async fn a_large_jwt_works_or_is_not_issued() {
+    let realm = Realm::new().await;
+    realm
+        .configure_client(merged(
+            json!({"coreOpenIDClientConfig": {"claimMappings": ["roles[]=custom-roles"]}}),
+            &stateless(),
+        ))
+        .await;
+    for (length, is_issued) in [(80, true), (400, false)] {
+        realm.set("users/demo", json!({"custom-roles": vec!["x".repeat(length); 250]})).await;
+        let tokens = realm.issued(&realm.alpha_session("demo").await, "read").await;
+        assert_eq!(tokens.status == 200, is_issued);
+        assert!(!is_issued || realm.is_active("c", &tokens.field("access_token")).await);
+    }
+}

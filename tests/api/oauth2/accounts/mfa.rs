@@ -90,3 +90,20 @@ async fn a_temporary_password_must_be_replaced_by_an_uncommon_one() {
     token(&step);
     token(&realm.sign_in("/alpha", "ldapService", "demo", "mine and nobody else's").await);
 }
+
+#[actix_web::test]
+async fn the_account_page_enrols_after_a_new_login() {
+    let realm = Realm::new().await;
+    let browser = realm.browser(&token(&realm.with_password("").await));
+    let address =
+        |page: &Page, part: &str| page.text.split('"').find(|text| text.contains(part)).unwrap().replace("&#38;", "&");
+    let login = browser.open(&address(&browser.open("/am/account").await, "enrol=totp")).await;
+    let page = browser.fill(&login, &[("IDToken1", "demo"), ("IDToken2", PASSWORD)]).await;
+    let secret = from_base32(
+        uri_parameter(&address(&page, "otpauth://"), "secret").trim_end_matches("%3D").trim_end_matches('='),
+    );
+    let codes = browser.fill(&browser.fill(&page, &[]).await, &[("IDToken1", &realm.otp(&secret).await)]).await;
+    codes.assert_says("recovery codes");
+    assert!(browser.fill(&codes, &[]).await.leads_to().starts_with("/am/account"));
+    assert_eq!(realm.admin_get("/alpha/users/demo/devices/2fa/oath?_queryFilter=true").await.json["resultCount"], 1);
+}

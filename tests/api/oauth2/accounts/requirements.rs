@@ -96,3 +96,26 @@ async fn the_certificate_header_of_envoy_can_be_chosen() {
         201
     );
 }
+
+#[actix_web::test]
+async fn a_request_object_with_an_id_gives_one_code() {
+    let realm = Realm::new().await;
+    realm.configure_client(json!({"signEncOAuth2ClientConfig": {"requestParameterSignedAlg": "ES256"}})).await;
+    let claims = json!({"iss": "c", "client_id": "c", "aud": ISSUER, "jti": "1", "response_type": "code", "scope": "read",
+        "redirect_uri": CALLBACK, "exp": realm.app.views().now().unix_secs() + 60});
+    let (request, session) = (assertions::signed(&realm, Algorithm::ES256, &claims), realm.alpha_session("demo").await);
+    realm.code(&session, "c", "read", &[("request", &request)]).await;
+    assert_eq!(
+        realm.allow(&session, "c", "read", &[("request", &request)]).await.redirected(CALLBACK)["error"],
+        "invalid_request_object"
+    );
+}
+
+#[actix_web::test]
+async fn an_ldap_module_can_be_requested_by_name() {
+    let server = TestServer::for_journeys().await;
+    let module = json!({"primaryLdapServer": ["127.0.0.1:1"], "userSearchStartDN": ["o=x"]});
+    assert_eq!(server.admin_send("PUT", "/realm-config/authentication/modules/ldap/Corp", module).await.status, 201);
+    let step = server.authenticate("?authIndexType=module&authIndexValue=Corp").send().await;
+    assert_eq!(crate::support::journeys::types(&step), ["NameCallback", "PasswordCallback"], "{}", step.text);
+}
