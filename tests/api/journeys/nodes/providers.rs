@@ -121,6 +121,8 @@ async fn hearsay_opens_no_account() {
     // G14: the link ends with that password.
     assert_eq!(server.admin_send("PUT", "/users/victim", json!({ "userpassword": PASSWORD })).await.status, 200);
     assert_eq!(arrive("Succeeds").await.status, 401);
+    // The first link has reserved the account for as long as its proposal can be retried.
+    server.advance_clock(121).await;
     token(&server.submit(&arrive("Asks").await, &[json!(PASSWORD)]).await);
 }
 
