@@ -60,7 +60,7 @@ impl Origin {
         let stand = match &self.client {
             Some((id, generation)) => grant
                 .is_some_and(|grant| principals::are_current(app, realm, (id.as_str(), *generation), owner, &grant)),
-            None => owner.is_some_and(|owner| principals::is_user_current(app, realm, owner)),
+            None => owner.is_some_and(|owner| principals::current_user(app, realm, owner).is_some()),
         };
         stand && !self.is_revoked(app)
     }

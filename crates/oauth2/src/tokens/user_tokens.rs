@@ -15,6 +15,7 @@ use super::{
     draft::AccessTokenDraft,
     issue::{self, Grant, Prepared, TokenResponse},
     owner::Owner,
+    principals::current_user,
     refresh,
     token_subject::TokenSubject,
 };
@@ -29,10 +30,7 @@ use crate::{
     },
     settings::grant_type::GrantType,
 };
-use quorate_app::{
-    identity::{caller, consents},
-    state::{inheritance::AccountState, principal::user_key, views::Entry},
-};
+use quorate_app::{identity::consents, state::views::Entry};
 use quorate_crypto::{refresh::RefreshToken, secrets::grant_set_hint};
 use quorate_raft::{
     Command, DurationMs, Timestamp, TokenHash,
@@ -50,13 +48,10 @@ pub fn owner(asked: &TokenRequest<'_>, authorization: &Authorization) -> std::re
         return Err("the client was changed after the user authorized it");
     }
     let app = asked.http.app;
-    let views = app.views();
     if Details::of(authorization).has_ended(app, &authorization.realm) {
         return Err("the user has signed out, and the tokens of the realm end with the session");
     }
-    let key = user_key(views, &authorization.realm, authorization.owner.as_str());
-    let expected = AccountState { active: true, generation: authorization.owner_generation };
-    let user = views.entry(&key).filter(|user| caller::account_state(views, &key, user) == expected);
+    let user = current_user(app, &authorization.realm, (authorization.owner.as_str(), authorization.owner_generation));
     let user = user.ok_or("the user who authorized the client is gone, inactive or has a new password")?;
     if consents::is_withdrawn(&user, authorization.client.as_str(), &authorization.grant) {
         return Err("the user has withdrawn the application");
