@@ -3,7 +3,7 @@
 use crate::warnings;
 use quorate_app::{
     app::{AppState, site::Finding},
-    identity::mfa,
+    identity::{mfa, realms},
     scripts::variables::{self, Stored},
     state::authentication::{CommonPasswords, MfaPolicy},
 };
@@ -35,8 +35,8 @@ impl Resource for SecurityReview {
     }
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
-        let (mut findings, below) = (call.app.site().findings.clone(), call.app.rows(&RealmPath::root(), Kind::Realm));
-        for realm in [RealmPath::root()].into_iter().chain(below.iter().map(|row| RealmPath(row.id.clone()))) {
+        let mut findings = call.app.site().findings.clone();
+        for realm in realms::all(call.app.views()) {
             findings.extend(of_realm(call.app, &realm));
             actix_web::rt::task::yield_now().await;
         }

@@ -57,9 +57,13 @@ pub fn absent(key: &DocumentKey) -> Write {
     Write { key: key.clone(), when: Precondition::Absent, change: Change::Keep }
 }
 
+fn reservation_key(realm: &RealmPath, prefix: &str, name: &str) -> DocumentKey {
+    let digest = hex::encode(&sha256(user_id(name).as_bytes()));
+    DocumentKey::new(realm, Kind::Settings, &format!("{prefix}{digest}"))
+}
+
 fn tombstone_key(user: &DocumentKey) -> DocumentKey {
-    let digest = hex::encode(&sha256(user_id(&user.id).as_bytes()));
-    DocumentKey::new(&user.realm, Kind::Settings, &format!("{DELETED}{digest}"))
+    reservation_key(&user.realm, DELETED, &user.id)
 }
 
 /// Returns the write that accompanies the deletion of a user.
@@ -75,8 +79,7 @@ pub fn is_retired(views: &Views, user: &DocumentKey, is_thing: bool) -> bool {
 }
 
 fn subject_key(realm: &RealmPath, subject: &str) -> DocumentKey {
-    let digest = hex::encode(&sha256(user_id(subject).as_bytes()));
-    DocumentKey::new(realm, Kind::Settings, &format!("{SUBJECT}{digest}"))
+    reservation_key(realm, SUBJECT, subject)
 }
 
 /// Returns the writes that reserve `subject` for a new user; `None` if it is the name or subject of another identity.

@@ -4,6 +4,7 @@ use super::{ring, ring_key, unusable};
 use crate::agents::{fits, tag};
 use quorate_app::{
     app::{AppState, WriteError, put},
+    identity::realms,
     state::views::Entry,
 };
 use quorate_crest::{
@@ -15,7 +16,7 @@ use quorate_crypto::keys::{
     ring::{LABELS, Label, MAX_ALIASES, Mappings, Purpose, is_alias},
     rotation::{Rotation, Step, planned},
 };
-use quorate_raft::{DurationMs, FormatLevel, Kind, Precondition, RealmPath, Rejection};
+use quorate_raft::{DurationMs, FormatLevel, Precondition, RealmPath, Rejection};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -157,8 +158,7 @@ async fn rotate(call: &Call<'_>, id: &str, content: &Object) -> Result<Value, Er
 /// If the key ring cannot be used, or without a decision.
 pub async fn advance(app: &AppState) -> Result<(), String> {
     advance_in(app, &RealmPath::root()).await?;
-    let realms = app.rows(&RealmPath::root(), Kind::Realm);
-    for realm in realms.iter().map(|row| RealmPath(row.id.clone())).filter(|realm| app.has_own_keys(realm)) {
+    for realm in realms::all(app.views()).into_iter().filter(|realm| app.has_own_keys(realm)) {
         // A restored cluster has no keys. If another node creates them first, this write is rejected.
         if let Some(write) = super::own_keys(app, &realm, true).await.map_err(|error| error.message().to_owned())?
             && let Err(WriteError::Unavailable(error)) = app.write(vec![write]).await

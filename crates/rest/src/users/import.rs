@@ -106,7 +106,7 @@ async fn update(call: &Call<'_>, stored: Stored, item: &Object) -> Result<Planne
 async fn is_stored(call: &Call<'_>, user: &Object, password: &str) -> Result<bool, Error> {
     let stored = user_profile::PASSWORD.hash(user);
     Ok(match password_schemes::of(password) {
-        Some(_) => secrets::equal(stored.unwrap_or_default().as_bytes(), password.trim().as_bytes()),
+        Some(_) => call.app.passwords().is_known_hash(stored, None, password).await?,
         None => call.app.passwords().verify(stored, password).await?,
     })
 }

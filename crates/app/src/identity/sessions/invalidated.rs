@@ -4,11 +4,11 @@
 use super::end_by_key;
 use crate::{
     app::AppState,
-    identity::caller::account_state,
+    identity::{caller::account_state, realms},
     state::{actors::sessions::SessionSelection, consensus::Unavailable},
 };
 use futures_util::future::try_join_all;
-use quorate_raft::{DocumentKey, Kind, RealmPath, Session};
+use quorate_raft::{DocumentKey, Kind, Session};
 use std::time::Duration;
 
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -32,13 +32,7 @@ async fn end_invalid(app: &AppState, users: Option<Vec<DocumentKey>>) -> Result<
         Some(users) => users.into_iter().map(SessionSelection::Subject).collect(),
         None => {
             app.read_barrier().await?;
-            let below = app.rows(&RealmPath::root(), Kind::Realm);
-            below
-                .iter()
-                .map(|row| RealmPath(row.id.clone()))
-                .chain([RealmPath::root()])
-                .map(SessionSelection::Realm)
-                .collect()
+            realms::all(app.views()).into_iter().map(SessionSelection::Realm).collect()
         }
     };
     let is_invalid = |session: &Session| {
