@@ -181,7 +181,7 @@ pub struct ClientDocuments {
 }
 
 impl ClientDocuments {
-    /// Creates an empty cache whose HTTP client trusts the CAs in `roots`.
+    /// Creates an empty cache whose HTTP client uses the CAs and the proxy of `egress`.
     pub fn new(egress: impl Into<Egress>, compat: Compat) -> Self {
         let reach = if compat.backchannel_to_loopback { EgressPolicy::Anywhere } else { EgressPolicy::Public };
         Self {

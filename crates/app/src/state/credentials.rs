@@ -31,7 +31,7 @@ pub fn has_temporary_password(user: &impl Document) -> bool {
     PASSWORD_RESET.first(user).is_some_and(|flag| flag.eq_ignore_ascii_case("true"))
 }
 
-/// Replaces a user's password. The write must start a new generation. Whoever knew the previous password may have
+/// Replaces a user's password. The write must start a new generation. An attacker with the previous password may have
 /// linked a provider account with it, so those links end.
 pub fn replace_password(user: &mut Map<String, Value>, hash: String) {
     rehash(user, hash, None);

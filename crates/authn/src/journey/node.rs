@@ -153,7 +153,7 @@ impl NodeContext<'_, '_> {
         let (context, journey) = (self.context, &mut *self.journey);
         let views = context.app.views();
         let user = journey.identity(views, context.realm);
-        // Whoever signs in at a provider with somebody's email address would get that user's account.
+        // A caller who signs in at a provider with another user's email address would get that account.
         let cause = if journey.relies_on_unverified_claim() {
             "only a provider has told who the user is: ask for a password or a code before"
         } else if journey.bind(views, context.realm).is_some_and(|(bound, now)| !bound.matches(&now)) {

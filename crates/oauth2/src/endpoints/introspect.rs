@@ -301,7 +301,7 @@ fn may_introspect(
     may_see(client, request, &RealmPath::from(facts.realm), is_requester || is_audience())
 }
 
-/// Whether `client`, which asks in the realm `here`, may see a token of the realm `there`.
+/// Whether the client of `request` may see a token of the realm `there`.
 fn may_see(client: &AuthenticatedClient, request: &Request<'_>, there: &RealmPath, owns: bool) -> bool {
     let has = |scope: &str| client.client.scope(scope).is_some();
     (has(INTROSPECT_ANY_REALM) && request.app.site().right_extends(&request.realm, there))

@@ -419,7 +419,7 @@ async fn devices_are_stored_later() {
         let step = server.submit(&server.start_journey("Later").await, &[json!(name)]).await;
         let step = server.submit(&step, &[created(&authenticator, &challenge(&step)).into()]).await;
         assert_eq!(outcome(&step), "pause");
-        // An account that somebody else creates meanwhile must not get this passkey.
+        // An account that another caller creates meanwhile must not get this passkey.
         if name == "late" {
             server.store_user(name, json!({})).await;
         }

@@ -138,12 +138,17 @@ mod tests {
         let (pem, base64) = (percent::encode(&own.pem()), STANDARD.encode(own.der()));
         let both = percent::encode(&format!("{}{}", own.pem(), other.pem()));
         let envoy = format!("By=spiffe://a/b;Hash=00;Cert=\"{pem}\";Subject=\"CN=a,O=b\"");
+        let mut authority = rcgen::CertificateParams::default();
+        authority.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+        let authority = authority.self_signed(&rcgen::KeyPair::generate().expect("a key")).expect("signs");
+        let traefik = format!("{base64},{}", STANDARD.encode(authority.der()));
         let (escaped, coded, listed) = (Format::UrlEncodedPem, Format::Base64, Format::ForwardedClientCert);
         let rows: &[(&str, Format, &[&str], bool)] = &[
             ("10.0.0.1", escaped, &[&pem], true),
             ("10.0.0.1", escaped, &[&both], true),
             ("10.0.0.1", escaped, &[&own.pem().replace('\n', " ")], true),
             ("10.0.0.1", coded, &[&base64], true),
+            ("10.0.0.1", coded, &[&traefik], true),
             ("10.0.0.1", coded, &[&format!(":{base64}:")], true),
             ("10.0.0.1", listed, &[&envoy], true),
             ("10.0.0.1", listed, &[&format!("Hash=00;Chain=\"{both}\"")], true),

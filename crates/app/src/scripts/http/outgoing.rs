@@ -43,7 +43,7 @@ pub struct Outgoing {
 }
 
 impl Outgoing {
-    /// Creates the client. It trusts the CAs in `roots`.
+    /// Creates the client. It uses the CAs and the proxy of `egress`.
     pub fn new(settings: OutgoingSettings, egress: impl Into<Egress>) -> Self {
         let egress = egress.into();
         let advice = "the host has no public address: name it in `scripts.allowed_hosts` if scripts may call it";
