@@ -512,6 +512,12 @@ fn otel_variables_are_defaults_for_traces() {
 }
 
 #[test]
+fn the_packaged_example_of_the_base_url_is_valid() {
+    let example = include_str!("../../deploy/debian/quorate.toml").lines().find(|line| line.contains("base_url ="));
+    Case::new().toml(example.unwrap().trim_start_matches('#')).load();
+}
+
+#[test]
 fn a_time_of_day_needs_no_quotes() {
     assert_eq!(
         Case::new().toml("[backups]\nplace = '/backups'\nat = 03:15:00").load().backups.unwrap().schedule.at,

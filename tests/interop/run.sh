@@ -3,7 +3,7 @@
 #
 # These programs must be on the PATH:
 #   conda-forge: oauth2-proxy vault kubernetes-server etcd minio-server
-#   PyPI:        jupyterhub oauthenticator configurable-http-proxy
+#   PyPI:        jupyterhub oauthenticator configurable-http-proxy aiosmtpd
 #   Debian:      slapd slapd-contrib tinyproxy-bin iproute2 (set LDAP_ROOT if slapd is unpacked elsewhere than in /)
 set -euo pipefail
 binary=$(realpath "${1:?usage: tests/interop/run.sh BINARY [applications|services]}")

@@ -1,4 +1,4 @@
-"""OpenLDAP; and an identity provider, back-channel logout and MinIO behind tinyproxy."""
+"""OpenLDAP; aiosmtpd; and an identity provider, back-channel logout and MinIO behind tinyproxy."""
 
 import os
 import shutil
@@ -7,6 +7,7 @@ import subprocess
 import sys
 from base64 import b64encode
 from collections.abc import Mapping
+from pathlib import Path
 
 from tests.harness.node import Node, require, run
 from tests.interop.lab import HOST, ISSUER, PASSWORD, SECRET, Browser, Lab, put, register, until
@@ -89,6 +90,25 @@ def ldap(lab: Lab, binary: str) -> None:
                 f"{name}: {server.state()}",
             )
     require("operation restricted" in node.log.read_text(), node.state())
+
+
+def mail(lab: Lab, binary: str) -> None:
+    node = lab.node([binary], 8090, QUORATE_MAIL_ALLOWED_HOSTS="127.0.0.1", QUORATE_MAIL_CA=lab.ca)
+    put(node, "users/ann", {"userpassword": PASSWORD, "mail": "ann@bücher.example"})
+    steps = {"ZeroPageLoginNode": "true", "DataStoreDecisionNode": "true", "EmailTemplateNode": "EMAIL_SENT"}
+    journey(node, {kind: ({}, outcome) for kind, outcome in steps.items()})
+    for port, state, flag in [(1587, "Start TLS", "--tls"), (1465, "SSL", "--smtps")]:
+        command = f"aiosmtpd -n -d -l 127.0.0.1:{port} {flag}cert tls.pem {flag}key tls.key"
+        log = lab.start(port, command.split(), PYTHONUNBUFFERED="1")
+        server = {"hostname": "127.0.0.1", "port": port, "sslState": state, "from": "sso@example.com"}
+        put(node, "realm-config/services/email", {**server, "subject": "Hello", "message": "Welcome"})
+        require(signs_in(node, "Test", "ann", PASSWORD), node.state())
+        wait_for_mail(node, log, "ann@xn--bcher-kva.example")
+
+
+def wait_for_mail(node: Node, log: Path, recipient: str) -> None:
+    node.wait_until("the mail arrives", lambda: "END MESSAGE" in log.read_text())
+    require(f"RCPT TO:<{recipient}>" in log.read_text(), log.read_text())
 
 
 def proxy(lab: Lab, binary: str) -> None:
@@ -176,7 +196,7 @@ def proxy(lab: Lab, binary: str) -> None:
 
 def main(binary: str) -> None:
     with Lab() as lab:
-        for check in [ldap, proxy]:
+        for check in [mail, ldap, proxy]:
             check(lab, binary)
             print(f"ok: {check.__name__}")
 
