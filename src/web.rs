@@ -161,7 +161,7 @@ async fn signed_in<'a>(app: &'a AppState, http: &HttpRequest) -> Result<Option<(
     if !caller::has_token(app, http) {
         return Ok(None);
     }
-    let state = app.read_barrier().await?;
+    let state = app.read_barrier().await?.with_caller(http).await;
     Ok(state.authenticate(http, Accept::Session).map(|caller| (state, caller)))
 }
 

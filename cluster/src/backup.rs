@@ -18,7 +18,7 @@
 //! have any id, because it starts in a later term than the old cluster.
 //!
 //! **From a data directory**, every entry of the log is used, even if the node does not know that it was committed: the
-//! lost quorum may have acknowledged it. The directory is only read, and keeps its data.
+//! lost quorum may have acknowledged it. The directory keeps its log and its snapshot.
 
 mod download;
 
@@ -36,8 +36,8 @@ use openraft::{
     storage::{RaftLogReader as _, RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine},
 };
 use quorate_raft::{
-    ActorSet, ActorState, Committed, DocumentKey, DurationMs, GrantSets, Kind, LogPosition, Precondition, ProposalId,
-    Sessions, State, Timestamp, codec,
+    ActorSet, ActorState, Committed, Document, DocumentKey, DurationMs, GrantSets, Kind, LogPosition, Precondition,
+    ProposalId, Sessions, State, Timestamp, codec,
     documents::{Change, DocumentCommand, WriteDocuments},
     grant_sets::{GrantCommand, RevokeGrant},
     limits::PROPOSAL_WINDOW_MS,
@@ -289,23 +289,26 @@ impl Input {
 /// # Errors
 /// See [`BackupError`].
 pub fn verify(path: &Path) -> Result<Summary, BackupError> {
-    read(path).map(|(summary, _)| summary)
+    read(path, |_, _| {})
 }
 
-/// Like [`verify`], and also returns the state that the backup holds.
+/// Like [`verify`], and also passes every document to `visit`. The backup need not fit into memory.
 ///
 /// # Errors
 /// See [`BackupError`].
-pub fn read(path: &Path) -> Result<(Summary, State), BackupError> {
+pub fn read(path: &Path, mut visit: impl FnMut(DocumentKey, Document)) -> Result<Summary, BackupError> {
     let mut input = Input::open(path)?;
-    let mut builder = StateBuilder::default();
+    let mut builder = StateBuilder::without_tables();
     while let Some(part) = input.part()? {
-        builder.push(&part).map_err(|_| input.damaged("a part cannot be decoded"))?;
+        let documents = builder.push(&part).and_then(|()| part.documents());
+        for (key, document) in documents.map_err(|_| input.damaged("a part cannot be decoded"))? {
+            visit(key, document);
+        }
     }
-    let (state, clock) = builder.finish();
+    let (_, clock) = builder.finish();
     let Header { cluster, meta, sum } = input.header;
     let index = meta.last_log_id.map_or(0, |id| id.index);
-    Ok((Summary { cluster, index, at: clock.now(), parts: sum.parts, bytes: sum.bytes }, state))
+    Ok(Summary { cluster, index, at: clock.now(), parts: sum.parts, bytes: sum.bytes })
 }
 
 /// Identity of a restored cluster.
@@ -512,7 +515,7 @@ fn forget_bearers(state: &mut State) {
     // are forgotten.
     let at = state.documents.now() + DurationMs(PROPOSAL_WINDOW_MS);
     let keys: Vec<DocumentKey> =
-        state.documents.iter().map(|(key, _)| key).filter(|key| key.kind == Kind::Keys).collect();
+        state.documents.resident().map(|(key, _)| key).filter(|key| key.kind == Kind::Keys).collect();
     for (n, key) in (0u128..).zip(keys) {
         let change = Change::Delete;
         let write = quorate_raft::Write { key, when: Precondition::Any, change };

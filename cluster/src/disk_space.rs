@@ -110,7 +110,8 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
     loop {
         ticker.tick().await;
         let Ok(disk) = rustix::fs::statvfs(&shared.settings.data_dir) else { continue };
-        let next_snapshot = shared.growth.snapshot_bytes() + shared.growth.since_snapshot();
+        // The state store may need as much again for a merge.
+        let next_snapshot = 2 * shared.growth.snapshot_bytes() + shared.growth.since_snapshot();
         let floor = FLOOR.min(disk.f_blocks * disk.f_frsize / SMALL);
         let mut now = Space { free: disk.f_bavail * disk.f_frsize, needed: floor + next_snapshot };
         if before.is_short() {

@@ -68,9 +68,11 @@ pub use settings::{Invalid, Limits, Settings, Timing};
 pub use shared::{Fatal, Node};
 pub use tls::{Security, SecurityError};
 pub use types::ClusterId;
-pub use wire::admin::{AdminError, AdminResponse, Operation};
-pub use wire::health::{Health, Member, Reason, Role};
-pub use wire::status::Levels;
+pub use wire::{
+    admin::{AdminError, AdminResponse, Operation},
+    health::{Health, Member, Reason, Role},
+    status::Levels,
+};
 
 use crate::{
     health::HealthState,
@@ -100,13 +102,16 @@ use std::{
 use tokio::{
     sync::{Semaphore, mpsc, watch},
     task::JoinSet,
-    time::timeout,
+    time::{Instant, timeout, timeout_at},
 };
 use tokio_util::sync::CancellationToken;
 
 /// Timeouts of a shutdown: for proposals in flight (`DRAIN`), and for raft and the store (`STOP` each).
 const DRAIN: Duration = Duration::from_secs(1);
 const STOP: Duration = Duration::from_secs(2);
+
+/// Size of a log that a start replays within a few seconds, in bytes.
+const QUICK_REPLAY: u64 = 4 << 20;
 
 /// Error when a node starts. The operator has to act.
 #[derive(Debug, thiserror::Error)]
@@ -148,7 +153,9 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
     let peer_addr = listener.local_addr().map_err(listening)?;
 
     volumes::protect(&settings.data_dir).map_err(StartError::Store)?;
-    let opened = store::open(&settings.data_dir, actors.clone()).await.map_err(StartError::Store)?;
+    let opened = store::open_with_cache(&settings.data_dir, settings.limits.cache_bytes, actors.clone())
+        .await
+        .map_err(StartError::Store)?;
     run(settings, actors, opened, transport, Listener::Tcp(listener), peer_addr).await
 }
 
@@ -503,6 +510,16 @@ impl<A: ActorSet> Node<A> {
                 Ok(()) => tracing::info!(node = self.id(), "leadership transferred"),
                 // Expected when all nodes stop. Otherwise the others elect a new leader after this node has stopped.
                 Err(e) => tracing::info!(node = self.id(), reason = %e, "leadership transfer failed"),
+            }
+        }
+    }
+
+    /// Takes a snapshot if the next start would otherwise replay a long log. It is safe to exit meanwhile.
+    pub async fn prepare_restart(&self, deadline: Instant) {
+        if self.0.growth.since_snapshot() > QUICK_REPLAY {
+            tracing::info!(node = self.id(), "taking a snapshot to shorten the next start");
+            if timeout_at(deadline, self.0.take_snapshot()).await.is_err() {
+                tracing::warn!("no time for the snapshot, so the next start replays the log. Raise `shutdown_seconds`");
             }
         }
     }

@@ -405,9 +405,18 @@ impl<A: ActorSet> Shared<A> {
             return None;
         }
         let wanted = self.applied.borrow().log_id;
-        self.raft.trigger().snapshot().await.ok()?;
         let mut progress = self.raft.watch_snapshot_progress();
-        timeout(ADMIN_TIMEOUT, progress.wait_until_ge(&wanted)).await.ok()?.ok()?;
+        let covered = async {
+            // openraft ignores the trigger while it writes an earlier snapshot.
+            while progress.get() < wanted {
+                self.raft.trigger().snapshot().await.ok()?;
+                progress.changed().await.ok()?;
+            }
+            Some(())
+        };
+        // One more second for every 8 MiB.
+        let writing = Duration::from_secs((self.growth.snapshot_bytes() + self.growth.since_snapshot()) >> 23);
+        timeout(ADMIN_TIMEOUT + writing, covered).await.ok()??;
         self.snapshots()?.current()
     }
 }

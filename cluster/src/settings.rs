@@ -1,7 +1,7 @@
 //! Settings of a node. [`Settings::check`] checks them once, at the start.
 
 use crate::tls::Security;
-use quorate_raft::{Timestamp, store::Peer};
+use quorate_raft::{Timestamp, store::Peer, table::DEFAULT_CACHE_BYTES};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
@@ -113,11 +113,19 @@ pub struct Limits {
     pub keep_entries: u64,
     /// Maximum number of open connections on the peer port.
     pub connections: usize,
+    /// Size of the state store's cache, in bytes.
+    pub cache_bytes: u64,
 }
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { in_flight: 8192, snapshot_after: 64 << 20, keep_entries: 10_000, connections: 256 }
+        Self {
+            in_flight: 8192,
+            snapshot_after: 64 << 20,
+            keep_entries: 10_000,
+            connections: 256,
+            cache_bytes: DEFAULT_CACHE_BYTES,
+        }
     }
 }
 

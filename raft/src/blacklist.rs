@@ -7,6 +7,7 @@ use crate::{
     ids::ProposalId,
     limits::{MAX_LIVE_PER_SHARD, PROPOSAL_WINDOW_MS, SMALL_RECORD_BYTES},
     outcome::{Outcome, Rejection},
+    table::{self, Table},
     time::{DurationMs, Timestamp},
     token::TokenHash,
 };
@@ -47,6 +48,8 @@ pub type BlacklistChange = (TokenHash, Option<Timestamp>);
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Blacklist {
     now: Timestamp,
+    stored: Table,
+    /// All entries of `stored`, so that no revocation reads the disk.
     until: Buckets<Timestamp>,
     /// Used items: the proposal that used each, and until when the record is kept.
     spent: Buckets<(ProposalId, Timestamp)>,
@@ -76,6 +79,7 @@ impl ActorState for Blacklist {
         {
             self.expirations.pop_first();
             self.until.remove(&jti);
+            self.stored.remove(table::encode(&jti));
             changed.push((jti, None));
         }
         while let Some(&(when, hash)) = self.spent_deaths.first()
@@ -96,7 +100,13 @@ impl ActorState for Blacklist {
     }
 
     fn frozen(&self) -> Self {
-        Self { now: self.now, until: self.until.clone(), spent: self.spent.clone(), ..Self::default() }
+        Self {
+            now: self.now,
+            stored: self.stored.clone(),
+            until: self.until.clone(),
+            spent: self.spent.clone(),
+            ..Self::default()
+        }
     }
 }
 
@@ -118,6 +128,7 @@ impl Blacklist {
             self.expirations.remove(&(known, jti));
         }
         self.until.insert(jti, until);
+        store(&mut self.stored, jti, until);
         self.expirations.insert((until, jti));
         changed.push((jti, Some(until)));
         Outcome::Done
@@ -144,6 +155,10 @@ impl Blacklist {
         &self.until
     }
 
+    pub(crate) fn table(&self) -> &Table {
+        &self.stored
+    }
+
     /// Returns the used items, sorted by hash: the proposal that used each, and until when the record is kept.
     pub fn spent(&self) -> &Buckets<(ProposalId, Timestamp)> {
         &self.spent
@@ -152,13 +167,11 @@ impl Blacklist {
     /// Rebuilds the blacklist from the contents of a snapshot.
     pub(crate) fn restore(
         now: Timestamp,
-        entries: impl IntoIterator<Item = (TokenHash, Timestamp)>,
+        stored: Table,
         spent: impl IntoIterator<Item = (TokenHash, ProposalId, Timestamp)>,
     ) -> Self {
-        let mut restored = Self { now, ..Self::default() };
-        for (jti, when) in entries {
-            restored.until.insert(jti, when);
-        }
+        let until = stored.scan(&[]).map(|(jti, until)| (table::decode(&jti), table::decode(&until))).collect();
+        let mut restored = Self { now, stored, until, ..Self::default() };
         for (hash, by, forget) in spent {
             restored.spent.insert(hash, (by, forget));
         }
@@ -166,4 +179,9 @@ impl Blacklist {
         restored.spent_deaths = restored.spent.iter().map(|(&hash, &(_, forget))| (forget, hash)).collect();
         restored
     }
+}
+
+/// Adds an entry to the table of a blacklist.
+pub(crate) fn store(stored: &mut Table, jti: TokenHash, until: Timestamp) {
+    stored.insert(table::encode(&jti), table::encode(&until));
 }

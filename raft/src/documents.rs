@@ -2,6 +2,9 @@
 //! here, inside the log entry. So of two administrators who change the same document on two nodes, only one succeeds.
 
 mod reports;
+mod stored;
+
+pub use stored::StoredDocuments;
 
 use crate::{
     actors::{ActorState, Committed},
@@ -12,17 +15,28 @@ use crate::{
     ids::{LogPosition, ProposalId, RealmPath},
     limits::{MAX_OUTCOMES, PROPOSAL_WINDOW_MS},
     outcome::{Outcome, Rejection},
+    table,
     time::{DurationMs, Timestamp},
 };
+use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 /// Id of the [`Kind::Settings`] document that is written when a realm's OAuth 2.0 provider is deleted. Its generation
 /// ends all tokens of the realm.
 pub const PROVIDER_DELETED: &str = "oauth-oidc-deleted";
+
+/// Prefix of the [`Kind::Settings`] documents that remember deleted users, by a digest of their id.
+pub const DELETED_USER_PREFIX: &str = "deleted-user/";
+
+/// Prefix of the [`Kind::Settings`] documents that reserve the subjects of imported users. They outlive the users.
+pub const SUBJECT_PREFIX: &str = "subject/";
+
+/// Prefix of the [`Kind::Settings`] documents that hold earlier versions of other documents.
+pub const HISTORY_PREFIX: &str = "history/";
+
+/// Estimated memory of a stored document: its share of filters, directories and sled's page table, in bytes.
+const STORED_BYTES: u64 = 64;
 
 /// Kind of a document. The order of the variants is part of the log format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -101,6 +115,18 @@ impl DocumentKey {
     /// Creates a key.
     pub fn new(realm: &RealmPath, kind: Kind, id: &str) -> Self {
         Self { realm: realm.clone(), kind, id: id.into() }
+    }
+
+    /// Whether the document stays in memory. Those whose number grows with the users, and histories, are read from the
+    /// state store when they are needed.
+    pub fn is_resident(&self) -> bool {
+        match self.kind {
+            Kind::User | Kind::Group => false,
+            Kind::Settings => {
+                ![DELETED_USER_PREFIX, SUBJECT_PREFIX, HISTORY_PREFIX].iter().any(|prefix| self.id.starts_with(prefix))
+            }
+            _ => true,
+        }
     }
 }
 
@@ -183,24 +209,23 @@ pub struct RemoveRealm {
     pub when: Precondition,
 }
 
-/// Changed document, for the publisher of read views: the new content, or `None` if it was deleted.
+/// Changed document, for the publisher of read views: the new content, or `None` if it was deleted. The deletion
+/// of a realm lists only the documents that [stay in memory](DocumentKey::is_resident).
 pub type DocumentChange = (DocumentKey, Option<Arc<Document>>);
-
-type Collection = BTreeMap<Arc<str>, Arc<Document>>;
 
 /// All documents.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Documents {
     now: Timestamp,
-    collections: BTreeMap<(RealmPath, Kind), Arc<Collection>>,
+    stored: StoredDocuments,
     /// First outcomes of proposals, kept until the given time: as long as a copy of a proposal can have an effect (R-6,
     /// ADR 9).
     outcomes: Buckets<(Outcome, Timestamp), ProposalId>,
     /// Reports of the current task.
     reports: Vec<Report>,
     // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
-    /// Pairs of a referenced document and the document that references it.
-    referenced: BTreeSet<(DocumentKey, DocumentKey)>,
+    /// The documents that [stay in memory](DocumentKey::is_resident).
+    resident: OrdMap<DocumentKey, Arc<Document>>,
     /// Each realm's document, by its key in lower case.
     realm_names: BTreeSet<(DocumentKey, Arc<str>)>,
     /// Time at which each outcome is deleted.
@@ -246,6 +271,7 @@ impl ActorState for Documents {
 
     fn advance(&mut self, at: Timestamp, _: &mut Vec<DocumentChange>) {
         self.now = self.now.max(at);
+        self.stored.compact();
         while let Some(&(when, id)) = self.expirations.first()
             && when <= self.now
         {
@@ -265,7 +291,8 @@ impl ActorState for Documents {
     fn frozen(&self) -> Self {
         Self {
             now: self.now,
-            collections: self.collections.clone(),
+            stored: self.stored.clone(),
+            resident: self.resident.clone(),
             outcomes: self.outcomes.clone(),
             ..Self::default()
         }
@@ -318,8 +345,7 @@ impl Documents {
                     };
                     for (key, next) in referrers.into_iter().chain([(write.key, next)]) {
                         changed.push((key.clone(), next.clone()));
-                        undo.push((key.clone(), self.get(&key).cloned()));
-                        self.set(key, next);
+                        undo.push((key.clone(), self.set(key, next)));
                     }
                 }
                 Err(rejection) => {
@@ -347,10 +373,10 @@ impl Documents {
 
     /// Returns the documents that reference `target`, as they are after its deletion.
     fn without_references_to(&self, target: &DocumentKey, log_position: LogPosition) -> Vec<DocumentChange> {
-        let without = |key: &DocumentKey| {
-            let mut document = Document { revision: log_position, ..Document::clone(self.get(key)?) };
+        let without = |key: DocumentKey| {
+            let mut document = Document { revision: log_position, ..Arc::unwrap_or_clone(self.get(&key)?) };
             document.references.retain(|reference| reference != target);
-            Some((key.clone(), Some(Arc::new(document))))
+            Some((key, Some(Arc::new(document))))
         };
         self.referrers(target).filter_map(without).collect()
     }
@@ -364,7 +390,15 @@ impl Documents {
             Change::Put { body, references, new_generation } => {
                 self.require_realm(&key.realm)?;
                 self.require_name(key)?;
-                if let Some(dangling) = references.iter().find(|target| *target != key && self.get(target).is_none()) {
+                // The members that a group already has exist, and reading thousands of them would be slow.
+                let known: BTreeSet<&DocumentKey> = stored
+                    .iter()
+                    .flat_map(|former| &former.references)
+                    .filter(|target| key.kind == Kind::Group && target.realm == key.realm)
+                    .collect();
+                let is_missing =
+                    |target: &&DocumentKey| *target != key && !known.contains(target) && self.get(target).is_none();
+                if let Some(dangling) = references.iter().find(is_missing) {
                     return Err(Rejection::Dangling(dangling.clone()));
                 }
                 let generation = match stored {
@@ -378,7 +412,7 @@ impl Documents {
                     references: references.clone(),
                 })))
             }
-            Change::Keep => Ok(stored.cloned()),
+            Change::Keep => Ok(stored),
             Change::Unpack => Err(Rejection::Protected(key.clone())),
             Change::Delete => {
                 if stored.is_none() {
@@ -388,7 +422,7 @@ impl Documents {
                     return Err(Rejection::Protected(key.clone()));
                 }
                 match self.referrers(key).find(|by| !is_weak_reference(by, key)) {
-                    Some(by) => Err(Rejection::Referenced { key: key.clone(), by: by.clone() }),
+                    Some(by) => Err(Rejection::Referenced { key: key.clone(), by }),
                     None => Ok(None),
                 }
             }
@@ -441,19 +475,19 @@ impl Documents {
         let key = DocumentKey::new(&RealmPath::root(), Kind::Realm, realm.as_str());
         self.require(Precondition::Present, &key)?;
         self.require(when, &key)?;
-        let below: Arc<str> = format!("{realm}/").into();
-        let realms = self.collection(&RealmPath::root(), Kind::Realm);
-        if let Some((child, _)) = realms.range(below.clone()..).next().filter(|(path, _)| path.starts_with(&*below)) {
-            return Err(Rejection::Referenced { key, by: DocumentKey::new(&RealmPath::root(), Kind::Realm, child) });
+        let below = format!("{realm}/");
+        if let Some((by, _)) =
+            self.stored.range(&key.realm, Kind::Realm, &below).next().filter(|(child, _)| child.id.starts_with(&below))
+        {
+            return Err(Rejection::Referenced { key, by });
         }
         self.reports.push(Report::Deleted(key.clone()));
-        let mut doomed = vec![key];
-        let own = self.collections.range((realm.clone(), FIRST_KIND)..).take_while(|((owner, _), _)| owner == realm);
-        for ((_, kind), collection) in own {
-            doomed.extend(collection.keys().map(|id| DocumentKey::new(realm, *kind, id)));
-        }
-        for key in doomed {
-            changed.push((key.clone(), None));
+        let before = self.stored.clone();
+        let kinds = before.collections().filter(|(owner, ..)| *owner == realm).map(|(_, kind, _)| kind);
+        let contents = kinds
+            .flat_map(|kind| before.ids(realm, kind).map(move |id| DocumentKey { realm: realm.clone(), kind, id }));
+        for key in std::iter::once(key).chain(contents) {
+            changed.extend(key.is_resident().then(|| (key.clone(), None)));
             self.set(key, None);
         }
         Ok(Outcome::Written(vec![log_position]))
@@ -461,26 +495,38 @@ impl Documents {
 
     /// Returns the format level of the cluster.
     pub fn level(&self) -> FormatLevel {
-        FormatLevel::of(self.get(formats::key()).map(|document| &**document))
+        FormatLevel::of(self.get(formats::key()).as_deref())
     }
 
     /// Returns the document with this key.
-    pub fn get(&self, key: &DocumentKey) -> Option<&Arc<Document>> {
-        self.collections.get(&(key.realm.clone(), key.kind))?.get(&key.id)
+    pub fn get(&self, key: &DocumentKey) -> Option<Arc<Document>> {
+        if key.is_resident() { self.resident.get(key).cloned() } else { self.stored.get(key).map(Arc::new) }
     }
 
-    /// Returns all documents of a kind in a realm, by id.
-    pub fn collection(&self, realm: &RealmPath, kind: Kind) -> Arc<BTreeMap<Arc<str>, Arc<Document>>> {
-        self.collections.get(&(realm.clone(), kind)).cloned().unwrap_or_default()
+    /// Returns the stored form of all documents, with its indexes.
+    pub fn stored(&self) -> &StoredDocuments {
+        &self.stored
     }
 
-    /// Returns every document, sorted by key.
+    /// Adds an index on an attribute of a realm's users, unless it exists. Reads all of them. No outcome depends on it.
+    pub fn index_attribute(&mut self, realm: &RealmPath, attribute: &str) {
+        self.stored.index_attribute(realm, attribute);
+    }
+
+    /// Returns the estimated memory of the documents that do not stay in memory, in bytes.
+    pub fn stored_bytes(&self) -> u64 {
+        let all: usize = self.stored.collections().map(|(.., count)| count).sum();
+        (all - self.resident.len()) as u64 * STORED_BYTES + self.stored.table().stranded_bytes()
+    }
+
+    /// Returns the documents that [stay in memory](DocumentKey::is_resident), sorted by key.
+    pub fn resident(&self) -> impl Iterator<Item = DocumentChange> {
+        self.resident.iter().map(|(key, document)| (key.clone(), Some(document.clone())))
+    }
+
+    /// Reads every document, sorted by key.
     pub fn iter(&self) -> impl Iterator<Item = DocumentChange> {
-        self.collections.iter().flat_map(|((realm, kind), collection)| {
-            collection.iter().map(move |(id, document)| {
-                (DocumentKey { realm: realm.clone(), kind: *kind, id: id.clone() }, Some(document.clone()))
-            })
-        })
+        self.stored.encoded().map(|record| table::decode(&record)).map(|(key, document)| (key, Some(document)))
     }
 
     /// Returns the outcomes kept for retries, and until when, sorted by proposal id.
@@ -488,50 +534,31 @@ impl Documents {
         &self.outcomes
     }
 
-    fn referrers<'d>(&'d self, key: &DocumentKey) -> impl Iterator<Item = &'d DocumentKey> {
-        // The smallest possible key, so that the range starts at the first entry for `key`.
-        let least = DocumentKey { realm: RealmPath::from(""), kind: FIRST_KIND, id: "".into() };
-        self.referenced
-            .range((key.clone(), least)..)
-            .take_while(move |(target, _)| target == key)
-            .map(|(_, by)| by)
-            .filter(move |by| *by != key)
+    fn referrers(&self, key: &DocumentKey) -> impl Iterator<Item = DocumentKey> + use<> {
+        self.stored.referrers(key).into_iter()
     }
 
-    /// Stores or deletes a document, and updates the indexes. All changes go through this function.
-    fn set(&mut self, key: DocumentKey, next: Option<Arc<Document>>) {
-        let place = (key.realm.clone(), key.kind);
-        let collection = self.collections.entry(place.clone()).or_default();
-        let former = match &next {
-            Some(document) => Arc::make_mut(collection).insert(key.id.clone(), document.clone()),
-            None => Arc::make_mut(collection).remove(&key.id),
-        };
-        if collection.is_empty() {
-            self.collections.remove(&place);
-        }
+    /// Stores or deletes a document, and returns the former one. All changes go through this function.
+    fn set(&mut self, key: DocumentKey, next: Option<Arc<Document>>) -> Option<Arc<Document>> {
+        let former = self.get(&key);
+        self.stored.replace(&key, former.as_deref(), next.as_deref());
         match (key.kind, &next) {
             (Kind::Realm, Some(_)) => drop(self.realm_names.insert(realm_name(&key))),
             (Kind::Realm, None) => drop(self.realm_names.remove(&realm_name(&key))),
             _ => {}
         }
-        for target in former.iter().flat_map(|document| &document.references) {
-            self.referenced.remove(&(target.clone(), key.clone()));
+        match next {
+            _ if !key.is_resident() => {}
+            Some(document) => drop(self.resident.insert(key, document)),
+            None => drop(self.resident.remove(&key)),
         }
-        for target in next.iter().flat_map(|document| &document.references) {
-            self.referenced.insert((target.clone(), key.clone()));
-        }
+        former
     }
 
     /// Turns a frozen copy into one that can be changed.
     #[must_use]
     pub fn thawed(mut self) -> Self {
-        let references = |(key, document): DocumentChange| {
-            let targets = document.map_or_else(Vec::new, |document| document.references.clone());
-            targets.into_iter().map(move |target| (target, key.clone()))
-        };
-        self.referenced = self.iter().flat_map(references).collect();
-        self.realm_names =
-            self.iter().filter(|(key, _)| key.kind == Kind::Realm).map(|(key, _)| realm_name(&key)).collect();
+        self.realm_names = self.resident.keys().filter(|key| key.kind == Kind::Realm).map(realm_name).collect();
         self.expirations = self.outcomes.iter().map(|(&id, &(_, forget))| (forget, id)).collect();
         self
     }
@@ -539,22 +566,17 @@ impl Documents {
     /// Rebuilds the documents from the contents of a snapshot.
     pub(crate) fn restore(
         now: Timestamp,
-        documents: impl IntoIterator<Item = (DocumentKey, Document)>,
+        stored: StoredDocuments,
         outcomes: impl IntoIterator<Item = (ProposalId, Outcome, Timestamp)>,
     ) -> Self {
-        let mut restored = Self { now, ..Self::default() };
-        for (key, document) in documents {
-            restored.set(key, Some(Arc::new(document)));
-        }
+        let resident = stored.resident().map(|(key, document)| (key, Arc::new(document))).collect();
+        let mut restored = Self { now, stored, resident, ..Self::default() }.thawed();
         for (id, outcome, forget) in outcomes {
             restored.remember(id, outcome, forget);
         }
         restored
     }
 }
-
-/// Kind that is sorted before all others.
-const FIRST_KIND: Kind = Kind::Settings;
 
 /// Returns the item of `Documents::realm_names` for a realm's document.
 fn realm_name(key: &DocumentKey) -> (DocumentKey, Arc<str>) {

@@ -20,12 +20,15 @@ pub mod devices;
 pub mod quota;
 pub mod redemption;
 pub mod refresh;
+mod refresh_tokens;
+
+pub use refresh_tokens::RefreshTokens;
 
 use self::{
     devices::{Device, Devices, StoredDevice},
     quota::{AccessTokens, Account, Amount, Charged as _, Usage},
     redemption::Redeem,
-    refresh::{NewRefresh, StoredRefresh},
+    refresh::NewRefresh,
 };
 use crate::{
     actors::{ActorState, Committed},
@@ -297,7 +300,7 @@ pub struct StoredCode {
     pub state: Code,
 }
 
-/// Change of a grant set, for the publisher of read views.
+/// Change of a grant set, for the publisher of read views. Readers of refresh tokens get a clone of them instead.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GrantChange {
     /// An access token was stored, or removed (`None`).
@@ -306,8 +309,7 @@ pub enum GrantChange {
     Code(TokenHash, Option<Arc<StoredCode>>),
     /// A grant is revoked until the given time. `None` removes the record.
     Grant(GrantId, Option<Timestamp>),
-    /// A refresh token was stored or replaced, or removed (`None`).
-    Refresh(TokenHash, Option<Arc<StoredRefresh>>),
+
     /// A device's request was stored or changed, or removed (`None`).
     Device(TokenHash, Option<Arc<StoredDevice>>),
 }
@@ -339,7 +341,7 @@ enum Expiring {
     Ended(TokenHash),
     Code(TokenHash),
     Grant(GrantId),
-    Refresh(TokenHash),
+
     Device(TokenHash),
     Outcome(ProposalId),
 }
@@ -356,7 +358,7 @@ pub struct GrantSets {
     /// Revoked grants. Needed because client-based tokens cannot be deleted.
     revoked: BTreeMap<GrantId, Timestamp>,
     /// Refresh tokens, by the hash of their handle.
-    refresh: Buckets<Arc<StoredRefresh>>,
+    refresh: RefreshTokens,
     devices: Devices,
     /// First outcomes of refreshes that no access token tells, kept until no copy can have an effect (R-6, ADR 9).
     outcomes: Buckets<(Outcome, Timestamp), ProposalId>,
@@ -364,10 +366,9 @@ pub struct GrantSets {
     reports: Vec<Report>,
     /// Quota of the current task.
     quota: Option<Amount>,
-    // INVARIANT: the four below are derived from the ones above; `restore` rebuilds them.
+    // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
     expirations: BTreeSet<(Timestamp, Expiring)>,
-    /// Handle of each grant's refresh token.
-    refresh_of: BTreeMap<GrantId, TokenHash>,
+
     /// Number of tokens that use each template.
     templates: BTreeMap<Arc<Template>, u64>,
     usage: Usage,
@@ -381,7 +382,7 @@ pub(crate) struct Contents {
     pub(crate) ended: Vec<(Arc<AccessToken>, Timestamp)>,
     pub(crate) codes: Vec<(TokenHash, StoredCode)>,
     pub(crate) revoked: Vec<(GrantId, Timestamp)>,
-    pub(crate) refresh: Vec<(TokenHash, StoredRefresh)>,
+    pub(crate) refresh: RefreshTokens,
     pub(crate) devices: Vec<(TokenHash, StoredDevice)>,
     pub(crate) outcomes: Vec<(ProposalId, Outcome, Timestamp)>,
 }
@@ -412,6 +413,7 @@ impl ActorState for GrantSets {
 
     fn advance(&mut self, at: Timestamp, changed: &mut Vec<GrantChange>) {
         self.now = self.now.max(at);
+        self.refresh.expire(self.now, |token| self.usage.remove(token));
         while let Some(token) = self.access.first_to_expire().filter(|token| token.expires <= self.now) {
             let hash = token.id.hash;
             if let Some(token) = self.remove_access(&hash, changed) {
@@ -439,7 +441,7 @@ impl ActorState for GrantSets {
                     self.revoked.remove(&grant);
                     changed.push(GrantChange::Grant(grant, None));
                 }
-                Expiring::Refresh(handle) => self.remove_refresh(&handle, changed),
+
                 Expiring::Device(hash) => {
                     if let Some(device) = self.devices.remove(&hash) {
                         self.usage.remove(&*device.request);
@@ -456,7 +458,13 @@ impl ActorState for GrantSets {
     }
 
     fn next_expiration(&self) -> Option<Timestamp> {
-        self.expirations.first().map(|&(when, _)| when).into_iter().chain(self.access.next_expiration()).min()
+        self.expirations
+            .first()
+            .map(|&(when, _)| when)
+            .into_iter()
+            .chain(self.access.next_expiration())
+            .chain(self.refresh.next_expiration())
+            .min()
     }
 
     fn frozen(&self) -> Self {
@@ -595,7 +603,7 @@ impl GrantSets {
             self.store_access(authorization.grant, access, changed);
         }
         if let Some(refresh) = refresh {
-            self.first_refresh(refresh, authorization, expires, changed);
+            self.first_refresh(refresh, authorization, expires);
         }
         Outcome::Issued { issued, expires }
     }
@@ -638,7 +646,7 @@ impl GrantSets {
         for hash in self.access.of_grant(grant) {
             self.end_access(&hash, changed);
         }
-        let until = self.end_refresh(grant, changed).map_or(until, |access_until| until.max(access_until));
+        let until = self.end_refresh(grant).map_or(until, |access_until| until.max(access_until));
         // Kept at least until its codes have expired and earlier proposals for this grant can have no effect any more.
         let until = until.max(self.now + DurationMs::from_secs(MAX_CODE_SECS));
         let until = match self.revoked.get(&grant) {
@@ -743,7 +751,9 @@ impl GrantSets {
 
     /// Returns the estimated memory of this shard, in bytes.
     pub fn bytes(&self) -> u64 {
-        self.usage.bytes() + (self.revoked.len() + self.outcomes.len() + self.ended.len()) as u64 * SMALL_RECORD_BYTES
+        self.usage.bytes()
+            + (self.revoked.len() + self.outcomes.len() + self.ended.len()) as u64 * SMALL_RECORD_BYTES
+            + self.refresh.table().stranded_bytes()
     }
 
     /// Returns the live access tokens, sorted by hash.
@@ -767,7 +777,7 @@ impl GrantSets {
     }
 
     /// Returns the refresh tokens, sorted by the hash of their handle.
-    pub fn refresh_tokens(&self) -> &Buckets<Arc<StoredRefresh>> {
+    pub fn refresh_tokens(&self) -> &RefreshTokens {
         &self.refresh
     }
 
@@ -809,10 +819,8 @@ impl GrantSets {
             restored.outcomes.insert(id, (outcome, forget));
         }
         restored.expirations = expirations.into_iter().collect();
-        for (handle, refresh) in refresh {
-            restored.index_refresh(handle, &refresh);
-            restored.refresh.insert(handle, Arc::new(refresh));
-        }
+        refresh.usage().for_each(|used| restored.usage.add(&used));
+        restored.refresh = refresh;
         restored
     }
 

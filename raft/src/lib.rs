@@ -5,7 +5,7 @@
 //! `attempts`, `transactions`, `journeys`, `documents` (the effects of commands), `events` and `signals` (what others
 //! are told of them), `state` (all of them together), `actors` (interface to the live state), `apply` (the order
 //! in which commands are applied), `formats` (the format level: what older nodes can read), `store` (openraft and the
-//! disk), `vote_check` (linearizable reads).
+//! disk), `table` (state that is kept in sled), `vote_check` (linearizable reads).
 //!
 //! | id  | invariant                                                          | held by                                           |
 //! |-----|--------------------------------------------------------------------|---------------------------------------------------|
@@ -40,6 +40,7 @@ pub mod sessions;
 pub mod signals;
 pub mod state;
 pub mod store;
+pub mod table;
 pub mod time;
 pub mod token;
 pub mod transactions;

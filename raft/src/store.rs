@@ -26,6 +26,7 @@
 //! <data>/log/          sled:  "meta"  vote, purged, history, format, node, cluster
 //! <data>/log/entries/  files: "log"   entries, as `records`             "committed"  how far they are known to be committed
 //! <data>/snapshots/    files: "s-<n>" parts of a snapshot, as `records` "meta"  current → number, position, membership, checksum
+//! <data>/state/        sled:  "state" the tables of the actors; derived from snapshot and log (`state_dir`)
 //! ```
 
 mod digest;
@@ -40,10 +41,11 @@ mod log;
 mod log_disk;
 pub mod machine;
 pub mod memory;
-mod records;
+pub(crate) mod records;
 mod runtime;
 mod sled_disk;
 pub mod snapshot;
+mod state_dir;
 #[cfg(target_os = "linux")]
 mod sync;
 mod writer;
@@ -56,13 +58,14 @@ pub use log::{Divergence, Identity, LogStore, Saved};
 pub use machine::{Applied, Machine};
 pub use runtime::Runtime;
 pub use snapshot::{Growth, SnapshotHandle, SnapshotReceiver, Snapshots, Sum};
+pub use state_dir::OpenStateStore;
 
-use crate::{actor_set::ActorSet, command::Batch, outcome::Outcome};
+use crate::{actor_set::ActorSet, command::Batch, outcome::Outcome, table::DEFAULT_CACHE_BYTES};
 use fatal::FailStop;
 use openraft::type_config::alias::{LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf, VoteOf};
 use serde::{Deserialize, Serialize};
 use sled_disk::Lock;
-use std::{fmt, io, path::Path, sync::Arc};
+use std::{fmt, io, path::Path, sync::Arc, thread};
 use tokio::sync::watch;
 
 openraft::declare_raft_types!(
@@ -155,25 +158,45 @@ impl Released {
 /// `ResourceBusy` if another process uses the directory. `InvalidData` if the data are damaged or newer than this
 /// build: then the node has to join again with a new id and an empty directory.
 pub async fn open<A: ActorSet>(dir: &Path, actors: Arc<A>) -> io::Result<Opened<A>> {
+    open_with_cache(dir, DEFAULT_CACHE_BYTES, actors).await
+}
+
+/// As [`open`], with the size of the state store's cache.
+///
+/// # Errors
+/// See [`open`].
+pub async fn open_with_cache<A: ActorSet>(dir: &Path, cache_bytes: u64, actors: Arc<A>) -> io::Result<Opened<A>> {
     let dir = dir.to_path_buf();
     let opening = move || {
         let lock = Arc::new(Lock::take(&dir)?);
         let released = lock.released();
-        Ok::<_, io::Error>((layout::open(&dir, &lock)?, released))
+        let disks = layout::open(&dir, &lock)?;
+        // Both read all their files. An error of the snapshot is reported when it is opened again.
+        let state = thread::scope(|scope| {
+            scope.spawn(|| {
+                snapshot::needed(&*disks.snap).into_iter().flatten().for_each(|name| drop(disks.snap.tree(&name)))
+            });
+            OpenStateStore::open(&dir, &lock, cache_bytes)
+        })?;
+        Ok::<_, io::Error>((disks, state, released))
     };
-    let (disks, released) = tokio::task::spawn_blocking(opening).await.map_err(io::Error::other)??;
-    let opened = open_on(disks, actors).await?;
+    let (disks, state, released) = tokio::task::spawn_blocking(opening).await.map_err(io::Error::other)??;
+    let opened = open_parts(disks, state, actors).await?;
     Ok(Opened { released: Released(Some(released)), ..opened })
 }
 
-/// Opens a store on the given disks, for the simulation and tests.
+/// Opens a store on the given disks, for the simulation and tests. Its state store is rebuilt in memory.
 ///
 /// # Errors
 /// See [`open`].
 pub async fn open_on<A: ActorSet>(disks: Disks, actors: Arc<A>) -> io::Result<Opened<A>> {
+    open_parts(disks, OpenStateStore::in_memory()?, actors).await
+}
+
+async fn open_parts<A: ActorSet>(disks: Disks, state: OpenStateStore, actors: Arc<A>) -> io::Result<Opened<A>> {
     let stop = FailStop::default();
     let growth = Arc::new(Growth::default());
-    let (snapshots, restored) = Snapshots::open(disks.snap, stop.clone(), growth.clone()).await?;
+    let (snapshots, restored) = Snapshots::open(disks.snap, state, stop.clone(), growth.clone()).await?;
     let (log, identity, progress) = log::open(disks.log, stop.clone(), growth.clone(), &snapshots, &restored).await?;
     let (machine, applied) = Machine::start(actors, snapshots.clone(), restored).await;
     let fatal = stop.watch();

@@ -199,7 +199,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let backups = backups.transpose().during("reading CA certificates (backups.ca)")?;
     let arbiters: Vec<Arbiter> = (0..if cores() < 8 { 1 } else { 2 }).map(|_| Arbiter::new()).collect();
     let handles: Vec<_> = arbiters.iter().map(Arbiter::handle).collect();
-    let views = Arc::new(Views::default());
+    let views = Arc::new(Views::with_cache(config.cache_bytes));
     let actors = Actors::start(&handles, views.clone()).ok_or_else(|| ServeError::Fatal("no arbiter".into()))?;
     let actors = Arc::new(actors);
 
@@ -431,6 +431,7 @@ fn settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings 
     settings.timing.election_max = config.raft.election_max;
     settings.preferred_leaders = config.preferred_leaders.iter().copied().collect();
     settings.digest_interval = config.digest_interval;
+    settings.limits.cache_bytes = config.cache_bytes;
     settings.limits.in_flight = config.limits.max_inflight_proposals;
     settings
 }
@@ -569,6 +570,7 @@ async fn stop_gracefully(
     servers: &[ServerHandle],
     connections: &Connections,
 ) {
+    let deadline = tokio::time::Instant::now() + config.shutdown.mul_f32(0.9);
     let whole = async {
         status.stop();
         // If all nodes are stopping, there is no quorum later.
@@ -588,7 +590,13 @@ async fn stop_gracefully(
         let audit = app.audit().clone();
         drop(actix_web::rt::task::spawn_blocking(move || audit.settle(Duration::from_secs(1))).await);
         let node = node.clone();
-        drop(raft.spawn(async move { node.shutdown().await }).await);
+        drop(
+            raft.spawn(async move {
+                node.prepare_restart(deadline).await;
+                node.shutdown().await
+            })
+            .await,
+        );
     };
     if timeout(config.shutdown, whole).await.is_err() {
         // Acknowledged writes are on disk, so no data are lost.

@@ -164,7 +164,12 @@ impl<'a> Login<'a> {
     async fn of(app: &'a web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
         http.extensions_mut().insert(BrowserLogin);
         let mut visit = Visit::of(app.clone(), http).await?;
-        let state = app.read_barrier().await.map_err(|unavailable| visit.unavailable(unavailable))?;
+        let state = app
+            .read_barrier()
+            .await
+            .map_err(|unavailable| visit.unavailable(unavailable))?
+            .with_caller(&visit.http)
+            .await;
         let Visit { app, http, query, .. } = &visit;
         let destination = query.get("goto").and_then(|goto| Destination::of(app, http, goto, query.get("locale")));
         let created = || Some(state.authenticate(http, Accept::PassiveSession)?.session.created);

@@ -55,5 +55,6 @@ mod registration;
 mod sessions;
 mod signals;
 mod stand_in;
+mod state_store;
 mod traces;
 mod uma;

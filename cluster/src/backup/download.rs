@@ -14,7 +14,7 @@ use quorate_raft::codec;
 use std::{path::Path, time::Duration};
 
 /// Timeouts: for the node to take the snapshot, and for any other response.
-const SNAPSHOT: Duration = Duration::from_secs(60);
+const SNAPSHOT: Duration = Duration::from_secs(1800);
 const RESPONSE: Duration = Duration::from_secs(30);
 
 /// Whether a backup is known to contain every write that was acknowledged before it began.

@@ -177,8 +177,9 @@ async fn a_backup_needs_a_quorum_unless_a_stale_one_is_allowed() {
 
     let (_, freshness) = operator.backup(&file, Freshness::PossiblyStale).await.expect("a backup");
     assert_eq!(freshness, Freshness::PossiblyStale);
-    let (_, state) = quorate_cluster::backup::read(&file).expect("whole");
-    assert!(state.documents.get(&alice()).is_some());
+    let mut keys = Vec::new();
+    quorate_cluster::backup::read(&file, |key, _| keys.push(key)).expect("whole");
+    assert!(keys.contains(&alice()));
 }
 
 /// Goal: after a quorum is lost for good, one node becomes a new cluster, with everything in its log and without

@@ -24,6 +24,7 @@ pub mod change;
 pub mod context;
 pub mod decisions;
 pub mod files;
+mod index;
 mod queue;
 pub mod redact;
 pub mod report;
@@ -39,6 +40,7 @@ pub use topic::{Body, Component, Event, Head, Topic};
 use authentication::Authentication;
 use context::Ids;
 use files::{Directory, Writer};
+use index::AuditIndex;
 use queue::Recorder;
 use quorate_base::{host, telemetry::log::LogFormat};
 use quorate_raft::RealmPath;
@@ -109,6 +111,7 @@ struct Inner {
 #[derive(Debug)]
 pub struct Topics {
     settings: TopicSettings,
+    index: Arc<AuditIndex>,
     queue: Recorder<Vec<Event>>,
     ids: Arc<Ids>,
     redactor: Arc<Redactor>,
@@ -234,7 +237,8 @@ impl Topics {
         let redactor = Arc::new(Redactor::new(settings.whitelist.clone(), settings.blacklist.clone()));
         let write = writer(ids.clone(), redactor.clone());
         let queue = Recorder::start("audit", settings.queue, settings.when_full, files::COUNTED, write)?;
-        Ok(Self { settings, queue, ids, redactor, sampler: Sampler::default() })
+        let index = settings.directory.clone().map(AuditIndex::start).transpose()?.unwrap_or_default();
+        Ok(Self { settings, index, queue, ids, redactor, sampler: Sampler::default() })
     }
 
     /// Whether a topic is recorded.

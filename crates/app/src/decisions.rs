@@ -94,10 +94,13 @@ impl DecisionSubject {
     }
 
     /// Creates the subject that a request presents; `None` if the token belongs to no valid session.
-    pub fn presented(state: Consistent<'_>, sso_token: Option<&str>, claims: Option<Claims>) -> Option<Self> {
+    pub async fn presented(state: Consistent<'_>, sso_token: Option<&str>, claims: Option<Claims>) -> Option<Self> {
         let who = match sso_token {
             None => Self::default(),
-            Some(token) => Self::session(&state, &state.lookup_session(token)?, None),
+            Some(token) => {
+                state.load_session(token).await;
+                Self::session(&state, &state.lookup_session(token)?, None)
+            }
         };
         Some(who.and_claims(claims))
     }

@@ -13,6 +13,7 @@ pub mod groups;
 pub mod history;
 pub mod inheritance;
 pub mod layers;
+pub mod login_names;
 pub mod principal;
 pub mod privileges;
 pub mod settings;

@@ -43,8 +43,13 @@ pub async fn users_with(
     value: &str,
 ) -> Result<Vec<Row>, Unavailable> {
     let is_mail = attribute.eq_ignore_ascii_case(user_profile::MAIL.name);
-    let found =
-        scan::with_text(app.rows(realm, Kind::User), attribute, value, if is_mail { usize::MAX } else { 2 }).await;
+    let found = scan::with_text(
+        app.views().stored_rows(realm, Kind::User),
+        attribute,
+        value,
+        if is_mail { usize::MAX } else { 2 },
+    )
+    .await;
     let mut found = found.map_err(|_| Unavailable::Overloaded)?;
     found.retain(|row| !is_mail || !row.entry.glance(|user| email::is_unverified(user, value)));
     Ok(found)

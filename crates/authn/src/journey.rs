@@ -97,7 +97,7 @@ pub async fn authenticate(
     params: Params,
     body: &Object,
 ) -> Result<Reply, Failure> {
-    let state = app.read_barrier().await?;
+    let state = app.read_barrier().await?.with_caller(request).await;
     handle(state, realm, request, JourneyRequest::of(state, realm, request, params), body).await
 }
 
@@ -316,6 +316,7 @@ async fn run(
     mut journey: Journey,
     given: Vec<CallbackResponse>,
 ) -> Result<Reply, Failure> {
+    journey.load_identity(context.app.views(), context.realm).await;
     if journey.is_outdated(context.app.views(), context.realm) {
         return Err(finish::outdated(context, &journey));
     }

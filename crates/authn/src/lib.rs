@@ -110,6 +110,7 @@ pub async fn verify_password(
     from: Option<IpAddr>,
 ) -> Result<Verdict, AttemptError> {
     let state = app.read_barrier().await.map_err(AttemptError::from)?;
+    app.views().load_user(realm, name).await;
     let (key, entry) = identities.find(app, realm, name);
     let verifier =
         entry.as_ref().and_then(|entry| entry.json().get(identities.verifier())?.as_str().map(str::to_owned));

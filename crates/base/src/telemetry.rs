@@ -155,6 +155,8 @@ pub const STATE_BYTES: &str = "quorate_state_bytes";
 pub const STATE_BUDGET_BYTES: &str = "quorate_state_budget_bytes";
 /// Requests that a quota or a memory budget has rejected.
 pub const MEMORY_REJECTIONS: &str = "quorate_memory_rejections_total";
+/// Lookups that had to read the state store.
+pub const STORE_READS: &str = "quorate_store_reads_total";
 /// Round trip to another member.
 pub const MEMBER_ROUND_TRIP: &str = "quorate_member_round_trip_seconds";
 /// Open connections on the peer port.
@@ -323,6 +325,12 @@ pub const METRICS: &[Metric] = &[
         Kind::Gauge,
         Unit::Bytes,
         "Size of the state from which writes that add data are rejected",
+    ),
+    metric(
+        STORE_READS,
+        Kind::Counter,
+        Unit::Count,
+        "Lookups that missed the cache of the state store, by outcome: offloaded, or blocking an HTTP worker",
     ),
     metric(
         MEMORY_REJECTIONS,

@@ -63,6 +63,7 @@ fn with_current(content: &mut Object, current: &Value) {
 /// Reads a resource that is about to be changed, for [`amend`].
 pub(super) async fn note(resource: &dyn Served, call: &Call<'_>, id: &str) {
     let Some(key) = resource.versioned(call.realm, id) else { return };
+    call.app.views().stored.load(&history::key(&key)).await;
     if let Ok(item) = resource.read(call, id).await {
         call.request.extensions_mut().insert(Before(key, item.content));
     }
@@ -93,7 +94,8 @@ pub(super) fn amend(call: &Call<'_>, writes: &mut Vec<Write>) {
 }
 
 /// Returns the result of the action.
-pub(super) fn list(call: &Call<'_>, key: &DocumentKey, mut current: Value) -> Value {
+pub(super) async fn list(call: &Call<'_>, key: &DocumentKey, mut current: Value) -> Value {
+    call.app.views().stored.load(&history::key(key)).await;
     // Scripts are read without a revision, but accept that of their document.
     if current["_rev"].is_null() {
         let revision = call.app.views().entry(key).map_or(0, |entry| entry.document.revision.0);

@@ -14,7 +14,7 @@ use actix_web::{
     web::Bytes,
 };
 use futures_util::stream;
-use quorate_app::state::views::Row;
+use quorate_app::state::views::{Row, StoredRows, offload};
 use serde::{Serialize, Serializer, ser::SerializeMap};
 use std::{convert::Infallible, fmt, sync::Arc};
 
@@ -35,6 +35,8 @@ pub struct Items(Vec<Part>);
 enum Part {
     Ready(Vec<Item>),
     Stored(Vec<Row>, Make),
+    /// Ids of rows that are read when they are written.
+    OnDisk(StoredRows, Vec<Arc<str>>, Make),
 }
 
 impl Items {
@@ -43,11 +45,22 @@ impl Items {
         Self(vec![Part::Stored(rows, Arc::new(make))])
     }
 
+    /// As [`stored`](Self::stored), for rows in the state store. Blocks to read a short result at once.
+    pub(super) fn on_disk(
+        rows: StoredRows,
+        ids: Vec<Arc<str>>,
+        make: impl Fn(&Row) -> Item + Send + Sync + 'static,
+    ) -> Self {
+        let items = Self(vec![Part::OnDisk(rows, ids, Arc::new(make))]);
+        if items.len() <= SHORT { items.into_iter().collect::<Vec<_>>().into() } else { items }
+    }
+
     /// Returns the number of resources.
     pub fn len(&self) -> usize {
         let len = |part: &Part| match part {
             Part::Ready(items) => items.len(),
             Part::Stored(rows, _) => rows.len(),
+            Part::OnDisk(_, ids, _) => ids.len(),
         };
         self.0.iter().map(len).sum()
     }
@@ -76,13 +89,16 @@ impl From<Vec<Item>> for Items {
 
 impl IntoIterator for Items {
     type Item = Item;
-    type IntoIter = Box<dyn Iterator<Item = Item>>;
+    type IntoIter = Box<dyn Iterator<Item = Item> + Send>;
 
     fn into_iter(self) -> Self::IntoIter {
         Box::new(self.0.into_iter().flat_map(|part| -> Self::IntoIter {
             match part {
                 Part::Ready(items) => Box::new(items.into_iter()),
                 Part::Stored(rows, make) => Box::new(rows.into_iter().map(move |row| make(&row.unread()))),
+                Part::OnDisk(rows, ids, make) => {
+                    Box::new(ids.into_iter().filter_map(move |id| Some(make(&rows.get(&id)?))))
+                }
             }
         }))
     }
@@ -120,7 +136,7 @@ impl Serialize for Rest<'_> {
 
 /// Serializes resources in chunks.
 struct Pieces {
-    items: Box<dyn Iterator<Item = Item>>,
+    items: Box<dyn Iterator<Item = Item> + Send>,
     fields: Fields,
     manner: ResponseFormat,
     names_only: bool,
@@ -182,13 +198,15 @@ pub(super) fn result(items: Items, manner: ResponseFormat) -> BoxBody {
 
 fn body(items: Items, names_only: bool, fields: Fields, manner: ResponseFormat, end: Vec<u8>) -> BoxBody {
     let is_short = items.len() <= SHORT;
+    let is_on_disk = items.0.iter().any(|part| matches!(part, Part::OnDisk(..)));
     let pieces = Pieces { items: items.into_iter(), fields, manner, names_only, written: 0, end: Some(end) };
     if is_short {
         return pieces.collect::<Vec<_>>().concat().boxed();
     }
-    BodyStream::new(stream::unfold(pieces, |mut pieces| async {
+    BodyStream::new(stream::unfold(pieces, move |mut pieces| async move {
         tokio::task::yield_now().await;
-        let piece = pieces.next()?;
+        let next = move || Some((pieces.next()?, pieces));
+        let (piece, pieces) = if is_on_disk { offload(next).await } else { next() }?;
         Some((Ok::<_, Infallible>(Bytes::from(piece)), pieces))
     }))
     .boxed()

@@ -38,7 +38,7 @@
 //!
 //! impl Notes {
 //!     fn key(&self, call: &Call<'_>, id: &str) -> DocumentKey {
-//!         DocumentKey::new(call.realm, Kind::Group, id)
+//!         DocumentKey::new(call.realm, Kind::Script, id)
 //!     }
 //!
 //!     /// What may be stored: this is where unknown members are refused.
@@ -64,7 +64,7 @@
 //!     }
 //!
 //!     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
-//!         let entry = call.app.document(call.realm, Kind::Group, id).ok_or_else(Error::not_found)?;
+//!         let entry = call.app.document(call.realm, Kind::Script, id).ok_or_else(Error::not_found)?;
 //!         let content = entry.json().as_object().cloned().unwrap_or_default();
 //!         Ok(Item::new(id, Some(entry.document.revision), content))
 //!     }
@@ -83,7 +83,7 @@
 //!     }
 //!
 //!     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-//!         let all = call.collect(Kind::Group);
+//!         let all = call.collect(Kind::Script);
 //!         query.answer_all(all.into_iter().map(|(id, revision, body)| Item::new(&*id, Some(revision), body)), Totals::Unpaged)
 //!     }
 //! }

@@ -1,5 +1,6 @@
 //! Queries over stored documents, without copying them. Filters by id use a lookup, filters by the beginning of an id
-//! use a range. Other filters read the stored [`Members`](quorate_app::state::views::Members). Sorting keeps only the results
+//! use a range, and `eq` on an indexed attribute of users uses the index.
+//! Other filters read the stored [`Members`](quorate_app::state::views::Members). Sorting keeps only the results
 //! up to the end of the page, and only the results on the page become an [`Item`].
 //!
 //! | rule                                                                     | implemented in           |
@@ -14,6 +15,9 @@
 
 mod compiled;
 mod least;
+mod source;
+
+pub use source::Source;
 
 use crate::{
     cookie::{Key, Position},
@@ -26,8 +30,9 @@ use crate::{
 };
 use compiled::{ComparedValue, Test, place};
 use least::Least;
-use quorate_app::state::views::{Ordered, Row, Scalar, Values};
+use quorate_app::state::views::{Row, Scalar, StoredRows, Values, offload};
 use serde_json::Value;
+use source::Found;
 use std::{borrow::Cow, cmp::Ordering, iter};
 use tokio::sync::Semaphore;
 
@@ -54,36 +59,41 @@ pub async fn aside<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static)
 ///
 /// # Errors
 /// 500 if the search panics.
-pub async fn with_text(rows: Ordered, name: &str, text: &str, most: usize) -> Result<Vec<Row>, Error> {
+pub async fn with_text(rows: StoredRows, name: &str, text: &str, most: usize) -> Result<Vec<Row>, Error> {
     let wanted = ComparedValue::Text(&Operator::Equal, text.to_lowercase());
-    with_member(rows, name, most, move |mut values| wanted.fits(&mut values)).await
+    with_member(rows, name, text, most, move |mut values| wanted.fits(&mut values)).await
 }
 
 /// As [`with_text`], for values in which letter case counts.
 ///
 /// # Errors
 /// 500 if the search panics.
-pub async fn with_exactly(rows: Ordered, name: &str, text: &str, most: usize) -> Result<Vec<Row>, Error> {
-    let text = text.as_bytes().to_vec();
+pub async fn with_exactly(rows: StoredRows, name: &str, text: &str, most: usize) -> Result<Vec<Row>, Error> {
+    let wanted = text.as_bytes().to_vec();
     let is_it = move |value: Scalar<'_>| match value {
-        Scalar::Ascii(value) | Scalar::Text { whole: value, .. } => value == text,
+        Scalar::Ascii(value) | Scalar::Text { whole: value, .. } => value == wanted,
         Scalar::Other | Scalar::Bool(_) | Scalar::Number(_) => false,
     };
-    with_member(rows, name, most, move |mut values| values.any(&is_it)).await
+    with_member(rows, name, text, most, move |mut values| values.any(&is_it)).await
 }
 
 async fn with_member(
-    rows: Ordered,
+    rows: StoredRows,
     name: &str,
+    text: &str,
     most: usize,
     fits: impl Fn(Values<'_>) -> bool + Send + 'static,
 ) -> Result<Vec<Row>, Error> {
-    let (name, is_long) = (name.to_owned(), rows.len() > FEW);
+    let (name, text, is_indexed) = (name.to_owned(), text.to_owned(), rows.is_indexed(name));
     let search = move || {
-        let fits = |row: &&Row| row.members().get(&name).is_some_and(&fits);
-        rows.iter().filter(fits).take(most).cloned().collect::<Vec<_>>()
+        let fits = |row: &Row| row.members().get(&name).is_some_and(&fits);
+        if is_indexed {
+            return rows.ids_with(&name, &text).filter_map(|id| rows.get(&id)).filter(fits).take(most).collect();
+        }
+        let folded = text.to_lowercase();
+        rows.since("").filter(|row| compiled::may_contain(row, &folded) && fits(row)).take(most).collect()
     };
-    if is_long { aside(search).await } else { Ok(search()) }
+    if is_indexed { Ok(offload(search).await) } else { aside(search).await }
 }
 
 /// Location of a member, which is the same for all rows. It is determined once per query.
@@ -111,6 +121,11 @@ pub trait Rows: Clone + Send + Sync + 'static {
     /// Whether a row belongs to this resource.
     fn has(&self, _: &Row) -> bool {
         true
+    }
+
+    /// Whether all rows belong to this resource, so that they can be counted without reading them.
+    fn has_all(&self) -> bool {
+        false
     }
 
     /// Returns the location of `member`. For any location except [`FieldLocation::Made`], rows are compared without calling
@@ -157,8 +172,8 @@ impl Span {
 }
 
 /// Returns the ranges of rows that `filter` can select, in order and without overlaps.
-fn spans(filter: &Filter, of: &impl Rows) -> Vec<Span> {
-    let mut spans = bounds(filter, of).unwrap_or_else(|| vec![Span::all()]);
+fn spans(filter: &Filter, of: &impl Rows, index: Option<&StoredRows>) -> Vec<Span> {
+    let mut spans = bounds(filter, of, index).unwrap_or_else(|| vec![Span::all()]);
     spans.sort_unstable();
     let mut apart: Vec<Span> = Vec::with_capacity(spans.len());
     for span in spans {
@@ -176,7 +191,7 @@ fn spans(filter: &Filter, of: &impl Rows) -> Vec<Span> {
 }
 
 /// Returns ranges that contain all rows for `filter`; `None` if any row may match.
-fn bounds(filter: &Filter, of: &impl Rows) -> Option<Vec<Span>> {
+fn bounds(filter: &Filter, of: &impl Rows, index: Option<&StoredRows>) -> Option<Vec<Span>> {
     match filter {
         Filter::Literal(false) => Some(Vec::new()),
         Filter::Compare(pointer, operator, Assertion::Text(text)) => {
@@ -187,11 +202,18 @@ fn bounds(filter: &Filter, of: &impl Rows) -> Option<Vec<Span>> {
             match operator {
                 Operator::Equal if id => Some(vec![Span::one(text)]),
                 Operator::StartsWith if id && !text.is_empty() => Some(vec![Span::beginning(text)]),
+                Operator::Equal => {
+                    let index = index
+                        .filter(|rows| rows.is_indexed(member) && of.place(member) == FieldLocation::Stored(member))?;
+                    let spans: Vec<Span> =
+                        index.ids_with(member, text).take(FEW + 1).map(|id| Span::one(&id)).collect();
+                    (spans.len() <= FEW).then_some(spans)
+                }
                 _ => None,
             }
         }
         // One part that limits the range is enough. Takes the best one: exact ids before prefixes.
-        Filter::And(parts) => parts.iter().filter_map(|part| bounds(part, of)).min_by_key(|spans| {
+        Filter::And(parts) => parts.iter().filter_map(|part| bounds(part, of, index)).min_by_key(|spans| {
             spans
                 .iter()
                 .map(|span| if span.to.as_ref().is_some_and(|to| to.ends_with('\0')) { 1 } else { 1000 })
@@ -199,7 +221,7 @@ fn bounds(filter: &Filter, of: &impl Rows) -> Option<Vec<Span>> {
         }),
         Filter::Or(parts) => parts
             .iter()
-            .map(|part| bounds(part, of))
+            .map(|part| bounds(part, of, index))
             .collect::<Option<Vec<_>>>()
             .map(|spans| spans.into_iter().flatten().collect()),
         Filter::Literal(true) | Filter::Compare(..) | Filter::Present(_) | Filter::Not(_) => None,
@@ -227,7 +249,7 @@ type RowKey<'r> = Key<Cow<'r, [u8]>>;
 struct Keyed<'r> {
     first: RowKey<'r>,
     others: Vec<RowKey<'r>>,
-    row: &'r Row,
+    row: Found<'r>,
 }
 
 impl<'r> Keyed<'r> {
@@ -274,36 +296,38 @@ impl Query {
     ///
     /// # Errors
     /// 501 if the resource does not support the query.
-    pub async fn search(&self, rows: Ordered, of: impl Rows, totals: Totals) -> Result<Listing, Error> {
-        if !self.is_long(&rows, &of) {
+    pub async fn search(&self, rows: impl Source, of: impl Rows, totals: Totals) -> Result<Listing, Error> {
+        if rows.stored().is_none() && !self.is_long(&rows, &of) {
             return self.scan(&rows, &of, totals);
         }
         let query = self.clone();
-        aside(move || query.scan(&rows, &of, totals)).await?
+        // A lookup must not wait for long searches.
+        let (is_long, search) =
+            offload(move || (query.is_long(&rows, &of), move || query.scan(&rows, &of, totals))).await;
+        if is_long { aside(search).await? } else { offload(search).await }
     }
 
     /// Whether more than [`FEW`] rows have to be checked.
-    fn is_long(&self, rows: &Ordered, of: &impl Rows) -> bool {
-        let is_long = |span: &Span| rows.since(&span.from).nth(FEW).is_some_and(|row| span.holds(row));
-        rows.len() > FEW
-            && match &self.select {
-                Select::Filter(filter) => spans(filter, of).iter().any(is_long),
-                Select::Id(_) | Select::Expression(_) => true,
-            }
+    fn is_long(&self, rows: &impl Source, of: &impl Rows) -> bool {
+        let spans = match &self.select {
+            Select::Filter(filter) => spans(filter, of, rows.stored()),
+            Select::Id(_) | Select::Expression(_) => vec![Span::all()],
+        };
+        spans.iter().flat_map(|span| rows.since(&span.from).take_while(|row| span.holds(row))).nth(FEW).is_some()
     }
 
     /// Runs the query on the current thread; see [`search`](Self::search).
     ///
     /// # Errors
     /// 501 if the resource does not support the query.
-    pub fn scan(&self, rows: &Ordered, of: &impl Rows, totals: Totals) -> Result<Listing, Error> {
+    pub fn scan(&self, rows: &impl Source, of: &impl Rows, totals: Totals) -> Result<Listing, Error> {
         self.scan_counting(rows, of, totals, &mut 0)
     }
 
     /// As [`scan`](Self::scan); adds the number of checked rows to `touched`.
     fn scan_counting(
         &self,
-        rows: &Ordered,
+        rows: &impl Source,
         of: &impl Rows,
         totals: Totals,
         touched: &mut usize,
@@ -316,7 +340,7 @@ impl Query {
             Select::Id(_) | Select::Expression(_) => return Err(Error::no_query("null")),
         };
         let spans = match pattern.as_deref() {
-            None => spans(filter, of),
+            None => spans(filter, of, rows.stored()),
             Some(pattern) => match pattern.split_once('*') {
                 Some((head, _)) => vec![Span::beginning(head)],
                 None if pattern.is_empty() => vec![Span::all()],
@@ -324,7 +348,7 @@ impl Query {
             },
         };
         let test = Test::of(filter, of);
-        let selected = |row: &&Row| {
+        let selected = |row: &Cow<'_, Row>| {
             let fits = match pattern.as_deref() {
                 Some(pattern) => pattern.is_empty() || wildcard(pattern, &row.folded),
                 None => test.passes(row, of),
@@ -338,24 +362,35 @@ impl Query {
             size => (self.offset, size),
         };
         let has_cookies = self.has_cookies(totals);
+        let is_unfiltered = matches!(test, Test::Always(true)) && matches!(pattern.as_deref(), None | Some("" | "*"));
+        if let Some(all) =
+            rows.stored().filter(|_| is_unfiltered && of.has_all() && self.sort.is_empty() && !has_cookies)
+        {
+            return Ok(self.listing(
+                shown(rows, all.ids().skip(from).take(most).map(Found::Stored), of),
+                None,
+                all.count(),
+                totals,
+            ));
+        }
         if self.sort.is_empty() {
             // Rows are ordered by id, so the id is the position.
             let after = if has_cookies { self.after()?.map(|position| place_of(&position.id)) } else { None };
             let (mut count, mut following) = (0, 0);
-            let mut page: Vec<&Row> = Vec::new();
+            let mut page: Vec<Found<'_>> = Vec::new();
             for row in matches {
                 count += 1;
                 if after.as_ref().is_some_and(|after| (&*row.folded, &*row.id) <= (after.0.as_str(), after.1)) {
                     continue;
                 }
                 if following >= from && page.len() < most {
-                    page.push(row);
+                    page.push(Found::of(row));
                 }
                 following += 1;
             }
             let more = has_cookies && following.saturating_sub(from) > page.len();
-            let next = page.last().filter(|_| more).map(|row| Position { keys: Vec::new(), id: row.id.to_string() });
-            return Ok(self.listing(shown(page, of), next, count, totals));
+            let next = page.last().filter(|_| more).map(|row| Position { keys: Vec::new(), id: row.id().to_string() });
+            return Ok(self.listing(shown(rows, page, of), next, count, totals));
         }
         let mut by = self.sort.iter().map(|key| PreparedSortKey::of(&key.pointer, of));
         let (lead, others) = (by.next().unwrap_or(PreparedSortKey::Nowhere), by.collect::<Vec<_>>());
@@ -366,18 +401,21 @@ impl Query {
         });
         // Each row has a unique id. With the id as last criterion the order is total, so the sort need not be stable.
         let order = |a: &Keyed<'_>, b: &Keyed<'_>| {
-            self.order(a.keys(), b.keys()).then_with(|| (&a.row.folded, &a.row.id).cmp(&(&b.row.folded, &b.row.id)))
+            self.order(a.keys(), b.keys()).then_with(|| a.row.place().cmp(&b.row.place()))
         };
         let end = from.saturating_add(most);
         let (mut count, mut following) = (0, 0_usize);
         let mut least = Least::new(end, order);
         for row in matches {
             count += 1;
-            let key = |by: &PreparedSortKey<'_>| by.key(row, of, has_cookies);
-            let keyed = Keyed { first: key(&lead), others: others.iter().map(key).collect(), row };
+            let key = |by: &PreparedSortKey<'_>| match &row {
+                Cow::Borrowed(row) => by.key(row, of, has_cookies),
+                Cow::Owned(row) => Key::to_owned(&by.key(row, of, has_cookies)).into(),
+            };
+            let keyed = Keyed { first: key(&lead), others: others.iter().map(key).collect(), row: Found::of(row) };
             if let Some((keys, (folded, id))) = &after {
                 let order = self.order(keyed.keys(), keys);
-                if order.then_with(|| (&*row.folded, &*row.id).cmp(&(folded.as_str(), id))) != Ordering::Greater {
+                if order.then_with(|| keyed.row.place().cmp(&(folded.as_str(), id))) != Ordering::Greater {
                     continue;
                 }
             }
@@ -387,15 +425,18 @@ impl Query {
         let page = least.into_sorted(from);
         let last = page.last().filter(|_| has_cookies && end < following);
         let next =
-            last.map(|last| Position { keys: last.keys().map(Key::to_owned).collect(), id: last.row.id.to_string() });
-        Ok(self.listing(shown(page.into_iter().map(|keyed| keyed.row), of), next, count, totals))
+            last.map(|last| Position { keys: last.keys().map(Key::to_owned).collect(), id: last.row.id().to_string() });
+        Ok(self.listing(shown(rows, page.into_iter().map(|keyed| keyed.row), of), next, count, totals))
     }
 }
 
 /// Returns rows that become resources when the response is written.
-fn shown<'r>(rows: impl IntoIterator<Item = &'r Row>, of: &impl Rows) -> Items {
-    let of = of.clone();
-    Items::stored(rows.into_iter().cloned().collect(), move |row| of.item(row))
+fn shown<'r>(rows: &impl Source, found: impl IntoIterator<Item = Found<'r>>, of: &impl Rows) -> Items {
+    let (of, found) = (of.clone(), found.into_iter());
+    match rows.stored().cloned() {
+        None => Items::stored(found.filter_map(Found::resident).cloned().collect(), move |row| of.item(row)),
+        Some(rows) => Items::on_disk(rows, found.map(|row| row.id().clone()).collect(), move |row| of.item(row)),
+    }
 }
 
 /// Returns the sort position of a row with this id.

@@ -71,7 +71,8 @@ pub async fn serve(app: &AppState, request: &HttpRequest, routed: Routed<'_>) ->
             Some(own) if error == body::absent() => own,
             _ => error,
         })?;
-        let consistent = if resource.is_public() { None } else { Some(app.read_barrier().await?) };
+        let consistent =
+            if resource.is_public() { None } else { Some(app.read_barrier().await?.with_caller(request).await) };
         let caller = consistent.and_then(|state| state.authenticate(request, Accept::Session));
         // The first CSRF check may have used stale settings. The read barrier has passed now, except for public resources,
         // so the check is repeated.
@@ -138,7 +139,7 @@ async fn run(
     {
         resource.permit(call, at.id, &Verb::Read(None))?;
         let current = resource.read(call, id).await?.whole();
-        return Ok(ResourceResponse::Result(history::list(call, &key, current).into()));
+        return Ok(ResourceResponse::Result(history::list(call, &key, current).await.into()));
     }
     resource.permit(call, at.id, asked.verb)?;
     placed(resource.shape(), at, asked.verb, asked.put)?;

@@ -85,7 +85,7 @@ async fn check(app: &AppState, http: &HttpRequest, address: &Address<'_>) -> Res
     let presented = bearer::from_header(http).ok_or(Denial::NoToken)?;
     // The API might read another one of several headers.
     single_header(http.headers(), &header::AUTHORIZATION).ok_or(Denial::InvalidToken)?;
-    let token = active::find(app, http, presented).map_err(Denial::Undecided)?.ok_or(Denial::InvalidToken)?;
+    let token = active::find(app, http, presented).await.map_err(Denial::Undecided)?.ok_or(Denial::InvalidToken)?;
 
     // An unknown realm or API is treated like any other for which the token was not issued.
     let metadata = token.metadata();

@@ -308,7 +308,7 @@ pub(crate) async fn realm_of<'a>(
     {
         return Ok((realm, Reads::Unconfirmed));
     }
-    let state = app.read_barrier().await?;
+    let state = app.read_barrier().await?.with_caller(http).await;
     Ok((realms::find(app, http, &in_path, parameter)?, Reads::Confirmed(state)))
 }
 

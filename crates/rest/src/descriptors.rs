@@ -65,7 +65,7 @@ pub(super) async fn answer(
 ) -> Result<HttpResponse, Error> {
     let params = Params::parse(request.query_string())?;
     let (named, below) = routes.at_or_below(path)?;
-    let state = app.read_barrier().await?;
+    let state = app.read_barrier().await?.with_caller(request).await;
     let settings = RestSettings::of(app);
     if !settings.described {
         return Err(Error::plain(501));

@@ -21,9 +21,10 @@ use content::{Changes, Listed, Stored, refused, shown};
 use quorate_app::{
     app::{WriteError, put},
     state::{
-        groups::{EVERYBODY, Group, PRIVILEGES, documents},
+        groups::{EVERYBODY, GroupSummary, PRIVILEGES, documents},
         principal::user_id,
         privileges::Privileges,
+        views::offload,
     },
 };
 use quorate_crest::{
@@ -42,13 +43,22 @@ fn key(realm: &RealmPath, id: &str) -> DocumentKey {
     DocumentKey::new(realm, Kind::Group, &user_id(id))
 }
 
-fn find(call: &Call<'_>, id: &str) -> Option<Stored> {
+async fn find(call: &Call<'_>, id: &str) -> Option<Stored> {
     let key = key(call.realm, id);
-    let rows = call.app.rows(call.realm, Kind::Group);
-    let entry = documents(&rows, &key.id).next()?.entry.clone();
-    let body = entry.json().as_object().cloned().unwrap_or_default();
-    let (privileges, roster) = (Group::of(&entry).privileges, Roster::of(&rows, &key.id));
-    Some(Stored { revision: entry.document.revision, privileges, roster, key, body })
+    let rows = call.app.views().stored_rows(call.realm, Kind::Group);
+    offload(move || {
+        let entry = documents(&rows, &key.id).next()?.entry;
+        let body = entry.json().as_object().cloned().unwrap_or_default();
+        let (privileges, roster) = (GroupSummary::of(&key.id, &entry.document).privileges, Roster::of(&rows, &key.id));
+        Some(Stored { revision: entry.document.revision, privileges, roster, key, body })
+    })
+    .await
+}
+
+/// Returns the first of these users that does not exist.
+async fn unknown_user(call: &Call<'_>, ids: &[Arc<str>]) -> Option<Arc<str>> {
+    let (users, ids) = (call.app.views().stored_rows(call.realm, Kind::User), ids.to_vec());
+    offload(move || ids.into_iter().find(|id| users.get(id).is_none())).await
 }
 
 /// Stores the changes of a group. If they need several log entries, those who leave go first, so that nobody ever has
@@ -66,9 +76,8 @@ async fn store(
     let staying = kept.members();
     let joining: Vec<Arc<str>> = members.into_iter().filter(|user| staying.binary_search(user).is_err()).collect();
     // The log checks this, too, but perhaps only after some entries.
-    let mut users = joining.iter().map(|id| DocumentKey::new(call.realm, Kind::User, id));
-    if let Some(unknown) = users.find(|user| call.app.views().entry(user).is_none()) {
-        return Err(WriteError::Rejected(Rejection::Dangling(unknown)));
+    if let Some(unknown) = unknown_user(call, &joining).await {
+        return Err(WriteError::Rejected(Rejection::Dangling(DocumentKey::new(call.realm, Kind::User, &unknown))));
     }
     let next = kept.adding(&key, &joining, roster::capacity(call.app));
     let mut change = roster.change(&next, &key, when, &body);
@@ -100,9 +109,13 @@ fn without(group: &Stored, user: &DocumentKey) -> Vec<Write> {
 }
 
 /// Returns the writes that remove a user from all groups, a bundle for each; see [`roster::store_all`].
-pub(super) fn leaving(call: &Call<'_>, user: &DocumentKey) -> Vec<Vec<Write>> {
+pub(super) async fn leaving(call: &Call<'_>, user: &DocumentKey) -> Vec<Vec<Write>> {
     let groups = call.app.views().groups_of(&user.realm, &user.id);
-    groups.iter().filter_map(|group| Some(without(&find(call, group)?, user))).collect()
+    let mut writes = Vec::new();
+    for group in groups.iter() {
+        writes.extend(find(call, group).await.map(|group| without(&group, user)));
+    }
+    writes
 }
 
 /// Makes the user a member of exactly these groups. If that needs several log entries, the user leaves groups first.
@@ -120,13 +133,14 @@ pub(crate) async fn join(call: &Call<'_>, user: &DocumentKey, names: &[&str]) ->
         let now = call.app.views().groups_of(&user.realm, &user.id);
         let mut writes = Vec::new();
         let left = now.iter().filter(|id| wanted.binary_search_by(|wanted| wanted.as_str().cmp(id)).is_err());
-        for group in left.filter_map(|id| find(call, id)) {
+        for id in left {
+            let Some(group) = find(call, id).await else { continue };
             beyond(call, group.privileges)?;
             writes.push(without(&group, user));
         }
         for id in &wanted {
             let unknown = || Error::bad_request(format!("Identity {id} of type group not found."));
-            let group = find(call, id).filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(unknown)?;
+            let group = find(call, id).await.filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(unknown)?;
             if !group.roster.has(&user.id) {
                 beyond(call, group.privileges)?;
                 content::check_count(group.roster.count() + 1)?;
@@ -146,7 +160,7 @@ pub(crate) async fn join(call: &Call<'_>, user: &DocumentKey, names: &[&str]) ->
 impl Groups {
     /// Returns the group of all authenticated users. It can be read and written without being created.
     fn everybody(&self, call: &Call<'_>) -> Item {
-        let (privileges, revision) = match find(call, EVERYBODY) {
+        let (privileges, revision) = match call.app.views().group(call.realm, EVERYBODY) {
             Some(stored) => (stored.privileges, stored.revision),
             None => (Privileges::NONE, LogPosition(0)),
         };
@@ -159,7 +173,7 @@ impl Groups {
         if !content.keys().all(known) {
             return Err(Error::invalid_attribute([PRIVILEGES]));
         }
-        let stored = find(call, EVERYBODY);
+        let stored = find(call, EVERYBODY).await;
         let former = stored.as_ref().map_or(Privileges::NONE, |stored| stored.privileges);
         let given =
             content.get(PRIVILEGES).map(|given| content::assigned(given, former)).transpose()?.unwrap_or(former);
@@ -190,7 +204,7 @@ impl Resource for Groups {
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
-        let exists = |id: &str| user_id(id) == EVERYBODY || find(call, id).is_some();
+        let exists = |id: &str| user_id(id) == EVERYBODY || call.app.views().group(call.realm, &user_id(id)).is_some();
         if create.id.is_some_and(exists) {
             return Err(create.taken(call, "Resource already exists"));
         }
@@ -213,7 +227,7 @@ impl Resource for Groups {
         let changes = Changes::of(
             call.app.views(),
             create.content,
-            &shown(call.app.views(), &blank, call.version).content,
+            &shown(call.app.views(), &blank, call.version).await.content,
             &blank,
         )?;
         beyond(call, changes.privileges)?;
@@ -221,14 +235,14 @@ impl Resource for Groups {
             Ok(error) => error,
             Err(error) => create.refused(call, error, "Resource already exists"),
         })?;
-        Ok(shown(call.app.views(), &stored, call.version))
+        Ok(shown(call.app.views(), &stored, call.version).await)
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         if user_id(id) == EVERYBODY {
             return Ok(self.everybody(call));
         }
-        Ok(shown(call.app.views(), &find(call, id).ok_or_else(not_found)?, call.version))
+        Ok(shown(call.app.views(), &find(call, id).await.ok_or_else(not_found)?, call.version).await)
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -236,13 +250,17 @@ impl Resource for Groups {
             return self.give_everybody(call, content, when).await;
         }
         let absent = || Error::new(404, format!("Could not find the resource [ {id} ] to update"));
-        let stored = find(call, id).ok_or_else(absent)?;
+        let stored = find(call, id).await.ok_or_else(absent)?;
         let when = unchanged(when, id, stored.revision)?;
         if content.is_empty() {
             return Err(Error::bad_request("Illegal arguments: One or more required arguments is null or empty"));
         }
-        let changes =
-            Changes::of(call.app.views(), content, &shown(call.app.views(), &stored, call.version).content, &stored)?;
+        let changes = Changes::of(
+            call.app.views(),
+            content,
+            &shown(call.app.views(), &stored, call.version).await.content,
+            &stored,
+        )?;
         if changes.username.is_some_and(|name| user_id(name) != *stored.key.id) {
             return Err(Error::bad_request("id in path does not match id in request body"));
         }
@@ -250,7 +268,7 @@ impl Resource for Groups {
         beyond(call, stored.privileges.and(changes.privileges))?;
         let stored =
             store(call, stored, when, changes).await.map_err(|error| refused(error).unwrap_or_else(Into::into))?;
-        Ok(shown(call.app.views(), &stored, call.version))
+        Ok(shown(call.app.views(), &stored, call.version).await)
     }
 
     /// Groups can only be replaced as a whole.
@@ -266,7 +284,7 @@ impl Resource for Groups {
         let mut retries = call.app.retries(&(call.realm, Kind::Group));
         let stored = loop {
             retries.next().await?;
-            let stored = find(call, id).filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(not_found)?;
+            let stored = find(call, id).await.filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(not_found)?;
             beyond(call, stored.privileges)?;
             match call.write_all(stored.roster.deletion(&stored.key, unchanged(when, id, stored.revision)?)).await {
                 Ok(_) => break stored,
@@ -274,13 +292,13 @@ impl Resource for Groups {
                 Err(error) => return Err(error.into()),
             }
         };
-        let item = shown(call.app.views(), &stored, call.version);
+        let item = shown(call.app.views(), &stored, call.version).await;
         Ok(if call.version < Version(4, 0) { success(item) } else { item })
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         of_its_version(query, call.version)?;
-        let rows = call.app.rows(call.realm, Kind::Group);
+        let rows = call.app.views().stored_rows(call.realm, Kind::Group);
         let listing = query.search(rows.clone(), Listed(call.realm.clone(), rows), Totals::Remaining).await?;
         Ok(Listing { names_only: call.version < Version(3, 0), ..listing })
     }

@@ -64,7 +64,7 @@ pub(crate) async fn require_session<'a>(
     if !caller::has_token(app, request) {
         return Err(Error::unauthenticated());
     }
-    let state = app.read_barrier().await?;
+    let state = app.read_barrier().await?.with_caller(request).await;
     Ok((state, state.authenticate(request, Accept::Session).ok_or_else(Error::unauthenticated)?))
 }
 

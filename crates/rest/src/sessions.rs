@@ -74,15 +74,20 @@ struct Target {
 
 impl Target {
     /// Looks up the session of a token.
-    fn of(call: &Call<'_>, token: Option<&str>) -> Self {
+    async fn of(call: &Call<'_>, token: Option<&str>) -> Self {
+        if let Some((state, token)) = call.consistent.zip(token) {
+            state.load_session(token).await;
+        }
         Self { owner: token.and_then(|token| call.consistent?.lookup_session(token)), named: token.is_some() }
     }
 
     /// Uses `tokenId` in the body, else the token that the request carries.
-    fn read(call: &Call<'_>, content: &Object) -> Result<Self, Error> {
+    async fn read(call: &Call<'_>, content: &Object) -> Result<Self, Error> {
         match content.get("tokenId") {
-            None | Some(Value::Null) => Ok(Self::of(call, call.state()?.presented_token(call.request).as_deref())),
-            Some(Value::String(token)) => Ok(Self::of(call, Some(token))),
+            None | Some(Value::Null) => {
+                Ok(Self::of(call, call.state()?.presented_token(call.request).as_deref()).await)
+            }
+            Some(Value::String(token)) => Ok(Self::of(call, Some(token)).await),
             Some(_) => Err(Error::bad_request("tokenId must be a string")),
         }
     }

@@ -105,7 +105,7 @@ impl<'c> Thing<'c> {
     /// Finds the thing that a request names. [`authenticate`](Self::authenticate) checks that it has sent the request.
     async fn of(call: &'c PlainCall) -> Result<Self, Error> {
         let PlainCall { app, request, .. } = call;
-        let state = app.read_barrier().await?;
+        let state = app.read_barrier().await?.with_caller(request).await;
         let token = state.presented_token(request).ok_or_else(Error::unauthenticated)?;
         let caller = state.lookup_bound_session(&token).ok_or_else(Error::unauthenticated)?;
         let entry = app.views().entry(&caller.session.data.subject).filter(|entry| is_thing(entry.json()));
@@ -201,10 +201,10 @@ impl<'c> Thing<'c> {
         serde_json::to_value(response).map_err(|_| Error::plain(500))
     }
 
-    fn introspection(&self, call: &PlainCall, content: &Object) -> Result<Value, Error> {
+    async fn introspection(&self, call: &PlainCall, content: &Object) -> Result<Value, Error> {
         let token = content.get("token").and_then(Value::as_str).ok_or_else(|| Error::invalid_value("token"))?;
         let client = self.client(call);
-        let found = active::find(&call.app, &call.request, token).map_err(told)?.filter(|token| {
+        let found = active::find(&call.app, &call.request, token).await.map_err(told)?.filter(|token| {
             let facts = token.metadata();
             facts.realm == call.realm.as_str() && facts.client == client
         });
@@ -242,7 +242,7 @@ async fn answer(call: &PlainCall) -> Result<Value, Error> {
     match (answered_as(&call.request), action) {
         (&Method::GET, "") => thing.attributes(call),
         (&Method::POST, "get_access_token") => thing.access_token(call, &content).await,
-        (&Method::POST, "introspect_token") => thing.introspection(call, &content),
+        (&Method::POST, "introspect_token") => thing.introspection(call, &content).await,
         (&Method::POST, action) => Err(Error::unsupported_action(action)),
         _ => Err(Error::plain(405)),
     }

@@ -21,7 +21,7 @@ use crate::{
 use actix_web::{dev::Service, http::header::HeaderValue, web};
 use quorate_app::{
     app::AppState,
-    state::{consensus::Unavailable, principal::user_id},
+    state::{consensus::Unavailable, principal::user_id, views::offload},
 };
 use quorate_base::text::locales::Locales;
 use quorate_crest::{
@@ -94,17 +94,19 @@ impl Selection {
 }
 
 /// Returns an active token that is open to the caller.
-fn find(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
+async fn find(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
     let id = macaroon::to_revoke(call.app, id).map_err(|_| Error::plain(500))?;
-    let token = StoredToken::find(call.app, &id).ok_or_else(|| Error::new(404, "Token Not Found"))?;
+    let (app, id) = (call.app.clone(), id.to_string());
+    let token =
+        offload(move || StoredToken::find(&app, &id)).await.ok_or_else(|| Error::new(404, "Token Not Found"))?;
     let caller = call.signed_in()?;
     let is_own = token.user(call.app).is_some_and(|user| user == caller.session.data.subject);
     if is_own || caller.administers(token.realm()) { Ok(token) } else { Err(Error::plain(401)) }
 }
 
 /// Returns a token that the caller may revoke: none of a user with more privileges.
-fn revocable(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
-    let token = find(call, id)?;
+async fn revocable(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
+    let token = find(call, id).await?;
     token.user(call.app).map_or(Ok(()), |user| outranked(call, &user))?;
     Ok(token)
 }
@@ -127,17 +129,17 @@ impl Resource for Tokens {
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
-        Ok(Item::new(id, None, find(call, id)?.shown(id)))
+        Ok(Item::new(id, None, find(call, id).await?.shown(id)))
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, _: &Match) -> Result<Item, Error> {
-        revocable(call, id)?.revoke(call.app).await?;
+        revocable(call, id).await?.revoke(call.app).await?;
         Ok(Item::new(id, None, Object::from_iter([("success".to_owned(), json!("true"))])))
     }
 
     async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
         let (Some(id), "revoke" | "revokeTokens") = (id, name) else { return Err(Error::unsupported_action(name)) };
-        let token = revocable(call, id)?;
+        let token = revocable(call, id).await?;
         if name == "revokeTokens" && content.get("client_id").is_none_or(|client| client != token.client().as_str()) {
             return Err(Error::new(403, "Unauthorized"));
         }
@@ -161,7 +163,12 @@ impl Resource for Tokens {
                 true => token.realm().is_within(&subject.realm),
                 false => token.user(&app).is_some_and(|user| user == subject),
             };
-            StoredToken::search(&app, |token| selection.selects(token) && is_open(token), MAX_LISTED + 1)
+            StoredToken::search(
+                &app,
+                selection.user.as_deref().unwrap_or_default(),
+                |token| selection.selects(token) && is_open(token),
+                MAX_LISTED + 1,
+            )
         });
         let found = found.await.map_err(|_| Unavailable::Overloaded)?;
         if found.len() > MAX_LISTED {

@@ -144,7 +144,8 @@ pub(super) struct Stored {
     pub body: Object,
 }
 
-pub(super) fn find(call: &Call<'_>, id: &str) -> Option<Stored> {
+pub(super) async fn find(call: &Call<'_>, id: &str) -> Option<Stored> {
+    call.app.views().load_user(call.realm, id).await;
     let key = user_key(call.app.views(), call.realm, id);
     let entry = call.app.views().entry(&key)?;
     let body = entry.json().as_object().cloned().unwrap_or_default();
@@ -161,7 +162,7 @@ pub(super) async fn change<T>(
     let mut retries = call.app.retries(&(call.realm, user));
     loop {
         retries.next().await?;
-        let mut stored = find(call, user).ok_or_else(not_found)?;
+        let mut stored = find(call, user).await.ok_or_else(not_found)?;
         outranked(call, &stored.key)?;
         let made = make(&mut stored)?;
         stamped(&mut stored.body);
@@ -249,7 +250,7 @@ pub async fn confirm(call: &Call<'_>) -> Result<(), Error> {
     }
     match current_password(call) {
         Some(given) => {
-            match is_password(call, &find(call, &session.subject.id).ok_or_else(not_found)?, &given).await? {
+            match is_password(call, &find(call, &session.subject.id).await.ok_or_else(not_found)?, &given).await? {
                 true => Ok(()),
                 false => Err(Error::bad_request("Old password is incorrect.")),
             }
@@ -311,7 +312,9 @@ impl Resource for Users {
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
         // Check this before hashing the password, which is slow: a PUT of an existing user comes here before it becomes
         // an update.
-        if create.id.is_some_and(|id| find(call, id).is_some()) {
+        if let Some(id) = create.id
+            && find(call, id).await.is_some()
+        {
             return Err(create.taken(call, "Resource already exists"));
         }
         call.administrator()?; // a PUT of one's own, just deleted profile also comes here
@@ -325,7 +328,7 @@ impl Resource for Users {
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
-        let Stored { key, revision, body } = find(call, id).ok_or_else(not_found)?;
+        let Stored { key, revision, body } = find(call, id).await.ok_or_else(not_found)?;
         let mut item = shown(&key, revision, &body);
         if let Some(caller) = call.caller.filter(|_| call.is_user(&key.id)) {
             own(&mut item, caller, &body);
@@ -335,7 +338,7 @@ impl Resource for Users {
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
         let absent = || Error::new(404, format!("Could not find the resource [ {id} ] to update"));
-        let stored = find(call, id).ok_or_else(absent)?;
+        let stored = find(call, id).await.ok_or_else(absent)?;
         let when = unchanged(when, id, stored.revision)?;
         if content.is_empty() {
             return Err(Error::bad_request("Illegal arguments: One or more required arguments is null or empty"));
@@ -413,14 +416,14 @@ impl Resource for Users {
         let mut retries = call.app.retries(&(call.realm, Kind::Group));
         loop {
             retries.next().await?;
-            let Stored { key, revision, body } = find(call, id).ok_or_else(not_found)?;
+            let Stored { key, revision, body } = find(call, id).await.ok_or_else(not_found)?;
             if is_administrator(&key) {
                 return Err(Error::plain(403)); // the built-in administrator cannot be deleted
             }
             outranked(call, &key)?;
             unchanged(when, id, revision)?;
             removal::of_user(call.app, &key).await?;
-            let mut writes = groups::leaving(call, &key);
+            let mut writes = groups::leaving(call, &key).await;
             writes.push(vec![delete(key.clone(), when.precondition()), names::tombstone(&key, &body)]);
             // Usually one log entry. If the groups are too large for one, the user leaves some groups in earlier
             // entries.
@@ -442,7 +445,7 @@ impl Resource for Users {
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         of_its_version(query, call.version)?;
-        let rows = call.app.rows(call.realm, Kind::User);
+        let rows = call.app.views().stored_rows(call.realm, Kind::User);
         let listing = query.search(rows, Profiles(call.realm.clone()), Totals::Remaining).await?;
         Ok(Listing { names_only: call.version < Version(3, 0), ..listing })
     }

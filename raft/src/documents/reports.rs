@@ -1,7 +1,7 @@
 //! Events that follow from a change of a document. A new generation ends everything that was issued in the document's
 //! name (ADR 3), and so does its deletion.
 //!
-//! This is the only place in this crate that looks into a document, and it reads only the members of `Members` and
+//! Apart from the indexes of users, only this module looks into a document. It reads the members of `Members` and
 //! `ApiMembers`.
 
 use super::{Document, DocumentKey, Documents, Kind, PROVIDER_DELETED};
@@ -59,7 +59,8 @@ impl Documents {
         key: &DocumentKey,
         former: Option<&Document>,
     ) -> Vec<Report> {
-        let (realm, now) = (&key.realm, self.get(key).map(|now| &**now));
+        let current = self.get(key);
+        let (realm, now) = (&key.realm, current.as_deref());
         let fenced = former.filter(|former| now.is_none_or(|now| now.generation != former.generation));
         let changed = |set: &DocumentKey, policy| {
             Report::of(realm, Fact::PolicyChanged { set: set.id.clone(), policy, revision: log_position })
@@ -73,7 +74,7 @@ impl Documents {
             (Kind::Group, _) => {
                 // Further members of a large group are in documents whose ids continue after a tab.
                 let group = DocumentKey::new(realm, Kind::Group, key.id.split('\t').next().unwrap_or_default());
-                self.referrers(&group).filter(|by| by.kind == Kind::Api).map(|api| changed(api, None)).collect()
+                self.referrers(&group).filter(|by| by.kind == Kind::Api).map(|api| changed(&api, None)).collect()
             }
             (Kind::Policy, _) => {
                 let references = former.into_iter().chain(now).flat_map(|policy| &policy.references);
@@ -97,8 +98,8 @@ impl Documents {
             }
             (Kind::AgentGroup, Some(_)) => {
                 let inherits =
-                    |member: &&DocumentKey| self.get(member).is_some_and(|it| Members::of(it).inherits_status());
-                self.referrers(key).filter(inherits).filter_map(application_ended).collect()
+                    |member: &DocumentKey| self.get(member).is_some_and(|it| Members::of(&it).inherits_status());
+                self.referrers(key).filter(inherits).filter_map(|member| application_ended(&member)).collect()
             }
             _ => Vec::new(),
         }

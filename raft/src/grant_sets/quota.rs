@@ -1,7 +1,7 @@
 //! Quotas on what one client may hold in one shard (G8, ADR 43).
 //!
 //! A client's own tokens are all in one shard, and so are its grants for one user. The command carries the quota, so
-//! replicas with different settings still decide alike. Usage is derived from the records, and is not stored.
+//! replicas with different settings still decide alike. Usage is derived from the records, and is in no snapshot.
 //!
 //! Sizes are estimates of a record's memory, with its indexes and its read view. They decide outcomes, so changing one
 //! needs a new format level (G10).
@@ -10,6 +10,7 @@ use super::{
     Authorization, IssueAccess, IssueCode, StartGrant, Template,
     devices::{Device, DeviceRequest},
     redemption::Redeem,
+    refresh::StoredRefresh,
 };
 use crate::{
     blacklist::Spend,
@@ -56,7 +57,7 @@ pub enum Issuance {
 
 /// What a quota applies to. Anyone can request device codes for a public client, so they do not count against its
 /// tokens.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum Account {
     Tokens(ClientId, RealmPath),
     DeviceCodes(ClientId, RealmPath),
@@ -99,7 +100,7 @@ impl Charged for AccessTokens<'_> {
     }
 }
 
-/// Stands for the code or the refresh token that holds it.
+/// Stands for the code that holds it.
 impl Charged for Authorization {
     fn account(&self) -> Account {
         Account::Tokens(self.client.clone(), self.realm.clone())
@@ -110,6 +111,27 @@ impl Charged for Authorization {
         let texts = [realm.as_str(), client.as_str(), owner.as_str(), issuer, redirect_uri];
         let optional = [nonce, details, acr].into_iter().filter_map(Option::as_deref);
         Amount { tokens: 1, bytes: GRANT + size_of_texts(texts.into_iter().chain(optional), scope) }
+    }
+}
+
+/// A refresh token is on disk. The memory for finding it is about a sixteenth of that of a code.
+impl Charged for StoredRefresh {
+    fn account(&self) -> Account {
+        self.authorization.account()
+    }
+
+    fn amount(&self) -> Amount {
+        Amount { tokens: 1, bytes: self.authorization.amount().bytes / 16 }
+    }
+}
+
+impl Charged for (Account, Amount) {
+    fn account(&self) -> Account {
+        self.0.clone()
+    }
+
+    fn amount(&self) -> Amount {
+        self.1
     }
 }
 

@@ -107,7 +107,7 @@ impl GrantSets {
         revoke_for: DurationMs,
         changed: &mut Vec<GrantChange>,
     ) -> Result<Outcome, Rejection> {
-        let stored = self.refresh.get(&refresh.handle).ok_or(Rejection::UnknownToken)?.clone();
+        let stored = self.refresh.get(&refresh.handle).ok_or(Rejection::UnknownToken)?;
         let authorization = &stored.authorization;
         // First, so that no client can end another's grant.
         if authorization.client != refresh.client || authorization.realm != refresh.realm {
@@ -127,14 +127,14 @@ impl GrantSets {
         self.ensure_capacity(&authorization.account())?;
 
         let expires = self.now + refresh.new_token.ttl();
-        let mut next = StoredRefresh { access_until: stored.access_until.max(expires), ..(*stored).clone() };
+        let mut next = StoredRefresh { access_until: stored.access_until.max(expires), ..stored.clone() };
         if let Some((token, ttl)) = refresh.next.filter(|_| is_current) {
             next.former = Some((stored.token, self.now));
             next.token = token;
             next.issued = self.now;
             next.expires = ttl.map(|ttl| self.now + ttl);
         }
-        self.put_refresh(refresh.handle, next, changed);
+        self.refresh.replace(&refresh.handle, Some(&stored), Some(&next));
         if let NewToken::Opaque(access) = refresh.new_token {
             self.store_access(authorization.grant, access, changed);
         }
@@ -147,7 +147,6 @@ impl GrantSets {
         new: NewRefresh,
         authorization: Arc<Authorization>,
         access_until: Timestamp,
-        changed: &mut Vec<GrantChange>,
     ) {
         let first = StoredRefresh {
             authorization,
@@ -157,46 +156,17 @@ impl GrantSets {
             expires: new.ttl.map(|ttl| self.now + ttl),
             access_until,
         };
-        self.put_refresh(new.handle, first, changed);
-    }
-
-    fn put_refresh(&mut self, handle: TokenHash, refresh: StoredRefresh, changed: &mut Vec<GrantChange>) {
-        let refresh = Arc::new(refresh);
-        if let Some(former) = self.refresh.insert(handle, refresh.clone()) {
-            self.forget_refresh(&handle, &former);
-        }
-        self.index_refresh(handle, &refresh);
-        changed.push(GrantChange::Refresh(handle, Some(refresh)));
-    }
-
-    pub(super) fn index_refresh(&mut self, handle: TokenHash, refresh: &StoredRefresh) {
-        self.usage.add(&*refresh.authorization);
-        self.refresh_of.insert(refresh.authorization.grant, handle);
-        if let Some(expires) = refresh.expires {
-            self.expirations.insert((expires, Expiring::Refresh(handle)));
-        }
-    }
-
-    fn forget_refresh(&mut self, handle: &TokenHash, refresh: &StoredRefresh) {
-        self.usage.remove(&*refresh.authorization);
-        self.refresh_of.remove(&refresh.authorization.grant);
-        if let Some(expires) = refresh.expires {
-            self.expirations.remove(&(expires, Expiring::Refresh(*handle)));
-        }
-    }
-
-    pub(super) fn remove_refresh(&mut self, handle: &TokenHash, changed: &mut Vec<GrantChange>) {
-        if let Some(gone) = self.refresh.remove(handle) {
-            self.forget_refresh(handle, &gone);
-            changed.push(GrantChange::Refresh(*handle, None));
-        }
+        let former = self.refresh.get(&new.handle);
+        former.iter().for_each(|former| self.usage.remove(former));
+        self.usage.add(&first);
+        self.refresh.replace(&new.handle, former.as_ref(), Some(&first));
     }
 
     /// Removes the refresh token of a revoked grant. Returns until when its access tokens could have lived.
-    pub(super) fn end_refresh(&mut self, grant: GrantId, changed: &mut Vec<GrantChange>) -> Option<Timestamp> {
-        let handle = *self.refresh_of.get(&grant)?;
-        let until = self.refresh.get(&handle)?.access_until;
-        self.remove_refresh(&handle, changed);
-        Some(until)
+    pub(super) fn end_refresh(&mut self, grant: GrantId) -> Option<Timestamp> {
+        let (handle, token) = self.refresh.of_grant(grant)?;
+        self.usage.remove(&token);
+        self.refresh.replace(&handle, Some(&token), None);
+        Some(token.access_until)
     }
 }

@@ -113,7 +113,7 @@ pub(super) async fn run_blocking<T: Send + 'static>(
 /// Lowers the priority of the current thread. At niceness 5, it gets about a third of a normal share when all cores are
 /// busy. If that is not allowed, the priority stays normal.
 #[cfg(target_os = "linux")]
-fn lower_thread_priority() {
+pub(crate) fn lower_thread_priority() {
     const NICENESS: i32 = 5;
     if let Err(error) = rustix::process::setpriority_process(None, NICENESS) {
         tracing::debug!(%error, name = thread::current().name(), "cannot lower the thread's priority");
@@ -122,7 +122,7 @@ fn lower_thread_priority() {
 
 /// Keeps the priority: only Linux has a niceness per thread. Elsewhere, `setpriority` would slow down the whole process.
 #[cfg(not(target_os = "linux"))]
-fn lower_thread_priority() {}
+pub(crate) fn lower_thread_priority() {}
 
 /// Runs long work with low priority on a separate thread, so that it does not slow down requests.
 pub(super) async fn run_low_priority<T: Send + 'static>(
@@ -157,6 +157,6 @@ pub(super) async fn settle(latency: Duration) {
 }
 
 /// Locks a mutex and ignores poisoning: no critical section of the store leaves a value half changed when it panics.
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

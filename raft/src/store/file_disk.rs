@@ -23,6 +23,8 @@ use std::{
 
 /// A file with more unneeded bytes than this is rewritten when it is opened.
 const WASTE: u64 = 64 << 10;
+/// A file is flushed whenever it has grown by this much. One flush of a whole snapshot would stall those of the log.
+const FLUSH_EVERY: u64 = 8 << 20;
 /// Suffix of a file that is being rewritten.
 const ASIDE: &str = ".new";
 
@@ -219,6 +221,9 @@ impl Tree for FileTree {
         self.grown.store(true, Ordering::Release);
         // The remains of a failed write are after the end, and the next write overwrites them.
         self.file.write_all_at(&frame, records.end)?;
+        if records.end % FLUSH_EVERY + frame.len() as u64 >= FLUSH_EVERY {
+            self.file.sync_data()?;
+        }
         records.note(&frame[HEAD..])
     }
 

@@ -1,8 +1,8 @@
 //! openraft's state machine: passes committed entries to the actors in log order, and returns their outcomes in the
 //! same order.
 //!
-//! Nothing is written to disk between snapshots: state and position change together in memory. After a restart, both
-//! come from the snapshot, and openraft replays the log from there.
+//! State and position become durable together, with a snapshot and its checkpoint in the state store. After a
+//! restart, openraft replays the log from there.
 
 use super::{
     Entry, LogId, Membership, Outcomes, Snapshot, SnapshotMeta, TypeConfig,

@@ -1,4 +1,4 @@
-//! A [`Disk`] on sled 0.34, with the workarounds that make it reliable. It stores data that are rarely written, because
+//! A [`Disk`] on sled 0.34, with the workarounds that make it reliable. Nothing on the commit path uses it, because
 //! each flush wakes all threads of sled.
 //!
 //! | behaviour of sled                                       | workaround                                |
@@ -87,11 +87,25 @@ impl SledDisk {
     /// # Errors
     /// Errors of sled; `InvalidData` if it panics because of damaged data.
     pub fn open(dir: &Path, lock: Arc<Lock>) -> io::Result<Self> {
+        // Only `Disk::fsync` flushes.
+        Self::open_with(
+            dir,
+            lock,
+            sled::Config::new().cache_capacity(CACHE_BYTES).flush_every_ms(None).mode(sled::Mode::HighThroughput),
+        )
+    }
+
+    /// As [`open`](Self::open), for large databases: sled flushes and reclaims space in the background.
+    pub fn open_lazy(dir: &Path, lock: Arc<Lock>, cache_bytes: u64) -> io::Result<Self> {
+        Self::open_with(dir, lock, sled::Config::new().cache_capacity(cache_bytes).mode(sled::Mode::LowSpace))
+    }
+
+    fn open_with(dir: &Path, lock: Arc<Lock>, config: sled::Config) -> io::Result<Self> {
         #[cfg(target_os = "linux")]
         super::sync::put_in_place();
         remove_half_written(dir)?;
-        let path = dir.to_path_buf();
-        let opener = thread::Builder::new().name("sled-open".into()).spawn(move || open(&path))?;
+        let config = config.path(dir);
+        let opener = thread::Builder::new().name("sled-open".into()).spawn(move || open(&config))?;
         let db = opener.join().unwrap_or_else(|_| Err(corrupt("sled could not open its file")))?;
         let data = File::options().read(true).write(true).open(dir.join("db"))?;
         File::open(dir.join("conf"))?.sync_all()?;
@@ -134,12 +148,7 @@ fn remove_half_written(dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn open(path: &Path) -> io::Result<sled::Db> {
-    let config = sled::Config::new()
-        .path(path)
-        .cache_capacity(CACHE_BYTES)
-        .flush_every_ms(None) // only `Disk::fsync` flushes
-        .mode(sled::Mode::HighThroughput);
+fn open(config: &sled::Config) -> io::Result<sled::Db> {
     let mut left = RETRIES;
     loop {
         match config.open() {

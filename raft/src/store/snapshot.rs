@@ -6,17 +6,22 @@
 //! ```
 //! A snapshot is a separate tree, `s-<n>`. Its parts are packed as described in `records`. Only the snapshot that
 //! "current" points to survives a restart. Two snapshots of the same position differ in number, not in content (G9).
+//!
+//! The current snapshot has a checkpoint in the state store, with the same documents, refresh tokens and blacklist. A
+//! start uses it instead of those parts. Without it, the start rebuilds it from them.
 
 use super::{
     LogId, Snapshot, SnapshotMeta,
     disk::{Disk, Tree, lock, run_blocking, run_low_priority},
     fatal::{FailStop, is_shortage},
     records::{self, Packer, corrupt, seal, setting},
+    state_dir::OpenStateStore,
 };
 use crate::{
     actor_set::Clock,
     codec,
     state::{Frozen, Part, State, StateBuilder},
+    table::{Checkpoint, StateStore, Table},
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -227,11 +232,11 @@ impl SnapshotHandle {
     }
 
     /// Returns the state in the snapshot. Blocks on disk access.
-    fn state(&self) -> io::Result<(State, Clock)> {
+    fn state(&self, mut builder: StateBuilder) -> io::Result<(State, Clock)> {
         if let Some(decoded) = lock(&self.0.decoded).take() {
             return Ok(decoded);
         }
-        let mut builder = StateBuilder::default();
+
         self.for_each_part(&mut |part| Ok(builder.push(&part)?))?;
         Ok(builder.finish())
     }
@@ -260,8 +265,9 @@ struct Inner {
     next: AtomicU64,
     /// Numbers of trees that are no longer used.
     unused: Arc<Mutex<Vec<u64>>>,
-    /// Locked while "current" is switched.
-    switching: Mutex<()>,
+    state_store: StateStore,
+    /// Locked while "current" and the checkpoint are switched.
+    switching: Mutex<OpenStateStore>,
 }
 
 /// State that a node starts from.
@@ -282,7 +288,12 @@ impl Restored {
 
 impl Snapshots {
     /// Opens the snapshots on `disk` and loads the current one. Without a snapshot, the state is empty.
-    pub(super) async fn open(disk: Arc<dyn Disk>, stop: FailStop, growth: Arc<Growth>) -> io::Result<(Self, Restored)> {
+    pub(super) async fn open(
+        disk: Arc<dyn Disk>,
+        state: OpenStateStore,
+        stop: FailStop,
+        growth: Arc<Growth>,
+    ) -> io::Result<(Self, Restored)> {
         let opening = disk.clone();
         run_blocking(&disk, move || {
             let meta = opening.tree("meta")?;
@@ -298,18 +309,20 @@ impl Snapshots {
                 current: Mutex::default(),
                 next: AtomicU64::new(number.map_or(0, |number| number + 1)),
                 unused,
-                switching: Mutex::default(),
+                state_store: state.store.clone(),
+                switching: Mutex::new(state),
             }));
             let restored = match pointer {
                 None => {
-                    let (state, clock) = StateBuilder::default().finish();
+                    let (state, clock) = snapshots.builder().finish();
                     Restored { meta: SnapshotMeta::default(), state, clock, node }
                 }
                 Some(Pointer { number, meta, sum }) => {
                     let handle = snapshots.stored(snapshots.number(number), sum, None)?;
-                    let (state, clock) = handle.state()?;
+                    let snapshot = Snapshot { meta: meta.clone(), snapshot: handle };
+                    let (state, clock) = snapshots.restore(&snapshot)?;
                     snapshots.0.growth.snapshot(0, sum.bytes);
-                    *lock(&snapshots.0.current) = Some(Snapshot { meta: meta.clone(), snapshot: handle });
+                    *lock(&snapshots.0.current) = Some(snapshot);
                     Restored { meta, state, clock, node }
                 }
             };
@@ -324,6 +337,25 @@ impl Snapshots {
             Ok((snapshots, restored))
         })
         .await
+    }
+
+    fn builder(&self) -> StateBuilder {
+        StateBuilder::new(&self.0.state_store)
+    }
+
+    /// Returns the state of the current snapshot at a start.
+    fn restore(&self, current: &Snapshot) -> io::Result<(State, Clock)> {
+        let (mut opened, position) = (lock(&self.0.switching), position(current)?);
+        if let Some(checkpoint) = opened.checkpoint().filter(|checkpoint| checkpoint.position() == position) {
+            return current.snapshot.state(StateBuilder::resuming(checkpoint));
+        }
+        tracing::info!(
+            snapshot_mb = current.snapshot.sum().bytes >> 20,
+            "rebuilding the state store from the snapshot and the log"
+        );
+        let (state, clock) = current.snapshot.state(self.builder())?;
+        opened.commit(Checkpoint::prepare(&self.0.state_store, position, &state.tables()));
+        Ok((state, clock))
     }
 
     /// Returns the current snapshot, which a restart would begin with.
@@ -358,7 +390,7 @@ impl Snapshots {
     pub async fn receive(&self, meta: SnapshotMeta, sum: Sum) -> io::Result<SnapshotReceiver> {
         let this = self.clone();
         let incoming = run_blocking(&self.0.disk, move || this.survive("receiving a snapshot", this.begin())).await?;
-        let incoming = Some((incoming, StateBuilder::default()));
+        let incoming = Some((incoming, self.builder()));
         Ok(SnapshotReceiver { snapshots: self.clone(), meta, announced: sum, incoming })
     }
 
@@ -375,7 +407,7 @@ impl Snapshots {
             let written = this.begin().and_then(|mut incoming| {
                 frozen.write(clock, &mut |part| incoming.write(&part))?;
                 let snapshot = Snapshot { meta, snapshot: this.seal(incoming, None)? };
-                this.switch(&snapshot, covered)?;
+                this.switch(&snapshot, &frozen.tables(), covered)?;
                 Ok(snapshot)
             });
             match this.survive("writing a snapshot", written) {
@@ -415,8 +447,8 @@ impl Snapshots {
         let this = self.clone();
         run_blocking(&self.0.disk, move || {
             let installed = this.adopt(handle).and_then(|handle| {
-                let decoded = handle.state()?;
-                this.switch(&Snapshot { meta, snapshot: handle }, this.0.growth.appended())?;
+                let decoded = handle.state(this.builder())?;
+                this.switch(&Snapshot { meta, snapshot: handle }, &decoded.0.tables(), this.0.growth.appended())?;
                 Ok(decoded)
             });
             this.0.stop.guard("installing a snapshot", installed)
@@ -458,9 +490,10 @@ impl Snapshots {
         Number { number, unused: self.0.unused.clone() }
     }
 
-    /// Points "current" to a snapshot whose parts are flushed.
-    fn switch(&self, snapshot: &Snapshot, covered: u64) -> io::Result<()> {
-        let _one_at_a_time = lock(&self.0.switching);
+    /// Points "current" to a snapshot whose parts are flushed, and stores its `tables` as the checkpoint.
+    fn switch(&self, snapshot: &Snapshot, tables: &[&Table], covered: u64) -> io::Result<()> {
+        let checkpoint = Checkpoint::prepare(&self.0.state_store, position(snapshot)?, tables);
+        let mut state_store = lock(&self.0.switching);
         let current = self.current();
         let is_old = |current: &Snapshot| {
             current.meta.last_log_id > snapshot.meta.last_log_id
@@ -472,6 +505,7 @@ impl Snapshots {
             self.0.meta.put(CURRENT, &seal(CURRENT, &codec::encode(&pointer)?))?;
             // It must be certain that the pointer was switched. Otherwise the wrong snapshot could be deleted.
             self.0.stop.guard("switching to a new snapshot", self.0.disk.fsync())?;
+            state_store.commit(checkpoint);
             *lock(&self.0.current) = Some(snapshot.clone());
             self.0.growth.snapshot(covered, sum.bytes);
         }
@@ -490,6 +524,11 @@ impl Snapshots {
 pub(super) fn needed(disk: &dyn Disk) -> io::Result<Vec<String>> {
     let pointer = setting::<Pointer>(&*disk.tree("meta")?, CURRENT)?;
     Ok(std::iter::once("meta".into()).chain(pointer.map(|pointer| name(pointer.number))).collect())
+}
+
+/// Returns what a checkpoint stores to name its snapshot: the last applied entry, and the checksum.
+fn position(snapshot: &Snapshot) -> io::Result<Vec<u8>> {
+    Ok(codec::encode(&(snapshot.meta.last_log_id, snapshot.snapshot.sum()))?)
 }
 
 fn name(number: u64) -> String {

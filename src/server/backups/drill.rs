@@ -10,8 +10,9 @@ use quorate_cluster::{
     backup::{self, NewCluster},
 };
 use quorate_crypto::keys::{KeyRing, RING};
-use quorate_raft::{Command, DocumentKey, Kind, RealmPath, documents::Documents};
+use quorate_raft::{Command, DocumentKey, Kind, RealmPath};
 use std::{
+    collections::BTreeMap,
     error::Error,
     net::{Ipv4Addr, SocketAddr},
     path::Path,
@@ -40,10 +41,14 @@ pub async fn run(
     raft: &Handle,
     passed: fn(&str),
 ) -> Result<(), Failure> {
-    let (content, documents) = backup::read(file).map(|(content, state)| (content, state.documents))?;
+    let (ring_key, mut ring) = (DocumentKey::new(&RealmPath::root(), Kind::Keys, RING), None);
+    let content = backup::read(file, |key, document| {
+        if key == ring_key {
+            ring = Some(document);
+        }
+    })?;
     passed(&summary("whole", &content));
 
-    let ring = documents.get(&DocumentKey::new(&RealmPath::root(), Kind::Keys, RING));
     let ring = serde_json::from_slice(&ring.ok_or("the backup is from an uninitialized cluster")?.body)?;
     if let Err(error) = KeyRing::new(key.expose())?.load_watched(&ring) {
         return Err(format!("{}: a restored cluster could not read its secrets", error.reason()).into());
@@ -60,7 +65,7 @@ pub async fn run(
     let (clock, random) = (Arc::new(host::now), Arc::new(host::random_id));
     let settings = Settings::new(1, data_dir.into(), NOWHERE, peer, Security::Closed, clock, random);
     let node = raft.spawn(quorate_cluster::start(settings, Arc::new(actors))).await??;
-    let served = serves(&node, &views, &documents).await;
+    let served = serves(&node, &views, file).await;
     raft.spawn(async move { node.shutdown().await }).await?;
     arbiter.stop();
     passed(&served?);
@@ -68,23 +73,25 @@ pub async fn run(
 }
 
 /// Checks that a node takes a change, and has every document but the signing keys, which a restore drops.
-async fn serves(node: &Node<Actors>, views: &Views, documents: &Documents) -> Result<String, Failure> {
+async fn serves(node: &Node<Actors>, views: &Views, file: &Path) -> Result<String, Failure> {
     let mut health = node.watch_health();
     let ready = timeout(PATIENCE, health.wait_for(|health| health.ready)).await;
     drop(ready.map_err(|_| "the restored node did not become ready")??);
     node.propose(Command::Tick).await?;
     node.read_barrier().await?;
-    let mut kinds = Vec::new();
-    for (key, document) in documents.iter().filter(|(key, _)| key.kind != Kind::Keys) {
-        if views.entry(&key).map(|entry| entry.document.clone()) != document {
-            return Err(format!("the restored node lacks {:?} {} in {}", key.kind, key.id, key.realm).into());
-        }
-        kinds.push(key.kind);
+    let (mut kinds, mut missing) = (BTreeMap::<Kind, usize>::new(), None);
+    backup::read(file, |key, document| match views.entry(&key) {
+        _ if key.kind == Kind::Keys => {}
+        Some(entry) if *entry.document == document => *kinds.entry(key.kind).or_default() += 1,
+        _ => missing = Some(key),
+    })?;
+    if let Some(key) = missing {
+        return Err(format!("the restored node lacks {:?} {} in {}", key.kind, key.id, key.realm).into());
     }
-    let count = |kind| kinds.iter().filter(|found| **found == kind).count();
+    let count = |kind| kinds.get(&kind).copied().unwrap_or(0);
     Ok(format!(
         "a node started from it, accepted a write, and has all {} objects (realms: {}, users: {}, clients: {}, policies: {})",
-        kinds.len(),
+        kinds.values().sum::<usize>(),
         count(Kind::Realm) + 1,
         count(Kind::User),
         count(Kind::OAuth2Client),

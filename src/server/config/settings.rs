@@ -182,7 +182,7 @@ pub const SETTINGS: &[Setting] = &[
         Number,
         Some("5"),
         None,
-        "seconds after SIGTERM in which to transfer leadership and finish requests",
+        "seconds after SIGTERM in which to transfer leadership, finish requests and take a snapshot",
     ),
     setting(
         "members.join_after_seconds",
@@ -218,6 +218,13 @@ pub const SETTINGS: &[Setting] = &[
         Some("300"),
         None,
         "seconds between two comparisons of the replicas' state; the leader's value applies; 0: never",
+    ),
+    setting(
+        "store.cache_bytes",
+        Number,
+        Some("67108864"),
+        None,
+        "memory for users, groups and refresh tokens that were read from the disk",
     ),
     setting("peer_tls.ca", Text, None, None, "PEM file: the CA that signed every node's certificate"),
     setting("peer_tls.cert", Text, None, None, "PEM file: this node's certificate (quorate certs node)"),

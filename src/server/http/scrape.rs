@@ -30,7 +30,8 @@ pub async fn page(metrics: web::Data<Metrics>, status: web::Data<Status>) -> Htt
         ("sessions", views.sessions.len()),
         ("attempts", views.attempts.len()),
         ("journeys", views.journeys.len()),
-        ("documents", views.documents.len()),
+        ("documents", views.stored.current().collections().map(|(.., count)| count).sum()),
+        ("refresh_tokens", views.refresh.count()),
     ] {
         gauge!(telemetry::LIVE_RECORDS, label::OWNER => owner).set(live as f64);
     }

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 struct Notes;
 
 fn key(call: &Call<'_>, id: &str) -> DocumentKey {
-    DocumentKey::new(call.realm, Kind::Group, id)
+    DocumentKey::new(call.realm, Kind::Script, id)
 }
 
 fn stored(content: &Object) -> Object {
@@ -46,12 +46,12 @@ impl Resource for Notes {
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
-        let entry = call.app.document(call.realm, Kind::Group, id).ok_or_else(Error::not_found)?;
+        let entry = call.app.document(call.realm, Kind::Script, id).ok_or_else(Error::not_found)?;
         Ok(Item::new(id, Some(entry.document.revision), entry.json().as_object().cloned().unwrap_or_default()))
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
-        let entry = call.app.document(call.realm, Kind::Group, id).ok_or_else(Error::not_found)?;
+        let entry = call.app.document(call.realm, Kind::Script, id).ok_or_else(Error::not_found)?;
         let when = unchanged(when, id, entry.document.revision)?;
         let content = stored(content);
         let write = put(key(call, id), when, &Value::Object(content.clone()), vec![], false);
@@ -69,7 +69,7 @@ impl Resource for Notes {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let all = call.collect(Kind::Group);
+        let all = call.collect(Kind::Script);
         let items = all.into_iter().map(|(id, revision, content)| Item::new(&*id, Some(revision), content));
         query.answer(items, Names::Exact, Totals::Exact)
     }

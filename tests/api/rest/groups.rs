@@ -278,7 +278,7 @@ async fn a_member_exists_as_long_as_it_is_one() {
     // Deleting a realm deletes its users and groups.
     assert_eq!(server.admin("DELETE", "/global-config/realms/L2FscGhh").send().await.status, 200);
     assert_eq!(groups_of(&server, "ann"), "");
-    assert!(server.app.rows(&"/alpha".into(), Kind::User).is_empty());
+    assert_eq!(server.app.views().stored_rows(&"/alpha".into(), Kind::User).count(), 0);
 }
 
 /// Concurrent writes of one group do not fail.
@@ -354,6 +354,6 @@ async fn a_group_larger_than_a_log_entry_is_one_group() {
     holds(&members).await;
 
     assert_eq!(server.admin("DELETE", &path).send().await.status, 200);
-    assert_eq!(server.app.rows(&alpha, Kind::Group).len(), 1);
+    assert_eq!(server.app.views().stored_rows(&alpha, Kind::Group).count(), 1);
     assert!(members.iter().all(|name| groups_of(&server, name).is_empty()));
 }

@@ -48,8 +48,10 @@ async fn an_address_signs_in_its_only_owner() {
     allow(&server, &["uid", "Mail"]).await;
     assert_eq!(who(&server, "Z@Example.com").await, "zoe");
     assert_eq!(who(&server, "bob").await, "", "it is no address");
-    let owner = |realm: &str| server.app.views().login_names.owner(&realm.into(), "zoe\u{308}@example.com");
-    assert_eq!((owner("/alpha"), owner("/")), (Some("zoe".into()), None));
+    let owner = async |realm: &str| {
+        quorate_app::state::login_names::owner(server.app.views(), &realm.into(), "zoe\u{308}@example.com").await
+    };
+    assert_eq!((owner("/alpha").await, owner("/").await), (Some("zoe".into()), None));
 
     user(&server, "zed", &["z@EXAMPLE.com", "zed@example.com"]).await;
     assert_eq!(who(&server, "z@example.com").await, "", "two people have it");

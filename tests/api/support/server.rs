@@ -123,7 +123,10 @@ impl TestServer {
     /// Stores a document, without the validation of the REST API.
     pub async fn write(&self, realm: &str, kind: Kind, id: &str, body: Value) {
         let key = DocumentKey::new(&realm.into(), kind, id);
-        self.app.write(vec![put(key, Precondition::Any, &body, Vec::new(), false)]).await.expect("writes");
+        // A group references its members.
+        let members = body["uniqueMember"].as_array().into_iter().flatten().filter_map(Value::as_str);
+        let references = members.map(|id| DocumentKey::new(&key.realm, Kind::User, id)).collect();
+        self.app.write(vec![put(key, Precondition::Any, &body, references, false)]).await.expect("writes");
     }
 
     /// Stores a document of the top-level realm.

@@ -25,7 +25,7 @@ use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
 use quorate_crypto::passwords::NewSecrets;
 use quorate_raft::{
-    ActorSet, ActorState, Command, LogPosition, Outcome, SessionData, State, TokenHash, actor_set::Clock, codec,
+    ActorSet, ActorState, Command, Outcome, SessionData, State, TokenHash, actor_set::Clock, codec,
     limits::MAX_PROPOSAL_BYTES, sessions::CreateSession,
 };
 use std::{
@@ -37,7 +37,7 @@ use std::{
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use writes::StagingWrites;
 
-/// Maximum number of concurrent trials on a node. Each copies the node's index of documents, but not their content.
+/// Maximum number of concurrent trials on a node. Each indexes the documents that stay in memory, and shares all content.
 pub const MOST: usize = 2;
 
 /// Time after the last request at which a trial ends.
@@ -189,7 +189,7 @@ async fn copy(app: &AppState, purpose: Purpose) -> Result<StagingState, NotBegun
         Purpose::Plan => app.passwords().for_files(NewSecrets::Dropped)?,
         Purpose::Apply => app.passwords().for_files(NewSecrets::Hashed)?,
     };
-    let last = documents.iter().filter_map(|(_, document)| Some(document?.revision)).max().unwrap_or(LogPosition(0));
+    let last = documents.stored().last_revision();
     let clock = Clock::at(documents.now());
     // Uses its own thread: publishing all documents takes a while, and must not delay the node's actors.
     let arbiter = Arbiter::new();

@@ -65,6 +65,12 @@ impl Directory {
         self.path.join(format!("{}.audit.json{number}", topic.name()))
     }
 
+    /// Opens the files of a topic, newest first.
+    pub(super) fn files(&self, topic: Topic) -> impl Iterator<Item = io::Result<File>> {
+        let files = (0..=self.max_files).map(move |number| File::open(self.file(topic, number)));
+        files.filter(|file| !file.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::NotFound))
+    }
+
     /// Creates the directory and checks that it is writable.
     ///
     /// # Errors

@@ -1,13 +1,18 @@
-//! Search in the audit files of this node, newest events first. There is no index, so recording costs nothing more; a
-//! search reads the files backwards, and stops when its page is full or its time is up.
+//! Search in the audit files of this node, newest events first. It reads the chunks that the index names, and
+//! what is not indexed, until its page is full.
 
-use super::{Audit, Topic, files::Directory};
+use super::{
+    Audit, Topic,
+    files::Directory,
+    index::{AuditIndex, Chunk, Field, Term},
+};
 use crate::state::principal::{escaped, user_id};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::{
     fs::File,
     io,
+    ops::Range,
     os::unix::fs::FileExt,
     time::{Duration, Instant},
 };
@@ -15,7 +20,10 @@ use std::{
 /// Number of events in a page.
 const PAGE: usize = 50;
 
-/// Time for the files of one topic.
+/// Maximum number of terms that are looked up in the index.
+const MAX_TERMS: usize = 16;
+
+/// Time for the events of one topic that are not indexed.
 const BUDGET: Duration = Duration::from_secs(1);
 
 /// Bytes that are read at once.
@@ -109,9 +117,27 @@ impl TrailSearch {
         words.map(str::to_ascii_lowercase).collect()
     }
 
+    /// Returns terms that every selected event has.
+    fn terms(&self) -> Vec<Term> {
+        let given = [
+            (Field::Realm, Some(&self.realm)),
+            (Field::Transaction, self.transaction_id.as_ref()),
+            (Field::Result, self.result.as_ref()),
+            (Field::Person, self.person.as_ref()),
+            (Field::Object, self.object.as_ref()),
+        ];
+        given.into_iter().filter_map(|(field, value)| Some(field.terms(value?))).flatten().take(MAX_TERMS).collect()
+    }
+
+    /// Whether a chunk has events of the selected time. A cursor begins with a time.
+    fn overlaps(&self, chunk: &Chunk) -> bool {
+        self.from.as_ref().is_none_or(|from| *from <= chunk.latest)
+            && self.to.iter().chain(&self.cursor).all(|end| chunk.earliest <= *end)
+    }
+
     /// Adds the newest selected events of a topic to `page`.
-    fn scan(&self, directory: &Directory, topic: Topic, page: &mut TrailPage) -> io::Result<()> {
-        let (deadline, words, mut count) = (Instant::now() + BUDGET, self.words(), 0);
+    fn scan(&self, directory: &Directory, index: &AuditIndex, topic: Topic, page: &mut TrailPage) -> io::Result<()> {
+        let (mut budget, terms, words, mut count) = (BUDGET, self.terms(), self.words(), 0);
         let mut take = |line: &[u8]| {
             let lower = String::from_utf8_lossy(line).to_ascii_lowercase();
             if words.iter().all(|word| lower.contains(word.as_str()))
@@ -127,32 +153,41 @@ impl TrailSearch {
             // More than a page, because concurrent requests are not recorded in the exact order of their times.
             count < 2 * PAGE
         };
-        for number in 0..=directory.max_files {
-            let file = match File::open(directory.file(topic, number)) {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-                opened => opened?,
-            };
-            if !backwards(&file, deadline, &mut take)? {
+        for file in directory.files(topic) {
+            let file = file?;
+            let (indexed, start) = (index.of(&file), Instant::now());
+            if !backwards(&file, indexed.end..file.metadata()?.len(), Some(start + budget), &mut take)? {
                 break;
+            }
+            budget = budget.saturating_sub(start.elapsed());
+            for chunk in indexed.chunks(&terms).filter(|chunk| self.overlaps(chunk)) {
+                if !backwards(&file, chunk.bytes, None, &mut take)? {
+                    return Ok(());
+                }
             }
         }
         Ok(())
     }
 }
 
-/// Passes the lines of a file to `take`, the last one first, while it returns true. Returns whether all were taken.
-fn backwards(file: &File, deadline: Instant, take: &mut dyn FnMut(&[u8]) -> bool) -> io::Result<bool> {
-    let (mut end, mut rest) = (file.metadata()?.len(), Vec::<u8>::new());
-    while end > 0 {
-        if Instant::now() > deadline {
+/// Passes the lines in `bytes` to `take`, the last one first, while it returns true. Returns whether all were taken.
+fn backwards(
+    file: &File,
+    bytes: Range<u64>,
+    deadline: Option<Instant>,
+    take: &mut dyn FnMut(&[u8]) -> bool,
+) -> io::Result<bool> {
+    let (mut end, mut rest) = (bytes.end, Vec::<u8>::new());
+    while end > bytes.start {
+        if deadline.is_some_and(|deadline| Instant::now() > deadline) {
             return Err(io::ErrorKind::TimedOut.into());
         }
-        let start = end.saturating_sub(CHUNK);
+        let start = end.saturating_sub(CHUNK).max(bytes.start);
         let mut chunk = vec![0_u8; (end - start) as usize];
         file.read_exact_at(&mut chunk, start)?;
         chunk.append(&mut rest);
         let mut lines = chunk.split(|byte| *byte == b'\n');
-        if start > 0 {
+        if start > bytes.start {
             rest = lines.next().unwrap_or_default().to_vec();
         }
         for line in lines.rev() {
@@ -176,11 +211,78 @@ impl Audit {
         page.is_partial = false;
         for topic in Topic::ALL {
             let is_wanted = search.topics.is_empty() || search.topics.iter().any(|name| name == topic.name());
-            if is_wanted && search.scan(directory, topic, &mut page).is_err() {
+            if is_wanted && search.scan(directory, &topics.index, topic, &mut page).is_err() {
                 page.is_partial = true;
             }
         }
         page.cut();
         page
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::audit::index::Indexer;
+    use serde_json::json;
+    use std::fs;
+
+    fn events(numbers: Range<u32>) -> String {
+        let event = |n: u32| {
+            json!({
+                "_id": format!("p-{n}"), "timestamp": format!("{n:06}"), "transactionId": format!("t{n}"),
+                "userId": format!("id=zoë.{},ou=user", n / 100), "objectId": format!("clients/app-{n}"),
+                "realm": if n == 7 { "/alpha" } else { "/" }, "padding": "x".repeat(300),
+            })
+        };
+        numbers.map(|n| format!("{}\n", event(n))).collect()
+    }
+
+    #[test]
+    fn the_index_finds_what_a_scan_finds_after_rotation_and_damage() {
+        let dir = tempfile::tempdir().unwrap();
+        let directory = Directory { path: dir.path().into(), max_file_bytes: 0, max_files: 2, fsync: false };
+        let [current, rotated] = [0, 1].map(|number| directory.file(Topic::Config, number));
+        let check = |index: &AuditIndex| {
+            for (mut search, count) in [
+                (json!({"person": "ZOE\u{308}.3"}), 100),
+                (json!({"object": "app-1999"}), 1),
+                (json!({"object": "clients/app-450"}), 1),
+                (json!({"transactionId": "t0"}), 1),
+                (json!({"realm": "/alpha"}), 1),
+                (json!({"from": "000990", "to": "001009"}), 20),
+                (json!({"cursor": "000005 p 0"}), 5),
+                (json!({"person": "nobody"}), 0),
+            ] {
+                search["realm"] = search["realm"].as_str().unwrap_or("/").into();
+                let (search, mut page) = (TrailSearch::deserialize(search).unwrap(), TrailPage::default());
+                search.scan(&directory, index, Topic::Config, &mut page).unwrap();
+                assert_eq!(page.events.len(), count, "{search:?}");
+            }
+            let indexed = index.of(&File::open(&rotated).unwrap());
+            assert_eq!(indexed.chunks(&Field::Transaction.terms("t500")).count(), 1);
+            assert!(indexed.chunks(&Field::Realm.terms("/")).count() > 5);
+        };
+        let (index, mut indexer) = (AuditIndex::default(), Indexer::new(directory.clone()));
+        fs::write(&current, events(0..1000)).unwrap();
+        indexer.update(&index).unwrap();
+        fs::rename(&current, &rotated).unwrap();
+        fs::write(&current, events(1000..2000)).unwrap();
+        check(&index);
+        indexer.update(&index).unwrap();
+        check(&index);
+
+        drop(indexer);
+        fs::remove_dir_all(dir.path().join(".index")).unwrap();
+        fs::create_dir_all(dir.path().join(".index/state")).unwrap();
+        fs::write(dir.path().join(".index/state/conf"), "a damaged file of sled").unwrap();
+        let (index, mut indexer) = (AuditIndex::default(), Indexer::new(directory.clone()));
+        indexer.update(&index).unwrap();
+        check(&index);
+
+        let deleted = File::open(&rotated).unwrap();
+        fs::remove_file(&rotated).unwrap();
+        indexer.update(&index).unwrap();
+        assert_eq!(index.of(&deleted).end, 0);
     }
 }

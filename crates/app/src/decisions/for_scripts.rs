@@ -41,7 +41,9 @@ async fn rows(state: Consistent<'_>, runner: Runner<'_>, is_tree: bool, body: &V
         (Evaluate::of(body)?, Purpose::Evaluate)
     };
     let who = match subject {
-        Presented::Principals { sso_token, claims } => DecisionSubject::presented(state, sso_token.as_deref(), claims),
+        Presented::Principals { sso_token, claims } => {
+            DecisionSubject::presented(state, sso_token.as_deref(), claims).await
+        }
         Presented::Caller => None,
     };
     let who = who.ok_or("Invalid value subject")?;

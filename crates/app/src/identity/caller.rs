@@ -219,6 +219,35 @@ pub enum Accept<'a> {
 }
 
 impl Consistent<'_> {
+    /// Loads the users of a request's sessions, so that [`authenticate`](Self::authenticate) does not block on the disk.
+    pub async fn with_caller(self, request: &HttpRequest) -> Self {
+        for token in presented(&self, request) {
+            self.load_session(&token).await;
+        }
+        self
+    }
+
+    /// Loads the user of a session, so that [`lookup_session`](Self::lookup_session) does not block on the disk.
+    pub async fn load_session(self, token: &str) {
+        if let Some((_, session, _)) = self.open_session(token) {
+            self.views().stored.load(&session.data.subject).await;
+        }
+    }
+
+    /// Returns the session of a token, without checking its subject.
+    fn open_session(self, token: &str) -> Option<(TokenHash, Arc<Session>, SessionStorage)> {
+        let (app, token) = (self.app(), token::normal(token)?);
+        Some(if client_based::looks_like(&token) {
+            let (hash, session) = client_based::open(app, &token)?;
+            let alive = !client_based::SessionLife::of(&session).has_ended(app, &hash);
+            // Sessions of the administrator are always stored in the cluster; any other token is rejected.
+            (alive && !is_administrator(&session.data.subject)).then_some((hash, session, SessionStorage::ByClient))?
+        } else {
+            let Presented { hash, .. } = Presented::parse(HandleKind::Session, &token)?;
+            (hash, app.views().session(&hash)?, SessionStorage::ByCluster)
+        })
+    }
+
     /// Authenticates the caller of a request: selects the token, validates its session, names the caller in the audit
     /// record, and records the use of the session.
     pub fn authenticate(self, request: &HttpRequest, accept: Accept<'_>) -> Option<Caller> {
@@ -244,16 +273,7 @@ impl Consistent<'_> {
     /// Like [`lookup_session`](Self::lookup_session), even if the session is bound to a key. Use it to find the key
     /// that must have signed the request, then authenticate with [`Accept::SignedSession`].
     pub fn lookup_bound_session(self, token: &str) -> Option<Caller> {
-        let (app, token) = (self.app(), token::normal(token)?);
-        let (hash, session, kept) = if client_based::looks_like(&token) {
-            let (hash, session) = client_based::open(app, &token)?;
-            let alive = !client_based::SessionLife::of(&session).has_ended(app, &hash);
-            // Sessions of the administrator are always stored in the cluster; any other token is rejected.
-            (alive && !is_administrator(&session.data.subject)).then_some((hash, session, SessionStorage::ByClient))?
-        } else {
-            let Presented { hash, .. } = Presented::parse(HandleKind::Session, &token)?;
-            (hash, app.views().session(&hash)?, SessionStorage::ByCluster)
-        };
+        let (app, (hash, session, kept)) = (self.app(), self.open_session(token)?);
         let data = &session.data;
         let entry = app.views().entry(&data.subject)?;
         if account_state(app.views(), &data.subject, &entry)

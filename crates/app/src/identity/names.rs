@@ -6,14 +6,17 @@
 use crate::{
     app::put,
     state::{
-        principal::{DELETED, SUBJECT, user_id, user_key},
+        principal::{user_id, user_key},
         user_profile::{self, Document},
         views::Views,
     },
 };
 use quorate_base::text::hex;
 use quorate_crypto::secrets::sha256;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write, documents::Change};
+use quorate_raft::{
+    DocumentKey, Kind, Precondition, RealmPath, Write,
+    documents::{Change, DELETED_USER_PREFIX, SUBJECT_PREFIX},
+};
 use serde_json::json;
 use std::borrow::Cow;
 
@@ -63,7 +66,7 @@ fn reservation_key(realm: &RealmPath, prefix: &str, name: &str) -> DocumentKey {
 }
 
 fn tombstone_key(user: &DocumentKey) -> DocumentKey {
-    reservation_key(&user.realm, DELETED, &user.id)
+    reservation_key(&user.realm, DELETED_USER_PREFIX, &user.id)
 }
 
 /// Returns the write that accompanies the deletion of a user.
@@ -79,7 +82,7 @@ pub fn is_retired(views: &Views, user: &DocumentKey, is_thing: bool) -> bool {
 }
 
 fn subject_key(realm: &RealmPath, subject: &str) -> DocumentKey {
-    reservation_key(realm, SUBJECT, subject)
+    reservation_key(realm, SUBJECT_PREFIX, subject)
 }
 
 /// Returns the writes that reserve `subject` for a new user; `None` if it is the name or subject of another identity.

@@ -137,9 +137,10 @@ impl Actors {
             .iter()
             .take(usize::from(SHARDS))
             .zip(arbiters.iter().cycle())
-            .map(|(expiration, arbiter)| {
+            .enumerate()
+            .map(|(shard, (expiration, arbiter))| {
                 let (views, expiration) = (views.clone(), expiration.clone());
-                start(arbiter, move || StateActor::new(views, expiration))
+                start(arbiter, move || StateActor::new(views, expiration).of_shard(shard))
             })
             .collect();
         let mut rest = expirations.iter().skip(usize::from(SHARDS)).cloned();
@@ -280,7 +281,7 @@ impl ActorSet for Actors {
         ask(&self.attempts, Install(attempts)).await;
         ask(&self.transactions, Install(transactions)).await;
         ask(&self.journeys, Install(journeys)).await;
-        let policy: Vec<DocumentChange> = documents.iter().filter(|(key, _)| policy_sets::concerns(key)).collect();
+        let policy: Vec<DocumentChange> = documents.resident().filter(|(key, _)| policy_sets::concerns(key)).collect();
         let newest_policy = policy.iter().filter_map(|(_, document)| Some(document.as_ref()?.revision)).max();
         ask(&self.documents, Install(documents)).await;
         ask(&self.policy_sets, Install(policy)).await;

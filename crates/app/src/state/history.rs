@@ -3,11 +3,9 @@
 use super::views::{Object, Views};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use miniz_oxide::{deflate::compress_to_vec, inflate::decompress_to_vec_with_limit};
-use quorate_raft::{DocumentKey, Kind};
+use quorate_raft::{DocumentKey, Kind, documents::HISTORY_PREFIX};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-
-const FOLDER: &str = "history/";
 
 /// Maximum number of earlier versions of a document (G8).
 const MAX_VERSIONS: usize = 10;
@@ -29,12 +27,12 @@ pub struct EarlierVersion {
 
 /// Returns the key of the history of a document.
 pub fn key(of: &DocumentKey) -> DocumentKey {
-    DocumentKey::new(&of.realm, Kind::Settings, &format!("{FOLDER}{:?}/{}", of.kind, of.id))
+    DocumentKey::new(&of.realm, Kind::Settings, &format!("{HISTORY_PREFIX}{:?}/{}", of.kind, of.id))
 }
 
 /// Whether a document is the history of another one.
 pub fn is_history(key: &DocumentKey) -> bool {
-    key.kind == Kind::Settings && key.id.starts_with(FOLDER)
+    key.kind == Kind::Settings && key.id.starts_with(HISTORY_PREFIX)
 }
 
 /// Returns the earlier versions of a document, newest first.

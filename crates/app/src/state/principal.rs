@@ -3,7 +3,11 @@
 
 use crate::state::views::Views;
 use quorate_base::text::{invisible, spelling};
-use quorate_raft::{DocumentKey, Kind, RealmPath};
+use quorate_raft::{
+    DocumentKey, Kind, RealmPath,
+    documents::{DELETED_USER_PREFIX, SUBJECT_PREFIX},
+    table::keys::normalized,
+};
 
 /// User name of the administrator in the top-level realm.
 pub const ADMINISTRATOR: &str = "amAdmin";
@@ -18,7 +22,7 @@ pub fn is_administrator(subject: &DocumentKey) -> bool {
 
 /// Returns the normal form of a user's or group's id. Letter case and the Unicode form of accents are ignored.
 pub fn user_id(username: &str) -> String {
-    spelling::composed(&username.to_lowercase()).into_owned()
+    normalized(username)
 }
 
 /// Returns the key of the document of user `name`. Also finds names that older versions stored as typed.
@@ -126,15 +130,9 @@ pub fn escaped(value: &str) -> String {
     spelled
 }
 
-/// Prefix of the documents that remember deleted users, by a digest of their id.
-pub(crate) const DELETED: &str = "deleted-user/";
-
-/// Prefix of the documents that reserve the subjects of imported users. They outlive the users.
-pub(crate) const SUBJECT: &str = "subject/";
-
 /// Whether a document only reserves the name of a deleted user, or a subject.
 pub fn is_reservation(key: &DocumentKey) -> bool {
-    key.kind == Kind::Settings && (key.id.starts_with(DELETED) || key.id.starts_with(SUBJECT))
+    key.kind == Kind::Settings && (key.id.starts_with(DELETED_USER_PREFIX) || key.id.starts_with(SUBJECT_PREFIX))
 }
 
 /// Whether `name` is a valid id of a user, client or agent. Ids appear in paths, subjects and logs.

@@ -17,11 +17,7 @@
 //! privileges of a group are compiled once per revision. Removing a privilege takes effect on every node with that
 //! write; the session stays valid.
 
-use crate::state::{
-    groups::{self, Group},
-    principal,
-    views::Views,
-};
+use crate::state::{groups, principal, views::Views};
 use quorate_raft::{DocumentKey, Kind, RealmPath, sessions::SessionData};
 
 macro_rules! privileges {
@@ -297,10 +293,7 @@ pub fn held(views: &Views, data: &SessionData) -> Privileges {
 
 /// Returns the privileges of a user in its own realm.
 pub fn of_user(views: &Views, realm: &RealmPath, id: &str) -> Privileges {
-    let of = |group: &str| {
-        let entry = views.document(realm, Kind::Group, group);
-        entry.map_or(Privileges::NONE, |entry| Group::of(&entry).privileges)
-    };
+    let of = |group: &str| views.group(realm, group).map_or(Privileges::NONE, |group| group.privileges);
     let groups = views.groups_of(realm, id);
     groups.iter().map(|group| of(group)).fold(of(groups::EVERYBODY), Privileges::and)
 }

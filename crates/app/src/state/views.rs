@@ -3,41 +3,52 @@
 
 mod access_tokens;
 mod apis;
+mod by_owner;
 mod devices;
+mod disk_reads;
+mod entry;
 mod invalidated;
-mod login_names;
 mod members;
 mod ordered;
 mod realm_names;
+mod refresh;
 mod remembered;
+mod stored;
+mod stored_rows;
 
 pub use access_tokens::AccessTokens;
 pub use apis::{Apis, DeclaredApi, OwnScopes};
+pub use by_owner::ByOwner;
 pub use devices::Devices;
+pub use disk_reads::offload;
+pub use entry::Entry;
 pub use invalidated::InvalidatedSubjects;
-pub use login_names::{LOGIN_ATTRIBUTES, LoginNames};
 pub use members::{Members, Scalar, Values};
 pub use ordered::{Ordered, Row};
 pub use realm_names::Names;
+pub use refresh::RefreshView;
 pub use remembered::Remembered;
+pub use stored::StoredView;
+pub use stored_rows::StoredRows;
 
-use crate::state::{groups::Memberships, user_profile};
+use crate::state::groups::{GroupSummary, group_id};
 use papaya::HashMap;
 use quorate_base::host;
+use quorate_crypto::secrets::Presented;
 use quorate_policy::PolicySetIndex;
 use quorate_raft::{
-    AccessToken, Document, DocumentKey, DurationMs, FormatLevel, GrantId, Kind, LogPosition, RealmPath, Session,
-    Timestamp, TokenHash,
+    AccessToken, DocumentKey, DurationMs, FormatLevel, GrantId, Kind, LogPosition, RealmPath, Session, Timestamp,
+    TokenHash,
     attempts::Counter,
     formats,
     grant_sets::{StoredCode, refresh::StoredRefresh},
     journeys::SuspendedJourney,
     signals::{Feed, Feeds},
+    table::keys::normalized,
     transactions::Transaction,
 };
 use serde_json::Value;
 use std::{
-    any::Any,
     hash::{BuildHasherDefault, Hasher},
     sync::{
         Arc, LazyLock, Mutex, OnceLock, PoisonError,
@@ -73,59 +84,6 @@ pub type HashView<V> = HashMap<TokenHash, V, BuildHasherDefault<Prefix>>;
 
 /// A JSON object.
 pub type Object = serde_json::Map<String, Value>;
-
-/// Document for readers: its JSON and its compiled form are created once and shared.
-#[derive(Debug)]
-pub struct Entry {
-    /// Document as stored.
-    pub document: Arc<Document>,
-    json: OnceLock<Value>,
-    typed: OnceLock<Arc<dyn Any + Send + Sync>>,
-}
-
-impl Entry {
-    /// Creates the entry of a document that was just written.
-    pub fn new(document: Arc<Document>) -> Self {
-        Self { document, json: OnceLock::new(), typed: OnceLock::new() }
-    }
-
-    /// Returns the document's JSON, or `null` if the stored bytes are not JSON (never written).
-    pub fn json(&self) -> &Value {
-        self.json.get_or_init(|| self.parsed())
-    }
-
-    /// Returns the name of a user as it is spelled, or the document's `id` if it has none.
-    pub fn user_name<'e>(&'e self, id: &'e str) -> &'e str {
-        user_profile::USERNAME.get(self.json()).unwrap_or(id)
-    }
-
-    /// Returns the same document, with a JSON cache of its own unless the shared one is already filled.
-    fn unread(self: &Arc<Self>) -> Arc<Self> {
-        if self.json.get().is_some() { self.clone() } else { Arc::new(Self::new(self.document.clone())) }
-    }
-
-    fn parsed(&self) -> Value {
-        serde_json::from_slice(&self.document.body).unwrap_or(Value::Null)
-    }
-
-    /// Runs `look` on the document's JSON without caching it.
-    pub fn glance<T>(&self, look: impl FnOnce(&Value) -> T) -> T {
-        match self.json.get() {
-            Some(json) => look(json),
-            None => look(&self.parsed()),
-        }
-    }
-
-    /// Returns the compiled form; `compile` runs once per revision. All readers of a document kind must use the same
-    /// type.
-    pub fn typed<T: Any + Send + Sync>(&self, compile: impl FnOnce(&Value) -> T) -> Arc<T> {
-        let shared = self.typed.get_or_init(|| Arc::new(compile(self.json()))).clone();
-        match shared.downcast() {
-            Ok(typed) => typed,
-            Err(_) => unreachable!("one compiled type per document kind"),
-        }
-    }
-}
 
 /// Returns the milliseconds since the process started, from a monotonic clock.
 fn uptime() -> u64 {
@@ -166,7 +124,9 @@ pub struct Views {
     /// Revoked grants.
     pub revoked: HashMap<GrantId, Timestamp>,
     /// Refresh tokens, by the hash of their handle.
-    pub refresh: HashView<Arc<StoredRefresh>>,
+    pub refresh: RefreshView,
+    /// Access tokens and codes by their user.
+    pub by_owner: ByOwner,
     /// Requests of devices.
     pub devices: Devices,
     /// Revoked client-based tokens.
@@ -183,16 +143,16 @@ pub struct Views {
     pub transactions: HashView<Arc<Transaction>>,
     /// Suspended journeys.
     pub journeys: HashView<Arc<SuspendedJourney>>,
-    /// Documents.
-    pub documents: HashMap<DocumentKey, Arc<Entry>>,
+    /// Documents that are read from the state store.
+    pub stored: StoredView,
+    /// Documents that stay in memory.
+    pub(super) documents: HashMap<DocumentKey, Arc<Entry>>,
     /// Realms by name and alias.
     pub realms: Names,
-    /// All documents by realm and kind, sorted by id.
+    /// Documents that stay in memory, by realm and kind, sorted by id.
     pub collections: HashMap<(RealmPath, Kind), Ordered>,
-    /// Groups of each user.
-    pub memberships: Memberships,
-    /// Users by the values with which they sign in.
-    pub login_names: LoginNames,
+    /// Names and privileges of all groups.
+    pub(super) groups: HashMap<DocumentKey, GroupSummary>,
     /// Compiled policy sets, by realm and name.
     pub policy_sets: HashMap<(RealmPath, Arc<str>), Arc<PolicySetIndex>>,
     /// Declared APIs with their policy sets.
@@ -204,6 +164,7 @@ pub struct Views {
     reached: AtomicU64,
     applied: AtomicU64,
     documents_epoch: Epoch,
+    keys_epoch: Epoch,
     attempts_epoch: Epoch,
     ended: Ended,
 }
@@ -227,6 +188,11 @@ struct Ended {
 }
 
 impl Views {
+    /// Creates empty views, for a state store with this size of cache.
+    pub fn with_cache(bytes: u64) -> Self {
+        Self { stored: StoredView::new(bytes), ..Self::default() }
+    }
+
     /// Returns the estimated memory of the replicated state, in bytes.
     pub fn state_bytes(&self) -> u64 {
         self.state_bytes.load(Ordering::Relaxed)
@@ -284,6 +250,16 @@ impl Views {
         self.documents_epoch.0.fetch_add(1, Ordering::AcqRel);
     }
 
+    /// Returns a version that changes after the keys of the cluster or of a realm have changed, before that is acknowledged.
+    pub fn keys_epoch(&self) -> u64 {
+        self.keys_epoch.0.load(Ordering::Acquire)
+    }
+
+    /// Increments [`keys_epoch`](Self::keys_epoch).
+    pub(crate) fn keys_changed(&self) {
+        self.keys_epoch.0.fetch_add(1, Ordering::AcqRel);
+    }
+
     /// Returns the access token for `hash`, unless it has expired in log time.
     pub fn access(&self, hash: &TokenHash) -> Option<Arc<AccessToken>> {
         let now = self.log_time();
@@ -295,10 +271,26 @@ impl Views {
         self.codes.pin().get(hash).cloned()
     }
 
-    /// Returns the refresh token whose handle has this hash, unless it has expired in log time.
-    pub fn refresh(&self, handle: &TokenHash) -> Option<Arc<StoredRefresh>> {
-        let now = self.log_time();
-        self.refresh.pin().get(handle).filter(|token| token.expires.is_none_or(|expires| expires > now)).cloned()
+    /// Returns the refresh token with this handle, unless it has expired in log time. Also loads its user.
+    pub async fn refresh(&self, handle: Presented) -> Option<Arc<StoredRefresh>> {
+        let (now, tokens) = (self.log_time(), self.refresh.shard(handle.hint));
+        let owner = |token: &StoredRefresh| {
+            DocumentKey::new(&token.authorization.realm, Kind::User, &normalized(token.authorization.owner.as_str()))
+        };
+        let token = if tokens.is_cached(&handle.hash) {
+            let token = tokens.get(&handle.hash)?;
+            self.stored.load(&owner(&token)).await;
+            token
+        } else {
+            let users = self.stored.clone();
+            offload(move || tokens.get(&handle.hash).inspect(|token| drop(users.get(&owner(token))))).await?
+        };
+        token.expires.is_none_or(|expires| expires > now).then(|| Arc::new(token))
+    }
+
+    /// Reads a user into the cache, so that lookups of it do not block this thread.
+    pub async fn load_user(&self, realm: &RealmPath, name: &str) {
+        self.stored.load(&DocumentKey::new(realm, Kind::User, &normalized(name))).await;
     }
 
     /// Sets the callback for sessions that end. It runs on every node, once the views show the end. Only the first call
@@ -383,9 +375,9 @@ impl Views {
         self.entry(&DocumentKey::new(realm, kind, id))
     }
 
-    /// Returns a document by its key.
+    /// Returns a document by its key. Blocks on the disk unless it stays in memory or is [loaded](StoredView::load).
     pub fn entry(&self, key: &DocumentKey) -> Option<Arc<Entry>> {
-        self.documents.pin().get(key).cloned()
+        if key.is_resident() { self.documents.pin().get(key).cloned() } else { Some(self.stored.get(key)?.entry) }
     }
 
     /// Returns the format level of the cluster.
@@ -396,14 +388,26 @@ impl Views {
         }
     }
 
-    /// Returns all current documents of a kind in a realm. Costs only a lookup, see [`Ordered`].
+    /// Returns the documents of a kind in a realm that stay in memory. Costs only a lookup, see [`Ordered`].
     pub fn rows(&self, realm: &RealmPath, kind: Kind) -> Ordered {
+        debug_assert!(!matches!(kind, Kind::User | Kind::Group), "use `stored_rows`");
         self.collections.pin().get(&(realm.clone(), kind)).cloned().unwrap_or_default()
     }
 
-    /// Returns the ids of a user's groups. `user` is the user's id in normal form.
+    /// Returns the users or the groups of a realm.
+    pub fn stored_rows(&self, realm: &RealmPath, kind: Kind) -> StoredRows {
+        StoredRows { documents: self.stored.current(), realm: realm.clone(), kind }
+    }
+
+    /// Returns the ids of a user's groups, sorted. `user` is the user's id in normal form.
     pub fn groups_of(&self, realm: &RealmPath, user: &str) -> Arc<[Arc<str>]> {
-        self.memberships.of(realm, user)
+        let Some(user) = self.stored.get(&DocumentKey::new(realm, Kind::User, user)) else { return Arc::default() };
+        user.groups.iter().map(|document| group_id(document).into()).collect()
+    }
+
+    /// Returns name and privileges of a group.
+    pub fn group(&self, realm: &RealmPath, id: &str) -> Option<GroupSummary> {
+        self.groups.pin().get(&DocumentKey::new(realm, Kind::Group, id)).cloned()
     }
 
     /// Returns a compiled policy set.

@@ -14,7 +14,10 @@
 //! from the `otk`. So each step has its own key, and the state of one step cannot be used in another.
 
 use super::{failure::Failure, state::Journey};
-use quorate_app::app::{AppState, memory::anonymous::Pending};
+use quorate_app::{
+    app::{AppState, memory::anonymous::Pending},
+    state::login_names,
+};
 use quorate_base::host;
 use quorate_crypto::{
     jose::{jwe::direct, jws},
@@ -102,7 +105,7 @@ pub(super) fn seal_as(
     if state.len() > MAX_STATE_BYTES {
         return Err(AuthIdError::TooLarge);
     }
-    if journey.subject.is_none() && app.views().login_names.are_used(realm) {
+    if journey.subject.is_none() && !login_names::attributes(app.views(), realm).is_empty() {
         state.resize(state.len() + padding(journey), b' ');
     }
     let encrypted = direct::encrypt(&*state_key(app, realm, &otk)?, &state)?;

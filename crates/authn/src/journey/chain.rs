@@ -204,7 +204,7 @@ async fn prove(
         return Ok(false);
     }
     let before = journey.subject.take();
-    journey.collect_username(context.app.views(), context.realm, &name);
+    journey.collect_username(context.app.views(), context.realm, &name).await;
     journey.state.put_transient("password", password);
     let id = journey.service.name().to_owned();
     let right = match verifier.accepts(&mut NodeContext { context, journey, id: &id, answers: &[] }).await {

@@ -161,6 +161,7 @@ async fn visit(
     if let NodeConfig::ZeroPageLogin(_) = &*config {
         *headers = HeaderAnswers::None;
     }
+    journey.load_identity(context.app.views(), context.realm).await;
     let step = config.visit(&mut NodeContext { context, journey, id: &frame.node, answers }).await?;
     if let Step::Enter(tree) = &step {
         enter(context, journey, tree)?;

@@ -12,7 +12,7 @@ use super::{
 use crate::providers::Request;
 use quorate_app::{
     identity::sessions::properties::{AUTH_TYPE, joined_auth_types},
-    state::{principal::user_key, views::Views},
+    state::{login_names, principal::user_key, views::Views},
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde::{Deserialize, Serialize};
@@ -389,6 +389,13 @@ impl Journey {
         }
     }
 
+    /// Loads the [identity](Self::identity), so that nodes read it without blocking on the disk.
+    pub async fn load_identity(&self, views: &Views, realm: &RealmPath) {
+        if let Some(key) = self.identity(views, realm) {
+            views.stored.load(&key).await;
+        }
+    }
+
     /// Binds the journey to the account of its identity, unless it is bound to that one already. Returns the binding and
     /// the account's current state.
     pub fn bind(&mut self, views: &Views, realm: &RealmPath) -> Option<(&mut AccountBinding, AccountBinding)> {
@@ -430,9 +437,11 @@ impl Journey {
 
     /// Records the name that the caller typed. A mail address or another login name is replaced by its user's name,
     /// once: all later nodes, scripts and counts of failures see the same user, whatever happens to the address.
-    pub fn collect_username(&mut self, views: &Views, realm: &RealmPath, typed: &str) {
-        let owner =
-            views.login_names.owner(realm, typed).filter(|_| views.entry(&user_key(views, realm, typed)).is_none());
+    pub async fn collect_username(&mut self, views: &Views, realm: &RealmPath, typed: &str) {
+        views.load_user(realm, typed).await;
+        let owner = login_names::owner(views, realm, typed)
+            .await
+            .filter(|_| views.entry(&user_key(views, realm, typed)).is_none());
         self.state.put_shared("username", owner.as_deref().unwrap_or(typed));
         self.login_name = owner.map(|owner| (typed.to_owned(), owner.to_string()));
     }

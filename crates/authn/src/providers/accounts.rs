@@ -59,7 +59,8 @@ async fn holders(
     realm: &RealmPath,
     account: &str,
 ) -> Result<Vec<(DocumentKey, Arc<Entry>)>, Unavailable> {
-    let found = scan::with_exactly(app.rows(realm, Kind::User), user_profile::ALIASES.name, account, 2).await;
+    let found =
+        scan::with_exactly(app.views().stored_rows(realm, Kind::User), user_profile::ALIASES.name, account, 2).await;
     let found = found.map_err(|_| Unavailable::Overloaded)?;
     Ok(found.into_iter().map(|row| (DocumentKey::new(realm, Kind::User, &row.id), row.entry)).collect())
 }

@@ -84,6 +84,11 @@ impl<'f> Test<'f> {
         match self {
             Self::Always(literal) => *literal,
             Self::Present(name) => row.members().get(name).is_some(),
+            Self::Stored(_, ComparedValue::Text(Operator::Equal | Operator::Contains | Operator::StartsWith, text))
+                if !may_contain(row, text) =>
+            {
+                false
+            }
             Self::Stored(name, wanted) => row.members().get(name).is_some_and(|mut values| wanted.fits(&mut values)),
             Self::PresentMade(pointer) => find(row, pointer, of).is_some(),
             Self::Made(pointer, operator, assertion) => {
@@ -168,4 +173,11 @@ fn ascii_fits(text: &[u8], operator: &Operator, wanted: &str) -> bool {
         }
         operator => operator.accepts(text::ascii_code_units(text, wanted.as_bytes())),
     }
+}
+
+/// Whether a string of the row may contain the lower-case text. It rules out most rows much faster than parsing them.
+pub(super) fn may_contain(row: &Row, folded: &str) -> bool {
+    let json = &row.entry.document.body;
+    // Without escapes, the JSON text contains every string as it is.
+    row.has_members() || !json.is_ascii() || json.contains(&b'\\') || text::ascii_contains(json, folded)
 }

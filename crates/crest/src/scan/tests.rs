@@ -1,7 +1,7 @@
 use super::*;
 use crate::Params;
 use proptest::prelude::*;
-use quorate_app::state::views::{Entry, Views};
+use quorate_app::state::views::{Entry, Ordered, Views};
 use quorate_raft::{Document, LogPosition};
 use serde_json::json;
 use std::sync::Arc;

@@ -136,10 +136,10 @@ pub async fn decide(
     record: &ExchangeRecord,
 ) -> Result<AllowedToken> {
     let refused = |cause| record.reject(cause);
-    let subject = presented(request, "subject_token")?;
+    let subject = presented(request, "subject_token").await?;
     let subject = subject.ok_or_else(|| Error::invalid_request("Missing parameter, 'subject_token'"))?;
     let subject = subject.map_err(refused)?;
-    let actor = presented(request, "actor_token")?.transpose().map_err(refused)?;
+    let actor = presented(request, "actor_token").await?.transpose().map_err(refused)?;
     let of_actor = actor.as_ref().map(|actor| &actor.token);
     record.parties(&subject.token, of_actor);
     let by = Exchanger { request, settings, client, profile, record, subject: &subject, actor: actor.as_ref() };
@@ -151,7 +151,10 @@ pub async fn decide(
 }
 
 /// Reads a token, whatever the client says it is: the old service did not look at the type, and clients send wrong ones.
-fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Result<PresentedToken, &'static str>>> {
+async fn presented(
+    request: &Request<'_>,
+    name: &str,
+) -> Result<Option<std::result::Result<PresentedToken, &'static str>>> {
     let Some(token) = request.params.get(name) else { return Ok(None) };
     let (app, realm) = (request.app, &request.realm);
     let session = request.reads.consistent().and_then(|state| state.lookup_session(token));
@@ -171,7 +174,7 @@ fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Re
             fields: Map::new(),
         })));
     }
-    let read = if let Some(found) = active::find(app, request.http, token)? {
+    let read = if let Some(found) = active::find(app, request.http, token).await? {
         Presented::of_access_token(request, &found).map(|token| {
             let fields = found.modification().fields;
             let usual = match &found {

@@ -21,11 +21,11 @@ use serde_json::{Value, json};
 pub async fn handle(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
     authorized(request, &settings.introspect_scope).await?;
     let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
-    let told = told(request, token)?.unwrap_or_else(|| json!({"active": false}));
+    let told = told(request, token).await?.unwrap_or_else(|| json!({"active": false}));
     Ok(response::json(StatusCode::OK, &told))
 }
 
-fn told(request: &Request<'_>, token: &str) -> Result<Option<Value>> {
+async fn told(request: &Request<'_>, token: &str) -> Result<Option<Value>> {
     let (app, realm) = (request.app, &request.realm);
     let with_active = |claims: Option<Value>| {
         claims.map(|mut claims| {
@@ -33,7 +33,7 @@ fn told(request: &Request<'_>, token: &str) -> Result<Option<Value>> {
             claims
         })
     };
-    if let Some(found) = active::find(app, request.http, token)? {
+    if let Some(found) = active::find(app, request.http, token).await? {
         if found.metadata().realm != realm.as_str() {
             return Ok(None);
         }

@@ -110,12 +110,13 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
     let provider = Provider::of(app, &request.realm);
     // Access tokens first: they are the common case, and each attempt verifies the signature of a JWT.
-    let found =
-        active::find(app, request.http, token)?.filter(|token| may_introspect(request, &provider, &client, token));
+    let found = active::find(app, request.http, token)
+        .await?
+        .filter(|token| may_introspect(request, &provider, &client, token));
     if let Some(token) = found {
         return respond(request, &provider, &client, &of_access_token(request.app, &provider, &token)).await;
     }
-    if let Some((refresh, caveats)) = refresh_token(request, &client, token)? {
+    if let Some((refresh, caveats)) = Box::pin(refresh_token(request, &client, token)).await? {
         let Some(scope) = Box::pin(refreshable_scope(request, &refresh, &caveats)).await? else {
             return respond(request, &provider, &client, &Inactive { active: false }).await;
         };
@@ -202,7 +203,7 @@ pub fn of_access_token<'t>(app: &AppState, provider: &Provider, token: &'t Activ
 
 /// Returns the stored form of a refresh token that is valid now, and that `client` may see. A token that was replaced is
 /// not valid, even in its grace period.
-fn refresh_token(
+async fn refresh_token(
     request: &Request<'_>,
     client: &AuthenticatedClient,
     token: &str,
@@ -211,7 +212,7 @@ fn refresh_token(
         return Ok(None);
     };
     let Some(token) = refresh::parse(request.app, &token)? else { return Ok(None) };
-    let stored = request.app.views().refresh(&token.handle().hash);
+    let stored = request.app.views().refresh(token.handle()).await;
     let valid = stored.filter(|stored| {
         let authorization = &stored.authorization;
         let visible = may_see(client, request, &authorization.realm, authorization.client == client.id);

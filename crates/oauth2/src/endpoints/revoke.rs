@@ -101,7 +101,7 @@ async fn opaque(request: &Request<'_>, client: &AuthenticatedClient, token: &str
 /// replaced.
 async fn refresh_token(request: &Request<'_>, client: &AuthenticatedClient, token: &RefreshToken) -> Result<()> {
     let handle = token.handle();
-    let Some(stored) = request.app.views().refresh(&handle.hash) else { return Ok(()) };
+    let Some(stored) = request.app.views().refresh(handle).await else { return Ok(()) };
     let authorization = &stored.authorization;
     if authorization.client != client.id || authorization.realm != request.realm {
         return Err(of_another_client());
@@ -131,7 +131,7 @@ async fn jws(request: &Request<'_>, client: &AuthenticatedClient, token: &str) -
     let until = claims.expires() + PURGE_DELAY;
     let client = ClientId::from(&*claims.client_id);
     if claims.owner_generation().is_some() {
-        let owner = OwnerId::from(&*claims.sub);
+        let owner = OwnerId::from(claims.owner());
         let hint = grant_set_hint(&request.realm, &client, &owner);
         return grant(request, (&client, &owner), (hint, id), until).await;
     }

@@ -80,12 +80,12 @@ impl ExchangeRequest<'_> {
         }
         let wanted = request.params.get("requested_token_type").map_or(Some(TokenType::Access), TokenType::parse);
         let wanted = wanted.ok_or_else(|| record.reject("it asked for a kind of token that is unknown"))?;
-        let subject = self.presented(["subject_token", "subject_token_type"])?;
+        let subject = self.presented(["subject_token", "subject_token_type"]).await?;
         let (kind, subject) = subject.ok_or_else(|| Error::invalid_request("Missing parameter, 'subject_token'"))?;
         if !provider.conversions.allow(kind, wanted) {
             return Err(record.reject("the provider does not exchange this kind of token for the one requested"));
         }
-        let actor = self.presented(["actor_token", "actor_token_type"])?.map(|(_, actor)| actor);
+        let actor = self.presented(["actor_token", "actor_token_type"]).await?.map(|(_, actor)| actor);
         record.parties(&subject, actor.as_ref());
         let for_api = scopes::for_apis(request, self.client, settings, Purpose::AccessToken).await?;
         if for_api.is_some() && wanted != TokenType::Access {
@@ -125,7 +125,7 @@ impl ExchangeRequest<'_> {
     }
 
     /// Reads one of the tokens that the client presents, by the names of its parameters; `None` if it presents none.
-    fn presented(&self, [name, kind]: [&'static str; 2]) -> Result<Option<(TokenType, Presented)>> {
+    async fn presented(&self, [name, kind]: [&'static str; 2]) -> Result<Option<(TokenType, Presented)>> {
         let Self { request, client: (id, _), record, .. } = *self;
         let missing = |name: &str| Error::invalid_request(format!("Missing parameter, '{name}'"));
         let (token, kind) = match (request.params.get(name), request.params.get(kind)) {
@@ -135,7 +135,7 @@ impl ExchangeRequest<'_> {
             (Some(token), Some(kind)) => (token, kind),
         };
         let kind = TokenType::parse(kind).ok_or_else(|| record.reject("it sent a kind of token that is unknown"))?;
-        let token = Presented::read(request, kind, token)?.map_err(|cause| record.reject(cause))?;
+        let token = Presented::read(request, kind, token).await?.map_err(|cause| record.reject(cause))?;
         // An administrator who asks for an explanation does not have the client's key.
         let key = token.key_of(id).filter(|_| !record.trail.is_dry_run());
         if key.is_some_and(|key| !proof_of_possession::proves(request.app, &request.realm, request.http, key)) {

@@ -60,7 +60,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     if expected.is_some() && expected != Proof::of(request.http).map(Proof::key) {
         return Err(refused(asked, "it did not prove the key that the authorization request named"));
     }
-    let user = user_tokens::owner(asked, &authorization).map_err(|cause| refused(asked, cause))?;
+    let user = user_tokens::owner(asked, &authorization).await.map_err(|cause| refused(asked, cause))?;
     let scope = authorization.scope.clone();
     let tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
     let redeem = RedeemCode {

@@ -62,7 +62,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     if authorization.challenge != verifier {
         return Err(Error::of(Code::InvalidGrant));
     }
-    let user = user_tokens::owner(asked, &authorization).map_err(|_| declined())?;
+    let user = user_tokens::owner(asked, &authorization).await.map_err(|_| declined())?;
     let scope = authorization.scope.clone();
     let tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
     tokens.start(hash, DurationMs::from_secs(MAX_CODE_SECS)).await

@@ -58,7 +58,7 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
     let asked = &*asked;
     let settings = &asked.settings;
     let handle = token.handle();
-    let stored = app.views().refresh(&handle.hash).ok_or_else(|| refused(asked, UNKNOWN))?;
+    let stored = app.views().refresh(handle).await.ok_or_else(|| refused(asked, UNKNOWN))?;
     let authorization = &stored.authorization;
     if authorization.realm != request.realm {
         return Err(refused(asked, UNKNOWN));
@@ -67,7 +67,7 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
         refused(asked, OF_OTHERS);
         return Err(of_another_client());
     }
-    let user = user_tokens::owner(asked, authorization).map_err(|cause| refused(asked, cause))?;
+    let user = user_tokens::owner(asked, authorization).await.map_err(|cause| refused(asked, cause))?;
     let scope = scope_of(asked, &caveats.scope(&authorization.scope)).await?;
     let mut tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
     tokens.add_claims_of(&token)?;

@@ -165,7 +165,7 @@ impl Exchange<'_> {
                 (self.auth_level(), subject.auth_time),
             )
         });
-        let user = user_tokens::owner(asked, &authorization).map_err(|cause| self.record.reject(cause))?;
+        let user = user_tokens::owner(asked, &authorization).await.map_err(|cause| self.record.reject(cause))?;
         if wanted == TokenType::Id {
             return id_token_alone(asked, &authorization, user.json()).await;
         }

@@ -17,7 +17,6 @@ use crate::{
 };
 use jiff::{civil::DateTime, tz::TimeZone};
 use quorate_app::state::{email, principal::user_key, user_profile};
-use quorate_raft::Kind;
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
 
@@ -114,7 +113,7 @@ pub fn add_configured(
 fn groups(request: &Request<'_>, owner: &str) -> Value {
     let (views, realm) = (request.app.views(), &request.realm);
     let ids = views.groups_of(realm, &user_key(views, realm, owner).id);
-    ids.iter().filter_map(|id| Some(Value::from(views.document(realm, Kind::Group, id)?.user_name(id)))).collect()
+    ids.iter().filter_map(|id| Some(Value::from(&*views.group(realm, id)?.name))).collect()
 }
 
 /// Returns the values of an attribute; of `mail`, only the verified ones.

@@ -35,30 +35,33 @@ use quorate_raft::{AccessToken, GrantId, RealmPath, grant_sets::Authorization};
 ///
 /// # Errors
 /// `server_error` if this node cannot verify signatures.
-pub fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
-    Ok(narrowed(app, http, token)?.map(|(token, _)| token).filter(|token| !token.is_of_uma()))
+pub async fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
+    Ok(narrowed(app, http, token).await?.map(|(token, _)| token).filter(|token| !token.is_of_uma()))
 }
 
 /// Like [`find`], for the tokens of the UMA grant, which are accepted nowhere else. Also returns the caveats.
 ///
 /// # Errors
 /// As [`find`].
-pub fn find_of_uma(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
-    Ok(narrowed(app, http, token)?.filter(|(token, _)| token.is_of_uma()))
+pub async fn find_of_uma(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
+    Ok(narrowed(app, http, token).await?.filter(|(token, _)| token.is_of_uma()))
 }
 
-fn narrowed(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
+async fn narrowed(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
     let Some(Unwrapped { token, caveats, .. }) = macaroon::unwrap(app, http, token)? else { return Ok(None) };
-    let narrowed = as_issued(app, &token)?.and_then(|token| caveats.narrow(token));
+    let narrowed = as_issued(app, &token).await?.and_then(|token| caveats.narrow(token));
     Ok(narrowed.and_then(|token| withdrawal::apply(app, token)).map(|token| (token, caveats)))
 }
 
 /// Returns an opaque or client-based token if it is active.
-fn as_issued(app: &AppState, token: &str) -> Result<Option<ActiveToken>> {
+async fn as_issued(app: &AppState, token: &str) -> Result<Option<ActiveToken>> {
     if let Some(Presented { hash, .. }) = Presented::parse(HandleKind::Access, token) {
         let Some(token) = app.views().access(&hash) else {
             return Ok(None);
         };
+        if token.template.owner_generation.is_some() {
+            app.views().load_user(&token.template.realm, token.template.owner.as_str()).await;
+        }
         return Ok(is_valid(app, &token).then_some(ActiveToken::Opaque(token)));
     }
     if !client_based::looks_like_jwt(token) {
@@ -67,6 +70,9 @@ fn as_issued(app: &AppState, token: &str) -> Result<Option<ActiveToken>> {
     let Some(Read::Access(claims)) = client_based::read(app, token)? else {
         return Ok(None);
     };
+    if claims.owner_generation().is_some() {
+        app.views().load_user(&RealmPath::from(&*claims.realm), claims.owner()).await;
+    }
     let Some((session, origins)) = claims.hidden(&*app.ring()?) else { return Ok(None) };
     let stands = is_active(app, &claims) && is_upheld(app, &RealmPath::from(&*claims.realm), session, &origins);
     Ok(stands.then_some(ActiveToken::ClientBased(claims)))

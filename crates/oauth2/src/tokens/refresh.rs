@@ -90,9 +90,11 @@ pub fn text(app: &AppState, settings: &TokenSettings, token: RefreshToken) -> Re
 /// Returns the token in its opaque or client-based form.
 fn formatted(app: &AppState, settings: &TokenSettings, token: RefreshToken) -> Result<String, Error> {
     let Format::ClientBased(_) = settings.format else { return Ok(token.reveal()) };
-    // Gone already: then the token is of no use in any form.
-    let Some(stored) = app.views().refresh(&token.handle().hash) else { return Ok(token.reveal()) };
-    let StoredRefresh { authorization, issued, expires, .. } = &*stored;
+    // It was just written, so it is in memory. If it is gone already, the token is of no use in any form.
+    let Some(stored) = app.views().refresh.shard(token.handle().hint).get(&token.handle().hash) else {
+        return Ok(token.reveal());
+    };
+    let StoredRefresh { authorization, issued, expires, .. } = &stored;
     let exp = expires.map(|expires| expires.unix_secs());
     let tracked = token.hash().0.first_chunk().copied().map_or(0, u128::from_be_bytes);
     let claims = Claims {

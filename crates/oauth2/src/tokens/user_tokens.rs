@@ -43,7 +43,11 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// The reason why the authorization is no longer valid, for audit and log.
-pub fn owner(asked: &TokenRequest<'_>, authorization: &Authorization) -> std::result::Result<Arc<Entry>, &'static str> {
+pub async fn owner(
+    asked: &TokenRequest<'_>,
+    authorization: &Authorization,
+) -> std::result::Result<Arc<Entry>, &'static str> {
+    asked.http.app.views().load_user(&authorization.realm, authorization.owner.as_str()).await;
     if authorization.client_generation != asked.client.generation {
         return Err("the client was changed after the user authorized it");
     }

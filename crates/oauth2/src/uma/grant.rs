@@ -67,7 +67,7 @@ pub async fn handle(asked: &TokenRequest<'_>) -> Result<HttpResponse> {
     }
     let ticket = Ticket::presented(request, settings, asked.client.id.as_str())?;
     let is_first = ticket.consume(request).await?;
-    let party = RequestingParty::of(asked, settings, &ticket)?;
+    let party = RequestingParty::of(asked, settings, &ticket).await?;
     if !is_first {
         // Anonymous callers must not be able to fill the blacklist.
         if party.is_some() || !asked.client.client.public {

@@ -55,7 +55,7 @@ pub struct RequestingParty {
 
 impl RequestingParty {
     /// Returns the party of a token request; `None` without a valid proof.
-    pub(super) fn of(asked: &TokenRequest<'_>, settings: &UmaSettings, ticket: &Ticket) -> Result<Option<Self>> {
+    pub(super) async fn of(asked: &TokenRequest<'_>, settings: &UmaSettings, ticket: &Ticket) -> Result<Option<Self>> {
         let (request, client) = (asked.http, (asked.client.id.as_str(), asked.client.generation));
         if let Some(gathered) = &ticket.gathered {
             if gathered.challenge != request.params.get("code_verifier").map(pkce::verifier) {
@@ -73,7 +73,7 @@ impl RequestingParty {
                 && session.is_none_or(|session| session.is_live(request.app));
             return Ok(stands.then(|| gathered.party.clone()));
         }
-        let proof = if settings.gathers_claims { persisted(asked)? } else { pushed(asked)? };
+        let proof = if settings.gathers_claims { persisted(asked).await? } else { pushed(asked).await? };
         Ok(proof.filter(|proof| proof.aud.has(client.0)).and_then(Self::proved_by))
     }
 
@@ -126,18 +126,18 @@ impl RequestingParty {
     }
 }
 
-fn pushed(asked: &TokenRequest<'_>) -> Result<Option<Presented>> {
+async fn pushed(asked: &TokenRequest<'_>) -> Result<Option<Presented>> {
     let params = asked.http.params;
     match (params.get("claim_token"), params.get("claim_token_format")) {
-        (Some(token), Some(ID_TOKEN)) => Ok(Presented::read(asked.http, TokenType::Id, token)?.ok()),
+        (Some(token), Some(ID_TOKEN)) => Ok(Presented::read(asked.http, TokenType::Id, token).await?.ok()),
         _ => Ok(None),
     }
 }
 
-fn persisted(asked: &TokenRequest<'_>) -> Result<Option<Presented>> {
+async fn persisted(asked: &TokenRequest<'_>) -> Result<Option<Presented>> {
     let request = asked.http;
     let Some(text) = request.params.get("pct") else { return Ok(None) };
-    let Some((token, _)) = active::find_of_uma(request.app, request.http, text)? else { return Ok(None) };
+    let Some((token, _)) = active::find_of_uma(request.app, request.http, text).await? else { return Ok(None) };
     let is_held = token
         .confirmation()
         .is_none_or(|key| proof_of_possession::proves(request.app, &request.realm, request.http, &key));

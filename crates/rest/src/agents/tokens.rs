@@ -28,7 +28,7 @@ fn count(app: &AppState, realm: &RealmPath, client: &str) -> Object {
             access += u64::from(are_current(app, realm, (client, of.client_generation), owner, &token.id.grant));
         }
     }
-    for (_, token) in views.refresh.pin().iter() {
+    for (_, token) in views.refresh.shards().flat_map(|shard| shard.iter()) {
         let of = &token.authorization;
         if of.client.as_str() == client && of.realm == *realm && token.expires.is_none_or(|end| end > now) {
             refresh += u64::from(is_authorized(app, of));

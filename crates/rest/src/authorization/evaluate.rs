@@ -85,14 +85,16 @@ fn dry_run_request(call: &Call<'_>, content: &Object) -> Result<Evaluate, Error>
 
 /// Returns the subject in the request, else the caller. For the caller, the address is the client's, unless
 /// `environment.requestIp` gives another.
-fn who(call: &Call<'_>, presented: Presented) -> Result<DecisionSubject, Error> {
+async fn who(call: &Call<'_>, presented: Presented) -> Result<DecisionSubject, Error> {
     match presented {
         Presented::Caller => {
             let address = origin::address(call.app, call.request);
             Ok(DecisionSubject::session(call.app, call.signed_in()?, address))
         }
         Presented::Principals { sso_token, claims } => {
-            DecisionSubject::presented(call.state()?, sso_token.as_deref(), claims).ok_or_else(|| invalid("subject"))
+            DecisionSubject::presented(call.state()?, sso_token.as_deref(), claims)
+                .await
+                .ok_or_else(|| invalid("subject"))
         }
     }
 }
@@ -120,7 +122,7 @@ struct ParsedQuestion<'q> {
 
 impl<'q> ParsedQuestion<'q> {
     /// Creates a request that a stored policy set decides, or the shares of UMA resources.
-    fn stored(
+    async fn stored(
         call: &'q Call<'q>,
         name: String,
         resources: &[String],
@@ -128,12 +130,12 @@ impl<'q> ParsedQuestion<'q> {
         environment: Environment,
     ) -> Result<Self, Error> {
         let set = stored_set(call, &name, resources, &environment)?;
-        Ok(Self { call, set, who: who(call, presented)?, name, environment })
+        Ok(Self { call, set, who: who(call, presented).await?, name, environment })
     }
 
     /// Creates a request of `explain` or `whatif`. For the set of an API, claims that name a client or a user are
     /// completed as for a token. For other sets, they can name a user.
-    fn dry_run(
+    async fn dry_run(
         call: &'q Call<'q>,
         name: String,
         set: Arc<PolicySetIndex>,
@@ -151,7 +153,7 @@ impl<'q> ParsedQuestion<'q> {
         };
         let (who, environment) = match completed {
             Some(completed) => completed,
-            None => (who(call, presented)?, environment),
+            None => (who(call, presented).await?, environment),
         };
         Ok(Self { call, name, set, who, environment })
     }
@@ -169,7 +171,7 @@ impl<'q> ParsedQuestion<'q> {
 pub async fn evaluate(call: &Call<'_>, content: &Object) -> Result<Returned, Error> {
     at_least(call.app, call.request).await?;
     let Evaluate { resources, application, subject, environment } = Evaluate::of(content)?;
-    let asked = ParsedQuestion::stored(call, application, &resources, subject, environment)?;
+    let asked = ParsedQuestion::stored(call, application, &resources, subject, environment).await?;
     let with_ttl = call.version.0 > 1;
     let decisions = asked.question(Purpose::Evaluate).decide(&resources).await?;
     Ok(rows(call, decisions.iter().map(|decision| decision.row(with_ttl))))
@@ -183,7 +185,7 @@ pub async fn evaluate_tree(call: &Call<'_>, content: &Object) -> Result<Returned
     at_least(call.app, call.request).await?;
     let body = EvaluateTree::of(content)?;
     let EvaluateTree { resource, application, subject, environment } = body;
-    let asked = ParsedQuestion::stored(call, application, &[], subject, environment)?;
+    let asked = ParsedQuestion::stored(call, application, &[], subject, environment).await?;
     let with_ttl = call.version.0 > 1;
     let decisions = asked.question(Purpose::EvaluateTree).tree(&resource).await?;
     Ok(rows(call, decisions.iter().map(|decision| decision.row(with_ttl))))
@@ -198,7 +200,7 @@ pub async fn explain(call: &Call<'_>, content: &Object) -> Result<Returned, Erro
     at_least(call.app, call.request).await?;
     let Evaluate { resources, application, subject, environment } = dry_run_request(call, content)?;
     let set = stored_set(call, &application, &resources, &environment)?;
-    let asked = ParsedQuestion::dry_run(call, application, set, subject, environment)?;
+    let asked = ParsedQuestion::dry_run(call, application, set, subject, environment).await?;
     let explanations = asked.question(Purpose::Explain).explain(&resources).await?;
     Ok(rows(call, explanations.iter().map(Explanation::to_json)))
 }
@@ -221,7 +223,7 @@ pub async fn whatif(call: &Call<'_>, content: &Object) -> Result<Returned, Error
     };
     let set = Arc::new(tried(call, content, &application, flag("keepStored")?).await?);
     let explains = flag("explain")?;
-    let asked = ParsedQuestion::dry_run(call, application, set, subject, environment)?;
+    let asked = ParsedQuestion::dry_run(call, application, set, subject, environment).await?;
     let question = asked.question(Purpose::WhatIf);
     Ok(match explains {
         true => rows(call, question.explain(&resources).await?.iter().map(Explanation::to_json)),
@@ -245,8 +247,13 @@ pub async fn check(call: &Call<'_>, content: &Object) -> Result<Returned, Error>
         let mut shown = json!(saved);
         for (member, set) in &sets {
             let Evaluate { resources, subject, environment, .. } = saved.request()?;
-            let asked =
-                ParsedQuestion { call, set: set.clone(), who: who(call, subject)?, name: name.to_owned(), environment };
+            let asked = ParsedQuestion {
+                call,
+                set: set.clone(),
+                who: who(call, subject).await?,
+                name: name.to_owned(),
+                environment,
+            };
             let question = asked.question(Purpose::WhatIf);
             let decisions = question.try_out(&resources).await?;
             let row = json!(decisions.first().map(|decision| decision.row(false)));

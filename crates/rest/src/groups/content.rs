@@ -9,7 +9,7 @@ use quorate_app::{
         principal::{group_dn, resolve_user, universal_id, user_dn},
         privileges::{Privilege, Privileges},
         user_profile::USERNAME,
-        views::{Ordered, Row, Views},
+        views::{Row, StoredRows, Views, offload},
     },
 };
 use quorate_crest::{Error, Item, Object, Version, scan::Rows};
@@ -217,14 +217,16 @@ fn item(body: &Object, revision: LogPosition, content: Object) -> Item {
 }
 
 /// Formats a group for a single GET.
-pub fn shown(views: &Views, stored: &Stored, version: Version) -> Item {
+pub async fn shown(views: &Views, stored: &Stored, version: Version) -> Item {
     let Stored { key, revision, roster, body, .. } = stored;
     let mut content = common(key, body);
     if version < Version(4, 0) {
         content.insert(MEMBERS.into(), directory_names(&key.realm, roster));
     } else {
-        let name = |id: &str| views.document(&key.realm, Kind::User, id)?.glance(|user| USERNAME.stored(user).cloned());
-        let names: Value = roster.members().iter().map(|id| name(id).unwrap_or_else(|| json!(id))).collect();
+        let (users, members) = (views.stored_rows(&key.realm, Kind::User), roster.members());
+        let name = move |id: &str| users.get(id)?.entry.glance(|user| USERNAME.stored(user).cloned());
+        let names: Value =
+            offload(move || members.iter().map(|id| name(id).unwrap_or_else(|| json!(id))).collect()).await;
         content.insert("members".into(), json!({MEMBERS: names}));
         content.insert(PRIVILEGES.into(), privileges(stored.privileges));
     }
@@ -233,7 +235,7 @@ pub fn shown(views: &Views, stored: &Stored, version: Version) -> Item {
 
 /// Searchable view of the groups of a realm.
 #[derive(Clone)]
-pub struct Listed(pub RealmPath, pub Ordered);
+pub struct Listed(pub RealmPath, pub StoredRows);
 
 impl Rows for Listed {
     fn is_id(&self, member: &str) -> bool {

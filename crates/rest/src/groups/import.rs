@@ -5,6 +5,7 @@ use super::{
     content::check_count,
     find, key, rewritten,
     roster::{self, Roster},
+    unknown_user,
 };
 use crate::{
     batch::{self, Planned},
@@ -28,29 +29,27 @@ struct ImportedGroup {
 }
 
 pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
-    batch::run(call, content, async |item, dry_run| plan(call, item, dry_run)).await
+    batch::run(call, content, async |item, dry_run| plan(call, item, dry_run).await).await
 }
 
-fn plan(call: &Call<'_>, item: &Object, dry_run: bool) -> Result<Planned, Error> {
+async fn plan(call: &Call<'_>, item: &Object, dry_run: bool) -> Result<Planned, Error> {
     let ImportedGroup { name, description, members } =
         ImportedGroup::deserialize(item).map_err(|error| Error::bad_request(error.to_string()))?;
     identity::new_name(&name, "name")?;
-    let (views, key, stored) = (call.app.views(), key(call.realm, &name), find(call, &name));
+    let (views, key, stored) = (call.app.views(), key(call.realm, &name), find(call, &name).await);
     if &*key.id == EVERYBODY {
         return Err(Error::bad_request("This group name is reserved"));
     }
     let empty = Roster::default();
     let current = stored.as_ref().map_or(&empty, |stored| &stored.roster);
-    let mut joining = Vec::new();
-    for user in members.iter().map(|name| user_key(views, call.realm, name)).filter(|user| !current.has(&user.id)) {
-        // A dry run has not created its users.
-        if !dry_run && views.entry(&user).is_none() {
-            return Err(Error::bad_request(format!("Identity {} of type user not found.", user.id)));
-        }
-        joining.push(user.id);
-    }
+    let mut joining: Vec<_> =
+        members.iter().map(|name| user_key(views, call.realm, name).id).filter(|id| !current.has(id)).collect();
     joining.sort_unstable();
     joining.dedup();
+    // A dry run has not created its users.
+    if !dry_run && let Some(id) = unknown_user(call, &joining).await {
+        return Err(Error::bad_request(format!("Identity {id} of type user not found.")));
+    }
     check_count(current.count() + joining.len())?;
     let next = current.adding(&key, &joining, roster::capacity(call.app));
     match &stored {

@@ -6,8 +6,8 @@
 use quorate_app::{
     app::{AppState, WriteError, delete, put},
     state::{
-        groups::{Group, MEMBERS, documents, segment_id},
-        views::Ordered,
+        groups::{MEMBERS, documents, members, segment_id},
+        views::StoredRows,
     },
 };
 use quorate_crest::{Call, Object};
@@ -32,8 +32,8 @@ pub struct Roster(BTreeMap<Arc<str>, Vec<Arc<str>>>);
 
 impl Roster {
     /// Reads the members of a group. `rows` are the realm's groups.
-    pub fn of(rows: &Ordered, group: &str) -> Self {
-        Self(documents(rows, group).map(|row| (row.id.clone(), Group::of(&row.entry).members.clone())).collect())
+    pub fn of(rows: &StoredRows, group: &str) -> Self {
+        Self(documents(rows, group).map(|row| (row.id.clone(), members(&row.entry.document))).collect())
     }
 
     /// Returns all members, sorted.

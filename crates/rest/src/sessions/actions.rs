@@ -23,15 +23,15 @@ const MAX_HANDLES: usize = 1000;
 /// Runs an action.
 pub(super) async fn act(call: &Call<'_>, name: &str, content: &Object) -> Result<Value, Error> {
     match name {
-        "validate" => validate(call, &Target::read(call, content)?),
+        "validate" => validate(call, &Target::read(call, content).await?),
         "getSessionInfo" => get_info(call, content, false).await,
         "getSessionInfoAndResetIdleTime" if call.version.0 >= 3 => get_info(call, content, true).await,
         "refresh" => refresh(call, content).await,
-        "logout" => logout(call, &Target::read(call, content)?).await,
+        "logout" => logout(call, &Target::read(call, content).await?).await,
         "logoutByHandle" => logout_by_handle(call, content).await,
         "logoutByUser" if call.version.0 >= 5 => logout_by_user(call, content).await,
         "getSessionProperties" => {
-            let owner = whose_properties(call, content)?;
+            let owner = whose_properties(call, content).await?;
             Ok(shown_properties(&SessionSettings::of(call.app, owner.realm()), &owner.session))
         }
         "updateSessionProperties" => update_properties(call, content).await,
@@ -67,7 +67,7 @@ async fn get_info(call: &Call<'_>, content: &Object, reset: bool) -> Result<Valu
         _ if call.caller.is_some() => Ok(json!({ "valid": false })),
         _ => Err(Error::unauthenticated()),
     };
-    let Some(owner) = Target::read(call, content)?.owner else {
+    let Some(owner) = Target::read(call, content).await?.owner else {
         return dead();
     };
     if reset && !reset_idle(call, &owner).await? {
@@ -80,7 +80,7 @@ async fn get_info(call: &Call<'_>, content: &Object, reset: bool) -> Result<Valu
 }
 
 async fn refresh(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
-    let target = Target::read(call, content)?;
+    let target = Target::read(call, content).await?;
     let Some(owner) = target.owner else {
         return if target.named { Ok(json!({ "valid": false })) } else { Err(Error::unauthenticated()) };
     };
@@ -163,14 +163,14 @@ async fn logout_by_user(call: &Call<'_>, content: &Object) -> Result<Value, Erro
 }
 
 /// Returns the session whose properties are read or changed, if the caller may do so.
-pub(super) fn whose_properties(call: &Call<'_>, content: &Object) -> Result<Caller, Error> {
-    let owner = Target::read(call, content)?.owner.ok_or_else(Error::unauthenticated)?;
+pub(super) async fn whose_properties(call: &Call<'_>, content: &Object) -> Result<Caller, Error> {
+    let owner = Target::read(call, content).await?.owner.ok_or_else(Error::unauthenticated)?;
     owner_or(call, &owner, Endpoint::SessionProperties)?;
     Ok(owner)
 }
 
 async fn update_properties(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
-    let owner = whose_properties(call, content)?;
+    let owner = whose_properties(call, content).await?;
     let changes = changes(content)?;
     if changes.is_empty() {
         return Err(Error::bad_request("No session properties in the request"));

@@ -42,7 +42,7 @@ const SERVER: &str = "01";
 pub(super) async fn act(call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Value, Error> {
     let carried = || call.consistent?.presented_token(call.request);
     let token = call.params.get("tokenId").or(id).map(str::to_owned).or_else(carried);
-    let target = Target::of(call, token.as_deref());
+    let target = Target::of(call, token.as_deref()).await;
     let owner = target.owner.as_ref();
     let number = |member: &str, value: Option<u64>| {
         let value = value.map_or(json!(-1), |value| json!(value));

@@ -38,27 +38,28 @@ pub enum StoredToken {
 }
 
 impl StoredToken {
-    /// Returns the active token that `id` is or refers to.
+    /// Returns the active token that `id` is or refers to. Blocks on the disk.
     pub fn find(app: &AppState, id: &str) -> Option<Self> {
         let views = app.views();
+        let refresh = |handle: &TokenHash| views.refresh.shards().find_map(|shard| shard.get(handle)).map(Arc::new);
         let found = if let Some(reference) = id.strip_prefix(REFERENCE) {
             let hash = TokenHash(URL_SAFE_NO_PAD.decode(reference).ok()?.try_into().ok()?);
-            views.access(&hash).map(Self::Access).or_else(|| Some(Self::Refresh(hash, views.refresh(&hash)?)))?
+            views.access(&hash).map(Self::Access).or_else(|| Some(Self::Refresh(hash, refresh(&hash)?)))?
         } else if let Some(token) = RefreshToken::parse(id) {
             let handle = token.handle().hash;
-            Self::Refresh(handle, views.refresh(&handle).filter(|stored| stored.token == token.hash())?)
+            Self::Refresh(handle, refresh(&handle).filter(|stored| stored.token == token.hash())?)
         } else {
             Self::Access(views.access(&Presented::parse(HandleKind::Access, id)?.hash)?)
         };
         found.is_active(app).then_some(found)
     }
 
-    /// Returns at most `most` active tokens that are wanted, by expiry. Looks at every token: call it on a thread for
-    /// blocking work.
-    pub fn search(app: &AppState, is_wanted: impl Fn(&Self) -> bool, most: usize) -> Vec<Self> {
-        let refresh = app.views().refresh.pin();
+    /// Returns at most `most` active tokens of `owner` that are wanted, by expiry. Looks at every access token: call it
+    /// on a thread for blocking work.
+    pub fn search(app: &AppState, owner: &str, is_wanted: impl Fn(&Self) -> bool, most: usize) -> Vec<Self> {
+        let refresh = app.views().refresh.shards().flat_map(|shard| shard.of_owner(owner));
         let all = app.views().access.iter().map(Self::Access);
-        let all = all.chain(refresh.iter().map(|(handle, token)| Self::Refresh(*handle, token.clone())));
+        let all = all.chain(refresh.map(|(handle, token)| Self::Refresh(handle, Arc::new(token))));
         let mut found: Vec<Self> = all.filter(|token| is_wanted(token) && token.is_active(app)).take(most).collect();
         found.sort_by_key(Self::expires);
         found

@@ -49,7 +49,7 @@ pub(super) async fn run(call: &Call<'_>, id: Option<&str>, name: &str, content: 
             memberships::set(call, id, content).await?;
             Ok(json!({}))
         }
-        (Some(id), "lockout") => lockout::read(call, id, content),
+        (Some(id), "lockout") => lockout::read(call, id, content).await,
         (Some(id), "unlock") => lockout::unlock(call, id).await,
         (None, "import") => Box::pin(super::import::run(call, content)).await,
         (None, "idFromSession") => id_from_session(call),
@@ -69,7 +69,7 @@ async fn change_password(call: &Call<'_>, id: &str, content: &Object) -> Result<
     let missing = |name: &str| Error::bad_request(format!("'{name}' attribute not set in JSON content."));
     let given = |name: &str| content.get(name).and_then(text).ok_or_else(|| missing(name));
     let (new, old) = (given(PASSWORD)?, given("currentpassword")?);
-    let Stored { key, revision, mut body } = find(call, id).ok_or_else(not_found)?;
+    let Stored { key, revision, mut body } = find(call, id).await.ok_or_else(not_found)?;
     outranked(call, &key)?;
     let verifier = user_profile::PASSWORD.hash(&body);
     let attempt = Attempt::new(key.clone(), origin::address(call.app, call.request));

@@ -90,7 +90,7 @@ impl<'i> Issued<'i> {
     }
 }
 
-/// Finds what clients hold for the user at `key`. Checks every live token and code.
+/// Finds what clients hold for the user at `key`.
 fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
     let views = app.views();
     let now = views.log_time();
@@ -133,7 +133,8 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
         application.refreshes |= issued.refreshes;
         application.grants.insert(issued.grant, issued.owner.clone());
     };
-    for token in views.access.iter() {
+    let candidates = views.by_owner.get(&key.id);
+    for token in candidates.iter().filter_map(|hash| views.access(hash)) {
         let template = &token.template;
         if let Some(owner_generation) = template.owner_generation {
             note(Issued {
@@ -150,7 +151,7 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
             });
         }
     }
-    for (_, refresh) in views.refresh.pin().iter() {
+    for (_, refresh) in views.refresh.shards().flat_map(|shard| shard.of_owner(&key.id)) {
         note(Issued::of(&refresh.authorization, refresh.access_until, true));
     }
     for device in views.devices.all() {
@@ -158,7 +159,7 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
             note(Issued::of(authorization, device.expires, false));
         }
     }
-    for (_, code) in views.codes.pin().iter() {
+    for code in candidates.iter().filter_map(|hash| views.code(hash)) {
         let expires = match &code.state {
             Code::Live => code.expires,
             Code::Spent { expires, .. } => *expires,
@@ -169,7 +170,7 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
     found
 }
 
-/// Runs [`held`] on a separate thread, because it checks all live tokens and codes.
+/// Runs [`held`] on a separate thread, because it reads the disk.
 async fn held_by(app: &AppState, key: &DocumentKey) -> Result<BTreeMap<ClientId, Application>, Error> {
     let (app, key) = (app.clone(), key.clone());
     actix_web::web::block(move || held(&app, &key)).await.map_err(|_| Unavailable::Overloaded.into())
@@ -192,8 +193,8 @@ async fn revoke(app: &AppState, realm: &RealmPath, client: &ClientId, held: &App
 }
 
 impl Applications {
-    fn key(&self, call: &Call<'_>) -> Result<DocumentKey, Error> {
-        find(call, &self.user).map(|stored| stored.key).ok_or_else(not_found)
+    async fn key(&self, call: &Call<'_>) -> Result<DocumentKey, Error> {
+        find(call, &self.user).await.map(|stored| stored.key).ok_or_else(not_found)
     }
 }
 
@@ -252,12 +253,12 @@ impl Resource for Applications {
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let client = ClientId::from(id);
-        let held = held_by(call.app, &self.key(call)?).await?;
+        let held = held_by(call.app, &self.key(call).await?).await?;
         held.get(&client).map(|held| item(call, &client, held)).ok_or_else(not_found)
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, _: &Match) -> Result<Item, Error> {
-        let (key, client) = (self.key(call)?, ClientId::from(id));
+        let (key, client) = (self.key(call).await?, ClientId::from(id));
         // Otherwise the client would get new tokens without asking.
         saved_consent::forget(call.app, &key, id).await?;
         // Older nodes would create grants without the tag.
@@ -281,7 +282,7 @@ impl Resource for Applications {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let held = held_by(call.app, &self.key(call)?).await?;
+        let held = held_by(call.app, &self.key(call).await?).await?;
         query.answer_all(held.iter().map(|(client, held)| item(call, client, held)), Totals::Unpaged)
     }
 }

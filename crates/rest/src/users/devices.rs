@@ -81,7 +81,7 @@ impl Devices {
 
     /// Checks that a session alone does not remove its own user's second factor.
     async fn check_removal(&self, call: &Call<'_>) -> Result<(), Error> {
-        let is_own = find(call, &self.name(call)).is_some_and(|user| call.is_user(&user.key.id));
+        let is_own = find(call, &self.name(call)).await.is_some_and(|user| call.is_user(&user.key.id));
         let is_factor = self.member.is_some_and(|member| SECOND_FACTORS.contains(&member));
         if is_own && is_factor { super::confirm(call).await } else { Ok(()) }
     }
@@ -119,7 +119,7 @@ impl Resource for Devices {
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
-        let Stored { body, revision, .. } = find(call, &self.name(call)).ok_or_else(not_found)?;
+        let Stored { body, revision, .. } = find(call, &self.name(call)).await.ok_or_else(not_found)?;
         let device = self.of(&body).iter().find(|device| device_id(device) == Some(id));
         device.and_then(|device| self.to_response(device, revision)).ok_or_else(Error::not_found)
     }
@@ -140,7 +140,7 @@ impl Resource for Devices {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let Stored { body, revision, .. } = find(call, &self.name(call)).ok_or_else(not_found)?;
+        let Stored { body, revision, .. } = find(call, &self.name(call)).await.ok_or_else(not_found)?;
         let items = self.of(&body).iter().filter_map(|device| self.to_response(device, revision));
         query.answer(items, Names::Exact, Totals::Unpaged)
     }
@@ -148,7 +148,7 @@ impl Resource for Devices {
     async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
         match (id, name) {
             (None, "reset") => {
-                let Stored { body, .. } = find(call, &self.name(call)).ok_or_else(not_found)?;
+                let Stored { body, .. } = find(call, &self.name(call)).await.ok_or_else(not_found)?;
                 if !self.of(&body).is_empty() {
                     self.check_removal(call).await?;
                     change(call, &self.name(call), |stored| {

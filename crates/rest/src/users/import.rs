@@ -31,9 +31,12 @@ use serde_json::{Value, json};
 const IMPORTED: &str = "_imported";
 
 pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
-    batch::run(call, content, async |item, _| match USERNAME.get(item).and_then(|name| find(call, name)) {
-        Some(stored) => update(call, stored, item).await,
-        None => create(call, item).await,
+    batch::run(call, content, async |item, _| {
+        let name = USERNAME.get(item).unwrap_or_default();
+        match find(call, name).await {
+            Some(stored) => update(call, stored, item).await,
+            None => create(call, item).await,
+        }
     })
     .await
 }

@@ -18,11 +18,11 @@ const MAX_ADDRESSES: usize = 50;
 
 /// Tells the end of the realm's lockout, and that of the pause for logins from `addresses`. Counters of addresses are
 /// stored under hashes, so they cannot be listed.
-pub(super) fn read(call: &Call<'_>, id: &str, content: &Object) -> Result<Value, Error> {
+pub(super) async fn read(call: &Call<'_>, id: &str, content: &Object) -> Result<Value, Error> {
     let addresses = content.get("addresses").map_or(Ok(Vec::new()), Vec::<IpAddr>::deserialize);
     let addresses = addresses.map_err(|_| Error::invalid_value("addresses"))?;
     Error::at_most("addresses", addresses.len(), MAX_ADDRESSES, "addresses")?;
-    let Stored { key, body, .. } = find(call, id).ok_or_else(not_found)?;
+    let Stored { key, body, .. } = find(call, id).await.ok_or_else(not_found)?;
     let places = addresses.into_iter().map(Some).chain([None]);
     let attempts = places.flat_map(|from| [Attempt::new(key.clone(), from), Attempt::second_factor(&key, from)]);
     let pause = attempts.filter_map(|attempt| attempt.pause(call.app)).max();

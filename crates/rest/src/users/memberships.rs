@@ -7,7 +7,6 @@ use quorate_crest::{
     ActionDescription, Call, Description, Error, Item, Listing, Object, Query, Resource, Returned, Shape, Totals, Verb,
     pointer::Names,
 };
-use quorate_raft::Kind;
 use serde_json::{Value, json};
 
 /// Maximum number of groups in one request.
@@ -29,7 +28,7 @@ pub(super) async fn set(call: &Call<'_>, id: &str, content: &Object) -> Result<(
     Error::at_most("groups", named.len(), MAX_GROUPS, "groups")?;
     let names: Option<Vec<&str>> = named.iter().map(Value::as_str).collect();
     let names = names.ok_or_else(|| Error::invalid_value("groups"))?;
-    let key = find(call, id).ok_or_else(not_found)?.key;
+    let key = find(call, id).await.ok_or_else(not_found)?.key;
     outranked(call, &key)?;
     groups::join(call, &key, &names).await
 }
@@ -54,13 +53,13 @@ impl Resource for Memberships {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let key = find(call, &self.user).ok_or_else(not_found)?.key;
+        let key = find(call, &self.user).await.ok_or_else(not_found)?.key;
         let groups = call.app.views().groups_of(call.realm, &key.id);
         let items = groups.iter().filter_map(|group| {
-            let entry = call.app.document(call.realm, Kind::Group, group)?;
-            let name = entry.json().get("username")?.as_str()?.to_owned();
+            let group = call.app.views().group(call.realm, group)?;
+            let name = &*group.name;
             let content = json!({"groupname": name}).as_object().cloned().unwrap_or_default();
-            Some(Item::new(name, Some(entry.document.revision), content))
+            Some(Item::new(name, Some(group.revision), content))
         });
         query.answer(items, Names::AnyCase, Totals::Remaining)
     }

@@ -80,7 +80,7 @@ pub fn may_patch(call: &Call<'_>) -> Result<(), Error> {
 /// 404 for an unknown user; 403 for a user who is inactive or has more privileges than the caller; 412 for another
 /// revision.
 pub async fn apply(call: &Call<'_>, id: &str, replacements: &[Replacement<'_>], when: &Match) -> Result<Item, Error> {
-    let Stored { key, revision, mut body } = find(call, id).ok_or_else(not_found)?;
+    let Stored { key, revision, mut body } = find(call, id).await.ok_or_else(not_found)?;
     let when = unchanged(when, id, revision)?;
     outranked(call, &key)?;
     if user_profile::STATUS.get(&body) == Status::Inactive {

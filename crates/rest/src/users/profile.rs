@@ -247,6 +247,10 @@ impl Rows for Profiles {
         true
     }
 
+    fn has_all(&self) -> bool {
+        true
+    }
+
     fn place<'m>(&self, member: &'m str) -> FieldLocation<'m> {
         if member == "_id" || self.is_id(member) {
             return FieldLocation::Stored(user_profile::USERNAME.name);

@@ -109,8 +109,8 @@ fn permit(call: &Call<'_>, user: &str, verb: &Verb) -> Result<(), Error> {
 }
 
 impl UserServices {
-    fn assigned(&self, call: &Call<'_>) -> Result<Vec<(&'static Service, Item)>, Error> {
-        let Stored { body, revision, .. } = find(call, &self.user).ok_or_else(not_found)?;
+    async fn assigned(&self, call: &Call<'_>) -> Result<Vec<(&'static Service, Item)>, Error> {
+        let Stored { body, revision, .. } = find(call, &self.user).await.ok_or_else(not_found)?;
         let own = of_users().filter_map(|(service, schema)| {
             let said = of_body(service, schema, &body)?;
             Some((service, to_response(service, schema, Some(revision), &said)))
@@ -158,7 +158,7 @@ impl Resource for UserServices {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let items = self.assigned(call)?.into_iter().map(|(service, item)| {
+        let items = self.assigned(call).await?.into_iter().map(|(service, item)| {
             let content = json!({"name": service.name}).as_object().cloned().unwrap_or_default();
             Item { id: service.id.to_owned(), revision: item.revision, content }
         });
@@ -172,16 +172,16 @@ impl Resource for UserServices {
         };
         match name {
             "getAllTypes" => {
-                self.assigned(call)?;
+                self.assigned(call).await?;
                 Ok(markers(of_users().map(|(service, _)| service).collect()).into())
             }
             "getCreatableTypes" => {
-                let assigned = self.assigned(call)?;
+                let assigned = self.assigned(call).await?;
                 let missing = |service: &&Service| !assigned.iter().any(|(own, _)| own.id == service.id);
                 Ok(markers(of_users().map(|(service, _)| service).filter(missing).collect()).into())
             }
             "nextdescendents" => {
-                let own = self.assigned(call)?.into_iter();
+                let own = self.assigned(call).await?.into_iter();
                 let own: Vec<Value> =
                     own.map(|(service, item)| Item { id: service.id.into(), revision: None, ..item }.whole()).collect();
                 Ok(json!({"result": own}).into())
@@ -256,7 +256,7 @@ impl Resource for UserService {
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         let schema = self.schema()?;
-        let Stored { body, revision, .. } = find(call, &self.user).ok_or_else(not_found)?;
+        let Stored { body, revision, .. } = find(call, &self.user).await.ok_or_else(not_found)?;
         let said = of_body(self.service, schema, &body).ok_or_else(Error::not_found)?;
         Ok(to_response(self.service, schema, Some(revision), &said))
     }

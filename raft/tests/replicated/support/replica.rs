@@ -4,7 +4,10 @@ use quorate_raft::{
     Batch, Outcome, State,
     actor_set::Clock,
     state::{Part, StateBuilder},
+    store::memory::{Faults, MemoryDisk},
+    table::StateStore,
 };
+use std::sync::Arc;
 
 /// State that a node derives from the log.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -37,7 +40,9 @@ impl Replica {
 
     /// Returns another replica, built only from the snapshot of this one.
     pub fn through_a_snapshot(&self) -> Self {
-        let mut builder = StateBuilder::default();
+        // With such a small cache, most records leave the buffers of the tables.
+        let store = StateStore::new(Arc::new(MemoryDisk::new(&Faults::new())), 16 << 10).expect("opens");
+        let mut builder = StateBuilder::new(&store);
         for part in self.snapshot() {
             builder.push(&part).expect("what was written can be read");
         }

@@ -189,14 +189,20 @@ async fn g8_nothing_outlives_its_user() {
     clinic.ask("tomas", &["note"]).await;
     clinic.rest("mira", "POST", "oauth2/resources/labels", json!({"name": "n", "type": "STAR"})).await;
     assert_eq!(clinic.rest("admin", "DELETE", "/users/tomas", json!({})).await.status, 200);
-    let rows = clinic.server.app.rows(&"/alpha".into(), Kind::Settings);
-    assert!(rows.iter().all(|row| !row.entry.json().to_string().contains("tomas")));
+    let rows = clinic.server.app.views().stored_rows(&"/alpha".into(), Kind::Settings);
+    assert!(rows.since("").all(|row| !row.entry.json().to_string().contains("tomas")));
     clinic.server.alpha_user("tomas").await;
     clinic.sessions.insert("tomas", clinic.server.alpha_session("tomas").await);
     assert_eq!(clinic.ask("tomas", &["read"]).await.status, 403);
     assert_eq!(clinic.rest("admin", "DELETE", "/users/mira", json!({})).await.status, 200);
     assert!(
-        clinic.server.app.rows(&"/alpha".into(), Kind::Settings).iter().all(|row| row.id.starts_with("deleted-user/"))
+        clinic
+            .server
+            .app
+            .views()
+            .stored_rows(&"/alpha".into(), Kind::Settings)
+            .since("")
+            .all(|row| row.id.starts_with("deleted-user/"))
     );
 }
 

@@ -40,9 +40,9 @@ impl StagingWrites {
         let keys: BTreeSet<&DocumentKey> = writes.iter().map(|write| &write.key).collect();
         let changed = keys.into_iter().filter(|key| !history::is_history(key)).filter_map(|key| {
             let (before, after) = (self.base.get(key), copy.views().entry(key).map(|entry| entry.document.clone()));
-            let [former, current] = [before, after.as_ref()].map(|document| document.map(|it| &*it.body));
+            let [former, current] = [before.as_ref(), after.as_ref()].map(|document| document.map(|it| &*it.body));
             let difference = DocumentDifference::between(copy.keys(), key, former, current);
-            let [former, current] = [before, after.as_ref()].map(|document| document.map(|it| &it.references));
+            let [former, current] = [before.as_ref(), after.as_ref()].map(|document| document.map(|it| &it.references));
             (former != current || !difference.is_none()).then(|| (key.clone(), difference))
         });
         changed.collect()

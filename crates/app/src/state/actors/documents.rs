@@ -1,10 +1,15 @@
 //! Actor of the documents.
 
 use super::{Freeze, Install, NextExpiration, policy_sets};
-use crate::state::views::{Entry, LoginNames, Ordered, Views};
+use crate::state::{
+    groups::{GroupSummary, group_id},
+    login_names,
+    privileges::Privileges,
+    views::{Entry, Ordered, Views},
+};
 use actix::{Actor, Context, Handler, Message, MessageResult};
 use quorate_raft::{
-    Documents, Kind, RealmPath,
+    DocumentKey, Documents, Kind, RealmPath,
     actors::{ActorState, Decided, Task, run},
     documents::{DocumentChange, DocumentCommand},
 };
@@ -35,17 +40,99 @@ pub struct DocumentsActor {
     next: NextExpiration,
     /// Working copies of [`Views::collections`].
     collections: HashMap<(RealmPath, Kind), Ordered>,
+    /// Memory of the stored documents that was last reported to the views.
+    stored_bytes: u64,
 }
 
 impl DocumentsActor {
     pub(super) fn new(views: Arc<Views>, next: NextExpiration) -> Self {
-        Self { state: Documents::default(), views, next, collections: HashMap::new() }
+        Self { state: Documents::default(), views, next, collections: HashMap::new(), stored_bytes: 0 }
     }
 
-    fn publish(&mut self, changed: impl IntoIterator<Item = DocumentChange>) {
+    /// Publishes changes. If `is_complete` is false, stored documents may have changed without being listed.
+    fn publish(&mut self, changed: Vec<DocumentChange>, is_complete: bool) {
+        let needs_indexes = !is_complete
+            || changed.iter().any(|(key, _)| key.kind == Kind::Realm || login_names::is_configured_by(key));
+        let (resident, stored): (Vec<_>, Vec<_>) = changed.into_iter().partition(|(key, _)| key.is_resident());
+        if is_complete {
+            self.publish_stored(&stored)
+        } else {
+            self.publish_all_stored()
+        }
+        self.publish_resident(resident);
+        if needs_indexes {
+            self.index_login_attributes();
+        }
+        let bytes = self.state.stored_bytes();
+        self.views.resize(std::mem::replace(&mut self.stored_bytes, bytes), bytes);
+        self.next.set(self.state.next_expiration());
+    }
+
+    fn publish_stored(&self, changed: &[DocumentChange]) {
+        let groups = changed
+            .iter()
+            .filter(|(key, _)| is_group(key))
+            .map(|(key, group)| (key.clone(), group.as_ref().map(|group| GroupSummary::of(&key.id, group))));
+        let (before, keys): (_, Vec<_>) = (self.views.stored.current(), changed.iter().map(|(key, _)| key).collect());
+        self.publish_with_groups(groups.collect(), Some(&keys));
+        for (key, user) in changed.iter().filter(|(key, _)| key.kind == Kind::User) {
+            if before
+                .get(key)
+                .is_some_and(|former| user.as_ref().is_none_or(|user| user.generation != former.generation))
+            {
+                self.views.invalidated.note(key);
+            }
+        }
+    }
+
+    fn publish_all_stored(&self) {
+        let stored = self.state.stored();
+        let realms = stored.collections().filter(|(_, kind, _)| *kind == Kind::Group);
+        let groups = realms.flat_map(|(realm, kind, _)| stored.range(realm, kind, ""));
+        let groups: Groups = groups
+            .filter(|(key, _)| is_group(key))
+            .map(|(key, group)| (key.clone(), Some(GroupSummary::of(&key.id, &group))))
+            .collect();
+        let mut changes: Groups = self.views.groups.pin().keys().map(|key| (key.clone(), None)).collect();
+        changes.extend(groups);
+        self.publish_with_groups(changes, None);
+        self.views.invalidated.note_all();
+    }
+
+    /// Publishes the stored documents, which hold the memberships, together with the changed groups. In between, a group
+    /// has only the privileges of both versions, so that no former member gets a new one, and no new member a former one.
+    fn publish_with_groups(&self, groups: Groups, changed: Option<&[&DocumentKey]>) {
+        let view = self.views.groups.pin();
+        for (key, next) in &groups {
+            let next = next.as_ref().map_or(Privileges::NONE, |next| next.privileges);
+            view.update(key.clone(), |former| GroupSummary {
+                privileges: next.without(next.without(former.privileges)),
+                ..former.clone()
+            });
+        }
+        self.views.stored.publish(self.state.stored(), changed);
+        for (key, next) in groups {
+            match next {
+                Some(next) => view.insert(key, next),
+                None => view.remove(&key),
+            };
+        }
+    }
+
+    fn index_login_attributes(&mut self) {
+        let realms = self.views.rows(&RealmPath::root(), Kind::Realm);
+        for realm in realms.iter().map(|row| RealmPath(row.id.clone())).chain([RealmPath::root()]) {
+            for attribute in login_names::attributes(&self.views, &realm) {
+                self.state.index_attribute(&realm, &attribute);
+            }
+        }
+        self.views.stored.publish(self.state.stored(), Some(&[]));
+    }
+
+    fn publish_resident(&mut self, changed: Vec<DocumentChange>) {
         let view = self.views.documents.pin();
         let mut touched = HashSet::new();
-        let mut reconfigured = false;
+
         for (key, document) in changed {
             let now = document.map(|document| Arc::new(Entry::new(document)));
             let former = match &now {
@@ -60,29 +147,19 @@ impl DocumentsActor {
             if key.kind == Kind::Realm {
                 self.views.realms.changed(&key.id, former.as_deref().map(Entry::json), now.as_deref().map(Entry::json));
             }
-            if key.kind == Kind::Group {
-                self.views.memberships.follow(&key, former.as_deref(), now.as_deref());
-            }
-            if key.kind == Kind::User {
-                self.views.login_names.follow(&key, former.as_deref(), now.as_deref());
+            if key.kind == Kind::Keys {
+                self.views.keys_changed();
             }
             if key.kind == Kind::OAuth2Client && now.is_none() {
                 self.views.apis.forget_client(&key.realm, &key.id);
             }
-            reconfigured |= LoginNames::is_configured_by(&key);
+
             let place = (key.realm, key.kind);
             let collection = self.collections.entry(place.clone()).or_default();
-            match key.kind {
-                Kind::User => collection.set_searched(&key.id, now),
-                _ => collection.set(&key.id, now),
-            }
+            collection.set(&key.id, now);
             touched.insert(place);
         }
-        for (place @ (realm, kind), users) in &self.collections {
-            if *kind == Kind::User && (reconfigured || touched.contains(place)) {
-                self.views.login_names.configure(&self.views, realm, users);
-            }
-        }
+
         // Published once for all changes; until then, readers keep the previous collections.
         let collections = self.views.collections.pin();
         for place in touched {
@@ -94,8 +171,15 @@ impl DocumentsActor {
                 }
             }
         }
-        self.next.set(self.state.next_expiration());
     }
+}
+
+/// New summaries of groups; `None` for a deleted one.
+type Groups = HashMap<DocumentKey, Option<GroupSummary>>;
+
+/// Whether this is the own document of a group, and not a segment.
+fn is_group(key: &DocumentKey) -> bool {
+    key.kind == Kind::Group && *group_id(&key.id) == *key.id
 }
 
 /// Returns the estimated memory of a document, with its indexes and parsed forms, in bytes.
@@ -115,7 +199,8 @@ impl Handler<ApplyDocuments> for DocumentsActor {
         let decided = run(&mut self.state, tasks, &mut changed);
         let policy = changed.iter().filter(|(key, _)| policy_sets::concerns(key)).cloned().collect();
         let any = changed.iter().any(|(key, _)| !key.kind.is_bookkeeping());
-        self.publish(changed);
+        let has_lost_realm = changed.iter().any(|(key, document)| key.kind == Kind::Realm && document.is_none());
+        self.publish(changed, !has_lost_realm);
         MessageResult(Applied { decided, changed: any, policy })
     }
 }
@@ -133,8 +218,8 @@ impl Handler<Install<Documents>> for DocumentsActor {
 
     fn handle(&mut self, Install(state): Install<Documents>, _: &mut Self::Context) {
         let gone = std::mem::replace(&mut self.state, state);
-        let lost = gone.iter().filter(|(key, _)| self.state.get(key).is_none());
-        let fresh: Vec<DocumentChange> = lost.map(|(key, _)| (key, None)).chain(self.state.iter()).collect();
-        self.publish(fresh);
+        let lost = gone.resident().filter(|(key, _)| self.state.get(key).is_none());
+        let fresh: Vec<DocumentChange> = lost.map(|(key, _)| (key, None)).chain(self.state.resident()).collect();
+        self.publish(fresh, false);
     }
 }

@@ -2,25 +2,43 @@
 
 use super::state_actor::{Published, replaced};
 use crate::state::views::Views;
-use quorate_raft::{GrantSets, grant_sets::GrantChange};
+use quorate_raft::{AccessToken, GrantSets, grant_sets::GrantChange};
 
 impl Published for GrantSets {
     fn publish(changed: Vec<GrantChange>, views: &Views) {
         let codes = views.codes.pin();
         let revoked = views.revoked.pin();
-        let refresh = views.refresh.pin();
+
         for change in changed {
             match change {
-                GrantChange::Access(hash, token) => views.access.set(hash, token),
-                GrantChange::Code(hash, Some(code)) => drop(codes.insert(hash, code)),
-                GrantChange::Code(hash, None) => drop(codes.remove(&hash)),
+                GrantChange::Access(hash, token) => {
+                    let index = |token: &AccessToken, is_stored| {
+                        if token.template.owner_generation.is_some() {
+                            views.by_owner.set(token.template.owner.as_str(), hash, is_stored);
+                        }
+                    };
+                    token.iter().for_each(|token| index(token, true));
+                    views.access.set(hash, token).iter().for_each(|removed| index(removed, false));
+                }
+                GrantChange::Code(hash, Some(code)) => {
+                    views.by_owner.set(code.authorization.owner.as_str(), hash, true);
+                    codes.insert(hash, code);
+                }
+                GrantChange::Code(hash, None) => {
+                    if let Some(code) = codes.remove(&hash) {
+                        views.by_owner.set(code.authorization.owner.as_str(), hash, false);
+                    }
+                }
                 GrantChange::Grant(grant, Some(until)) => drop(revoked.insert(grant, until)),
                 GrantChange::Grant(grant, None) => drop(revoked.remove(&grant)),
-                GrantChange::Refresh(handle, Some(token)) => drop(refresh.insert(handle, token)),
-                GrantChange::Refresh(handle, None) => drop(refresh.remove(&handle)),
+
                 GrantChange::Device(hash, device) => views.devices.set(hash, device),
             }
         }
+    }
+
+    fn publish_tables(&self, shard: usize, views: &Views) {
+        views.refresh.publish(shard, self.refresh_tokens());
     }
 
     fn memory(&self) -> u64 {
@@ -44,11 +62,7 @@ impl Published for GrantSets {
             |grant| revoked.contains_key(grant),
             revoked.iter().map(|(grant, until)| (*grant, *until)),
         );
-        let refresh = replaced(
-            gone.refresh_tokens().iter().map(|(handle, _)| *handle),
-            |handle| self.refresh_tokens().get(handle).is_some(),
-            self.refresh_tokens().iter().map(|(handle, token)| (*handle, token.clone())),
-        );
+
         let devices = replaced(
             gone.devices().iter().map(|(hash, _)| *hash),
             |hash| self.devices().get(hash).is_some(),
@@ -58,7 +72,6 @@ impl Published for GrantSets {
         tokens
             .chain(codes.map(|(hash, code)| GrantChange::Code(hash, code)))
             .chain(grants.map(|(grant, until)| GrantChange::Grant(grant, until)))
-            .chain(refresh.map(|(handle, token)| GrantChange::Refresh(handle, token)))
             .chain(devices.map(|(hash, device)| GrantChange::Device(hash, device)))
             .collect()
     }

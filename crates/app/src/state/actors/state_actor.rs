@@ -11,6 +11,9 @@ pub trait Published: ActorState<Command: 'static> + Unpin + 'static {
     /// Publishes changes to the views.
     fn publish(changed: Vec<Self::Change>, views: &Views);
 
+    /// Publishes the parts of which readers get a clone instead of changes.
+    fn publish_tables(&self, _shard: usize, _views: &Views) {}
+
     /// Returns the changes that turn the published state of `gone` into this one: first removals, then all current
     /// entries. Entries in both are never removed, so readers always see them.
     fn instead_of(&self, gone: &Self) -> Vec<Self::Change>;
@@ -29,11 +32,17 @@ pub struct StateActor<S> {
     next: NextExpiration,
     /// Memory that was last reported to the views.
     memory: u64,
+    /// Number of this actor among those with the same kind of state.
+    shard: usize,
 }
 
 impl<S: Published> StateActor<S> {
     pub(super) fn new(views: Arc<Views>, next: NextExpiration) -> Self {
-        Self { state: S::default(), views, next, memory: 0 }
+        Self { state: S::default(), views, next, memory: 0, shard: 0 }
+    }
+
+    pub(super) fn of_shard(self, shard: usize) -> Self {
+        Self { shard, ..self }
     }
 
     /// Returns the state, for read-only messages.
@@ -44,6 +53,7 @@ impl<S: Published> StateActor<S> {
     fn publish(&mut self, changed: Vec<S::Change>) {
         let memory = self.state.memory();
         self.views.resize(std::mem::replace(&mut self.memory, memory), memory);
+        self.state.publish_tables(self.shard, &self.views);
         S::publish(changed, &self.views);
         self.next.set(self.state.next_expiration());
     }

@@ -53,18 +53,24 @@ impl AccessTokens {
         read(self.table(hash)).find(tail(hash), has(hash)).map(|(_, token)| token.clone())
     }
 
-    /// Stores a token, or removes it.
-    pub(crate) fn set(&self, hash: TokenHash, token: Option<Arc<AccessToken>>) {
+    /// Stores a token, or removes and returns it.
+    pub(crate) fn set(&self, hash: TokenHash, token: Option<Arc<AccessToken>>) -> Option<Arc<AccessToken>> {
         let mut table = write(self.table(&hash));
-        match token {
-            Some(token) => drop(table.entry(tail(&hash), has(&hash), |(tail, _)| *tail).insert((tail(&hash), token))),
-            None => drop(table.find_entry(tail(&hash), has(&hash)).map(OccupiedEntry::remove)),
-        }
+        let removed = match token {
+            Some(token) => {
+                table.entry(tail(&hash), has(&hash), |(tail, _)| *tail).insert((tail(&hash), token));
+                None
+            }
+            None => {
+                table.find_entry(tail(&hash), has(&hash)).ok().map(OccupiedEntry::remove).map(|((_, token), _)| token)
+            }
+        };
         // Memory follows the number of live tokens (G8).
         let needed = table.len().max(4);
         if table.capacity() > 8 * needed {
             table.shrink_to(2 * needed, |(tail, _)| *tail);
         }
+        removed
     }
 
     /// Returns the number of tokens.
@@ -114,9 +120,9 @@ mod tests {
     fn tokens_are_found_until_they_are_removed_and_leave_no_room_behind() {
         let (view, tokens) = (AccessTokens::default(), tokens(100_000));
         let room = || view.0.iter().map(|table| read(table).capacity()).sum::<usize>();
-        tokens.iter().for_each(|token| view.set(token.id.hash, Some(token.clone())));
+        tokens.iter().for_each(|token| drop(view.set(token.id.hash, Some(token.clone()))));
         let (full, (kept, gone)) = (room(), tokens.split_at(1000));
-        gone.iter().for_each(|token| view.set(token.id.hash, None));
+        gone.iter().for_each(|token| drop(view.set(token.id.hash, None)));
         assert!(kept.iter().all(|token| view.get(&token.id.hash).as_ref() == Some(token)));
         assert!(gone.iter().all(|token| view.get(&token.id.hash).is_none()));
         assert!(view.len() == kept.len() && room() < full / 3, "{} of {full}", room());
@@ -137,11 +143,11 @@ mod tests {
     fn a_scan_lets_the_owner_go_on_and_misses_nothing_that_stays() {
         let (view, tokens) = (AccessTokens::default(), tokens(20_000));
         let (staying, coming) = tokens.split_at(2000);
-        staying.iter().for_each(|token| view.set(token.id.hash, Some(token.clone())));
+        staying.iter().for_each(|token| drop(view.set(token.id.hash, Some(token.clone()))));
         let (mut seen, mut coming) = (Vec::new(), coming.chunks(10));
         for token in view.iter() {
             view.set(token.id.hash, Some(token.clone()));
-            coming.next().into_iter().flatten().for_each(|token| view.set(token.id.hash, Some(token.clone())));
+            coming.next().into_iter().flatten().for_each(|token| drop(view.set(token.id.hash, Some(token.clone()))));
             seen.extend(Some(token.audit_counter).filter(|n| *n < 2000));
         }
         seen.sort_unstable();

@@ -21,6 +21,11 @@ impl InvalidatedSubjects {
         }
     }
 
+    /// Notes that any user may have changed.
+    pub(crate) fn note_all(&self) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = None;
+    }
+
     /// Empties the queue, and returns its users; `None` for all.
     pub(crate) fn take(&self) -> Option<Vec<DocumentKey>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).replace(Vec::new())

@@ -1,7 +1,7 @@
 //! Documents of one kind in one realm, sorted by id; used by listings. A reader keeps its snapshot as long as it needs
 //! without blocking anyone. A change copies a few hundred rows and shares the rest.
 
-use super::{Entry, Members};
+use super::{entry::Entry, members::Members};
 use std::sync::{Arc, OnceLock};
 
 /// Maximum number of rows in one piece. A change copies one piece and the list of pieces: with 100 000 rows, both have
@@ -22,13 +22,18 @@ pub struct Row {
 }
 
 impl Row {
-    fn new(id: Arc<str>, entry: Arc<Entry>) -> Self {
+    pub(super) fn new(id: Arc<str>, entry: Arc<Entry>) -> Self {
         Self { folded: fold(&id), id, entry, members: OnceLock::new() }
     }
 
     /// Returns the compact members of the document, created on first use. The document's JSON is not cached for this.
     pub fn members(&self) -> &Members {
         self.members.get_or_init(|| self.entry.glance(Members::of))
+    }
+
+    /// Whether [`members`](Self::members) returns without parsing.
+    pub fn has_members(&self) -> bool {
+        self.members.get().is_some()
     }
 
     fn place(&self) -> (&str, &str) {
@@ -85,20 +90,7 @@ impl Ordered {
 
     /// Stores or removes a document.
     pub fn set(&mut self, id: &Arc<str>, entry: Option<Arc<Entry>>) {
-        self.put(id, entry.map(|entry| Row::new(id.clone(), entry)));
-    }
-
-    /// Stores or removes a document that is searched by its members. Creates the compact members at once, so that the
-    /// first search does not have to create them for all documents.
-    pub(crate) fn set_searched(&mut self, id: &Arc<str>, entry: Option<Arc<Entry>>) {
         let row = entry.map(|entry| Row::new(id.clone(), entry));
-        if let Some(row) = &row {
-            row.members();
-        }
-        self.put(id, row);
-    }
-
-    fn put(&mut self, id: &Arc<str>, row: Option<Row>) {
         let folded = fold(id);
         let place = (&*folded, &**id);
         let at = self.pieces.partition_point(|piece| piece.last().is_some_and(|last| last.place() < place));
@@ -208,19 +200,6 @@ mod tests {
         for (reader, as_it_was) in held {
             assert_eq!(ids(&reader), as_it_was);
         }
-    }
-
-    /// A copy of the piece contains the members as well.
-    #[test]
-    fn members_of_what_is_searched_are_there_before_anybody_asks() {
-        let mut ordered = Ordered::default();
-        ordered.set_searched(&"a".into(), Some(entry(1)));
-        ordered.set(&"b".into(), Some(entry(1)));
-        let held = ordered.clone();
-        ordered.set_searched(&"c".into(), Some(entry(1)));
-        let made = |ordered: &Ordered| ordered.iter().map(|row| row.members.get().is_some()).collect::<Vec<_>>();
-        assert_eq!((made(&held), made(&ordered)), (vec![true, false], vec![true, false, true]));
-        assert!(held.iter().all(|row| row.entry.json.get().is_none()), "and no tree is kept for it");
     }
 
     #[test]

@@ -59,7 +59,10 @@ impl Node for ZeroPageLogin {
         match visit.context.credentials(&self.username_header, &self.password_header)? {
             None => Step::decided(false),
             Some(credentials) => {
-                visit.journey.collect_username(visit.context.app.views(), visit.context.realm, &credentials.username);
+                visit
+                    .journey
+                    .collect_username(visit.context.app.views(), visit.context.realm, &credentials.username)
+                    .await;
                 visit.journey.state.put_transient("password", credentials.password.as_str());
                 Step::decided(true)
             }
@@ -75,7 +78,7 @@ impl Node for UsernameCollector {
     async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         match visit.answers.first().map(|answer| answer.text()).filter(|name| !name.is_empty()) {
             Some(name) => {
-                visit.journey.collect_username(visit.context.app.views(), visit.context.realm, name);
+                visit.journey.collect_username(visit.context.app.views(), visit.context.realm, name).await;
                 Step::done()
             }
             None => Step::ask(vec![Callback::name("User Name", "")]),
@@ -118,7 +121,7 @@ impl Node for ValidatedUsername {
     async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         match visit.answers.first().filter(|answer| !answer.text().is_empty() && !answer.flag(1)) {
             Some(answer) => {
-                visit.journey.collect_username(visit.context.app.views(), visit.context.realm, answer.text());
+                visit.journey.collect_username(visit.context.app.views(), visit.context.realm, answer.text()).await;
                 let name = visit.journey.username().filter(|_| self.username_attribute == USER_NAME);
                 let value = name.unwrap_or(answer.text()).to_owned();
                 visit.journey.state.put_member(false, COLLECTED, &self.username_attribute, value.as_str());

@@ -14,8 +14,8 @@ use quorate_app::{
     identity::origin::certificate::Format as CertificateFormat,
     settings_group,
     state::{
+        login_names::LOGIN_ATTRIBUTES,
         settings::{EMPTY, EmptyMap, Pairs, SettingsGroup},
-        views::LOGIN_ATTRIBUTES,
     },
 };
 use quorate_base::{

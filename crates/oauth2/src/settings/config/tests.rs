@@ -1,7 +1,7 @@
 use super::{client, global::GlobalConfig, provider};
 use quorate_app::state::{
+    login_names::LOGIN_ATTRIBUTES,
     settings::{Attribute, Form, SettingsGroup},
-    views::LOGIN_ATTRIBUTES,
 };
 use quorate_crest::schema::reference;
 use std::{

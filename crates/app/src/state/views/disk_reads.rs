@@ -1,0 +1,34 @@
+//! Keeps reads of the state store off the HTTP workers.
+//!
+//! Lookups in the views are synchronous. So a handler first awaits a `load`, which fills the cache on another thread.
+//! A lookup without it is still correct, but blocks its worker, and is counted.
+
+use quorate_base::telemetry::{STORE_READS, label};
+use tokio::sync::Semaphore;
+
+/// Limits the threads that wait for the disk (G8).
+static READERS: Semaphore = Semaphore::const_new(32);
+
+/// Runs a short read on a thread that may block.
+pub async fn offload<T: Send + 'static>(read: impl FnOnce() -> T + Send + 'static) -> T {
+    metrics::counter!(STORE_READS, label::OUTCOME => "offloaded").increment(1);
+    let permit = READERS.acquire().await;
+    let task = tokio::task::spawn_blocking(move || {
+        let _permit = permit;
+        read()
+    });
+    match task.await.map_err(tokio::task::JoinError::try_into_panic) {
+        Ok(value) => value,
+        Err(Ok(panic)) => std::panic::resume_unwind(panic),
+        // The runtime is shutting down, and will drop this future.
+        Err(Err(_)) => std::future::pending().await,
+    }
+}
+
+/// Counts a lookup that is about to block the worker of a request.
+pub(super) fn count_if_blocking(is_cached: impl FnOnce() -> bool) {
+    // The main thread has an event loop too, for background tasks.
+    if actix::Arbiter::try_current().is_some() && std::thread::current().name() != Some("main") && !is_cached() {
+        metrics::counter!(STORE_READS, label::OUTCOME => "blocking").increment(1);
+    }
+}
