@@ -32,3 +32,4 @@ pub mod refresh;
 pub mod revocation;
 pub mod token_subject;
 pub mod user_tokens;
+mod verified_cache;

@@ -22,7 +22,7 @@ pub enum ActiveToken {
     /// Opaque token, stored in replicated state.
     Opaque(Arc<AccessToken>),
     /// Client-based token, which contains its own data.
-    ClientBased(Box<AccessClaims<'static>>),
+    ClientBased(Arc<AccessClaims<'static>>),
 }
 
 impl ActiveToken {
@@ -150,6 +150,7 @@ impl ActiveToken {
         match &mut self {
             Self::Opaque(token) => Arc::make_mut(&mut Arc::make_mut(token).template).scope = scope,
             Self::ClientBased(claims) => {
+                let claims = Arc::make_mut(claims);
                 // Tokens of the identity microservices have a copy.
                 if let Some(copy) = claims.fields.get_mut("scp") {
                     *copy = serde_json::json!(scope);

@@ -97,6 +97,7 @@ impl Caveats {
                 template.extra = extra.to_text().into();
             }
             ActiveToken::ClientBased(claims) => {
+                let claims = Arc::make_mut(claims);
                 claims.exp = self.expires(claims.expires()).unix_secs();
                 claims.expires_in = claims.exp.saturating_sub(claims.iat);
                 claims.scope = self.scope(&claims.scope).into();

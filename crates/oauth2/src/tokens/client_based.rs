@@ -12,7 +12,7 @@
 //! releases also have, holds the client to which the token was issued. The token becomes invalid when that client is
 //! disabled.
 
-use super::{audience_claim::Audience, confirmation::Confirmation};
+use super::{audience_claim::Audience, confirmation::Confirmation, verified_cache::CacheKey};
 use crate::{
     apis::claim::ApiClaim,
     exchange::origin::{self, Origin},
@@ -185,7 +185,7 @@ const fn is_first(era: &u64) -> bool {
 /// JWT signed by one of this server's keys.
 pub enum Read {
     /// Access token; it may still be expired or revoked.
-    Access(Box<AccessClaims<'static>>),
+    Access(Arc<AccessClaims<'static>>),
     /// Another kind of token, by its `tokenName`.
     Other(String),
 }
@@ -250,6 +250,24 @@ pub fn verified(app: &AppState, jwt: &str) -> Result<Option<Value>, KeyError> {
 /// # Errors
 /// [`KeyError`] if this node has no usable keys and cannot verify the token.
 pub fn read(app: &AppState, jwt: &str) -> Result<Option<Read>, KeyError> {
+    let key = CacheKey::new(app, jwt);
+    let claims = match key.get() {
+        Some(claims) => claims,
+        None => match parse(app, jwt)? {
+            Some(Read::Access(claims)) => {
+                key.insert(claims.clone());
+                claims
+            }
+            other => return Ok(other),
+        },
+    };
+    let realm = RealmPath::from(&*claims.realm);
+    let ours = BaseUrl::has_issued(app, &realm, &claims.iss) || has_custom_issuer(app, &realm, &claims.iss);
+    Ok(ours.then_some(Read::Access(claims)))
+}
+
+/// Verifies the signature and parses the claims.
+fn parse(app: &AppState, jwt: &str) -> Result<Option<Read>, KeyError> {
     let Some(mut json) = verified(app, jwt)? else {
         return Ok(None);
     };
@@ -266,9 +284,7 @@ pub fn read(app: &AppState, jwt: &str) -> Result<Option<Read>, KeyError> {
         return Ok(None);
     };
     (claims.fields, claims.is_standard) = (added_fields(json), is_standard);
-    let realm = RealmPath::from(&*claims.realm);
-    let ours = BaseUrl::has_issued(app, &realm, &claims.iss) || has_custom_issuer(app, &realm, &claims.iss);
-    Ok(ours.then(|| Read::Access(Box::new(claims))))
+    Ok(Some(Read::Access(Arc::new(claims))))
 }
 
 /// Returns the claims that are not the server's own.
