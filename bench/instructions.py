@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Counts the instructions that one node runs for a token, an introspection and a policy decision.
+"""Counts the instructions that one node runs for tokens, introspection, gateway checks and a policy decision.
 
 Give the last release first and today's build second, both built with the same options. Needs valgrind.
 Ends with status 1 if the second one needs more than --tolerance above the first.
@@ -17,6 +17,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 PASSWORD = secrets.token_hex(16)
@@ -35,14 +36,14 @@ class Connection:
         if isinstance(body, str):
             headers = {"Content-Type": "application/x-www-form-urlencoded"}
         else:
-            body = json.dumps(body)
+            body = None if body is None else json.dumps(body)
             headers = {"Content-Type": "application/json", "X-Requested-With": "bench", **(headers or self.session)}
         self.http.request(method, f"/am{path}", body, headers)
         response = self.http.getresponse()
         text = response.read()
         if response.status >= 300:
             raise OSError(f"{path}: {response.status} {text.decode()}")
-        return json.loads(text)
+        return json.loads(text) if text else response.headers["X-Auth-Scope"]
 
     def sign_in(self, node):
         for _ in range(240):
@@ -76,8 +77,24 @@ def operations(send):
     def issue():
         return send("/oauth2/access_token", f"{CLIENT}&grant_type=client_credentials&scope=read")["access_token"]
 
+    def of_api(name: str) -> dict[str, Callable[[], object]]:
+        """Declares an API with the token format `name`."""
+        send(f"/json/apis/{name}", {
+            "scopes": {"read": "Read"}, "access": [{"client": "shop", "scopes": ["read"]}], "tokenFormat": name,
+            "routes": [{"methods": ["GET"], "path": "/items/*", "scopes": ["read"]}], "tokenLifetime": 3600,
+        }, "PUT")
+        form = f"{CLIENT}&grant_type=client_credentials&scope=api://{name}/read"
+        bearer = send("/oauth2/access_token", form)["access_token"]
+        headers = {"Authorization": f"Bearer {bearer}", "X-Forwarded-Method": "GET", "X-Forwarded-Uri": "/items/7"}
+        return {
+            f"{name} token": lambda: send("/oauth2/access_token", form)["scope"] == "read",
+            f"{name} check": lambda: send(f"/oauth2/apis/{name}/forward-auth", None, "GET", headers) == "read",
+        }
+
     token = issue()
     return {
+        **of_api("jwt"),
+        **of_api("opaque"),
         "issue": issue,
         "introspect": lambda: send("/oauth2/introspect", f"{CLIENT}&token={token}")["active"],
         "decide": lambda: send("/json/policies?_action=evaluate", question)[0]["actions"].get("GET"),

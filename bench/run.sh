@@ -1,23 +1,29 @@
 #!/usr/bin/env bash
-# Measures three Quorate nodes beside three etcd nodes, and one beside node-oidc-provider with Redis, on this machine and prints
-# tables with ratios.
+# Measures Quorate and its peers on this machine. docs/development/performance.md describes the method.
 #
-#   bench/run.sh                         everything, about forty minutes and longer on slow disks
-#   bench/run.sh --quick                 about a minute, to see that it works
-#   bench/run.sh --quorate PATH …        another binary than target/release/quorate
-#   bench/run.sh --help                  all flags
-#   bench/run.sh apis [BINARY] …         instead: tokens and gateway checks of declared APIs (apis.mjs; needs node and wrk)
+#   bench/run.sh                              the main job, about twelve minutes
+#   bench/run.sh --suites gateway,state       other suites; `gateway` needs oauth2-proxy on the PATH
+#   bench/run.sh --quick                      a short run, to see that it works
+#   bench/run.sh --help                       all suites and flags
+#   bench/run.sh import BINARY                the import of users
+#   bench/run.sh instructions BEFORE AFTER    instructions per request; needs valgrind
+#   bench/run.sh engine                       the policy engine alone
 #
 # Debian packages that are missing are installed (as root; their services are not started). Results go to
 # bench/target/results/ as JSON lines and Markdown.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 
-if [ "${1-}" = apis ]; then exec "$here/apis.mjs" "${@:2}"; fi
+case "${1-}" in
+  import) PYTHONPATH=$here/.. exec python3 -m bench.import_users "${@:2}" ;;
+  instructions) exec "$here/instructions.py" "${@:2}" ;;
+  engine) exec cargo bench --manifest-path "$here/policy/Cargo.toml" "${@:2}" ;;
+esac
 
 missing=()
 command -v etcd >/dev/null || missing+=(etcd-server)
 command -v etcdctl >/dev/null || missing+=(etcd-client)
+command -v nginx >/dev/null || missing+=(nginx)
 command -v redis-server >/dev/null || missing+=(redis-server)
 # The gRPC client's code is generated when it is built, from descriptions that import Google's.
 command -v protoc >/dev/null || missing+=(protobuf-compiler)

@@ -1,6 +1,8 @@
 // node-oidc-provider for services: client credentials, refresh, introspection, revocation; opaque tokens in Redis.
 // Environment: PORT, REDIS_PORT, CLIENT_ID, CLIENT_SECRET.
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import cluster from 'node:cluster';
+import { availableParallelism } from 'node:os';
 import { Redis } from 'ioredis';
 import { Provider } from 'oidc-provider';
 
@@ -81,4 +83,6 @@ const signIn = async (ctx) => {
 };
 provider.registerGrantType('password', signIn, ['username', 'password']);
 provider.on('server_error', (_, error) => console.error(error));
-provider.listen(Number(PORT), '127.0.0.1').keepAliveTimeout = 60_000;
+// One worker for each core. They exit with this process.
+if (cluster.isPrimary) for (let n = 0; n < availableParallelism(); n++) cluster.fork();
+else provider.listen(Number(PORT), '127.0.0.1').keepAliveTimeout = 60_000;

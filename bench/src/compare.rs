@@ -200,8 +200,8 @@ impl Row {
     /// The goals of the design that this row can show.
     fn goal(&self) -> String {
         match (self.op, self.clients, self.ratios()) {
-            ("issue" | "revoke", 64, (Some(rate), _)) => goal("≥ 2.5 × etcd", rate.median >= 2.5),
-            ("introspect", 64, (Some(rate), _)) => goal("≥ 4 × etcd", rate.median >= 4.0),
+            ("issue" | "revoke", 64, (Some(rate), _)) => goal("≥ 3.5 × etcd", rate.median >= 3.5),
+            ("introspect", 64, (Some(rate), _)) => goal("≥ 7 × etcd", rate.median >= 7.0),
             ("issue", 1, (_, Some(latency))) => goal("p50 ≤ etcd's", latency.median <= 1.0),
             _ => String::new(),
         }

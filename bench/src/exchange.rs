@@ -20,12 +20,17 @@ pub struct Exchange {
 }
 
 impl Exchange {
+    /// Creates an exchange that must get the status 200.
+    pub fn ok(request: Vec<u8>, expected: &str) -> Self {
+        Self { request, status: 200, expected: expected.as_bytes().into() }
+    }
+
     /// Makes it; an answer that is not the right one is a failure.
     pub async fn over(&self, conn: &mut Conn) -> Result<(), Failure> {
         let answer = conn.send(&self.request).await?;
         if answer.status != self.status {
             Err(Failure::refused(&answer))
-        } else if !answer.contains(&self.expected) {
+        } else if !self.expected.is_empty() && !answer.contains(&self.expected) {
             Err(Failure::unexpected(&answer))
         } else {
             Ok(())
@@ -71,6 +76,14 @@ pub struct Exchanges {
     pub shares: Vec<Share>,
     /// The number of the next one when each is to be made once; without it they are made round and round.
     pub once: Option<Arc<AtomicUsize>>,
+}
+
+impl Exchanges {
+    /// Creates a load that repeats the same exchanges on all servers.
+    pub fn repeating(servers: &[SocketAddr], exchanges: impl IntoIterator<Item = Exchange>) -> Arc<Self> {
+        let exchanges: Arc<[Exchange]> = exchanges.into_iter().collect();
+        Arc::new(Self { shares: servers.iter().map(|server| (*server, exchanges.clone())).collect(), once: None })
+    }
 }
 
 pub struct Client {

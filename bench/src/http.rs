@@ -9,7 +9,8 @@ use std::io;
 use std::net::SocketAddr;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
+
+use crate::tls::{self, Stream};
 
 /// The largest answer accepted, head and body together, in bytes.
 const MAX_ANSWER: usize = 1 << 20;
@@ -174,7 +175,7 @@ impl<'a> Iterator for Lines<'a> {
 /// One connection to one server. Opens itself again when it was closed.
 pub struct Conn {
     addr: SocketAddr,
-    stream: Option<TcpStream>,
+    stream: Option<Box<dyn Stream>>,
     received: Vec<u8>,
 }
 
@@ -186,9 +187,7 @@ impl Conn {
     /// Opens the connection unless it is open, so that connecting is not part of the first request's time.
     pub async fn open(&mut self) -> io::Result<()> {
         if self.stream.is_none() {
-            let stream = TcpStream::connect(self.addr).await?;
-            stream.set_nodelay(true)?;
-            self.stream = Some(stream);
+            self.stream = Some(tls::connect(self.addr).await?);
         }
         Ok(())
     }
@@ -203,6 +202,7 @@ impl Conn {
             return Err(Failure::Malformed("no connection"));
         };
         stream.write_all(request).await?;
+        stream.flush().await?;
         self.received.clear();
         loop {
             if stream.read_buf(&mut self.received).await? == 0 {

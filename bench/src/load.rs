@@ -1,4 +1,5 @@
-//! The closed loop: so many clients, each with one request under way at any time, for so many seconds.
+//! Load generation. In a closed loop, each client sends its next request when it has a response. In an open loop,
+//! requests are due at a fixed rate, and the wait for a free connection counts as latency.
 //!
 //! Clients are tasks on one or two threads with a single-threaded runtime each; nothing is shared between threads while
 //! a load runs. Every latency is kept, 4 bytes each, so percentiles are exact.
@@ -22,6 +23,9 @@ const PAUSE: Duration = Duration::from_millis(5);
 
 /// A client that only failed for so long gives up: what it waits for will not come.
 const PATIENCE: Duration = Duration::from_secs(10);
+
+/// Delay that the timer may add. An open loop counts only further delay as latency.
+const TIMER_SLACK: Duration = Duration::from_millis(2);
 
 /// What one step of a client came to.
 pub enum Step {
@@ -83,10 +87,23 @@ impl<H> Run<H> {
     pub fn requests(&self) -> usize {
         self.samples.iter().map(Vec::len).sum()
     }
+
+    /// Returns the requests per second, unless one has failed.
+    pub fn rate(&self) -> Result<f64> {
+        anyhow::ensure!(
+            self.errors == 0 && self.requests() > 0,
+            "{} requests failed; the first: {:?}",
+            self.errors,
+            self.first_error
+        );
+        Ok(self.requests() as f64 / self.secs)
+    }
 }
 
 /// What the clients of one thread count.
 struct Tally {
+    /// In an open loop, when the next request is due, and the interval.
+    schedule: Option<(Instant, Duration)>,
     samples: Vec<Vec<u32>>,
     last_done: Option<Instant>,
     errors: u64,
@@ -97,6 +114,7 @@ struct Tally {
 impl Tally {
     fn new(ops: usize) -> Self {
         Self {
+            schedule: None,
             samples: vec![Vec::with_capacity(1 << 16); ops],
             last_done: None,
             errors: 0,
@@ -123,7 +141,17 @@ struct Window {
 /// # Errors
 /// When a client cannot be made. Failed requests are no error here: they are counted.
 pub async fn run<L: Load>(load: Arc<L>, plan: &Plan) -> Result<Run<<L::Worker as Worker>::Harvest>> {
+    run_at(load, plan, None).await
+}
+
+/// As [`run`]; with a `rate` in requests per second, as an open loop.
+pub async fn run_at<L: Load>(
+    load: Arc<L>,
+    plan: &Plan,
+    rate: Option<f64>,
+) -> Result<Run<<L::Worker as Worker>::Harvest>> {
     let threads = plan.threads.clamp(1, plan.clients.max(1));
+    let interval = rate.map(|rate| Duration::from_secs_f64(threads as f64 / rate.max(1.0)));
     let barrier = Arc::new(Barrier::new(threads));
     let mut parts = Vec::with_capacity(threads);
     for thread in 0..threads {
@@ -132,7 +160,7 @@ pub async fn run<L: Load>(load: Arc<L>, plan: &Plan) -> Result<Run<<L::Worker as
         let clients: Vec<usize> = (thread..plan.clients).step_by(threads).collect();
         let body = move || {
             // Nobody listens any more when the whole run was interrupted.
-            let _ = done.send(on_thread(&*load, &plan, &clients, &barrier, thread == 0));
+            let _ = done.send(on_thread(&*load, &plan, &clients, &barrier, thread == 0, interval));
         };
         std::thread::Builder::new().name(format!("load-{thread}")).spawn(body)?;
         parts.push(part);
@@ -181,6 +209,7 @@ fn on_thread<L: Load>(
     clients: &[usize],
     barrier: &Barrier,
     meters: bool,
+    interval: Option<Duration>,
 ) -> Result<Part<<L::Worker as Worker>::Harvest>> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     LocalSet::new().block_on(&runtime, async {
@@ -189,7 +218,10 @@ fn on_thread<L: Load>(
         let workers = workers?;
         let from = Instant::now() + plan.warmup;
         let window = Window { from, until: from + plan.measure };
-        let tally = Rc::new(RefCell::new(Tally::new(L::OPS.len())));
+        let tally = Rc::new(RefCell::new(Tally {
+            schedule: interval.map(|interval| (Instant::now(), interval)),
+            ..Tally::new(L::OPS.len())
+        }));
         let meter = meters.then(|| {
             let pids = plan.pids.clone();
             tokio::task::spawn_local(async move {
@@ -221,6 +253,16 @@ async fn client<W: Worker>(mut worker: W, window: Window, tally: Rc<RefCell<Tall
         let mut started = Instant::now();
         let mut last_done = started;
         while started < window.until && started - last_done < PATIENCE {
+            let due =
+                tally.borrow_mut().schedule.as_mut().map(|(next, interval)| std::mem::replace(next, *next + *interval));
+            match due {
+                Some(due) if due > started => {
+                    tokio::time::sleep_until(due.into()).await;
+                    started = Instant::now().min(due + TIMER_SLACK);
+                }
+                Some(due) => started = due,
+                None => {}
+            }
             match worker.step().await {
                 Ok(Step::Done(op)) => {
                     let ended = Instant::now();

@@ -233,6 +233,25 @@ fn busy_ticks() -> u64 {
     [0, 1, 2, 5, 6, 7].iter().filter_map(|column| numbers.get(*column)).sum()
 }
 
+/// Returns the highest resident set that a process has had, in bytes.
+pub fn peak_resident(pid: u32) -> Option<u64> {
+    let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
+    Some(status.split_once("VmHWM:")?.1.split_whitespace().next()?.parse::<u64>().ok()? << 10)
+}
+
+/// Returns the name and the processor time in nanoseconds of each thread of a process, by thread id.
+pub fn thread_times(pid: u32) -> std::collections::BTreeMap<u32, (String, u64)> {
+    let thread = |entry: std::io::Result<fs::DirEntry>| {
+        let entry = entry.ok()?;
+        let [name, times] =
+            ["comm", "schedstat"].map(|file| fs::read_to_string(entry.path().join(file)).unwrap_or_default());
+        Some((
+            entry.file_name().to_str()?.parse().ok()?,
+            (name.trim().to_owned(), times.split(' ').next()?.parse().ok()?),
+        ))
+    };
+    fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().filter_map(thread).collect()
+}
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,35 +1,36 @@
-//! Measures three Quorate nodes beside three etcd nodes on this machine and prints ratios.
+//! Measures Quorate and its peers on this machine, and prints ratios. Each [`Suite`] has a module of its name.
 //!
-//! | suite       | in            | shows                                                                             |
-//! |-------------|---------------|-----------------------------------------------------------------------------------|
-//! | `compare`   | [`compare`]   | issue, introspect, revoke beside put and get, at several numbers of clients       |
-//! | `one`       | [`one`]       | one node beside node-oidc-provider with Redis, and beside what the machine allows |
-//! | `failover`  | [`failover`]  | the leader is killed: time to the first write accepted elsewhere                  |
-//! | `tokens`    | [`tokens`]    | cost, memory and restart with a million live tokens                               |
-//! | `policy`    | [`policy`]    | decisions beside an [`echo`] of the same JSON; how soon a change counts           |
-//! | `directory` | [`directory`] | reads and pages beside 100 000 users and 10 000 clients                           |
-//!
-//! Below them: [`quorate`] and [`etcd`] (start, load, kill a cluster), [`load`] (the closed loop), [`exchange`] (prepared requests), [`http`] (a cheap
+//! Below them: [`mesh`] (services with declared APIs), [`comparison`] (loads in turn),
+//! [`quorate`] and [`etcd`] (start, load, kill a cluster), [`load`] (closed and open loops), [`exchange`] (prepared requests), [`http`] (a cheap
 //! client), [`process`] (children that cannot outlive the run), [`machine`] (what it all ran on), [`report`].
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing))]
 
+mod apis;
+mod chart;
 mod compare;
+mod comparison;
 mod directory;
 mod echo;
 mod etcd;
 mod exchange;
 mod failover;
+mod gateway;
 mod http;
 mod load;
 mod machine;
+mod mesh;
 mod one;
+mod overload;
 mod peer;
 mod policy;
 mod process;
 mod quorate;
 mod report;
+mod services;
 mod settings;
+mod state;
+mod tls;
 mod tokens;
 
 use std::process::ExitCode;
@@ -108,6 +109,11 @@ async fn suites(settings: &Settings) -> Result<()> {
     report.machine(&Machine::describe(&settings.work, settings.quorate.as_deref(), settings.etcd.as_deref())?)?;
     for suite in &settings.suites {
         let done = match suite {
+            Suite::Services => services::run(settings, &mut report).await,
+            Suite::Gateway => gateway::run(settings, &mut report).await,
+            Suite::Apis => apis::run(settings, &mut report).await,
+            Suite::State => state::run(settings, &mut report).await,
+            Suite::Overload => overload::run(settings, &mut report).await,
             Suite::Compare => compare::run(settings, &mut report).await,
             Suite::One => one::run(settings, &mut report).await,
             Suite::Failover => failover::run(settings, &mut report).await,

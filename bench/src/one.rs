@@ -43,6 +43,12 @@ impl Side {
     async fn new(system: &'static str, server: Server, settings: &Settings) -> Result<Self> {
         let mut side = Self { system, server, pool: Arc::default(), threads: settings.threads, issue_rate: 0.0 };
         side.pool = side.fill(settings.pool as u64).await?;
+        // The peer's just-in-time compiler has to see every operation.
+        let warmup = settings.warmup * if matches!(side.server, Server::Peer(_)) { 10 } else { 1 };
+        let plan = Plan { clients: 16, warmup, ..settings.plan(side.pids()) };
+        for op in OPS {
+            side.measure(op, &plan, 0).await?;
+        }
         Ok(side)
     }
 
@@ -99,6 +105,8 @@ struct Row {
     peer: Vec<Measured>,
     /// The most requests a second that the machine allows.
     limit: f64,
+    /// For introspection, the rate of the echo in each run.
+    echoes: Vec<f64>,
 }
 
 pub async fn run(settings: &Settings, report: &mut Report) -> Result<()> {
@@ -136,10 +144,13 @@ pub async fn run(settings: &Settings, report: &mut Report) -> Result<()> {
         for op in OPS {
             let writes = clients as f64 / (flush + answer);
             let limit = if op.1 == Api::INTROSPECT { echoed.rps } else { echoed.rps.min(writes) };
-            rows.push(Row { clients, op, ours: Vec::new(), peer: Vec::new(), limit });
+            rows.push(Row { clients, op, ours: Vec::new(), peer: Vec::new(), limit, echoes: Vec::new() });
         }
         for run in 0..settings.runs {
             for row in rows.iter_mut().filter(|row| row.clients == clients) {
+                if row.op.1 == Api::INTROSPECT {
+                    row.echoes.push(bare.measure(&plan(bare.pids()), report).await?.rps);
+                }
                 for turn in 0..2 {
                     let is_ours = (turn + run) % 2 == 0;
                     let (side, runs) = match (&mut peer, is_ours) {
@@ -179,6 +190,11 @@ impl Row {
         let or_dash = |text: Option<String>| text.unwrap_or_else(|| "–".to_owned());
         let is_read = self.op.1 == Api::INTROSPECT;
         let mut goals = Vec::new();
+        if let (64, Some(ratio)) =
+            (self.clients, Ratio::of(self.ours.iter().zip(&self.echoes).map(|(ours, echo)| (ours.rps, *echo))))
+        {
+            goals.push(goal(&format!("≥ 0.6 × echo ({ratio})"), ratio.median >= 0.6));
+        }
         if let (16 | 64, Some(ratio)) = (self.clients, ratio) {
             let wanted = if is_read { 10.0 } else { 5.0 };
             goals.push(goal(&format!("≥ {wanted} ×"), ratio.median >= wanted));

@@ -47,7 +47,7 @@ impl Peer {
     }
 
     pub fn pids(&self) -> Vec<u32> {
-        self.processes.iter().map(Process::pid).collect()
+        self.processes.iter().flat_map(Process::family).collect()
     }
 
     pub fn load(&self, job: Job) -> Arc<Api> {
@@ -56,7 +56,7 @@ impl Peer {
 }
 
 /// Starts a server and waits until it listens.
-async fn started(name: &str, command: &mut Command, at: SocketAddr, dir: &Path) -> Result<Process> {
+pub async fn started(name: &str, command: &mut Command, at: SocketAddr, dir: &Path) -> Result<Process> {
     let process = Process::start(name, command, &dir.join(format!("{name}.log")))?;
     let pids = [process.pid()];
     wait_until(&format!("{name} listens"), START_LIMIT, &pids, || async { TcpStream::connect(at).await.is_ok() })

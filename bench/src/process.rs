@@ -41,6 +41,19 @@ impl Process {
         self.child.id()
     }
 
+    /// Returns the ids of the process and of its workers.
+    pub fn family(&self) -> Vec<u32> {
+        let is_child = |pid: &u32| {
+            std::fs::read_to_string(format!("/proc/{pid}/status"))
+                .is_ok_and(|status| status.contains(&format!("PPid:\t{}\n", self.pid())))
+        };
+        let all = std::fs::read_dir("/proc")
+            .into_iter()
+            .flatten()
+            .filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
+        all.filter(is_child).chain([self.pid()]).collect()
+    }
+
     /// Sends SIGKILL and returns at once.
     pub fn kill(&mut self) -> Result<()> {
         self.child.kill().with_context(|| format!("cannot kill {}", self.name))
@@ -122,6 +135,14 @@ pub async fn wait_until<F: Future<Output = bool>>(
     Ok(started.elapsed())
 }
 
+/// Runs a command that must succeed.
+pub fn succeed(command: &mut Command) -> Result<()> {
+    let output = command.output().with_context(|| format!("cannot start {}", command.get_program().display()))?;
+    if !output.status.success() {
+        bail!("{} failed: {}", command.get_program().display(), String::from_utf8_lossy(&output.stderr));
+    }
+    Ok(())
+}
 #[cfg(test)]
 mod tests {
     use super::*;

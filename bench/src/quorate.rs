@@ -17,7 +17,8 @@ use tokio::task::JoinSet;
 
 use crate::http::{Answer, Conn, Failure, request};
 use crate::load::{Load, Step, Worker};
-use crate::process::{Process, free_addresses, wait_until};
+use crate::process::{Process, free_addresses, succeed, wait_until};
+use crate::tls::Https;
 
 /// Nodes of a cluster, unless another number is asked for.
 pub const NODES: usize = 3;
@@ -42,7 +43,14 @@ impl OAuthClient {
         Self { id: id.to_owned(), basic: STANDARD.encode(format!("{id}:{}", Self::SECRET)) }
     }
 
-    fn settings(grants: &Value) -> Value {
+    /// Returns a request of this client to an endpoint below `/oauth2`.
+    pub fn post(&self, node: SocketAddr, endpoint: &str, form: &str) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        Form::new(&format!("/am/oauth2/{endpoint}"), node).fill(&mut bytes, self, form, "");
+        bytes
+    }
+
+    pub fn settings(grants: &Value) -> Value {
         json!({
             "coreOAuth2ClientConfig": {
                 "userpassword": Self::SECRET,
@@ -69,7 +77,7 @@ impl OAuthClient {
 
 /// The user whose refresh tokens are used.
 const USER: &str = "bench-user";
-const PASSWORD: &str = "Bench-password-1";
+pub const PASSWORD: &str = "Bench-password-1";
 
 /// A live token and the position of its client in the list of clients.
 #[derive(Debug, Clone)]
@@ -78,9 +86,21 @@ pub struct Token {
     text: Box<str>,
 }
 
+/// Which connections of a cluster use TLS.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Tls {
+    Off,
+    Peers,
+    PeersAndClients,
+}
+
 /// One node of a cluster, running or stopped.
 struct Node {
     http: SocketAddr,
+    peer: SocketAddr,
+    /// Settings that name its certificate.
+    certificates: Vec<(String, PathBuf)>,
+    https: Option<Https>,
     data: PathBuf,
     log: PathBuf,
     arguments: Vec<String>,
@@ -110,6 +130,17 @@ impl Cluster {
         nodes: usize,
         variables: &[(&'static str, String)],
     ) -> Result<Self> {
+        Self::start_secured(binary, work, nodes, variables, Tls::Off).await
+    }
+
+    /// As [`start_with`](Self::start_with), with TLS.
+    pub async fn start_secured(
+        binary: &Path,
+        work: &Path,
+        nodes: usize,
+        variables: &[(&'static str, String)],
+        tls: Tls,
+    ) -> Result<Self> {
         let dir = TempDir::with_prefix_in("quorate-", work)?;
         let addresses = free_addresses(2 * nodes)?;
         let (http, peer) = addresses.split_at(nodes);
@@ -123,10 +154,27 @@ impl Cluster {
             arguments.extend(flag("http", http.to_string()));
             arguments.extend(flag("peer", peer.to_string()));
             arguments.extend(flag("cluster", members.join(",")));
-            arguments.push("--dev".to_owned());
-            Node { http: *http, data, log: dir.path().join(format!("{id}.log")), arguments, process: None }
+            arguments.extend((tls == Tls::Off).then(|| "--dev".to_owned()));
+            Node {
+                http: *http,
+                peer: *peer,
+                certificates: Vec::new(),
+                https: None,
+                data,
+                log: dir.path().join(format!("{id}.log")),
+                arguments,
+                process: None,
+            }
         };
-        let nodes = http.iter().zip(peer).zip(1..).map(|((http, peer), id)| node(id, http, peer)).collect();
+        let mut nodes: Vec<Node> =
+            http.iter().zip(peer).zip(1..).map(|((http, peer), id)| node(id, http, peer)).collect();
+        if tls != Tls::Off {
+            let certs = dir.path().join("certs");
+            succeed(Command::new(binary).args(["certs", "init"]).arg(&certs))?;
+            for (node, id) in nodes.iter_mut().zip(1..) {
+                node.secure(binary, &certs, &format!("node{id}"), tls)?;
+            }
+        }
         let random = || -> Result<[u8; 32]> {
             let mut bytes = [0; 32];
             std::io::Read::read_exact(&mut std::fs::File::open("/dev/urandom")?, &mut bytes)?;
@@ -153,7 +201,7 @@ impl Cluster {
             for (name, _) in std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"QUORATE_")) {
                 command.env_remove(name);
             }
-            command.args(&node.arguments).envs(self.environment.iter().cloned());
+            command.args(&node.arguments).envs(self.environment.iter().cloned()).envs(node.certificates.clone());
             node.process = Some(Process::start(&format!("quorate node {}", id + 1), &mut command, &node.log)?);
         }
         let mut waiting = JoinSet::new();
@@ -203,6 +251,29 @@ impl Cluster {
     pub fn reads_as_admin(&self, node: SocketAddr, path: &str) -> Vec<u8> {
         let session = format!("iPlanetDirectoryPro: {}", self.session);
         request("GET", path, node, &[session.as_str()], "")
+    }
+
+    /// Returns the HTTP address of the first node.
+    pub fn first(&self) -> Result<SocketAddr> {
+        Ok(self.node(0)?.http)
+    }
+
+    /// Sends a request below `/json` to the first node, as the administrator.
+    pub async fn send(&self, method: &str, path: &str, body: &Value) -> Result<Value> {
+        let request = self.as_admin(self.first()?, method, &format!("/am/json/{path}"), "protocol=2.1", body);
+        self.ask(self.first()?, &request).await.with_context(|| format!("{method} {path}"))
+    }
+
+    /// Downloads a backup from a node, which takes a snapshot for it.
+    pub async fn back_up(&self, node: usize) -> Result<()> {
+        let (node, mut command) = (self.node(node)?, Command::new(&self.binary));
+        let file = node.data.with_extension("backup");
+        command
+            .args(["cluster", "backup", "--peer", &node.peer.to_string()])
+            .arg(&file)
+            .envs(node.certificates.clone());
+        tokio::task::spawn_blocking(move || succeed(&mut command)).await??;
+        Ok(std::fs::remove_file(file)?)
     }
 
     /// One request of the set-up, with JSON in the answer.
@@ -306,7 +377,7 @@ impl Cluster {
     pub async fn stop(&mut self, node: usize) -> Result<Duration> {
         let node = self.nodes.get_mut(node).context("no such node")?;
         let mut process = node.process.take().context("not running")?;
-        process.terminate(Duration::from_secs(30)).await
+        process.terminate(READY_LIMIT).await
     }
 
     /// A load of this cluster by `clients`, on these of its nodes.
@@ -317,6 +388,21 @@ impl Cluster {
 }
 
 impl Node {
+    fn secure(&mut self, binary: &Path, certs: &Path, name: &str, tls: Tls) -> Result<()> {
+        succeed(Command::new(binary).args(["certs", "node"]).arg(certs).args([name, "--host", "127.0.0.1"]))?;
+        let own = |prefix| {
+            [("CERT", "pem"), ("KEY", "key")]
+                .map(|(part, extension)| (format!("{prefix}_{part}"), certs.join(name).with_extension(extension)))
+        };
+        self.certificates = vec![("QUORATE_PEER_TLS_CA".into(), certs.join("ca.pem"))];
+        self.certificates.extend(own("QUORATE_PEER_TLS"));
+        if tls == Tls::PeersAndClients {
+            self.certificates.extend(own("QUORATE_TLS"));
+            self.https = Some(Https::new(self.http, &certs.join("ca.pem"))?);
+        }
+        Ok(())
+    }
+
     fn pids(&self) -> Vec<u32> {
         self.process.iter().map(Process::pid).collect()
     }
@@ -341,9 +427,9 @@ pub async fn issues(node: SocketAddr, client: &OAuthClient) -> bool {
 /// Endpoints for issue, introspect and revoke.
 const PATHS: [&str; 3] = ["/am/oauth2/access_token", "/am/oauth2/introspect", "/am/oauth2/token/revoke"];
 
-const ISSUE: &str = "grant_type=client_credentials";
+pub const ISSUE: &str = "grant_type=client_credentials";
 const TOKEN: &str = "token=";
-const REFRESH: &str = "grant_type=refresh_token&refresh_token=";
+pub const REFRESH: &str = "grant_type=refresh_token&refresh_token=";
 
 /// A form to be posted by a client that authenticates with `client_secret_basic` (RFC 6749 §2.3.1).
 struct Form {
@@ -376,7 +462,7 @@ fn issued<'a>(answer: &'a Answer<'_>) -> Result<&'a str, Failure> {
     token(answer, "access_token")
 }
 
-fn token<'a>(answer: &'a Answer<'_>, name: &str) -> Result<&'a str, Failure> {
+pub fn token<'a>(answer: &'a Answer<'_>, name: &str) -> Result<&'a str, Failure> {
     if answer.status != 200 {
         return Err(Failure::refused(answer));
     }

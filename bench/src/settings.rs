@@ -8,7 +8,10 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use clap::{ArgAction, Parser, Subcommand, ValueEnum};
 
-/// Measures three Quorate nodes beside three etcd nodes on this machine.
+use crate::load::Plan;
+use crate::machine::Pids;
+
+/// Measures Quorate and its peers on this machine.
 #[derive(Debug, Parser)]
 // A later flag wins, so that a script may set its own defaults before what was typed.
 #[command(version, about, args_override_self = true)]
@@ -16,6 +19,15 @@ pub struct Args {
     /// The Quorate binary.
     #[arg(long, value_name = "PATH", default_value = "../target/release/quorate")]
     quorate: PathBuf,
+    /// Another build of Quorate, with which the suite `apis` compares.
+    #[arg(long, value_name = "PATH")]
+    baseline: Option<PathBuf>,
+    /// Duration of the long phase of `services`, `state` and `overload` [default: 10; quick: 0.2].
+    #[arg(long, value_parser = seconds)]
+    minutes: Option<Duration>,
+    /// Users of the larger node in the suite `state` [default: 2000000; quick: 20000].
+    #[arg(long, value_parser = clap::value_parser!(u32).range(10_000..))]
+    stored_users: Option<u32>,
     /// The etcd binary.
     #[arg(long, value_name = "PATH", default_value = "etcd")]
     etcd: PathBuf,
@@ -26,7 +38,7 @@ pub struct Args {
     #[arg(long, value_delimiter = ',', action = ArgAction::Set, default_value = "quorate,etcd,peer")]
     systems: Vec<System>,
     /// Which suites to run.
-    #[arg(long, value_delimiter = ',', action = ArgAction::Set, default_value = "compare,one,failover,tokens,policy,directory")]
+    #[arg(long, value_delimiter = ',', action = ArgAction::Set, default_value = "services")]
     suites: Vec<Suite>,
     /// About a minute, to see that everything works: the numbers mean little.
     #[arg(long)]
@@ -117,6 +129,16 @@ enum System {
 /// A group of measurements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Suite {
+    /// The main job over TLS: throughput, and latency in an open loop.
+    Services,
+    /// Requests through nginx, compared with a no-op authorizer and with oauth2-proxy.
+    Gateway,
+    /// Tokens decided by policy or changed by a script, compared with plain ones; one build compared with another.
+    Apis,
+    /// Millions of users and refresh grants: memory, disk, restart, churn.
+    State,
+    /// One client floods the cluster; all clients return after a restart.
+    Overload,
     /// Rates and latencies beside etcd's.
     Compare,
     /// One node beside node-oidc-provider with Redis, and beside what the machine allows.
@@ -155,6 +177,12 @@ pub struct Settings {
     /// `None`: not measured.
     pub quorate: Option<PathBuf>,
     pub etcd: Option<PathBuf>,
+    pub baseline: Option<PathBuf>,
+    /// Duration of a long phase.
+    pub long: Duration,
+    pub stored_users: usize,
+    /// Number of APIs, and of the clients that call them.
+    pub services: usize,
     pub peer: Option<PathBuf>,
     pub suites: Vec<Suite>,
     pub clients: Vec<usize>,
@@ -185,6 +213,21 @@ pub struct Settings {
 }
 
 impl Settings {
+    /// Returns the usual plan: 64 connections to these server processes.
+    pub fn plan(&self, servers: Vec<u32>) -> Plan {
+        Plan {
+            clients: 64,
+            threads: self.threads,
+            warmup: self.warmup,
+            measure: self.measure,
+            pids: Pids { servers, idle: Vec::new() },
+        }
+    }
+
+    pub fn binary(&self) -> Result<&Path> {
+        self.quorate.as_deref().context("this suite needs `quorate` in --systems")
+    }
+
     /// # Errors
     /// When a binary that is to be measured is not there.
     pub fn new(args: Args) -> Result<Self> {
@@ -202,6 +245,10 @@ impl Settings {
             quorate: measured(System::Quorate, &args.quorate)?,
             etcd: measured(System::Etcd, &args.etcd)?,
             peer: args.systems.contains(&System::Peer).then(|| installed(&args.peer)).flatten(),
+            baseline: args.baseline.as_deref().map(find).transpose()?,
+            long: secs(args.minutes, 10.0, 0.2) * 60,
+            stored_users: by(args.stored_users, 2_000_000, 20_000) as usize,
+            services: by(None, 300, 20) as usize,
             suites: args.suites,
             clients: clients(&[1, 64, 512]),
             one_clients: clients(&[1, 4, 16, 64, 256]),

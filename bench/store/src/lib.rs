@@ -1,1 +1,0 @@
-//! Costs of the store, apart from everything above it: `cargo bench`.
