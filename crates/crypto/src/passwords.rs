@@ -5,6 +5,7 @@
 //! the revision of the client's document, which avoids the slow hash for every token. User passwords are always
 //! verified in full. Imported users have the hash of another system until their next login.
 
+mod argon;
 mod stored;
 mod workers;
 
@@ -12,7 +13,7 @@ pub use stored::UnusableHash;
 pub use workers::Queue;
 
 use crate::{password_schemes, secrets};
-use argon2::{Algorithm, Argon2, Params, PasswordHasher, Version};
+use argon2::password_hash::phc::{PasswordHash, Salt};
 use aws_lc_rs::hmac;
 use futures_util::{
     FutureExt,
@@ -116,10 +117,9 @@ pub enum NewSecrets {
     Hashed,
 }
 
-fn argon2() -> Argon2<'static> {
-    // The parameters are constants within argon2's limits. The default (19 MiB, 2, 1) is the same setting.
-    let params = Params::new(MEMORY_KIB, PASSES, 1, None).unwrap_or_default();
-    Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
+/// Returns the start of the PHC string of new hashes.
+fn scheme() -> String {
+    format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p=1")
 }
 
 /// Whether a password or secret has an allowed length.
@@ -146,9 +146,11 @@ pub fn is_common(password: &str, username: &str) -> bool {
 
 /// Hashes `password` as a PHC string. Slow: do not call it on a thread that serves requests.
 pub fn hash_now(password: &str) -> Option<String> {
-    let salt = host::random::<16>();
-    let password = spelling::password(password);
-    argon2().hash_password_with_salt(password.as_bytes(), &salt).ok().map(|hash| hash.to_string())
+    let mut hash = PasswordHash::new(&scheme()).ok()?;
+    hash.salt = Some(Salt::new(&host::random::<16>()).ok()?);
+    hash.hash = argon::compute(&hash, spelling::password(password).as_bytes());
+    argon::release_memory();
+    hash.hash.is_some().then(|| hash.to_string())
 }
 
 fn verify_now(verifier: &str, password: &str) -> bool {
@@ -168,7 +170,7 @@ pub fn is_verifier(text: &str) -> bool {
 
 /// Whether a stored hash has another scheme or cost than new hashes.
 pub fn needs_rehash(verifier: &str) -> bool {
-    !verifier.starts_with(&format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p=1$"))
+    !verifier.starts_with(&format!("{}$", scheme()))
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -471,6 +473,7 @@ pub(crate) fn keyed_digest(key: &hmac::Key, verifier: &str, secret: &str) -> [u8
 #[cfg(test)]
 mod tests {
     use super::{workers::QUEUE, *};
+    use argon2::{Argon2, Params, PasswordHasher};
     use futures_util::future::join_all;
     use quorate_raft::{Kind, RealmPath};
 
@@ -492,7 +495,10 @@ mod tests {
         let pool = Passwords::start(1).expect("threads");
         let (one, two) = ("schl\u{fc}ssel", "schlu\u{308}ssel");
         let raw = |password: &str| {
-            argon2().hash_password_with_salt(password.as_bytes(), b"0123456789abcdef").expect("hashes").to_string()
+            Argon2::from(Params::new(MEMORY_KIB, PASSES, 1, None).expect("valid"))
+                .hash_password_with_salt(password.as_bytes(), b"0123456789abcdef")
+                .expect("hashes")
+                .to_string()
         };
         for verifier in [pool.hash(one).await, pool.hash(two).await, Ok(raw(one)), Ok(raw(two))] {
             let verifier = verifier.expect("hashes");

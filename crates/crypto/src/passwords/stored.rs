@@ -2,7 +2,8 @@
 //!
 //! A hash is stored as its system wrote it. Its cost is checked before it is stored, and again before each use.
 
-use argon2::{Argon2, Params, PasswordVerifier, password_hash::phc::PasswordHash};
+use super::argon;
+use argon2::{Params, password_hash::phc::PasswordHash};
 use aws_lc_rs::{digest, pbkdf2};
 use base64::{Engine, engine::general_purpose::STANDARD_NO_PAD};
 use std::num::NonZeroU32;
@@ -130,7 +131,9 @@ impl<'t> StoredHash<'t> {
     /// Whether this is the hash of `password`.
     pub fn matches(&self, password: &[u8]) -> bool {
         match self {
-            Self::Argon2(parsed) => Argon2::default().verify_password(password, &**parsed).is_ok(),
+            Self::Argon2(parsed) => argon::compute(parsed, password)
+                .zip(parsed.hash)
+                .is_some_and(|(computed, stored)| crate::secrets::equal(computed.as_bytes(), stored.as_bytes())),
             Self::Bcrypt(text) => bcrypt::verify(password, text).unwrap_or(false),
             Self::Pbkdf2 { algorithm, iterations, salt, hash } => {
                 pbkdf2::verify(*algorithm, *iterations, salt, password, hash).is_ok()

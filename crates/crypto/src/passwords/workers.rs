@@ -1,7 +1,7 @@
 //! Threads for slow hashes. They take jobs from several bounded queues in turn, so that a flood of one kind of caller
 //! neither rejects nor starves the others.
 
-use super::{Overloaded, lock};
+use super::{Overloaded, argon, lock};
 use std::{
     collections::VecDeque,
     io,
@@ -56,7 +56,10 @@ impl<J: Send + 'static> Workers<J> {
         for number in 0..threads.max(1) {
             let (queues, woken, run) = (queues.clone(), woken.clone(), run.clone());
             let jobs = std::iter::from_fn(move || {
-                lock(&woken).recv().ok()?;
+                if !woken.try_lock().is_ok_and(|woken| woken.try_recv().is_ok()) {
+                    argon::release_memory();
+                    lock(&woken).recv().ok()?;
+                }
                 lock(&queues).pop()
             });
             thread::Builder::new().name(format!("{name}-{number}")).spawn(move || jobs.for_each(run))?;
