@@ -140,10 +140,10 @@ impl Table {
         prefix: &[u8],
         from: &[u8],
     ) -> impl Iterator<Item = Record> + Send + use<> {
-        let (term, from) = (keys::term_hash(prefix), Bytes::copy_from_slice(from));
+        let (term, prefix, from) =
+            (keys::term_hash(prefix), Bytes::copy_from_slice(prefix), Bytes::copy_from_slice(from));
         let mut sources = vec![self.buffer.scan(&from)];
-        sources.extend(self.layers.iter().flat_map(|layer| layer.scan(&from, term)));
-        let prefix = prefix.to_vec();
+        sources.extend(self.layers.iter().flat_map(|layer| layer.scan(&prefix, &from, term)));
         readable(Merge::new(sources)).map(readable).take_while(move |(key, _)| key.starts_with(&prefix))
     }
 

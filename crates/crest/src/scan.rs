@@ -166,8 +166,18 @@ impl Span {
         Self { to: (!from.is_empty()).then(|| format!("{from}{}", char::MAX)), from }
     }
 
-    fn holds(&self, row: &Row) -> bool {
-        self.to.as_deref().is_none_or(|to| *row.folded < *to)
+    fn is_one(&self) -> bool {
+        self.to.as_deref().and_then(|to| to.strip_suffix('\0')) == Some(&self.from)
+    }
+
+    /// Returns the rows in this range. On disk, a lookup reads one block, and a range one of every sorted run.
+    fn rows<'r, S: Source>(&self, rows: &'r S) -> impl Iterator<Item = Cow<'r, Row>> {
+        let (one, range) = match rows.stored().filter(|_| self.is_one()) {
+            Some(stored) => (stored.get(&self.from).map(Cow::Owned), None),
+            None => (None, Some(rows.since(&self.from))),
+        };
+        let is_inside = |row: &Cow<'r, Row>| self.to.as_deref().is_none_or(|to| *row.folded < *to);
+        one.into_iter().chain(range.into_iter().flatten().take_while(is_inside))
     }
 }
 
@@ -213,12 +223,10 @@ fn bounds(filter: &Filter, of: &impl Rows, index: Option<&StoredRows>) -> Option
             }
         }
         // One part that limits the range is enough. Takes the best one: exact ids before prefixes.
-        Filter::And(parts) => parts.iter().filter_map(|part| bounds(part, of, index)).min_by_key(|spans| {
-            spans
-                .iter()
-                .map(|span| if span.to.as_ref().is_some_and(|to| to.ends_with('\0')) { 1 } else { 1000 })
-                .sum::<usize>()
-        }),
+        Filter::And(parts) => parts
+            .iter()
+            .filter_map(|part| bounds(part, of, index))
+            .min_by_key(|spans| spans.iter().map(|span| if span.is_one() { 1 } else { 1000 }).sum::<usize>()),
         Filter::Or(parts) => parts
             .iter()
             .map(|part| bounds(part, of, index))
@@ -313,7 +321,7 @@ impl Query {
             Select::Filter(filter) => spans(filter, of, rows.stored()),
             Select::Id(_) | Select::Expression(_) => vec![Span::all()],
         };
-        spans.iter().flat_map(|span| rows.since(&span.from).take_while(|row| span.holds(row))).nth(FEW).is_some()
+        spans.iter().flat_map(|span| span.rows(rows)).nth(FEW).is_some()
     }
 
     /// Runs the query on the current thread; see [`search`](Self::search).
@@ -355,7 +363,7 @@ impl Query {
             };
             fits && of.has(row)
         };
-        let visited = spans.iter().flat_map(|span| rows.since(&span.from).take_while(|row| span.holds(row)));
+        let visited = spans.iter().flat_map(|span| span.rows(rows));
         let matches = visited.inspect(|_| *touched += 1).filter(selected);
         let (from, most) = match self.page_size {
             0 => (0, usize::MAX),

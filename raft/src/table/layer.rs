@@ -116,12 +116,11 @@ impl Layer {
         let written = match self.content() {
             Content::Buffer(buffer) => buffer.write(store),
             Content::Runs(runs) if runs.len() == 1 => return,
-            Content::Runs(runs) => {
-                Merge::new(runs.iter().map(|run| run.scan(&Bytes::new())).collect()).and_then(|all| {
+            Content::Runs(runs) => Merge::new(runs.iter().map(|run| run.scan(&Bytes::new(), &Bytes::new())).collect())
+                .and_then(|all| {
                     let kept = all.filter(|record| !(self.is_oldest && matches!(record, Ok((_, None)))));
                     Run::write(store, kept, runs.iter().map(|run| run.records()).sum())
-                })
-            }
+                }),
         };
         match written {
             Ok(run) => {
@@ -166,13 +165,13 @@ impl Layer {
     }
 
     /// Returns the sources of a scan, without the runs that lack `term`.
-    pub fn scan(&self, from: &Bytes, term: Option<u64>) -> Vec<Source> {
+    pub fn scan(&self, prefix: &Bytes, from: &Bytes, term: Option<u64>) -> Vec<Source> {
         match self.content() {
             Content::Buffer(buffer) => vec![buffer.scan(from)],
             Content::Runs(runs) => runs
                 .iter()
                 .filter(|run| term.is_none_or(|hash| run.may_contain(hash)))
-                .map(|run| run.scan(from))
+                .map(|run| run.scan(prefix, from))
                 .collect(),
         }
     }

@@ -78,7 +78,10 @@ impl Run {
             directory.records += 1;
             directory.filter.insert(keys::hash(&key));
             previous = key;
-            if block.len() >= BLOCK_BYTES || records.peek().is_none() {
+            // A large record gets its own block, so that lookups of its neighbours do not read it.
+            let is_large =
+                |next: &io::Result<Record>| matches!(next, Ok((_, Some(value))) if value.len() >= BLOCK_BYTES);
+            if block.len() >= BLOCK_BYTES || records.peek().is_none_or(is_large) {
                 let sum = store.write_block(
                     id,
                     directory.blocks.len() as u32,
@@ -153,9 +156,18 @@ impl Run {
         self.cached(self.block_of(key)).map_or(Some(false), |block| find(&block, key).map(|_| true))
     }
 
-    /// Returns the records from the key `from` on.
-    pub fn scan(self: &Arc<Self>, from: &Bytes) -> Source {
-        let (run, from, first) = (self.clone(), from.clone(), self.block_of(from));
+    /// Whether all keys of a block are greater than those that start with `prefix`.
+    fn is_beyond(&self, number: usize, prefix: &[u8]) -> bool {
+        let Directory { bounds, blocks, .. } = &self.directory;
+        blocks
+            .get(number)
+            .map(|(bound, _)| &bounds[bound.clone()])
+            .is_none_or(|bound| bound > prefix && !bound.starts_with(prefix))
+    }
+
+    /// Returns the records from the key `from` on, to the end of the last block that can have keys with `prefix`.
+    pub fn scan(self: &Arc<Self>, prefix: &Bytes, from: &Bytes) -> Source {
+        let (run, prefix, from, first) = (self.clone(), prefix.clone(), from.clone(), self.block_of(from));
         let (mut next, mut block, mut at) = (first, Bytes::new(), 0);
         Box::new(std::iter::from_fn(move || {
             loop {
@@ -164,8 +176,8 @@ impl Run {
                     Some((key, value)) => {
                         return Some(Ok((block.slice_ref(key), value.map(|value| block.slice_ref(value)))));
                     }
+                    None if run.is_beyond(next, &prefix) => return None,
                     None => match run.block(next, next < first + CACHED_BY_SCAN) {
-                        Ok(read) if read.is_empty() => return None,
                         Ok(read) => (next, block, at) = (next + 1, read, 0),
                         Err(error) => return Some(Err(error)),
                     },

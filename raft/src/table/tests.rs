@@ -129,6 +129,16 @@ fn a_full_disk_loses_no_write() {
     assert!(table.stranded_bytes() > 0);
 }
 
+#[test]
+fn a_scan_does_not_read_a_large_neighbour() {
+    let opened = open(&MemoryDisk::new(&Faults::new())).unwrap();
+    let mut table = Table::new(&opened.store);
+    table.insert(b"a".into(), vec![1]);
+    table.insert(b"b".into(), vec![2; 5000]);
+    assert_eq!(table.scan(b"a").count(), 1);
+    assert!(table.is_cached(b"a") && !table.is_cached(b"b"));
+}
+
 /// Stored filters depend on these hashes.
 #[test]
 fn hashes_never_change() {

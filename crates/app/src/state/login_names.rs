@@ -50,7 +50,7 @@ pub async fn owner(views: &Views, realm: &RealmPath, typed: &str) -> Option<Arc<
         });
         let first = owners.next()?;
         // The login reads this user next.
-        stored.get(&DocumentKey::new(&realm, Kind::User, &first));
+        stored.load_blocking(&DocumentKey::new(&realm, Kind::User, &first));
         owners.all(|other| other == first).then_some(first)
     })
     .await

@@ -283,7 +283,7 @@ impl Views {
             token
         } else {
             let users = self.stored.clone();
-            offload(move || tokens.get(&handle.hash).inspect(|token| drop(users.get(&owner(token))))).await?
+            offload(move || tokens.get(&handle.hash).inspect(|token| users.load_blocking(&owner(token)))).await?
         };
         token.expires.is_none_or(|expires| expires > now).then(|| Arc::new(token))
     }
@@ -377,7 +377,7 @@ impl Views {
 
     /// Returns a document by its key. Blocks on the disk unless it stays in memory or is [loaded](StoredView::load).
     pub fn entry(&self, key: &DocumentKey) -> Option<Arc<Entry>> {
-        if key.is_resident() { self.documents.pin().get(key).cloned() } else { Some(self.stored.get(key)?.entry) }
+        if key.is_resident() { self.documents.pin().get(key).cloned() } else { self.stored.get(key) }
     }
 
     /// Returns the format level of the cluster.
@@ -401,8 +401,8 @@ impl Views {
 
     /// Returns the ids of a user's groups, sorted. `user` is the user's id in normal form.
     pub fn groups_of(&self, realm: &RealmPath, user: &str) -> Arc<[Arc<str>]> {
-        let Some(user) = self.stored.get(&DocumentKey::new(realm, Kind::User, user)) else { return Arc::default() };
-        user.groups.iter().map(|document| group_id(document).into()).collect()
+        let groups = self.stored.groups_of(&DocumentKey::new(realm, Kind::User, user)).unwrap_or_default();
+        groups.iter().map(|document| group_id(document).into()).collect()
     }
 
     /// Returns name and privileges of a group.

@@ -13,11 +13,15 @@
 //! The list is computed from opaque tokens, refresh tokens and codes. A used code is kept as long as the tokens issued for it
 //! live, so that client-based tokens are found too.
 
-use super::{find, not_found, outranked, owner_or_administrator};
+use super::{not_found, outranked, owner_or_administrator};
 use quorate_app::{
     app::AppState,
     identity::{caller::account_state, consents},
-    state::{consensus::Unavailable, principal::user_id},
+    state::{
+        consensus::Unavailable,
+        principal::{user_id, user_key},
+        views::offload,
+    },
 };
 use quorate_authn::profile::{Amended, amend};
 use quorate_crest::{
@@ -171,9 +175,9 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
 }
 
 /// Runs [`held`] on a separate thread, because it reads the disk.
-async fn held_by(app: &AppState, key: &DocumentKey) -> Result<BTreeMap<ClientId, Application>, Error> {
+async fn held_by(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
     let (app, key) = (app.clone(), key.clone());
-    actix_web::web::block(move || held(&app, &key)).await.map_err(|_| Unavailable::Overloaded.into())
+    offload(move || held(&app, &key)).await
 }
 
 /// Revokes the token families of a user and client. The revocation is final when this returns.
@@ -194,7 +198,10 @@ async fn revoke(app: &AppState, realm: &RealmPath, client: &ClientId, held: &App
 
 impl Applications {
     async fn key(&self, call: &Call<'_>) -> Result<DocumentKey, Error> {
-        find(call, &self.user).await.map(|stored| stored.key).ok_or_else(not_found)
+        let (app, realm, name) = (call.app.clone(), call.realm.clone(), self.user.clone());
+        offload(move || Some(user_key(app.views(), &realm, &name)).filter(|key| app.views().entry(key).is_some()))
+            .await
+            .ok_or_else(not_found)
     }
 }
 
@@ -253,7 +260,7 @@ impl Resource for Applications {
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let client = ClientId::from(id);
-        let held = held_by(call.app, &self.key(call).await?).await?;
+        let held = held_by(call.app, &self.key(call).await?).await;
         held.get(&client).map(|held| item(call, &client, held)).ok_or_else(not_found)
     }
 
@@ -271,7 +278,7 @@ impl Resource for Applications {
         let mut retries = call.app.retries(&key);
         loop {
             retries.next().await?;
-            let mut held = held_by(call.app, &key).await?;
+            let mut held = held_by(call.app, &key).await;
             let Some(held) = held.remove(&client) else {
                 return gone.ok_or_else(not_found);
             };
@@ -282,7 +289,7 @@ impl Resource for Applications {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let held = held_by(call.app, &self.key(call).await?).await?;
+        let held = held_by(call.app, &self.key(call).await?).await;
         query.answer_all(held.iter().map(|(client, held)| item(call, client, held)), Totals::Unpaged)
     }
 }

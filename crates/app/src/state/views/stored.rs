@@ -8,13 +8,15 @@ use quick_cache::{Weighter, sync::Cache};
 use quorate_raft::{DocumentKey, Kind, documents::StoredDocuments, table::DEFAULT_CACHE_BYTES};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
-/// What is cached of a key: the document, and the ids of the group documents that list it.
+/// Ids of the group documents that list a user.
+type Groups = Arc<[Arc<str>]>;
+
+/// What is cached of a key.
 #[derive(Clone)]
-pub(crate) struct Loaded {
-    pub entry: Arc<Entry>,
-    pub groups: Arc<[Arc<str>]>,
-    /// [`Published::groups_version`] at which `groups` was read.
-    groups_version: u64,
+struct Loaded {
+    entry: Arc<Entry>,
+    /// Read on demand, with the [`Published::groups_version`] of that time.
+    groups: Option<(u64, Groups)>,
 }
 
 #[derive(Clone)]
@@ -23,7 +25,8 @@ struct ParsedSize;
 impl Weighter<DocumentKey, Loaded> for ParsedSize {
     fn weight(&self, _: &DocumentKey, loaded: &Loaded) -> u64 {
         let document = &loaded.entry.document;
-        (1024 + 8 * document.body.len() + 100 * (document.references.len() + loaded.groups.len())) as u64
+        let groups = loaded.groups.as_ref().map_or(0, |(_, groups)| groups.len());
+        (1024 + 8 * document.body.len() + 100 * (document.references.len() + groups)) as u64
     }
 }
 
@@ -80,46 +83,77 @@ impl StoredView {
         drop((published, former));
     }
 
-    fn cached(&self, key: &DocumentKey) -> Result<Loaded, Published> {
+    /// Returns what is cached of a key, without outdated groups.
+    fn cached(&self, key: &DocumentKey) -> (Option<Loaded>, Published) {
         let published = self.published();
-        self.0
-            .cache
-            .get(key)
-            .filter(|loaded| loaded.groups_version == published.groups_version)
-            .ok_or_else(|| published.clone())
+        let current = |Loaded { entry, groups }| Loaded {
+            entry,
+            groups: groups.filter(|(version, _)| *version == published.groups_version),
+        };
+        (self.0.cache.get(key).map(current), published.clone())
+    }
+
+    /// Caches what was read from `documents`, unless these have been replaced.
+    fn remember(&self, key: &DocumentKey, loaded: Loaded, documents: &Arc<StoredDocuments>) {
+        let published = self.published();
+        if Arc::ptr_eq(&published.documents, documents) {
+            self.0.cache.insert(key.clone(), loaded);
+        }
     }
 
     fn is_in_memory(&self, key: &DocumentKey) -> bool {
-        self.cached(key).err().is_none_or(|Published { documents, .. }| {
-            documents.is_cached(key) && (key.kind != Kind::User || documents.are_referrers_cached(key))
+        let (loaded, Published { documents, .. }) = self.cached(key);
+        let needs_groups = key.kind == Kind::User && loaded.as_ref().is_none_or(|loaded| loaded.groups.is_none());
+        (loaded.is_some() || documents.is_cached(key)) && (!needs_groups || documents.are_referrers_cached(key))
+    }
+
+    pub(crate) fn get(&self, key: &DocumentKey) -> Option<Arc<Entry>> {
+        let (loaded, Published { documents, .. }) = self.cached(key);
+        loaded.map(|loaded| loaded.entry).or_else(|| {
+            let entry = read(&documents, key)?;
+            self.remember(key, Loaded { entry: entry.clone(), groups: None }, &documents);
+            Some(entry)
         })
     }
 
-    pub(crate) fn get(&self, key: &DocumentKey) -> Option<Loaded> {
-        let Published { documents, groups_version } = match self.cached(key) {
-            Ok(loaded) => return Some(loaded),
-            Err(published) => published,
+    /// Returns the groups of a user, if the user exists.
+    pub(super) fn groups_of(&self, key: &DocumentKey) -> Option<Groups> {
+        let (loaded, Published { documents, groups_version }) = self.cached(key);
+        let entry = match loaded {
+            Some(Loaded { groups: Some((_, groups)), .. }) => return Some(groups),
+            Some(loaded) => loaded.entry,
+            None => read(&documents, key)?,
         };
-        count_if_blocking(|| self.is_in_memory(key));
-        let entry = Arc::new(Entry::new(Arc::new(documents.get(key)?)));
-        let referrers = if key.kind == Kind::User { documents.referrers(key) } else { Vec::new() };
-        let groups = referrers
+        count_if_blocking(|| documents.are_referrers_cached(key));
+        let groups: Groups = documents
+            .referrers(key)
             .into_iter()
             .filter(|by| by.kind == Kind::Group && by.realm == key.realm)
             .map(|by| by.id)
             .collect();
-        let (loaded, published) = (Loaded { entry, groups, groups_version }, self.published());
-        if Arc::ptr_eq(&published.documents, &documents) {
-            self.0.cache.insert(key.clone(), loaded.clone());
+        self.remember(key, Loaded { entry, groups: Some((groups_version, groups.clone())) }, &documents);
+        Some(groups)
+    }
+
+    /// Reads a document into the cache, and of a user also the groups.
+    pub(crate) fn load_blocking(&self, key: &DocumentKey) {
+        if key.kind == Kind::User {
+            self.groups_of(key);
+        } else {
+            self.get(key);
         }
-        Some(loaded)
     }
 
     /// Reads a document into the cache without blocking this thread. Returns at once if it is in memory.
     pub async fn load(&self, key: &DocumentKey) {
         if !key.is_resident() && !self.is_in_memory(key) {
             let (this, key) = (self.clone(), key.clone());
-            Box::pin(offload(move || drop(this.get(&key)))).await;
+            Box::pin(offload(move || this.load_blocking(&key))).await;
         }
     }
+}
+
+fn read(documents: &StoredDocuments, key: &DocumentKey) -> Option<Arc<Entry>> {
+    count_if_blocking(|| documents.is_cached(key));
+    Some(Arc::new(Entry::new(Arc::new(documents.get(key)?))))
 }
