@@ -11,7 +11,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::{CertificateDer, pem::PemObject};
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring::default_provider};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring};
 
 static CONNECTORS: Mutex<BTreeMap<SocketAddr, TlsConnector>> = Mutex::new(BTreeMap::new());
 
@@ -26,7 +26,8 @@ impl Https {
     pub fn new(address: SocketAddr, ca: &Path) -> Result<Self> {
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_file(ca)?)?;
-        let config = ClientConfig::builder_with_provider(default_provider().into())
+        #[allow(deprecated, reason = "ring lacks post-quantum key exchange; handshakes are not measured")]
+        let config = ClientConfig::builder_with_provider(ring::default_provider().into())
             .with_safe_default_protocol_versions()?
             .with_root_certificates(roots)
             .with_no_client_auth();
