@@ -134,6 +134,7 @@ impl DocumentKey {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Document {
     /// JSON text. It holds secrets only as hashes, as verifiers, or sealed (G5).
+    #[serde(with = "crate::codec::byte_string")]
     pub body: Arc<[u8]>,
     /// Log position of the last write: the document's `_rev`.
     pub revision: LogPosition,

@@ -5,7 +5,7 @@
 //! fsync per group), `snapshot`, `machine` (openraft's apply → [`ActorSet::apply`]), `log_disk` over `journal`
 //! (entries) and `sled_disk` with `sync` (votes and identity), `file_disk` (snapshots), `frames` (binary format of both
 //! kinds of files), `memory` (a disk for tests), `layout` (versions of the directory), `history` (log ids of
-//! purged entries), `digest` (for comparing replicas).
+//! purged entries), `growth` (when a snapshot is due), `digest` (for comparing replicas).
 //!
 //! | rule                                                          | held by                                               |
 //! |---------------------------------------------------------------|-------------------------------------------------------|
@@ -34,6 +34,7 @@ pub mod disk;
 mod fatal;
 mod file_disk;
 mod frames;
+mod growth;
 mod history;
 mod journal;
 mod layout;
@@ -53,14 +54,15 @@ mod writer;
 pub use digest::{Digest, Digests};
 pub use disk::{Disk, Disks};
 pub use fatal::{Fatal, Progress};
+pub use growth::Growth;
 pub use layout::{FORMAT, allow_new_layout};
 pub use log::{Divergence, Identity, LogStore, Saved};
 pub use machine::{Applied, Machine};
 pub use runtime::Runtime;
-pub use snapshot::{Growth, SnapshotHandle, SnapshotReceiver, Snapshots, Sum};
+pub use snapshot::{SnapshotHandle, SnapshotReceiver, Snapshots, Sum};
 pub use state_dir::OpenStateStore;
 
-use crate::{actor_set::ActorSet, command::Batch, outcome::Outcome, table::DEFAULT_CACHE_BYTES};
+use crate::{actor_set::ActorSet, command::Batch, outcome::Outcome, state::StateBuilder, table::DEFAULT_CACHE_BYTES};
 use fatal::FailStop;
 use openraft::type_config::alias::{LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf, VoteOf};
 use serde::{Deserialize, Serialize};
@@ -171,17 +173,16 @@ pub async fn open_with_cache<A: ActorSet>(dir: &Path, cache_bytes: u64, actors: 
         let lock = Arc::new(Lock::take(&dir)?);
         let released = lock.released();
         let disks = layout::open(&dir, &lock)?;
-        // Both read all their files. An error of the snapshot is reported when it is opened again.
-        let state = thread::scope(|scope| {
-            scope.spawn(|| {
-                snapshot::needed(&*disks.snap).into_iter().flatten().for_each(|name| drop(disks.snap.tree(&name)))
-            });
-            OpenStateStore::open(&dir, &lock, cache_bytes)
-        })?;
-        Ok::<_, io::Error>((disks, state, released))
+        // Both read all their files.
+        let (resident, state) = thread::scope(|scope| {
+            let reading = scope.spawn(|| snapshot::read_resident(&*disks.snap));
+            let state = OpenStateStore::open(&dir, &lock, cache_bytes);
+            (reading.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), state)
+        });
+        Ok::<_, io::Error>((disks, resident?, state?, released))
     };
-    let (disks, state, released) = tokio::task::spawn_blocking(opening).await.map_err(io::Error::other)??;
-    let opened = open_parts(disks, state, actors).await?;
+    let (disks, resident, state, released) = tokio::task::spawn_blocking(opening).await.map_err(io::Error::other)??;
+    let opened = open_parts(disks, state, resident, actors).await?;
     Ok(Opened { released: Released(Some(released)), ..opened })
 }
 
@@ -190,13 +191,18 @@ pub async fn open_with_cache<A: ActorSet>(dir: &Path, cache_bytes: u64, actors: 
 /// # Errors
 /// See [`open`].
 pub async fn open_on<A: ActorSet>(disks: Disks, actors: Arc<A>) -> io::Result<Opened<A>> {
-    open_parts(disks, OpenStateStore::in_memory()?, actors).await
+    open_parts(disks, OpenStateStore::in_memory()?, None, actors).await
 }
 
-async fn open_parts<A: ActorSet>(disks: Disks, state: OpenStateStore, actors: Arc<A>) -> io::Result<Opened<A>> {
+async fn open_parts<A: ActorSet>(
+    disks: Disks,
+    state: OpenStateStore,
+    resident: Option<StateBuilder>,
+    actors: Arc<A>,
+) -> io::Result<Opened<A>> {
     let stop = FailStop::default();
     let growth = Arc::new(Growth::default());
-    let (snapshots, restored) = Snapshots::open(disks.snap, state, stop.clone(), growth.clone()).await?;
+    let (snapshots, restored) = Snapshots::open(disks.snap, state, resident, stop.clone(), growth.clone()).await?;
     let (log, identity, progress) = log::open(disks.log, stop.clone(), growth.clone(), &snapshots, &restored).await?;
     let (machine, applied) = Machine::start(actors, snapshots.clone(), restored).await;
     let fatal = stop.watch();

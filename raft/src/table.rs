@@ -171,6 +171,11 @@ pub(crate) fn decode<T: DeserializeOwned>(value: &[u8]) -> T {
     readable(codec::decode(value).map_err(Into::into))
 }
 
+/// Decodes the first fields of a value.
+pub(crate) fn decode_prefix<T: DeserializeOwned>(value: &[u8]) -> T {
+    readable(codec::decode_prefix(value).map_err(Into::into)).0
+}
+
 /// Returns the result of a read, or stops the process.
 fn readable<T>(result: io::Result<T>) -> T {
     result.unwrap_or_else(|error| {

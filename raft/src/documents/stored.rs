@@ -14,12 +14,13 @@ use super::{Document, DocumentKey, Kind};
 use crate::{
     ids::{LogPosition, RealmPath},
     table::{
-        Table, decode, encode,
+        Table, decode, decode_prefix, encode,
         keys::{index_entry, normalized},
     },
 };
 use bytes::Bytes;
 use imbl::OrdMap;
+use serde::Deserialize;
 use serde_json::{Map, Value};
 use std::sync::Arc;
 
@@ -151,6 +152,21 @@ impl StoredDocuments {
     ) -> impl Iterator<Item = (DocumentKey, Document)> + use<> {
         let (prefix, from) = (table_key(DOCUMENT, realm, kind, ""), table_key(DOCUMENT, realm, kind, from));
         self.table.scan_from(&prefix, &from).map(|(_, record)| decode(&record))
+    }
+
+    /// Returns key, body and revision of the documents of a kind in a realm, without decoding their references.
+    pub fn bodies(
+        &self,
+        realm: &RealmPath,
+        kind: Kind,
+    ) -> impl Iterator<Item = (DocumentKey, Arc<[u8]>, LogPosition)> + use<> {
+        /// A key, and the first fields of its [`Document`].
+        #[derive(Deserialize)]
+        struct Head(DocumentKey, #[serde(with = "crate::codec::byte_string")] Arc<[u8]>, LogPosition);
+        self.table.scan(&table_key(DOCUMENT, realm, kind, "")).map(|(_, record)| {
+            let Head(key, body, revision) = decode_prefix(&record);
+            (key, body, revision)
+        })
     }
 
     /// Returns the ids of the documents of a kind in a realm, sorted.

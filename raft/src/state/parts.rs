@@ -318,31 +318,28 @@ fn broken(what: &str) -> CodecError {
 impl StateBuilder {
     /// Creates a builder that fills new tables in `store`.
     pub fn new(store: &StateStore) -> Self {
-        Self::with_tables(std::iter::repeat_with(|| Table::new(store)))
+        Self::default().with_tables(std::iter::repeat_with(|| Table::new(store)))
     }
 
-    /// Creates a builder for the snapshot that `checkpoint` belongs to.
-    pub(crate) fn resuming(checkpoint: &Checkpoint) -> Self {
-        Self { has_tables: true, ..Self::with_tables(checkpoint.tables().into_iter()) }
+    /// Completes a builder [without tables](Self::without_tables) with the checkpoint of the same snapshot.
+    pub(crate) fn with_checkpoint(self, checkpoint: &Checkpoint) -> Self {
+        self.with_tables(checkpoint.tables().into_iter())
     }
 
-    /// Creates a builder that drops the records of tables, to verify a snapshot that need not fit into memory.
+    /// Creates a builder that drops the records of tables, so that the snapshot need not fit into memory.
     pub fn without_tables() -> Self {
         Self { has_tables: true, ..Self::default() }
     }
 
-    fn with_tables(mut tables: impl Iterator<Item = Table>) -> Self {
+    fn with_tables(mut self, mut tables: impl Iterator<Item = Table>) -> Self {
         let mut next =
             || tables.next().unwrap_or_else(|| unreachable!("a checkpoint has the tables of `State::tables`"));
-        let mut builder = Self {
-            documents: StoredDocuments::open(next()),
-            blacklist: (Timestamp::default(), next()),
-            ..Self::default()
-        };
+        self.documents = StoredDocuments::open(next());
+        self.blacklist.1 = next();
         for shard in 0..SHARDS {
-            builder.shards.entry(shard).or_default().contents.refresh = RefreshTokens::open(next());
+            self.shards.entry(shard).or_default().contents.refresh = RefreshTokens::open(next());
         }
-        builder
+        self
     }
 
     /// Adds the next part. Parts must be added in the order in which they were written.

@@ -25,6 +25,8 @@ use std::{
 const WASTE: u64 = 64 << 10;
 /// A file is flushed whenever it has grown by this much. One flush of a whole snapshot would stall those of the log.
 const FLUSH_EVERY: u64 = 8 << 20;
+/// Size of the reads with which a file is opened.
+const READ_BUFFER: usize = 256 << 10;
 /// Suffix of a file that is being rewritten.
 const ASIDE: &str = ".new";
 
@@ -158,7 +160,8 @@ impl FileTree {
 impl Records {
     /// Reads frames up to the first incomplete one.
     fn read(file: &File) -> io::Result<Self> {
-        let (mut records, mut rest, length) = (Self::default(), BufReader::new(file), file.metadata()?.len());
+        let (mut records, mut rest, length) =
+            (Self::default(), BufReader::with_capacity(READ_BUFFER, file), file.metadata()?.len());
         let mut body = Vec::new();
         while length - records.end >= HEAD as u64 {
             let mut head = [0; HEAD];

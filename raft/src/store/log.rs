@@ -9,11 +9,12 @@ use super::{
     Entry, LogId, TypeConfig, Vote,
     disk::{Disk, Tree, run_blocking},
     fatal::{FailStop, Progress},
+    growth::Growth,
     history::History,
     layout,
     records::{self, corrupt, setting},
     runtime::Runtime,
-    snapshot::{Growth, Restored, Snapshots, WeakSnapshots},
+    snapshot::{Restored, Snapshots, WeakSnapshots},
     writer::{COMMITTED, Durable, Io, Writer, meta},
 };
 use crate::{codec, limits::MAX_DECODE_BYTES};

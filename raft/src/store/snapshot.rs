@@ -14,6 +14,7 @@ use super::{
     LogId, Snapshot, SnapshotMeta,
     disk::{Disk, Tree, lock, run_blocking, run_low_priority},
     fatal::{FailStop, is_shortage},
+    growth::Growth,
     records::{self, Packer, corrupt, seal, setting},
     state_dir::OpenStateStore,
 };
@@ -25,7 +26,6 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 use std::{
-    collections::VecDeque,
     fmt, io,
     ops::ControlFlow,
     sync::{
@@ -68,95 +68,6 @@ struct Pointer {
     number: u64,
     meta: SnapshotMeta,
     sum: Sum,
-}
-
-/// Size of the log since the current snapshot, and size of that snapshot. The next snapshot is due when the log is
-/// larger than the snapshot. So the cost of snapshots is a constant share of the cost of writing.
-#[derive(Debug, Default)]
-pub struct Growth {
-    appended: AtomicU64,
-    covered: AtomicU64,
-    size: AtomicU64,
-    taken: AtomicU64,
-    marks: Mutex<Marks>,
-}
-
-/// Positions in the log, about [`MARK`] bytes apart.
-#[derive(Debug, Default)]
-struct Marks {
-    /// Index of an entry, and the bytes of all entries before it.
-    places: VecDeque<(u64, u64)>,
-    total: u64,
-}
-
-/// Distance between two marks, in bytes.
-const MARK: u64 = 1 << 20;
-
-impl Marks {
-    fn add(&mut self, index: u64, bytes: usize) {
-        // Truncated entries still count, because the result need not be exact.
-        while self.places.back().is_some_and(|&(marked, _)| marked >= index) {
-            self.places.pop_back();
-        }
-        if self.places.back().is_none_or(|&(_, before)| self.total - before >= MARK) {
-            self.places.push_back((index, self.total));
-        }
-        self.total += bytes as u64;
-    }
-}
-
-impl Growth {
-    /// Returns the bytes of log entries appended since the current snapshot was taken.
-    pub fn since_snapshot(&self) -> u64 {
-        self.appended().saturating_sub(self.covered.load(Ordering::Relaxed))
-    }
-
-    /// Returns the size of the current snapshot in bytes, or 0 if there is none.
-    pub fn snapshot_bytes(&self) -> u64 {
-        self.size.load(Ordering::Relaxed)
-    }
-
-    /// Whether a snapshot should be taken: the log since the last one is larger than that snapshot and than `floor` bytes.
-    pub fn is_due(&self, floor: u64) -> bool {
-        self.since_snapshot() > self.snapshot_bytes().max(floor)
-    }
-
-    /// Returns the number of snapshots taken or installed since the start.
-    pub fn snapshots(&self) -> u64 {
-        self.taken.load(Ordering::Relaxed)
-    }
-
-    /// Returns the index at which the last `bytes` of the log begin, or a slightly earlier one. Returns `None` if the
-    /// log is shorter.
-    pub fn last(&self, bytes: u64) -> Option<u64> {
-        let mut marks = lock(&self.marks);
-        let total = marks.total;
-        while marks.places.get(1).is_some_and(|&(_, before)| total - before >= bytes) {
-            marks.places.pop_front();
-        }
-        marks.places.front().filter(|&&(_, before)| total - before >= bytes).map(|&(index, _)| index)
-    }
-
-    pub(super) fn appended(&self) -> u64 {
-        self.appended.load(Ordering::Relaxed)
-    }
-
-    /// Counts an entry that is not part of the current snapshot.
-    pub(super) fn append(&self, index: u64, bytes: usize) {
-        self.appended.fetch_add(bytes as u64, Ordering::Relaxed);
-        self.found(index, bytes);
-    }
-
-    /// Counts an entry that the current snapshot also contains.
-    pub(super) fn found(&self, index: u64, bytes: usize) {
-        lock(&self.marks).add(index, bytes);
-    }
-
-    fn snapshot(&self, covered: u64, size: u64) {
-        self.covered.store(covered, Ordering::Relaxed);
-        self.size.store(size, Ordering::Relaxed);
-        self.taken.fetch_add(1, Ordering::Relaxed);
-    }
 }
 
 /// Handle of a snapshot on disk. Cheap to clone. The parts are kept as long as a handle exists.
@@ -222,13 +133,7 @@ impl SnapshotHandle {
     /// # Errors
     /// Errors of `visit` or of the disk; `InvalidData` if a part is damaged or missing.
     pub fn for_each_part(&self, visit: &mut dyn FnMut(Part) -> io::Result<()>) -> io::Result<()> {
-        let mut sum = Sum::default();
-        records::read(&*self.0.tree, 0, &mut |_, part| {
-            sum.add(part);
-            visit(Part(part.to_vec()))?;
-            Ok(ControlFlow::Continue(()))
-        })?;
-        if sum == self.0.sum { Ok(()) } else { Err(corrupt("snapshot checksum mismatch")) }
+        for_each_part(&*self.0.tree, self.0.sum, visit)
     }
 
     /// Returns the state in the snapshot. Blocks on disk access.
@@ -288,9 +193,11 @@ impl Restored {
 
 impl Snapshots {
     /// Opens the snapshots on `disk` and loads the current one. Without a snapshot, the state is empty.
+    /// `resident` is the result of [`read_resident`]; without it, the state store is rebuilt.
     pub(super) async fn open(
         disk: Arc<dyn Disk>,
         state: OpenStateStore,
+        resident: Option<StateBuilder>,
         stop: FailStop,
         growth: Arc<Growth>,
     ) -> io::Result<(Self, Restored)> {
@@ -320,7 +227,7 @@ impl Snapshots {
                 Some(Pointer { number, meta, sum }) => {
                     let handle = snapshots.stored(snapshots.number(number), sum, None)?;
                     let snapshot = Snapshot { meta: meta.clone(), snapshot: handle };
-                    let (state, clock) = snapshots.restore(&snapshot)?;
+                    let (state, clock) = snapshots.restore(&snapshot, resident)?;
                     snapshots.0.growth.snapshot(0, sum.bytes);
                     *lock(&snapshots.0.current) = Some(snapshot);
                     Restored { meta, state, clock, node }
@@ -344,10 +251,11 @@ impl Snapshots {
     }
 
     /// Returns the state of the current snapshot at a start.
-    fn restore(&self, current: &Snapshot) -> io::Result<(State, Clock)> {
+    fn restore(&self, current: &Snapshot, resident: Option<StateBuilder>) -> io::Result<(State, Clock)> {
         let (mut opened, position) = (lock(&self.0.switching), position(current)?);
-        if let Some(checkpoint) = opened.checkpoint().filter(|checkpoint| checkpoint.position() == position) {
-            return current.snapshot.state(StateBuilder::resuming(checkpoint));
+        let checkpoint = opened.checkpoint().filter(|checkpoint| checkpoint.position() == position);
+        if let Some((resident, checkpoint)) = resident.zip(checkpoint) {
+            return Ok(resident.with_checkpoint(checkpoint).finish());
         }
         tracing::info!(
             snapshot_mb = current.snapshot.sum().bytes >> 20,
@@ -518,6 +426,24 @@ impl Snapshots {
         unused.into_iter().try_for_each(|number| self.0.disk.drop_tree(&name(number)))?;
         self.0.disk.check()
     }
+}
+
+fn for_each_part(tree: &dyn Tree, expected: Sum, visit: &mut dyn FnMut(Part) -> io::Result<()>) -> io::Result<()> {
+    let mut sum = Sum::default();
+    records::read(tree, 0, &mut |_, part| {
+        sum.add(part);
+        visit(Part(part.to_vec()))?;
+        Ok(ControlFlow::Continue(()))
+    })?;
+    if sum == expected { Ok(()) } else { Err(corrupt("snapshot checksum mismatch")) }
+}
+
+/// Verifies the current snapshot, if there is one, and decodes the state that a checkpoint does not have.
+pub(super) fn read_resident(disk: &dyn Disk) -> io::Result<Option<StateBuilder>> {
+    let Some(pointer) = setting::<Pointer>(&*disk.tree("meta")?, CURRENT)? else { return Ok(None) };
+    let mut builder = StateBuilder::without_tables();
+    for_each_part(&*disk.tree(&name(pointer.number))?, pointer.sum, &mut |part| Ok(builder.push(&part)?))?;
+    Ok(Some(builder))
 }
 
 /// Returns the names of the trees on `disk` that are needed for a start.

@@ -12,10 +12,13 @@ use crate::{
     store::records::{corrupt, seal, setting},
 };
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeSet, io, sync::Arc};
+use std::{collections::BTreeSet, io, sync::Arc, thread};
 
 /// Version of blocks, directories, keys and indexes. A store with another version is rebuilt, so there is no migration.
 const VERSION: u32 = 1;
+
+/// Number of threads that verify a checkpoint. They also wait for the disk, so it may exceed the number of cores.
+const VERIFYING_THREADS: usize = 4;
 
 #[derive(Serialize, Deserialize)]
 struct Manifest {
@@ -95,7 +98,23 @@ impl Checkpoint {
         store.pin(manifest.runs());
         let open = |runs: Vec<RunAddress>| runs.into_iter().map(|run| Run::open(store, run).map(Arc::new)).collect();
         let tables = manifest.tables.into_iter().map(open).collect::<io::Result<_>>()?;
-        Ok(Self { store: store.clone(), position: manifest.position, tables })
+        let checkpoint = Self { store: store.clone(), position: manifest.position, tables };
+        checkpoint.verify()?;
+        Ok(checkpoint)
+    }
+
+    fn verify(&self) -> io::Result<()> {
+        let verify = |share| self.tables.iter().flatten().try_for_each(|run| run.verify(share, VERIFYING_THREADS));
+        thread::scope(|scope| {
+            let start =
+                |share| thread::Builder::new().name("state-verify".into()).spawn_scoped(scope, move || verify(share));
+            let threads: [_; VERIFYING_THREADS] = std::array::from_fn(start);
+            threads.into_iter().enumerate().try_for_each(|(share, thread)| match thread {
+                Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+                // A shortage of threads must not count as damage.
+                Err(_) => verify(share),
+            })
+        })
     }
 
     /// Returns the position that was given to [`prepare`](Self::prepare).

@@ -98,15 +98,19 @@ impl Run {
         Ok(Self { store: store.clone(), address, directory })
     }
 
-    /// Opens a run, and verifies all its blocks.
+    /// Opens a run. Its blocks have yet to be [verified](Self::verify).
     pub fn open(store: &StateStore, address: RunAddress) -> io::Result<Self> {
         let encoded = store.read_block(address.id, DIRECTORY, address.directory)?;
         let (directory, _): (Directory, _) =
             bincode::serde::decode_from_slice(&encoded, bincode::config::legacy()).map_err(corrupt)?;
-        for (number, (_, sum)) in (0..).zip(&directory.blocks) {
-            store.read_block(address.id, number, *sum)?;
-        }
         Ok(Self { store: store.clone(), address, directory })
+    }
+
+    /// Divides the blocks into `shares` ranges, and verifies the one with the number `share`.
+    pub fn verify(&self, share: usize, shares: usize) -> io::Result<()> {
+        let length = self.directory.blocks.len().div_ceil(shares);
+        let mut blocks = (0..).zip(&self.directory.blocks).skip(share * length).take(length);
+        blocks.try_for_each(|(number, (_, sum))| self.store.read_block(self.address.id, number, *sum).map(drop))
     }
 
     pub fn address(&self) -> RunAddress {

@@ -66,15 +66,19 @@ pub struct GroupSummary {
 impl GroupSummary {
     /// Reads the own document of the group `id`.
     pub fn of(id: &str, document: &Document) -> Self {
+        Self::of_body(id, &document.body, document.revision)
+    }
+
+    pub(super) fn of_body(id: &str, body: &[u8], revision: LogPosition) -> Self {
         #[derive(Default, Deserialize)]
         #[serde(default)]
         struct Fields {
             username: Value,
             privileges: Vec<Value>,
         }
-        let Fields { username, privileges } = serde_json::from_slice(&document.body).unwrap_or_default();
+        let Fields { username, privileges } = serde_json::from_slice(body).unwrap_or_default();
         let privileges = privileges.iter().filter_map(Value::as_str).filter_map(Privilege::parse).collect();
-        Self { name: username.as_str().unwrap_or(id).into(), privileges, revision: document.revision }
+        Self { name: username.as_str().unwrap_or(id).into(), privileges, revision }
     }
 }
 

@@ -88,10 +88,10 @@ impl DocumentsActor {
     fn publish_all_stored(&self) {
         let stored = self.state.stored();
         let realms = stored.collections().filter(|(_, kind, _)| *kind == Kind::Group);
-        let groups = realms.flat_map(|(realm, kind, _)| stored.range(realm, kind, ""));
+        let groups = realms.flat_map(|(realm, kind, _)| stored.bodies(realm, kind));
         let groups: Groups = groups
-            .filter(|(key, _)| is_group(key))
-            .map(|(key, group)| (key.clone(), Some(GroupSummary::of(&key.id, &group))))
+            .filter(|(key, ..)| is_group(key))
+            .map(|(key, body, revision)| (key.clone(), Some(GroupSummary::of_body(&key.id, &body, revision))))
             .collect();
         let mut changes: Groups = self.views.groups.pin().keys().map(|key| (key.clone(), None)).collect();
         changes.extend(groups);
