@@ -153,3 +153,16 @@ async fn uncached_reads_do_not_block_http_workers() {
     let reads: Vec<_> = metrics.lines().filter(|line| line.starts_with("quorate_store_reads_total")).collect();
     assert!(matches!(reads[..], [only] if only.contains("offloaded")), "{reads:?}");
 }
+
+#[tokio::test]
+async fn cached_memberships_follow_the_group_and_survive_a_restart() {
+    let mut it = Directory::start().await;
+    for (members, expected) in [(["u1"], 1), (["u2"], 0), (["u1"], 1)] {
+        it.send(Method::PUT, "groups/staff", json!({"members": {"uniqueMember": members}})).await;
+        assert_eq!(it.count("users/u1/groups?_queryFilter=true").await, expected);
+    }
+    let before = it.send(Method::GET, "users/u1/groups?_queryFilter=true", json!({})).await;
+    it.take_snapshot();
+    it.restart(|_| {}).await;
+    assert_eq!(it.send(Method::GET, "users/u1/groups?_queryFilter=true", json!({})).await, before);
+}

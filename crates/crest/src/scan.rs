@@ -33,7 +33,7 @@ use least::Least;
 use quorate_app::state::views::{Row, Scalar, StoredRows, Values, offload};
 use serde_json::Value;
 use source::Found;
-use std::{borrow::Cow, cmp::Ordering, iter};
+use std::{borrow::Cow, cmp::Ordering, iter, ops::ControlFlow};
 use tokio::sync::Semaphore;
 
 /// Largest number of rows to search on the thread of an HTTP worker; this takes a few hundred microseconds.
@@ -305,23 +305,24 @@ impl Query {
     /// # Errors
     /// 501 if the resource does not support the query.
     pub async fn search(&self, rows: impl Source, of: impl Rows, totals: Totals) -> Result<Listing, Error> {
-        if rows.stored().is_none() && !self.is_long(&rows, &of) {
-            return self.scan(&rows, &of, totals);
-        }
+        let is_stored = rows.stored().is_some();
         let query = self.clone();
-        // A lookup must not wait for long searches.
-        let (is_long, search) =
-            offload(move || (query.is_long(&rows, &of), move || query.scan(&rows, &of, totals))).await;
-        if is_long { aside(search).await? } else { offload(search).await }
+        // Most searches are short, and must not wait for long ones.
+        let attempt = move || match query.scan_if_short(&rows, &of, totals) {
+            Some(listing) => ControlFlow::Break(listing),
+            None => ControlFlow::Continue(move || query.scan(&rows, &of, totals)),
+        };
+        match if is_stored { offload(attempt).await } else { attempt() } {
+            ControlFlow::Break(listing) => listing,
+            ControlFlow::Continue(long_search) => aside(long_search).await?,
+        }
     }
 
-    /// Whether more than [`FEW`] rows have to be checked.
-    fn is_long(&self, rows: &impl Source, of: &impl Rows) -> bool {
-        let spans = match &self.select {
-            Select::Filter(filter) => spans(filter, of, rows.stored()),
-            Select::Id(_) | Select::Expression(_) => vec![Span::all()],
-        };
-        spans.iter().flat_map(|span| span.rows(rows)).nth(FEW).is_some()
+    /// Runs the query, unless it has to read more than [`FEW`] rows.
+    fn scan_if_short(&self, rows: &impl Source, of: &impl Rows, totals: Totals) -> Option<Result<Listing, Error>> {
+        let mut touched = 0;
+        let listing = self.scan_counting(rows, of, totals, FEW + 1, &mut touched);
+        (touched <= FEW).then_some(listing)
     }
 
     /// Runs the query on the current thread; see [`search`](Self::search).
@@ -329,15 +330,16 @@ impl Query {
     /// # Errors
     /// 501 if the resource does not support the query.
     pub fn scan(&self, rows: &impl Source, of: &impl Rows, totals: Totals) -> Result<Listing, Error> {
-        self.scan_counting(rows, of, totals, &mut 0)
+        self.scan_counting(rows, of, totals, usize::MAX, &mut 0)
     }
 
-    /// As [`scan`](Self::scan); adds the number of checked rows to `touched`.
+    /// As [`scan`](Self::scan), but stops after `limit` rows. Adds the number of rows that it read to `touched`.
     fn scan_counting(
         &self,
         rows: &impl Source,
         of: &impl Rows,
         totals: Totals,
+        limit: usize,
         touched: &mut usize,
     ) -> Result<Listing, Error> {
         self.check_paging(totals)?;
@@ -363,8 +365,7 @@ impl Query {
             };
             fits && of.has(row)
         };
-        let visited = spans.iter().flat_map(|span| span.rows(rows));
-        let matches = visited.inspect(|_| *touched += 1).filter(selected);
+
         let (from, most) = match self.page_size {
             0 => (0, usize::MAX),
             size => (self.offset, size),
@@ -375,12 +376,18 @@ impl Query {
             rows.stored().filter(|_| is_unfiltered && of.has_all() && self.sort.is_empty() && !has_cookies)
         {
             return Ok(self.listing(
-                shown(rows, all.ids().skip(from).take(most).map(Found::Stored), of),
+                shown(
+                    rows,
+                    all.ids().take(limit).inspect(|_| *touched += 1).skip(from).take(most).map(Found::Stored),
+                    of,
+                ),
                 None,
                 all.count(),
                 totals,
             ));
         }
+        let visited = spans.iter().flat_map(|span| span.rows(rows)).take(limit);
+        let matches = visited.inspect(|_| *touched += 1).filter(selected);
         if self.sort.is_empty() {
             // Rows are ordered by id, so the id is the position.
             let after = if has_cookies { self.after()?.map(|position| place_of(&position.id)) } else { None };

@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 /// Largest number of steps for the simple search. Longer inputs use a search that is linear in the worst case.
-const PLAIN: usize = 4096;
+const PLAIN: usize = 256;
 
 /// Compares by UTF-16 code units. This is the order of the UTF-8 bytes, with one exception: characters above U+FFFF
 /// come before U+E000 to U+FFFF, because their surrogates are smaller.
@@ -29,7 +29,7 @@ fn by_code_units(a: impl Iterator<Item = u8>, b: impl Iterator<Item = u8>) -> Or
 /// Whether `text` (ASCII), converted to lower case, contains `folded`.
 pub(super) fn ascii_contains(text: &[u8], folded: &str) -> bool {
     if too_long(text, folded) {
-        return String::from_utf8_lossy(text).to_ascii_lowercase().contains(folded);
+        return contains(&text.to_ascii_lowercase(), folded);
     }
     let Some((first, rest)) = folded.as_bytes().split_first() else {
         return true;
@@ -43,7 +43,7 @@ pub(super) fn ascii_contains(text: &[u8], folded: &str) -> bool {
 /// Whether `text` contains `part`; both are UTF-8.
 pub(super) fn contains(text: &[u8], part: &str) -> bool {
     if too_long(text, part) {
-        return String::from_utf8_lossy(text).contains(part);
+        return str::from_utf8(text).is_ok_and(|text| text.contains(part));
     }
     part.is_empty() || text.windows(part.len()).any(|window| window == part.as_bytes())
 }

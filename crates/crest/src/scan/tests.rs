@@ -104,9 +104,19 @@ fn query(parameters: &str) -> Query {
 
 fn ask(rows: &Ordered, parameters: &str) -> (String, i64, usize) {
     let mut touched = 0;
-    let listing = query(parameters).scan_counting(rows, &People, Totals::Remaining, &mut touched).expect(parameters);
+    let listing =
+        query(parameters).scan_counting(rows, &People, Totals::Remaining, usize::MAX, &mut touched).expect(parameters);
     let ids: Vec<String> = listing.items.iter().map(|item| item.id).collect();
     (ids.join(" "), listing.remaining, touched)
+}
+
+#[test]
+fn a_search_that_stops_at_the_limit_has_no_result() {
+    for (count, expected) in [(FEW, Some(FEW)), (FEW + 1, None), (3 * FEW, None)] {
+        let rows = people((0..count).map(|n| format!("user{n}")));
+        let listing = query("_queryFilter=true").scan_if_short(&rows, &People, Totals::Remaining);
+        assert_eq!(listing.map(|listing| listing.unwrap().items.iter().count()), expected);
+    }
 }
 
 /// The cost of a query by id depends on the number of results, not of stored documents.

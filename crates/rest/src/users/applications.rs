@@ -197,11 +197,14 @@ async fn revoke(app: &AppState, realm: &RealmPath, client: &ClientId, held: &App
 }
 
 impl Applications {
-    async fn key(&self, call: &Call<'_>) -> Result<DocumentKey, Error> {
+    /// Returns the user's key, and what clients hold for the user.
+    async fn load(&self, call: &Call<'_>) -> Result<(DocumentKey, BTreeMap<ClientId, Application>), Error> {
         let (app, realm, name) = (call.app.clone(), call.realm.clone(), self.user.clone());
-        offload(move || Some(user_key(app.views(), &realm, &name)).filter(|key| app.views().entry(key).is_some()))
-            .await
-            .ok_or_else(not_found)
+        let read = move || {
+            let key = user_key(app.views(), &realm, &name);
+            app.views().entry(&key).map(|_| (key.clone(), held(&app, &key)))
+        };
+        offload(read).await.ok_or_else(not_found)
     }
 }
 
@@ -260,12 +263,12 @@ impl Resource for Applications {
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let client = ClientId::from(id);
-        let held = held_by(call.app, &self.key(call).await?).await;
+        let (_, held) = self.load(call).await?;
         held.get(&client).map(|held| item(call, &client, held)).ok_or_else(not_found)
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, _: &Match) -> Result<Item, Error> {
-        let (key, client) = (self.key(call).await?, ClientId::from(id));
+        let ((key, _), client) = (self.load(call).await?, ClientId::from(id));
         // Otherwise the client would get new tokens without asking.
         saved_consent::forget(call.app, &key, id).await?;
         // Older nodes would create grants without the tag.
@@ -289,7 +292,7 @@ impl Resource for Applications {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let held = held_by(call.app, &self.key(call).await?).await;
+        let (_, held) = self.load(call).await?;
         query.answer_all(held.iter().map(|(client, held)| item(call, client, held)), Totals::Unpaged)
     }
 }

@@ -325,7 +325,7 @@ mod tests {
                             row.members().get(stored).map(|values| format!("{:?}", values.collect::<Vec<_>>()));
                         let expected = found.map(|value| {
                             let document = json!({"x": value});
-                            let members = quorate_app::state::views::Members::of(&document);
+                            let members = quorate_app::state::views::Members::parse(document.to_string().as_bytes());
                             format!("{:?}", members.get("x").into_iter().flatten().collect::<Vec<_>>())
                         });
                         assert_eq!(stored, expected, "{name}");

@@ -15,8 +15,9 @@
 //! length   = 7 bits in a byte, lowest first, the eighth set in all but the last
 //! ```
 
-use serde_json::Value;
-use std::sync::Arc;
+use serde::Deserialize;
+use serde::de::{self, DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use std::{borrow::Cow, fmt, sync::Arc};
 
 /// Compact members of a document, see the module.
 #[derive(Clone, Debug)]
@@ -47,20 +48,10 @@ pub enum Scalar<'m> {
 }
 
 impl Members {
-    /// Creates the members of a document; empty if it is not a JSON object.
-    pub fn of(document: &Value) -> Self {
-        let mut bytes = Vec::new();
-        let mut values = Vec::new();
-        for (name, value) in document.as_object().into_iter().flatten() {
-            values.clear();
-            match value {
-                Value::Array(array) => array.iter().for_each(|value| push(&mut values, value)),
-                one => push(&mut values, one),
-            }
-            push_bytes(&mut bytes, name.as_bytes());
-            push_bytes(&mut bytes, &values);
-        }
-        Self(bytes.into())
+    /// Reads the members from JSON text; empty if it is not an object.
+    pub fn parse(json: &[u8]) -> Self {
+        let mut parser = serde_json::Deserializer::from_str(str::from_utf8(json).unwrap_or_default());
+        Self(parser.deserialize_map(DocumentWriter(Vec::with_capacity(json.len()))).unwrap_or_default().into())
     }
 
     /// Returns the member with this name, or else the first whose name differs only in ASCII case.
@@ -102,23 +93,98 @@ impl<'m> Iterator for Values<'m> {
     }
 }
 
-fn push(to: &mut Vec<u8>, value: &Value) {
-    match value {
-        Value::Null | Value::Array(_) | Value::Object(_) => to.push(0),
-        Value::Bool(truth) => to.push(1 + u8::from(*truth)),
-        Value::Number(number) => {
-            to.push(3);
-            to.extend(number.as_f64().unwrap_or_default().to_le_bytes());
+/// Encodes a document while it is parsed. A search does this for every stored user, so no JSON tree is built.
+struct DocumentWriter(Vec<u8>);
+
+#[derive(Deserialize)]
+struct Name<'n>(#[serde(borrow)] Cow<'n, str>);
+
+impl<'de> Visitor<'de> for DocumentWriter {
+    type Value = Vec<u8>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut members: A) -> Result<Vec<u8>, A::Error> {
+        let mut values = Vec::with_capacity(self.0.capacity());
+        while let Some(Name(name)) = members.next_key()? {
+            values.clear();
+            members.next_value_seed(ValueWriter { to: &mut values, is_in_array: false })?;
+            push_bytes(&mut self.0, name.as_bytes());
+            push_bytes(&mut self.0, &values);
         }
-        Value::String(text) if text.is_ascii() => {
-            to.push(4);
-            push_bytes(to, text.as_bytes());
+        Ok(self.0)
+    }
+}
+
+/// Encodes the values of one member.
+struct ValueWriter<'w> {
+    to: &'w mut Vec<u8>,
+    is_in_array: bool,
+}
+
+impl<'de> DeserializeSeed<'de> for ValueWriter<'_> {
+    type Value = ();
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
+        deserializer.deserialize_any(self)
+    }
+}
+
+impl<'de> Visitor<'de> for ValueWriter<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a JSON value")
+    }
+
+    fn visit_unit<E: de::Error>(self) -> Result<(), E> {
+        self.to.push(0);
+        Ok(())
+    }
+
+    fn visit_bool<E: de::Error>(self, truth: bool) -> Result<(), E> {
+        self.to.push(1 + u8::from(truth));
+        Ok(())
+    }
+
+    fn visit_i64<E: de::Error>(self, number: i64) -> Result<(), E> {
+        self.visit_f64(number as f64)
+    }
+
+    fn visit_u64<E: de::Error>(self, number: u64) -> Result<(), E> {
+        self.visit_f64(number as f64)
+    }
+
+    fn visit_f64<E: de::Error>(self, number: f64) -> Result<(), E> {
+        self.to.push(3);
+        self.to.extend(number.to_le_bytes());
+        Ok(())
+    }
+
+    fn visit_str<E: de::Error>(self, text: &str) -> Result<(), E> {
+        let is_ascii = text.is_ascii();
+        self.to.push(if is_ascii { 4 } else { 5 });
+        push_bytes(self.to, text.as_bytes());
+        if !is_ascii {
+            push_bytes(self.to, text.to_lowercase().as_bytes());
         }
-        Value::String(text) => {
-            to.push(5);
-            push_bytes(to, text.as_bytes());
-            push_bytes(to, text.to_lowercase().as_bytes());
+        Ok(())
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut array: A) -> Result<(), A::Error> {
+        if self.is_in_array {
+            IgnoredAny.visit_seq(array)?;
+            return self.visit_unit();
         }
+        while array.next_element_seed(ValueWriter { to: self.to, is_in_array: true })?.is_some() {}
+        Ok(())
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, object: A) -> Result<(), A::Error> {
+        IgnoredAny.visit_map(object)?;
+        self.visit_unit()
     }
 }
 
@@ -150,10 +216,12 @@ fn take_bytes<'b>(from: &mut &'b [u8]) -> Option<&'b [u8]> {
 mod tests {
     use super::*;
     use proptest::prelude::*;
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     fn values(document: &Value, name: &str) -> Option<Vec<String>> {
-        Members::of(document).get(name).map(|values| values.map(|value| format!("{value:?}")).collect())
+        Members::parse(document.to_string().as_bytes())
+            .get(name)
+            .map(|values| values.map(|value| format!("{value:?}")).collect())
     }
 
     fn shown(values: &[Scalar<'_>]) -> Option<Vec<String>> {
@@ -193,7 +261,7 @@ mod tests {
         fn nothing_is_lost(texts in prop::collection::btree_map(".{0,8}", prop::collection::vec(".{0,200}", 0..4), 0..12)) {
             let document = serde_json::to_value(&texts).expect("texts");
             for (name, expected) in &texts {
-                let members = Members::of(&document);
+                let members = Members::parse(document.to_string().as_bytes());
                 let found = members.get(name).expect("is there").map(|value| match value {
                     Scalar::Ascii(text) => (text.to_vec(), text.to_ascii_lowercase()),
                     Scalar::Text { whole, folded } => (whole.to_vec(), folded.to_vec()),

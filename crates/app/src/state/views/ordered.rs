@@ -28,7 +28,7 @@ impl Row {
 
     /// Returns the compact members of the document, created on first use. The document's JSON is not cached for this.
     pub fn members(&self) -> &Members {
-        self.members.get_or_init(|| self.entry.glance(Members::of))
+        self.members.get_or_init(|| Members::parse(&self.entry.document.body))
     }
 
     /// Whether [`members`](Self::members) returns without parsing.
@@ -48,6 +48,9 @@ impl Row {
 
 /// Returns an id in lower case. If it is in lower case already, it is not copied.
 fn fold(id: &Arc<str>) -> Arc<str> {
+    if id.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_uppercase()) {
+        return id.clone();
+    }
     let folded = id.to_lowercase();
     if *folded == **id { id.clone() } else { folded.into() }
 }
