@@ -146,10 +146,17 @@ pub fn is_common(password: &str, username: &str) -> bool {
 
 /// Hashes `password` as a PHC string. Slow: do not call it on a thread that serves requests.
 pub fn hash_now(password: &str) -> Option<String> {
+    let hash = hash_on_worker(password);
+    argon::release_memory();
+    hash
+}
+
+/// Keeps the memory for the next job. A worker releases it when it is idle.
+fn hash_on_worker(password: &str) -> Option<String> {
     let mut hash = PasswordHash::new(&scheme()).ok()?;
     hash.salt = Some(Salt::new(&host::random::<16>()).ok()?);
     hash.hash = argon::compute(&hash, spelling::password(password).as_bytes());
-    argon::release_memory();
+
     hash.hash.is_some().then(|| hash.to_string())
 }
 
@@ -158,7 +165,7 @@ fn verify_now(verifier: &str, password: &str) -> bool {
     let fits = spelling::passwords(password).iter().any(|password| stored.matches(password.as_bytes()));
     if !fits && matches!(stored, StoredHash::Sha { .. } | StoredHash::Pbkdf2 { .. }) {
         // A faster rejection than for an unknown name would reveal that the account exists.
-        drop(hash_now(password));
+        drop(hash_on_worker(password));
     }
     fits
 }
@@ -179,7 +186,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 fn work(job: Job) {
     match job {
-        Job::Hash(password, result) => drop(result.send(hash_now(&password))),
+        Job::Hash(password, result) => drop(result.send(hash_on_worker(&password))),
         Job::Verify { verifier, password, result } => drop(result.send(verify_now(&verifier, &password))),
     }
 }

@@ -40,6 +40,12 @@ mod tests {
     use argon2::PasswordHasher;
 
     #[test]
+    fn a_single_hash_keeps_no_memory() {
+        assert!(crate::passwords::hash_now("password").is_some());
+        assert_eq!(MEMORY.with_borrow(Vec::capacity), 0);
+    }
+
+    #[test]
     fn a_reused_buffer_gives_the_same_hashes_as_a_new_one() {
         for algorithm in [Algorithm::Argon2id, Algorithm::Argon2i, Algorithm::Argon2d] {
             for (version, kib, lanes, bytes) in [(Version::V0x13, 256, 1, 32), (Version::V0x10, 64, 4, 16)] {
