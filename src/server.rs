@@ -4,6 +4,8 @@ pub mod backchannel_logout;
 pub mod backups;
 pub mod cli;
 pub mod config;
+#[cfg(all(target_os = "linux", target_env = "gnu", not(feature = "jemalloc")))]
+mod heap_trim;
 pub mod http;
 mod inquiries;
 pub mod node;

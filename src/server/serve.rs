@@ -138,6 +138,8 @@ pub fn run(config: &Config) -> Result<(), ServeError> {
     rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)
         .map_err(std::io::Error::from)
         .during("disabling core dumps")?;
+    #[cfg(all(target_os = "linux", target_env = "gnu", not(feature = "jemalloc")))]
+    super::heap_trim::start().during("starting the thread that returns free memory")?;
     let export = config.traces.as_ref().map(|traces| traces::Export::start(traces, &config.outbound, config.node_id));
     let export = export.transpose().during("starting the trace exporter (traces.ca, traces.endpoint)")?;
     telemetry::log::start(&config.log, audit::context::transaction, export.as_ref().map(traces::Export::layer))?;
