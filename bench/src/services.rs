@@ -186,6 +186,9 @@ async fn measure(mesh: &Mesh, traffic: Arc<Traffic>, settings: &Settings, report
         "requests | req/s | p50 ms | p99 ms | p99.9 ms | max ms | goals",
         &rows,
     )?;
+    let [nodes, generator] = [run.cpu.servers, run.cpu.client].map(|secs| secs * 1e6 / run.requests() as f64);
+    let row = format!("{:.0} | {nodes:.0} | {generator:.0}", 100.0 * (1.0 - run.cpu.idle_share));
+    report.table("Processor time in that loop", "cores busy, % | CPU µs, nodes | CPU µs, load generator", &[row])?;
     run.rate().map(drop)
 }
 

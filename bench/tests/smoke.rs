@@ -93,11 +93,11 @@ fn the_suites_run_and_leave_nothing_behind() {
 
     assert_eq!(of("machine")[0]["quorate"], "quorate stand-in");
     let loads = of("load");
-    // 2 numbers of clients × 4 operations; × 4 operations and a bare answer; 3 × 3 costs of 3 operations; 3 variants × 2
+    // 2 numbers of clients × 4 operations; × 4 operations and 2 echoes; 3 × 3 costs of 3 operations; 3 variants × 2
     // numbers of clients × few, echo, many.
-    assert_eq!(loads.len(), 2 * 4 + 2 * 5 + 9 * 3 + 3 * 2 * 3, "{stderr}");
+    assert_eq!(loads.len(), 2 * 4 + 2 * 6 + 9 * 3 + 3 * 2 * 3, "{stderr}");
     let echoes = loads.iter().filter(|load| load["system"] == "echo");
-    assert_eq!(echoes.count(), 2 + 3 * 2);
+    assert_eq!(echoes.count(), 2 * 2 + 3 * 2);
     for load in loads {
         assert_eq!(load["errors"], 0, "{load}");
         assert!(load["requests"].as_u64().unwrap() > 0 && load["p50_us"].as_u64() <= load["p99_us"].as_u64(), "{load}");
