@@ -81,7 +81,13 @@ async fn only_long_scripts_stand_back() {
     assert_eq!(run("outcome = 'true';").await["success"], true);
     let (own, of_scripts) = priorities(&cluster);
     assert_eq!(of_scripts, [own]);
-    assert_eq!(run("for (var i = 0; i < 3e5; i++) {} outcome = 'true';").await["success"], true);
+    // Only as long as necessary: a much longer script gets idle priority, and starves while other tests run.
+    for steps in (20..=32).map(|power| 1.5_f64.powi(power).min(3e5)) {
+        assert_eq!(run(&format!("for (var i = 0; i < {steps}; i++) {{}} outcome = 'true';")).await["success"], true);
+        if priorities(&cluster).1.is_empty() {
+            break;
+        }
+    }
     assert_eq!(priorities(&cluster).1, [""; 0], "a process cannot raise its priority again");
     assert_eq!(run("outcome = 'true';").await["success"], true);
 }
