@@ -1,21 +1,21 @@
 //! Three nodes with the memory budget of a 512 MiB container: all clients return after a restart, and one floods them.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Instant;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde_json::json;
 
 use crate::exchange::{Exchange, Exchanges, each_once};
-use crate::load::{self, Plan};
-use crate::machine::peak_resident;
+use crate::http::{Conn, Failure};
+use crate::load::{self, Load, Plan, Step, Worker};
+use crate::machine::{peak_resident, percentile};
 use crate::quorate::{Cluster, ISSUE, NODES, OAuthClient, READY_LIMIT};
-use crate::report::{Ratio, Report};
+use crate::report::{Ratio, Report, short};
 use crate::settings::Settings;
-
-/// More large tokens than the quota allows.
-const FLOOD: usize = 40_000;
 
 /// Returns a public key (RFC 7517 A.1) with a long id of its own, so that tokens share no memory.
 fn large_key(n: usize) -> String {
@@ -24,6 +24,47 @@ fn large_key(n: usize) -> String {
         "x": "MKBCTNIcKUSDii11ySs3526iDZ8AiTo7Tu6KPAqv7D4", "y": "4Etl6SRW2YiLUrN5vfvVHuhp7x8PxltmWWlbbM4IFyM",
     });
     URL_SAFE_NO_PAD.encode(json!({"jwk": jwk}).to_string())
+}
+
+/// One client that requests tokens with a new large key each, and ignores `Retry-After`.
+#[derive(Clone)]
+struct Flood {
+    nodes: Vec<SocketAddr>,
+    host: SocketAddr,
+    client: OAuthClient,
+    keys: Arc<AtomicUsize>,
+}
+
+impl Load for Flood {
+    type Worker = Connection;
+    const OPS: &'static [&'static str] = &["issued", "rejected with 429"];
+
+    async fn workers(&self, clients: &[usize]) -> Result<Vec<Connection>> {
+        let nodes = self.nodes.iter().cycle().take(clients.len());
+        Ok(nodes.map(|node| Connection { flood: self.clone(), conn: Conn::new(*node) }).collect())
+    }
+}
+
+struct Connection {
+    flood: Flood,
+    conn: Conn,
+}
+
+impl Worker for Connection {
+    type Harvest = ();
+
+    async fn step(&mut self) -> Result<Step, Failure> {
+        let Flood { host, client, keys, .. } = &self.flood;
+        let form = format!("{ISSUE}&cnf_key={}", large_key(keys.fetch_add(1, Ordering::Relaxed)));
+        let response = self.conn.send(&client.post(*host, "access_token", &form)).await?;
+        match response.status {
+            200 if response.contains(b"access_token") => Ok(Step::Done(0)),
+            429 if response.contains(b"limits.client_bytes") => Ok(Step::Done(1)),
+            _ => Err(Failure::refused(&response)),
+        }
+    }
+
+    fn harvest(self) {}
 }
 
 pub async fn run(settings: &Settings, report: &mut Report) -> Result<()> {
@@ -47,24 +88,25 @@ pub async fn run(settings: &Settings, report: &mut Report) -> Result<()> {
         Ratio::of(times).map(|ratio| format!("time for all clients' tokens, after a restart ÷ warm | {ratio}")),
     );
 
-    let large =
-        Exchanges::repeating(&nodes, (0..FLOOD).map(|n| token(&greedy, &format!("{ISSUE}&cnf_key={}", large_key(n)))));
-    let (plan, started) = (Plan { measure: settings.long, ..settings.plan(cluster.pids()) }, Instant::now());
-    let flood = async {
-        let mut rejected = 0;
-        while started.elapsed() < settings.long {
-            let run = load::run(large.clone(), &settings.plan(Vec::new())).await?;
-            ensure!(run.first_error.as_ref().is_none_or(|error| error.starts_with("429")), "{:?}", run.first_error);
-            rejected += run.errors;
-        }
-        Ok(rejected)
-    };
-    let (rejected, others) = tokio::try_join!(flood, load::run_at(Arc::clone(&modest), &plan, Some(50.0)))?;
-    rows.push(format!("rejected requests of the flooding client | {rejected}"));
+    let flood = Arc::new(Flood { nodes, host, client: greedy, keys: Arc::default() });
+    let plan = Plan { warmup: Duration::ZERO, measure: settings.long, ..settings.plan(cluster.pids()) };
+    let (flood, others) = tokio::try_join!(load::run(flood, &plan), load::run_at(modest, &plan, Some(50.0)))?;
+    for (outcome, samples) in Flood::OPS.iter().zip(&flood.samples) {
+        rows.push(format!("tokens of the flooding client, {outcome} | {}", samples.len()));
+    }
+    let ms = [0.5, 0.99, 1.0].map(|p| short(f64::from(percentile(&others.samples.concat(), p)) / 1e3));
+    rows.push(format!("latency of the other clients: p50, p99, max, in ms | {}", ms.join(", ")));
     rows.push(format!("errors of the other clients | {} in {}", others.errors, others.requests()));
     rows.push(format!(
         "peak resident memory, MiB | {}",
         cluster.pids().into_iter().filter_map(peak_resident).max().unwrap_or(0) >> 20
     ));
-    report.table("Overload", "what | measured", &rows)
+    report.table("Overload", "what | measured", &rows)?;
+    flood.rate()?;
+    others.rate()?;
+    ensure!(
+        flood.samples.iter().all(|samples| !samples.is_empty()),
+        "the flooding client did not reach its quota; raise --minutes"
+    );
+    Ok(())
 }
