@@ -8,6 +8,26 @@ use crate::load::{self, Load};
 use crate::report::{Ratio, Report, goal, median};
 use crate::settings::Settings;
 
+/// Measures `own` and `baseline` in alternating order, and returns a pair for each run. A first round does not count.
+pub async fn in_turn<S, T>(
+    settings: &Settings,
+    own: &S,
+    baseline: &S,
+    measure: impl AsyncFn(&S) -> Result<T>,
+) -> Result<Vec<(T, T)>> {
+    let mut pairs = Vec::new();
+    for round in 0..=settings.runs {
+        let pair = if round % 2 == 0 {
+            (measure(own).await?, measure(baseline).await?)
+        } else {
+            let first = measure(baseline).await?;
+            (measure(own).await?, first)
+        };
+        pairs.extend((round > 0).then_some(pair));
+    }
+    Ok(pairs)
+}
+
 pub struct Comparison<'s> {
     settings: &'s Settings,
     rows: Vec<String>,
@@ -18,20 +38,11 @@ impl<'s> Comparison<'s> {
         Self { settings, rows: Vec::new() }
     }
 
-    /// Measures a load and its baseline, in alternating order. The first round does not count, and any wrong response
-    /// ends the run. `least` is the goal for the ratio.
+    /// Measures a load and its baseline [in turn](in_turn). Any wrong response ends the run. `least` is the goal for the
+    /// ratio.
     pub async fn add<L: Load>(&mut self, name: &str, own: &Arc<L>, baseline: &Arc<L>, least: f64) -> Result<()> {
         let rate = async |load: &Arc<L>| load::run(load.clone(), &self.settings.plan(Vec::new())).await?.rate();
-        let mut pairs = Vec::new();
-        for round in 0..=self.settings.runs {
-            let pair = if round % 2 == 0 {
-                (rate(own).await?, rate(baseline).await?)
-            } else {
-                let first = rate(baseline).await?;
-                (rate(own).await?, first)
-            };
-            pairs.extend((round > 0).then_some(pair));
-        }
+        let pairs = in_turn(self.settings, own, baseline, rate).await?;
         let (own, baseline) = (median(pairs.iter().map(|pair| pair.0)), median(pairs.iter().map(|pair| pair.1)));
         if let Some(ratio) = Ratio::of(pairs) {
             let row = format!(

@@ -19,7 +19,7 @@ pub struct Args {
     /// The Quorate binary.
     #[arg(long, value_name = "PATH", default_value = "../target/release/quorate")]
     quorate: PathBuf,
-    /// Another build of Quorate, with which the suite `apis` compares.
+    /// Another build of Quorate, with which the suites `apis` and `services` compare. `services` then omits its long phase.
     #[arg(long, value_name = "PATH")]
     baseline: Option<PathBuf>,
     /// Duration of the long phase of `services`, `state` and `overload` [default: 10; quick: 0.2].
