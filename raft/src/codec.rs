@@ -68,22 +68,30 @@ pub(crate) fn decode_prefix<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, usi
 }
 
 /// Copies bytes at once. The encoding is that of a sequence, which serde would visit byte by byte.
-pub(crate) mod byte_string {
+pub mod byte_string {
     use serde::{Deserializer, Serializer, de};
-    use std::{fmt, sync::Arc};
+    use std::{fmt, marker::PhantomData};
 
+    /// Writes the length and the bytes.
+    ///
+    /// # Errors
+    /// Those of the serializer.
     pub fn serialize<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_bytes(bytes)
     }
 
-    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Arc<[u8]>, D::Error> {
-        deserializer.deserialize_bytes(Visitor)
+    /// Reads what [`serialize`] wrote.
+    ///
+    /// # Errors
+    /// If the input is not a byte string.
+    pub fn deserialize<'de, D: Deserializer<'de>, T: for<'b> From<&'b [u8]>>(deserializer: D) -> Result<T, D::Error> {
+        deserializer.deserialize_bytes(Visitor(PhantomData))
     }
 
-    struct Visitor;
+    struct Visitor<T>(PhantomData<T>);
 
-    impl de::Visitor<'_> for Visitor {
-        type Value = Arc<[u8]>;
+    impl<T: for<'b> From<&'b [u8]>> de::Visitor<'_> for Visitor<T> {
+        type Value = T;
 
         fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
             f.write_str("bytes")
