@@ -197,12 +197,16 @@ async fn revoke(app: &AppState, realm: &RealmPath, client: &ClientId, held: &App
 }
 
 impl Applications {
-    /// Returns the user's key, and what clients hold for the user.
-    async fn load(&self, call: &Call<'_>) -> Result<(DocumentKey, BTreeMap<ClientId, Application>), Error> {
+    /// Runs `read` with the user's key on a separate thread, because both read the disk. 404 if there is no such user.
+    async fn with_user<T: Send + 'static>(
+        &self,
+        call: &Call<'_>,
+        read: fn(&AppState, &DocumentKey) -> T,
+    ) -> Result<T, Error> {
         let (app, realm, name) = (call.app.clone(), call.realm.clone(), self.user.clone());
         let read = move || {
             let key = user_key(app.views(), &realm, &name);
-            app.views().entry(&key).map(|_| (key.clone(), held(&app, &key)))
+            app.views().entry(&key).map(|_| read(&app, &key))
         };
         offload(read).await.ok_or_else(not_found)
     }
@@ -263,12 +267,12 @@ impl Resource for Applications {
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let client = ClientId::from(id);
-        let (_, held) = self.load(call).await?;
+        let held = self.with_user(call, held).await?;
         held.get(&client).map(|held| item(call, &client, held)).ok_or_else(not_found)
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, _: &Match) -> Result<Item, Error> {
-        let ((key, _), client) = (self.load(call).await?, ClientId::from(id));
+        let (key, client) = (self.with_user(call, |_, key| key.clone()).await?, ClientId::from(id));
         // Otherwise the client would get new tokens without asking.
         saved_consent::forget(call.app, &key, id).await?;
         // Older nodes would create grants without the tag.
@@ -292,7 +296,7 @@ impl Resource for Applications {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let (_, held) = self.load(call).await?;
+        let held = self.with_user(call, held).await?;
         query.answer_all(held.iter().map(|(client, held)| item(call, client, held)), Totals::Unpaged)
     }
 }
