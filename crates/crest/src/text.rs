@@ -1,4 +1,4 @@
-//! String comparison on UTF-8 bytes, without copying or decoding.
+//! String comparison on UTF-8 bytes, without decoding. Only a case-insensitive search in a long text copies it.
 
 use std::cmp::Ordering;
 

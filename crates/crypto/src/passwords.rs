@@ -156,7 +156,6 @@ fn hash_on_worker(password: &str) -> Option<String> {
     let mut hash = PasswordHash::new(&scheme()).ok()?;
     hash.salt = Some(Salt::new(&host::random::<16>()).ok()?);
     hash.hash = argon::compute(&hash, spelling::password(password).as_bytes());
-
     hash.hash.is_some().then(|| hash.to_string())
 }
 

@@ -1,5 +1,5 @@
 //! A filter prepared for many rows. Names are resolved, strings converted to lower case, and parts ordered only once.
-//! Testing a row allocates no memory, unless the resource has to compute a member.
+//! Members are compared in their stored form, unless the resource has to compute them.
 //!
 //! | rule                                                     | implemented in                       |
 //! |----------------------------------------------------------|--------------------------------------|
