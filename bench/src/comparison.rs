@@ -28,6 +28,11 @@ pub async fn in_turn<S, T>(
     Ok(pairs)
 }
 
+/// Returns the median of each side.
+pub fn medians(pairs: &[(f64, f64)]) -> (f64, f64) {
+    (median(pairs.iter().map(|pair| pair.0)), median(pairs.iter().map(|pair| pair.1)))
+}
+
 pub struct Comparison<'s> {
     settings: &'s Settings,
     rows: Vec<String>,
@@ -43,7 +48,7 @@ impl<'s> Comparison<'s> {
     pub async fn add<L: Load>(&mut self, name: &str, own: &Arc<L>, baseline: &Arc<L>, least: f64) -> Result<()> {
         let rate = async |load: &Arc<L>| load::run(load.clone(), &self.settings.plan(Vec::new())).await?.rate();
         let pairs = in_turn(self.settings, own, baseline, rate).await?;
-        let (own, baseline) = (median(pairs.iter().map(|pair| pair.0)), median(pairs.iter().map(|pair| pair.1)));
+        let (own, baseline) = medians(&pairs);
         if let Some(ratio) = Ratio::of(pairs) {
             let row = format!(
                 "{name} | {own:.0} | {baseline:.0} | {ratio} | {}",

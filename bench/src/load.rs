@@ -14,7 +14,7 @@ use tokio::sync::oneshot;
 use tokio::task::LocalSet;
 
 use crate::http::Failure;
-use crate::machine::{CpuClock, CpuUse, Pids, micros};
+use crate::machine::{CpuClock, CpuUse, Pids, micros, percentile};
 
 /// How long a client may still wait for an answer when the time is over.
 const GRACE: Duration = Duration::from_secs(10);
@@ -98,6 +98,12 @@ impl<H> Run<H> {
         );
         Ok(self.requests() as f64 / self.secs)
     }
+}
+
+/// Returns p50, p99, p99.9 and the maximum, in milliseconds.
+pub fn latencies(mut samples: Vec<u32>) -> [f64; 4] {
+    samples.sort_unstable();
+    [0.5, 0.99, 0.999, 1.0].map(|p| f64::from(percentile(&samples, p)) / 1e3)
 }
 
 /// What the clients of one thread count.

@@ -11,8 +11,8 @@ use serde_json::json;
 
 use crate::exchange::{Exchange, Exchanges, each_once};
 use crate::http::{Conn, Failure};
-use crate::load::{self, Load, Plan, Step, Worker};
-use crate::machine::{peak_resident, percentile};
+use crate::load::{self, Load, Plan, Step, Worker, latencies};
+use crate::machine::peak_resident;
 use crate::quorate::{Cluster, ISSUE, NODES, OAuthClient, READY_LIMIT};
 use crate::report::{Ratio, Report, short};
 use crate::settings::Settings;
@@ -94,8 +94,8 @@ pub async fn run(settings: &Settings, report: &mut Report) -> Result<()> {
     for (outcome, samples) in Flood::OPS.iter().zip(&flood.samples) {
         rows.push(format!("tokens of the flooding client, {outcome} | {}", samples.len()));
     }
-    let ms = [0.5, 0.99, 1.0].map(|p| short(f64::from(percentile(&others.samples.concat(), p)) / 1e3));
-    rows.push(format!("latency of the other clients: p50, p99, max, in ms | {}", ms.join(", ")));
+    let [p50, p99, _, max] = latencies(others.samples.concat()).map(short);
+    rows.push(format!("latency of the other clients: p50, p99, max, in ms | {p50}, {p99}, {max}"));
     rows.push(format!("errors of the other clients | {} in {}", others.errors, others.requests()));
     rows.push(format!(
         "peak resident memory, MiB | {}",

@@ -10,8 +10,8 @@ use anyhow::{Context, Result};
 use tokio::time::sleep;
 
 use crate::chart;
-use crate::load::{self, Load, Plan};
-use crate::machine::{percentile, thread_times};
+use crate::load::{self, Load, Plan, latencies};
+use crate::machine::thread_times;
 use crate::quorate::NODES;
 use crate::report::{Report, goal, short};
 use crate::settings::Settings;
@@ -19,12 +19,6 @@ use traffic::{Deployment, Traffic};
 
 /// Connections of the open loop.
 const CONNECTIONS: usize = 256;
-
-/// Returns p50, p99, p99.9 and the maximum, in milliseconds.
-fn latencies(mut samples: Vec<u32>) -> [f64; 4] {
-    samples.sort_unstable();
-    [0.5, 0.99, 0.999, 1.0].map(|p| f64::from(percentile(&samples, p)) / 1e3)
-}
 
 /// Measures the closed loop, and the processor time of the leader's threads in it.
 async fn throughput(deployment: &Deployment, settings: &Settings, report: &mut Report) -> Result<f64> {

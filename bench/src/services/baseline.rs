@@ -4,17 +4,17 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use super::{CONNECTIONS, latencies, traffic::Deployment};
-use crate::comparison::in_turn;
-use crate::load::{self, Plan};
-use crate::report::{Ratio, Report, median, short};
+use super::{CONNECTIONS, traffic::Deployment};
+use crate::comparison::{in_turn, medians};
+use crate::load::{self, Plan, latencies};
+use crate::report::{Ratio, Report, short};
 use crate::settings::Settings;
 
 /// The figures of an open loop.
 const FIGURES: [&str; 5] = ["p50 ms", "p99 ms", "p99.9 ms", "max ms", "CPU µs, nodes"];
 
 fn row(name: &str, pairs: Vec<(f64, f64)>) -> Result<String> {
-    let (own, other) = (median(pairs.iter().map(|pair| pair.0)), median(pairs.iter().map(|pair| pair.1)));
+    let (own, other) = medians(&pairs);
     let ratio = Ratio::of(pairs).with_context(|| format!("{name} was not measured; raise --secs"))?;
     Ok(format!("{name} | {} | {} | {ratio}", short(own), short(other)))
 }
@@ -22,7 +22,7 @@ fn row(name: &str, pairs: Vec<(f64, f64)>) -> Result<String> {
 async fn measure(own: &Deployment, other: &Deployment, settings: &Settings) -> Result<Vec<String>> {
     let closed_loop = async |on: &Deployment| load::run(on.traffic.clone(), &settings.plan(Vec::new())).await?.rate();
     let rates = in_turn(settings, own, other, closed_loop).await?;
-    let rate = median(rates.iter().map(|pair| pair.1)) / 2.0;
+    let rate = medians(&rates).1 / 2.0;
 
     let open_loop = async |on: &Deployment| {
         let plan = Plan { clients: CONNECTIONS, ..settings.plan(on.mesh.cluster.pids()) };
