@@ -1,6 +1,6 @@
 # Alerts for Prometheus. `summary` says what is wrong, `description` what to do first, `runbook` where to read on.
 # Each expression stands on one line: a test compares it with the metrics of real nodes. Another causes each alert's reason
-# (tests/cluster/alerts.rs). Texts, and evenings that must stay quiet, are in alerts.test.yml.
+# (tests/e2e/cluster/alerts.rs). Texts, and evenings that must stay quiet, are in alerts.test.yml.
 
 groups:
   - name: quorate

@@ -1,8 +1,6 @@
 //! Real nodes for black-box tests: child processes on loopback. They are killed by pid, and always cleaned up. Tests
 //! wait for conditions, never for a fixed time.
 
-#![allow(dead_code, reason = "each test binary uses its part")]
-
 mod ports;
 
 pub use ports::free_port;

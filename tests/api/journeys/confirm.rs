@@ -318,7 +318,7 @@ async fn strategies_say_how() {
     unreadable(&ask(format!("<Advices>{transaction}</Advices>")).await);
 }
 
-/// A confirmation is used once (G4), here on one node; `tests/cluster` has the test for several nodes. Also tests
+/// A confirmation is used once (G4), here on one node; `tests/e2e/cluster` has the test for several nodes. Also tests
 /// several policies, resources and logical conditions.
 #[actix_web::test]
 async fn of_many_who_use_it_one_does() {

@@ -1,0 +1,57 @@
+//! Real processes that are killed, paused, stopped, or run out of disk space: acknowledged changes must be kept (G1–G4,
+//! G7).
+//!
+//! | file             | subject                                                                             |
+//! |------------------|-------------------------------------------------------------------------------------|
+//! | `administration` | two administrators at once; nodes lost between their writes                         |
+//! | `alerts`         | each alert fires when its reason is caused                                          |
+//! | `apis`           | withdrawal under concurrent checks while leaders die; usage of all nodes            |
+//! | `assertions`     | a signed assertion that is sent to all nodes at once                                |
+//! | `backchannel`    | a client asks for a user who is elsewhere; the leader dies meanwhile                |
+//! | `backups`        | scheduled backups while leaders die and stores fail; the restore drill              |
+//! | `consent`        | the response of a consent service, sent to all nodes at once                        |
+//! | `exchange`       | Alice lets Bob act for her; refusals, chains and revocation on every node           |
+//! | `faults`         | leader, follower, all nodes killed; nodes paused; quorum lost; disk full or hanging |
+//! | `inheritance`    | one write that affects many clients, or all tokens                                  |
+//! | `lifecycle`      | graceful shutdown, second start on the same data, restart                           |
+//! | `logout`         | a client is told of a logout                                                        |
+//! | `logs`           | log messages in normal operation, after node failures and for wrong secrets         |
+//! | `memory`         | quotas of clients, the budget of the state, and budgets of anonymous callers        |
+//! | `monitoring`     | nodes serve what alerts and dashboards ask for                                      |
+//! | `pushed`         | an authorization request pushed at one node, and answered by all at once            |
+//! | `refresh`        | refresh tokens that are used at all nodes at once                                   |
+//! | `registration`   | a client that registers, changes and deletes itself at different nodes              |
+//! | `sessions`       | sessions, quotas and failed attempts, written on one node, read on another          |
+//! | `signals`        | revocations reach a slow receiver, although follower and leader are killed          |
+//! | `traces`         | one request through nodes, scripts and other servers, as a collector sees it        |
+//! | `uma`            | a resource is shared and withdrawn; one ticket at all nodes at once                 |
+//! | `journeys`       | steps of one journey on different nodes, replays, leader crash                      |
+//! | `chaos`          | random faults under random load; the history is checked                             |
+
+mod administration;
+mod alerts;
+mod apis;
+mod assertions;
+mod backchannel;
+mod backups;
+mod chaos;
+mod consent;
+mod exchange;
+mod faults;
+mod inheritance;
+mod journeys;
+mod lifecycle;
+mod logout;
+mod logs;
+mod memory;
+mod monitoring;
+mod party;
+mod pushed;
+mod refresh;
+mod registration;
+mod sessions;
+mod signals;
+mod stand_in;
+mod state_store;
+mod traces;
+mod uma;

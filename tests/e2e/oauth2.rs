@@ -1,0 +1,13 @@
+//! OAuth 2.0 over HTTP, as independent clients use it.
+//!
+//! | file             | subject                                                                 |
+//! |------------------|-------------------------------------------------------------------------|
+//! | `walk_throughs`  | API-to-API: the requests that administrators and clients send, in order |
+//! | `decisions`      | policy decisions reflect the last write, on any node                    |
+//! | `client_library` | the `openidconnect` crate, from discovery to revocation                 |
+//! | `conformance`    | the tests of the OpenID Foundation for providers                        |
+
+mod client_library;
+mod conformance;
+mod decisions;
+mod walk_throughs;
