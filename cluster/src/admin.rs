@@ -100,7 +100,7 @@ impl Client {
     /// Returns the round trip from the node to each member that responds.
     ///
     /// # Errors
-    /// See [`AdminError`]. Releases before 0.4 close the connection.
+    /// See [`AdminError`]. Builds below format level 4 close the connection.
     pub async fn round_trips(&self) -> Result<std::collections::BTreeMap<u64, Duration>, AdminError> {
         match self.ask(Operation::RoundTrips).await? {
             AdminResponse::RoundTrips(round_trips) => Ok(round_trips),

@@ -28,13 +28,15 @@ pub enum FormatLevel {
     L2 = 2,
     /// Release 0.3: numbered levels, state digests, replay detection that also covers ID tokens.
     L3 = 3,
-    /// Release 0.4: APIs, workload issuers, client quotas and digests of client secrets.
+    /// Release 0.3, build 8f379fe: APIs, workload issuers, client quotas and digests of client secrets.
     L4 = 4,
+    /// Release 0.4: imported users whose second factor is required in any realm.
+    L5 = 5,
 }
 
 impl FormatLevel {
     /// Highest level that this build supports.
-    pub const LATEST: Self = Self::L4;
+    pub const LATEST: Self = Self::L5;
 
     /// Returns the level of a cluster whose document at [`key`] is `document`.
     pub fn of(document: Option<&Document>) -> Self {
@@ -71,6 +73,7 @@ impl TryFrom<u16> for FormatLevel {
             2 => Ok(Self::L2),
             3 => Ok(Self::L3),
             4 => Ok(Self::L4),
+            5 => Ok(Self::L5),
             other => Err(UnsupportedLevel(other)),
         }
     }

@@ -85,7 +85,7 @@ async fn perform(command: &Cluster) -> Outcome {
                 tokio::join!(cluster_status(target), async { connect(target).await?.levels().await }, async {
                     connect(target).await?.round_trips().await
                 });
-            let round_trips = round_trips.unwrap_or_default(); // builds before 0.4 do not measure them
+            let round_trips = round_trips.unwrap_or_default(); // builds below format level 4 do not measure them
             let (cluster_status, levels) = (cluster_status?, levels.ok()); // builds before 0.3 cannot report levels
             Ok(if *json {
                 as_json(&cluster_status, levels.as_ref(), &round_trips)

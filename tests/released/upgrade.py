@@ -45,7 +45,9 @@ def send(connection, method, path, body=None, headers=None):
     """Returns the JSON of a successful answer."""
     kind = "application/x-www-form-urlencoded" if isinstance(body, str) else "application/json"
     body = json.dumps(body) if isinstance(body, dict) else body
-    connection.request(method, f"/am{path}", body, {"Content-Type": kind, "X-Requested-With": "test", **(headers or {})})
+    connection.request(
+        method, f"/am{path}", body, {"Content-Type": kind, "X-Requested-With": "test", **(headers or {})}
+    )
     answer = connection.getresponse()
     text = answer.read()
     if answer.status >= 300:
@@ -73,7 +75,17 @@ class Cluster:
 
     def start(self, node, binary):
         members = ",".join(f"{n}=127.0.0.1:{port}" for n, port in self.peer.items())
-        command = [binary, "serve", "--dev", "--node-id", str(node), "--data-dir", self.folder / str(node), "--cluster", members]
+        command = [
+            binary,
+            "serve",
+            "--dev",
+            "--node-id",
+            str(node),
+            "--data-dir",
+            self.folder / str(node),
+            "--cluster",
+            members,
+        ]
         command += ["--http", f"127.0.0.1:{self.http[node]}", "--peer", f"127.0.0.1:{self.peer[node]}"]
         variables = {"QUORATE_ADMIN_PASSWORD": PASSWORD, "QUORATE_MASTER_KEY": MASTER_KEY}
         if binary == self.new:
@@ -91,7 +103,9 @@ class Cluster:
         sys.exit(f"node {node} does not get ready:\n" + (self.folder / f"{node}.log").read_text()[-2000:])
 
     def start_balancer(self):
-        settings = (Path(__file__).parents[2] / "deploy/haproxy.cfg").read_text().split("resolvers docker\n    nameserver")[0]
+        settings = (
+            (Path(__file__).parents[2] / "deploy/haproxy.cfg").read_text().split("resolvers docker\n    nameserver")[0]
+        )
         settings = settings.replace(" resolvers docker", "").replace("bind :8080", f"bind 127.0.0.1:{self.front}")
         settings = re.sub(r"node(\d):8080", lambda found: f"127.0.0.1:{self.http[int(found[1])]}", settings)
         settings = settings.replace("global\n", f"global\n    stats socket {self.folder}/balancer level admin\n", 1)
@@ -139,7 +153,10 @@ class Cluster:
         for name, is_signed in CLIENTS.items():
             client = {
                 "coreOAuth2ClientConfig": {"userpassword": PASSWORD, "scopes": ["api"], "defaultScopes": ["api"]},
-                "advancedOAuth2ClientConfig": {"grantTypes": ["client_credentials"], "tokenEndpointAuthMethod": "client_secret_post"},
+                "advancedOAuth2ClientConfig": {
+                    "grantTypes": ["client_credentials"],
+                    "tokenEndpointAuthMethod": "client_secret_post",
+                },
                 "overrideOAuth2ClientConfig": {"providerOverridesEnabled": True, "statelessTokensEnabled": is_signed},
             }
             send(node, "PUT", f"/json/realm-config/agents/OAuth2Client/{name}", client, session)
@@ -155,7 +172,9 @@ class Load:
 
     def __init__(self, port, clients):
         self.tokens, self.faults, self.is_over = [], [], False
-        self.threads = [threading.Thread(target=self.work, args=(port, list(CLIENTS)[n % 2]), daemon=True) for n in range(clients)]
+        self.threads = [
+            threading.Thread(target=self.work, args=(port, list(CLIENTS)[n % 2]), daemon=True) for n in range(clients)
+        ]
         for thread in self.threads:
             thread.start()
 

@@ -31,6 +31,8 @@ fn the_level_rises_never_falls_and_survives_a_snapshot() {
         (level_2(), FormatLevel::L3),
         (Command::RaiseLevel(FormatLevel::L4), FormatLevel::L4),
         (Command::RaiseLevel(FormatLevel::L3), FormatLevel::L4),
+        (Command::RaiseLevel(FormatLevel::L5), FormatLevel::L5),
+        (Command::RaiseLevel(FormatLevel::L4), FormatLevel::L5),
     ] {
         apply(&mut replica, command);
         replica = replica.through_a_snapshot();
