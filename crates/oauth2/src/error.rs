@@ -222,6 +222,8 @@ enum Head {
     Challenge(String),
     /// 503 with `Retry-After`, seconds.
     RetryAfter(u32),
+    /// As `RetryAfter`, because memory, the disk or a queue is full.
+    OverCapacity(u32),
     /// 429 with `Retry-After`, seconds.
     Paused(u32),
     /// The same, because of a quota.
@@ -397,6 +399,11 @@ impl Error {
         self.status() == StatusCode::SERVICE_UNAVAILABLE || matches!(self.head, Head::OverQuota(_))
     }
 
+    /// Whether the request was rejected because memory, the disk or a queue is full.
+    pub const fn is_over_capacity(&self) -> bool {
+        matches!(self.head, Head::OverCapacity(_))
+    }
+
     /// The HTTP status.
     pub fn status(&self) -> StatusCode {
         match (&self.head, self.code) {
@@ -427,9 +434,10 @@ impl Error {
         let (name, value) = match &self.head {
             Head::Plain | Head::TooLarge => return,
             Head::Challenge(challenge) => (header::WWW_AUTHENTICATE, HeaderValue::from_str(challenge)),
-            Head::RetryAfter(seconds) | Head::Paused(seconds) | Head::OverQuota(seconds) => {
-                (header::RETRY_AFTER, Ok(HeaderValue::from(*seconds)))
-            }
+            Head::RetryAfter(seconds)
+            | Head::OverCapacity(seconds)
+            | Head::Paused(seconds)
+            | Head::OverQuota(seconds) => (header::RETRY_AFTER, Ok(HeaderValue::from(*seconds))),
             Head::Unproved { nonce, at_resource } => {
                 let nonce = nonce.as_deref().and_then(|nonce| HeaderValue::from_str(nonce).ok());
                 if let Some(nonce) = nonce {
@@ -475,6 +483,7 @@ impl From<Unavailable> for Error {
         };
         let head = match unavailable {
             Unavailable::Memory(limit) if limit.is_caused_by_caller() => Head::OverQuota,
+            Unavailable::Memory(_) | Unavailable::DiskFull | Unavailable::Overloaded => Head::OverCapacity,
             _ => Head::RetryAfter,
         };
         Self { head: head(unavailable.retry_after()), ..error }

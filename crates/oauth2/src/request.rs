@@ -188,6 +188,18 @@ impl<'r> Request<'r> {
         Self { params, reference: Some(reference), realm: self.realm.clone(), ..*self }
     }
 
+    /// Returns the proof of the read barrier, after passing it if the request has not.
+    ///
+    /// # Errors
+    /// 503 without a quorum.
+    pub async fn consistent(&self) -> Result<Consistent<'r>> {
+        match self.reads {
+            Reads::Confirmed(state) => Ok(state),
+            // Boxed, because few requests need this future.
+            Reads::Unconfirmed => Ok(Box::pin(self.app.read_barrier()).await?),
+        }
+    }
+
     /// Base URL of the realm as this request addresses it; used for issuer and links.
     pub fn base_url(&self) -> BaseUrl {
         BaseUrl::in_realm(self.app, &self.realm, self.http)

@@ -30,6 +30,7 @@ pub mod principals;
 pub mod proof_of_possession;
 pub mod refresh;
 pub mod revocation;
+pub(crate) mod stored_json;
 pub mod token_subject;
 pub mod user_tokens;
 mod verified_cache;

@@ -204,7 +204,7 @@ impl<'c> Thing<'c> {
     async fn introspection(&self, call: &PlainCall, content: &Object) -> Result<Value, Error> {
         let token = content.get("token").and_then(Value::as_str).ok_or_else(|| Error::invalid_value("token"))?;
         let client = self.client(call);
-        let found = active::find(&call.app, &call.request, token).await.map_err(told)?.filter(|token| {
+        let found = active::find(self.state, &call.request, token).await.map_err(told)?.filter(|token| {
             let facts = token.metadata();
             facts.realm == call.realm.as_str() && facts.client == client
         });

@@ -174,12 +174,12 @@ async fn presented(
             fields: Map::new(),
         })));
     }
-    let read = if let Some(found) = active::find(app, request.http, token).await? {
+    let read = if let Some(found) = active::find(request.consistent().await?, request.http, token).await? {
         Presented::of_access_token(request, &found).map(|token| {
             let fields = found.modification().fields;
             let usual = match &found {
                 ActiveToken::ClientBased(claims) => serde_json::to_value(claims).unwrap_or_default(),
-                ActiveToken::Opaque(_) => json!({"iss": request.issuer(), "aud": token.aud, "scope": token.scope,
+                ActiveToken::Opaque(..) => json!({"iss": request.issuer(), "aud": token.aud, "scope": token.scope,
                     "client_id": found.metadata().client, "act": token.act}),
             };
             let mut claims = fields.clone();

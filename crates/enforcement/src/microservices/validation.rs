@@ -33,14 +33,14 @@ async fn told(request: &Request<'_>, token: &str) -> Result<Option<Value>> {
             claims
         })
     };
-    if let Some(found) = active::find(app, request.http, token).await? {
+    if let Some(found) = active::find(request.consistent().await?, request.http, token).await? {
         if found.metadata().realm != realm.as_str() {
             return Ok(None);
         }
         return Ok(match &found {
             // As they stand in the token: lists stay lists.
             ActiveToken::ClientBased(claims) => with_active(serde_json::to_value(claims).ok()),
-            ActiveToken::Opaque(_) => {
+            ActiveToken::Opaque(..) => {
                 let body = introspect::of_access_token(app, &Provider::of(app, realm), &found);
                 serde_json::to_value(body).ok()
             }

@@ -95,10 +95,10 @@ pub async fn create(request: &Request<'_>, receiver: &Receiver, sent: Object) ->
 }
 
 pub fn read(request: &Request<'_>, receiver: &Receiver) -> Result<HttpResponse> {
-    let shown = |id, stream: &Stream| StreamSettings::of(stream).to_response(request, receiver, id);
+    let shown = |id, stream: &Stream| StreamSettings::of(stream).map(|it| it.to_response(request, receiver, id));
     let body: Value = match request.params.get("stream_id") {
-        None => receiver.streams(request.app).iter().map(|(id, stream)| shown(*id, stream)).collect(),
-        id => receiver.stream(request.app, id).map(|(id, stream)| shown(id, &stream))?,
+        None => receiver.streams(request.app).iter().map(|(id, stream)| shown(*id, stream)).collect::<Result<_>>()?,
+        id => receiver.stream(request.app, id).and_then(|(id, stream)| shown(id, &stream))?,
     };
     Ok(response::json(StatusCode::OK, &body))
 }
@@ -114,7 +114,7 @@ async fn change(
     loop {
         retries.next().await?;
         let (id, stream) = receiver.stream(request.app, id)?;
-        let (mut settings, mut status) = (StreamSettings::of(&stream), stream.status);
+        let (mut settings, mut status) = (StreamSettings::of(&stream)?, stream.status);
         let body = change(id, &mut settings, &mut status)?;
         let step = StreamStep::Change { revision: stream.revision, status, settings: settings.stored() };
         match propose(request.app, &request.realm, id, step).await? {
@@ -167,7 +167,7 @@ fn shown_status(id: StreamId, status: Status, settings: &StreamSettings) -> Valu
 
 pub fn status(request: &Request<'_>, receiver: &Receiver) -> Result<HttpResponse> {
     let (id, stream) = receiver.stream(request.app, request.params.get("stream_id"))?;
-    Ok(response::json(StatusCode::OK, &shown_status(id, stream.status, &StreamSettings::of(&stream))))
+    Ok(response::json(StatusCode::OK, &shown_status(id, stream.status, &StreamSettings::of(&stream)?)))
 }
 
 pub async fn set_status(request: &Request<'_>, receiver: &Receiver, sent: Object) -> Result<HttpResponse> {
@@ -197,8 +197,8 @@ pub async fn verify(request: &Request<'_>, receiver: &Receiver, sent: Object) ->
 
 /// Returns a stream as administrators see it. The path of an address may hold a secret, so only its host is shown.
 pub fn overview(feed: &Feed, stream: &Stream) -> Map<String, Value> {
-    let settings = StreamSettings::of(stream);
-    let url = settings.push.and_then(|destination| destination.url.parse::<hyper::Uri>().ok());
+    let push = StreamSettings::of(stream).ok().and_then(|settings| settings.push);
+    let url = push.and_then(|destination| destination.url.parse::<hyper::Uri>().ok());
     let is_read = stream.status != Status::Disabled;
     let members = [
         ("receiver", json!(stream.receiver.id)),

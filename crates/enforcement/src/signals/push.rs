@@ -86,7 +86,8 @@ pub async fn run(app: AppState, leads: impl Fn() -> bool) {
         for (id, stream) in now.values().flat_map(|feed| feed.streams()) {
             let job = former.remove(&(*id, stream.revision)).unwrap_or_else(|| {
                 let (app, realm, id) = (app.clone(), stream.receiver.realm.clone(), *id);
-                let is_pushed = stream.status == Status::Enabled && StreamSettings::of(stream).push.is_some();
+                let is_pushed =
+                    stream.status == Status::Enabled && StreamSettings::of(stream).is_ok_and(|it| it.push.is_some());
                 jobs.spawn_local(async move {
                     if is_pushed {
                         deliver(&app, &realm, id).await;

@@ -111,7 +111,7 @@ impl Reader {
         let feed = app.views().feed(realm).ok_or_else(no_stream)?;
         let stream = feed.streams().get(&id).ok_or_else(no_stream)?.clone();
         let receiver = Receiver::find(app, &stream.receiver).ok_or_else(no_stream)?;
-        Ok(Self { app: app.clone(), id, settings: StreamSettings::of(&stream), stream, feed, receiver })
+        Ok(Self { app: app.clone(), id, settings: StreamSettings::of(&stream)?, stream, feed, receiver })
     }
 
     /// Returns the same stream as it is now.

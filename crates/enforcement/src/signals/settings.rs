@@ -5,7 +5,7 @@ use hyper::{Uri, header::HeaderValue};
 use quorate_app::app::AppState;
 use quorate_crypto::keys::KeyError;
 use quorate_oauth2::{
-    error::{Error, Result},
+    error::{Code, Error, Result},
     request::Request,
 };
 use quorate_raft::{events::StreamId, limits::VERIFICATION_PAUSE_MS, signals::Stream};
@@ -112,8 +112,13 @@ impl StreamSettings {
     }
 
     /// Returns the settings of a stored stream.
-    pub fn of(stream: &Stream) -> Self {
-        serde_json::from_str(&stream.settings).unwrap_or_default()
+    ///
+    /// # Errors
+    /// `server_error` if they cannot be read. The default would deliver event types that the receiver has excluded.
+    pub fn of(stream: &Stream) -> Result<Self> {
+        serde_json::from_str(&stream.settings).map_err(|_| {
+            Error::new(Code::ServerError, "The stream's settings cannot be read. Delete it and create it again.")
+        })
     }
 
     /// Returns the form in which they are stored.

@@ -4,9 +4,6 @@ use quorate_app::decisions::repeat::ScriptResults;
 use serde::{Deserialize, Serialize};
 use std::{net::IpAddr, sync::Arc};
 
-/// Name of the claim, as it appears in JSON.
-pub(crate) const QUOTED_NAME: &str = "\"quorate_api\"";
-
 /// Marks a token that an API's policies have granted, and holds the input of that decision that cannot be looked up
 /// later. An `aud` alone does not prove such a decision: by default, it is the client's own id.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

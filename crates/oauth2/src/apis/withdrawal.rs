@@ -20,7 +20,7 @@ pub fn apply(app: &AppState, token: ActiveToken) -> Option<ActiveToken> {
     let metadata = token.metadata();
     let realm = RealmPath::from(metadata.realm);
     let api = app.views().apis.named(&realm, &record.claim.name)?;
-    if !api.api.is_identified_by(record.aud.first()) {
+    if !api.api.is_identified_by(record.aud?.first()) {
         return None;
     }
     let (client, _) = Client::find(app, &realm, metadata.client)?;

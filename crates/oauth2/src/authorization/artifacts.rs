@@ -215,7 +215,7 @@ async fn access_token(
 ) -> Result<(TokenResponse, Timestamp)> {
     let (app, realm, settings) = (asked.request.app, &asked.request.realm, &asked.settings);
     let admitted = TokenRequest::admit(asked.request, client.clone(), GrantType::Implicit).await?;
-    let details = Details::of(authorization);
+    let details = Details::of(authorization)?;
     let draft = AccessTokenDraft {
         request: asked.request,
         client: (asked.client_id, &asked.client),

@@ -13,10 +13,10 @@ use crate::{
     error::{Code, Error, Result},
     params::Params,
     settings::{claims::AUTHORIZATION_DETAILS, client::Client, provider::Provider},
-    tokens::modification::Content,
+    tokens::{modification::Content, stored_json},
 };
 use quorate_policy::{circumstances::Environment, properties::Properties};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 /// Name of the parameter, of the member of token responses, and of the claim.
 pub const NAME: &str = AUTHORIZATION_DETAILS;
@@ -47,6 +47,10 @@ pub fn requested(params: &Params<'_>, provider: &Provider, client: &Client) -> R
         return Err(invalid("There are too many authorization details."));
     }
     let details: Vec<Value> = details.into_iter().map(Value::Object).collect();
+    // Grants and tokens have them one level deeper than the parameter.
+    if stored_json::write(&json!({NAME: details})).is_none() {
+        return Err(invalid("The authorization details have too many levels of nesting."));
+    }
     match details.iter().all(|detail| is_allowed(provider, client, detail)) {
         true => Ok(details),
         false => Err(invalid("The client may not use this type of authorization details.")),

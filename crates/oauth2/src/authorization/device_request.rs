@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// Parameters of a device's request that matter when a person allows it. Stored as JSON.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct DeviceParameters {
     /// Requested scope.
     pub scope: Vec<Arc<str>>,
@@ -37,9 +37,10 @@ pub struct DeviceParameters {
 }
 
 impl DeviceParameters {
-    /// Reads the stored form.
-    pub fn of(request: &DeviceRequest) -> Self {
-        serde_json::from_str(&request.details).unwrap_or_default()
+    /// Reads the stored form. `None` means that the request's requirements are unknown, so it cannot be allowed.
+    pub fn of(request: &DeviceRequest) -> Option<Self> {
+        let parameters: Self = serde_json::from_str(&request.details).ok()?;
+        (parameters.challenge.is_some() == parameters.challenge().is_some()).then_some(parameters)
     }
 
     /// Returns the PKCE challenge.

@@ -96,7 +96,9 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let Some((client, _)) = client.filter(|(_, generation)| *generation == device.request.client_generation) else {
         return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
     };
-    let wishes = DeviceParameters::of(&device.request);
+    let Some(wishes) = DeviceParameters::of(&device.request) else {
+        return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
+    };
     if !wishes.requirements.are_met(app, &caller, caller.session.created > device.opened) {
         return Ok(login(request, &wishes.requirements));
     }

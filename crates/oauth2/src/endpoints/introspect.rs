@@ -110,7 +110,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
     let provider = Provider::of(app, &request.realm);
     // Access tokens first: they are the common case, and each attempt verifies the signature of a JWT.
-    let found = active::find(app, request.http, token)
+    let found = active::find(request.consistent().await?, request.http, token)
         .await?
         .filter(|token| may_introspect(request, &provider, &client, token));
     if let Some(token) = found {
@@ -187,7 +187,7 @@ pub fn of_access_token<'t>(app: &AppState, provider: &Provider, token: &'t Activ
         subname: provider.subname.then_some(facts.owner),
         // As in AM's published answers, a client-based token has it among its own claims only.
         auth_level: match token {
-            ActiveToken::Opaque(_) if facts.is_user => Some(modification.auth_level.unwrap_or_default()),
+            ActiveToken::Opaque(..) if facts.is_user => Some(modification.auth_level.unwrap_or_default()),
             _ => None,
         },
         auth_grant_id: token.auth_grant_id(),
@@ -230,7 +230,7 @@ async fn refreshable_scope(
     let authorization = &stored.authorization;
     let (realm, id) = (&authorization.realm, authorization.client.as_str());
     let Some((client, _)) = Client::find(request.app, realm, id) else { return Ok(None) };
-    let (mut scope, basis) = (caveats.scope(&authorization.scope), Details::of(authorization).basis);
+    let (mut scope, basis) = (caveats.scope(&authorization.scope), Details::of(authorization)?.basis);
     let had_scope = !scope.is_empty();
     scope.retain(|scope| !basis.is_of_deleted_api(request.app, realm, scope));
     let request = &Request { realm: realm.clone(), ..*request };
@@ -278,7 +278,7 @@ fn of_refresh_token<'t>(
 fn in_form_of_am(token: &ActiveToken) -> Option<&AccessClaims<'static>> {
     match token {
         ActiveToken::ClientBased(claims) if !claims.is_standard => Some(claims),
-        ActiveToken::ClientBased(_) | ActiveToken::Opaque(_) => None,
+        ActiveToken::ClientBased(_) | ActiveToken::Opaque(..) => None,
     }
 }
 

@@ -82,7 +82,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
 fn members(token: &ActiveToken) -> Map<String, Value> {
     let facts = token.metadata();
     let members = match token {
-        ActiveToken::Opaque(_) => json!({
+        ActiveToken::Opaque(..) => json!({
             "token_type": "Bearer",
             "scope": facts.scope,
             "client_id": facts.client,
@@ -94,7 +94,7 @@ fn members(token: &ActiveToken) -> Map<String, Value> {
         ActiveToken::ClientBased(claims) => serde_json::to_value(claims).unwrap_or_default(),
     };
     let mut members = if let Value::Object(members) = members { members } else { Map::new() };
-    if let (ActiveToken::Opaque(_), Ok(Value::Object(extra))) = (token, serde_json::to_value(token.modification())) {
+    if let (ActiveToken::Opaque(..), Ok(Value::Object(extra))) = (token, serde_json::to_value(token.modification())) {
         members.extend(extra);
     }
     members.entry("auth_level").or_insert_with(|| json!(0));

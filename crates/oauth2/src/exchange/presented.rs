@@ -67,7 +67,7 @@ impl Presented {
     /// `server_error` if this node cannot verify signatures. The inner error is the reason for a refusal.
     pub async fn read(request: &Request<'_>, kind: TokenType, token: &str) -> Result<std::result::Result<Self, Cause>> {
         Ok(match kind {
-            TokenType::Access => match active::find(request.app, request.http, token).await? {
+            TokenType::Access => match active::find_for_exchange(request, token).await? {
                 Some(token) => Self::of_access_token(request, &token),
                 None => Err(ENDED),
             },

@@ -56,7 +56,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     }
     let presented = Presented::parse(HandleKind::Code, code).ok_or_else(|| refused(asked, UNKNOWN))?;
     let authorization = peek(asked, &request.realm, &presented.hash)?;
-    let expected = Details::of(&authorization).dpop_jkt;
+    let expected = Details::of(&authorization)?.dpop_jkt;
     if expected.is_some() && expected != Proof::of(request.http).map(Proof::key) {
         return Err(refused(asked, "it did not prove the key that the authorization request named"));
     }

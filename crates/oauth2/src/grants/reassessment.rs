@@ -40,7 +40,7 @@ pub async fn reassess(
     mut requested: Vec<Arc<str>>,
 ) -> Result<(Arc<Authorization>, Vec<Arc<str>>)> {
     let TokenRequest { http: request, client, provider, settings, .. } = asked;
-    let mut details = Details::of(authorization);
+    let mut details = Details::of(authorization)?;
     let had_rights = !requested.is_empty() || !details.authorized.is_empty();
     let (id_token, userinfo) = (mem::take(&mut details.id_token), mem::take(&mut details.userinfo));
     let mut claims = ClaimsRequest { id_token, userinfo, ..ClaimsRequest::default() };

@@ -261,7 +261,7 @@ async fn id_token_alone(
         id_token: None,
         issued_token_type: None,
         token_type: "N_A",
-        expires_in: id_token.expires().saturating_sub(issued.unix_secs()),
+        expires_in: id_token.expires()?.saturating_sub(issued.unix_secs()),
         more: Map::new(),
     })
 }

@@ -77,7 +77,7 @@ impl IdTokenDraft<'_> {
     pub async fn claims(&self) -> Result<Map<String, Value>> {
         let Self { request, provider, client, settings, authorization, profile, .. } = *self;
         let (owner, Details { id_token: requested, basis, .. }) =
-            (authorization.owner.as_str(), Details::of(authorization));
+            (authorization.owner.as_str(), Details::of(authorization)?);
         // Without an access token, now or for the code, the client cannot ask for userinfo (OpenID Connect Core §5.4).
         let by_scope = provider.always_add_claims || client.1.openid.has_scope_claims || self.is_all_it_gets;
         let scope = if by_scope { &*authorization.scope } else { &[] };
@@ -234,8 +234,11 @@ impl Hint {
 
 impl IdToken<'_> {
     /// Returns when the token expires, seconds since the epoch: with what was exchanged for it, at the latest.
-    pub fn expires(&self) -> u64 {
-        self.expires_by(&Details::of(self.authorization))
+    ///
+    /// # Errors
+    /// As [`Details::of`].
+    pub fn expires(&self) -> Result<u64> {
+        Ok(self.expires_by(&Details::of(self.authorization)?))
     }
 
     fn expires_by(&self, details: &Details) -> u64 {
@@ -251,7 +254,7 @@ impl IdToken<'_> {
     pub fn sign(&self, signer: &Signer) -> Result<String> {
         let Self { provider, authorization, .. } = self;
         let client = self.client.id.as_str();
-        let details = Details::of(authorization);
+        let details = Details::of(authorization)?;
         let owner = authorization.owner.as_str();
         let sub = self.client.client.subject(self.app, self.realm, owner)?;
         let is_public = self.client.client.openid.subject_type == SubjectType::Public;

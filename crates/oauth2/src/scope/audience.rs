@@ -136,7 +136,7 @@ mod tests {
                 modification,
                 Modification { aud: aud.map(Audience::one), policy_result: Some(result), ..Modification::default() }
             );
-            assert_eq!(Modification::from_text(&modification.to_text()), modification);
+            assert_eq!(Modification::parse(&modification.to_text().unwrap()), Some(modification));
         }
     }
 }

@@ -258,6 +258,11 @@ impl Provider {
         }
     }
 
+    /// Returns the provider's own scripts for the claim `may_act`.
+    pub const fn may_act(&self) -> &MayAct {
+        &self.plugins.may_act
+    }
+
     /// Returns the settings that apply to `client`.
     pub fn settings(&self, client: &Client) -> TokenSettings {
         static NONE: LazyLock<Overrides> = LazyLock::new(Overrides::default);

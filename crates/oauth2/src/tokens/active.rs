@@ -8,7 +8,8 @@
 //! | AM            | a macaroon: signature, discharges, caveats                     | [`macaroon::unwrap`], [`find`]   |
 //! | G3            | client and owner still exist, are active and were not replaced | `principals::are_current`        |
 //! | G11           | a declared API still grants the scope                          | [`withdrawal`]                   |
-//! | G2            | the read barrier, or the request's log entry, confirms this    | `request::Reads`                 |
+//! | G2            | the read barrier, or the request's log entry, confirms this    | [`Consistent`], `find_for_exchange` |
+//! | G7            | stored restrictions that cannot be read make a token inactive  | [`Modification::parse`], [`Details::of`] |
 
 use super::{
     active_token::ActiveToken,
@@ -24,27 +25,45 @@ use crate::{
     error::Result,
     exchange::origin::{self, Origin},
     oidc::session_reference::SessionReference,
+    request::Request,
 };
 use actix_web::HttpRequest;
-use quorate_app::app::AppState;
+use quorate_app::app::{AppState, consistent::Consistent};
 use quorate_crypto::secrets::{self, HandleKind, Presented};
 use quorate_raft::{AccessToken, GrantId, RealmPath, grant_sets::Authorization};
 
-/// Returns the token if it is active in the local views, narrowed by its caveats if it is a macaroon, and to the scope
-/// that its API still grants.
+/// Returns the token if it is active, narrowed by its caveats if it is a macaroon, and to the scope that its API still
+/// grants.
 ///
 /// # Errors
 /// `server_error` if this node cannot verify signatures.
-pub async fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
-    Ok(narrowed(app, http, token).await?.map(|(token, _)| token).filter(|token| !token.is_of_uma()))
+pub async fn find(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
+    find_in_views(state.app(), http, token).await
+}
+
+/// Like [`find`], for a token that is exchanged. The request need not have passed the read barrier: the log entry of
+/// the new token confirms its reads, and the new token ends with this one (ADR 8).
+///
+/// # Errors
+/// As [`find`].
+pub(crate) async fn find_for_exchange(request: &Request<'_>, token: &str) -> Result<Option<ActiveToken>> {
+    find_in_views(request.app, request.http, token).await
 }
 
 /// Like [`find`], for the tokens of the UMA grant, which are accepted nowhere else. Also returns the caveats.
 ///
 /// # Errors
 /// As [`find`].
-pub async fn find_of_uma(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
-    Ok(narrowed(app, http, token).await?.filter(|(token, _)| token.is_of_uma()))
+pub async fn find_of_uma(
+    state: Consistent<'_>,
+    http: &HttpRequest,
+    token: &str,
+) -> Result<Option<(ActiveToken, Caveats)>> {
+    Ok(narrowed(state.app(), http, token).await?.filter(|(token, _)| token.is_of_uma()))
+}
+
+async fn find_in_views(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
+    Ok(narrowed(app, http, token).await?.map(|(token, _)| token).filter(|token| !token.is_of_uma()))
 }
 
 async fn narrowed(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
@@ -62,7 +81,7 @@ async fn as_issued(app: &AppState, token: &str) -> Result<Option<ActiveToken>> {
         if token.template.owner_generation.is_some() {
             app.views().load_user(&token.template.realm, token.template.owner.as_str()).await;
         }
-        return Ok(is_valid(app, &token).then_some(ActiveToken::Opaque(token)));
+        return Ok(fields_if_valid(app, &token).map(|fields| ActiveToken::Opaque(token, Box::new(fields))));
     }
     if !client_based::looks_like_jwt(token) {
         return Ok(None);
@@ -80,21 +99,21 @@ async fn as_issued(app: &AppState, token: &str) -> Result<Option<ActiveToken>> {
 
 /// Whether an opaque token that is stored and has not expired is active.
 pub fn is_valid(app: &AppState, token: &AccessToken) -> bool {
+    fields_if_valid(app, token).is_some()
+}
+
+/// Returns the stored fields of an opaque token if it is active. This is the only place that parses them for a decision.
+fn fields_if_valid(app: &AppState, token: &AccessToken) -> Option<Modification> {
     let template = &token.template;
-    let stand = are_current(
+    let fields = Modification::parse(&template.extra)?;
+    let is_active = are_current(
         app,
         &template.realm,
         (template.client.as_str(), template.client_generation),
         template.owner_generation.map(|generation| (template.owner.as_str(), generation)),
         &token.id.grant,
-    );
-    // Few tokens have such fields, and even fewer depend on a session or on other tokens.
-    let depends = ["\"session\"", "\"origins\""].iter().any(|member| template.extra.contains(member));
-    stand
-        && (!depends || {
-            let Modification { session, origins, .. } = Modification::from_text(&template.extra);
-            is_upheld(app, &template.realm, session, &origins)
-        })
+    ) && is_upheld(app, &template.realm, fields.session, &fields.origins);
+    is_active.then_some(fields)
 }
 
 /// Whether nothing has ended that a token depends on: neither its session nor the tokens that it came from.
@@ -122,5 +141,5 @@ pub fn is_authorized(app: &AppState, authorization: &Authorization) -> bool {
     let client = (authorization.client.as_str(), authorization.client_generation);
     let owner = (authorization.owner.as_str(), authorization.owner_generation);
     are_current(app, &authorization.realm, client, Some(owner), &authorization.grant)
-        && !Details::of(authorization).has_ended(app, &authorization.realm)
+        && Details::of(authorization).is_ok_and(|details| !details.has_ended(app, &authorization.realm))
 }

@@ -7,20 +7,19 @@ use super::{
     modification::Modification,
 };
 use crate::{
-    apis::claim::{self, ApiClaim},
+    apis::claim::ApiClaim,
     exchange::origin::{Origin, Revocable},
     settings::grant_type::GrantType,
 };
 use quorate_app::app::AppState;
 use quorate_crypto::secrets;
 use quorate_raft::{AccessToken, Timestamp};
-use serde::Deserialize;
 use std::sync::Arc;
 
 /// Access token that is active now.
 pub enum ActiveToken {
-    /// Opaque token, stored in replicated state.
-    Opaque(Arc<AccessToken>),
+    /// Opaque token, stored in replicated state, with its parsed fields. They replace `Template::extra`.
+    Opaque(Arc<AccessToken>, Box<Modification>),
     /// Client-based token, which contains its own data.
     ClientBased(Arc<AccessClaims<'static>>),
 }
@@ -29,7 +28,7 @@ impl ActiveToken {
     /// Returns the data that both kinds of token have.
     pub fn metadata(&self) -> TokenMetadata<'_> {
         match self {
-            Self::Opaque(token) => TokenMetadata {
+            Self::Opaque(token, _) => TokenMetadata {
                 realm: token.template.realm.as_str(),
                 client: token.template.client.as_str(),
                 owner: token.template.owner.as_str(),
@@ -59,7 +58,7 @@ impl ActiveToken {
     /// Returns the origin of tokens that are exchanged for this one; `None` if its grant cannot be read.
     pub fn origin(&self) -> Option<Origin> {
         Some(match self {
-            Self::Opaque(token) => {
+            Self::Opaque(token, _) => {
                 let template = &token.template;
                 Origin {
                     token: Revocable::Opaque(token.id.hash),
@@ -85,7 +84,7 @@ impl ActiveToken {
     /// Returns `authGrantId`.
     pub fn auth_grant_id(&self) -> String {
         match self {
-            Self::Opaque(token) => secrets::grant_text(&token.id.grant),
+            Self::Opaque(token, _) => secrets::grant_text(&token.id.grant),
             Self::ClientBased(claims) => claims.auth_grant_id.clone(),
         }
     }
@@ -93,7 +92,9 @@ impl ActiveToken {
     /// Returns `auditTrackingId`.
     pub fn audit_tracking_id(&self) -> String {
         match self {
-            Self::Opaque(token) => client_based::audit_tracking_id((token.template.audit_process, token.audit_counter)),
+            Self::Opaque(token, _) => {
+                client_based::audit_tracking_id((token.template.audit_process, token.audit_counter))
+            }
             Self::ClientBased(claims) => claims.audit_tracking_id.clone(),
         }
     }
@@ -102,7 +103,7 @@ impl ActiveToken {
     /// can read are left out: [`AccessClaims::hidden`] has them.
     pub fn modification(&self) -> Modification {
         match self {
-            Self::Opaque(token) => Modification::from_text(&token.template.extra),
+            Self::Opaque(_, fields) => Modification::clone(fields),
             Self::ClientBased(claims) => Modification {
                 aud: Some(claims.aud.clone()),
                 policy_result: claims.policy_result,
@@ -118,16 +119,12 @@ impl ActiveToken {
     }
 
     /// Returns the record of the decision behind the token, if it is for a declared API.
-    pub fn api_record(&self) -> Option<ApiRecord> {
-        match self {
-            Self::Opaque(token) if !token.template.extra.contains(claim::QUOTED_NAME) => None,
-            Self::Opaque(token) => serde_json::from_str(&token.template.extra).ok(),
-            Self::ClientBased(claims) => Some(ApiRecord {
-                claim: claims.api.clone()?,
-                aud: claims.aud.clone(),
-                auth_level: claims.auth_level.unwrap_or_default(),
-            }),
-        }
+    pub fn api_record(&self) -> Option<ApiRecord<'_>> {
+        let (claim, aud, auth_level) = match self {
+            Self::Opaque(_, fields) => (&fields.api, fields.aud.as_ref(), fields.auth_level),
+            Self::ClientBased(claims) => (&claims.api, Some(&claims.aud), claims.auth_level),
+        };
+        Some(ApiRecord { claim: claim.as_ref()?, aud, auth_level: auth_level.unwrap_or_default() })
     }
 
     /// Whether the token has a scope that gives a privilege at this server. The scopes of a declared API never do,
@@ -139,7 +136,7 @@ impl ActiveToken {
     /// Returns the time of the owner's login, seconds since the epoch.
     pub fn auth_time(&self) -> u64 {
         match self {
-            Self::Opaque(token) => token.auth_time,
+            Self::Opaque(token, _) => token.auth_time,
             Self::ClientBased(claims) => claims.auth_time,
         }
     }
@@ -148,7 +145,7 @@ impl ActiveToken {
     #[must_use]
     pub fn with_scope(mut self, scope: Vec<Arc<str>>) -> Self {
         match &mut self {
-            Self::Opaque(token) => Arc::make_mut(&mut Arc::make_mut(token).template).scope = scope,
+            Self::Opaque(token, _) => Arc::make_mut(&mut Arc::make_mut(token).template).scope = scope,
             Self::ClientBased(claims) => {
                 let claims = Arc::make_mut(claims);
                 // Tokens of the identity microservices have a copy.
@@ -164,7 +161,7 @@ impl ActiveToken {
     /// Whether `aud` names the client `id`.
     pub fn is_addressed_to(&self, id: &str) -> bool {
         match self {
-            Self::Opaque(token) => Modification::from_text(&token.template.extra).aud.is_some_and(|aud| aud.has(id)),
+            Self::Opaque(_, fields) => fields.aud.as_ref().is_some_and(|aud| aud.has(id)),
             Self::ClientBased(claims) => claims.aud.has(id),
         }
     }
@@ -172,9 +169,7 @@ impl ActiveToken {
     /// Returns the key to which the token is bound; `None` for a bearer token.
     pub fn confirmation(&self) -> Option<Confirmation> {
         match self {
-            // Few tokens have it.
-            Self::Opaque(token) if !token.template.extra.contains("\"cnf\"") => None,
-            Self::Opaque(token) => Modification::from_text(&token.template.extra).cnf,
+            Self::Opaque(_, fields) => fields.cnf.clone(),
             Self::ClientBased(claims) => claims.cnf.clone(),
         }
     }
@@ -186,15 +181,12 @@ impl ActiveToken {
 }
 
 /// The part of a [`Modification`] with which the decision of an API can be repeated.
-#[derive(Deserialize)]
-pub struct ApiRecord {
+pub struct ApiRecord<'t> {
     /// Name of the API, and input of the decision.
-    #[serde(rename = "quorate_api")]
-    pub claim: ApiClaim,
+    pub claim: &'t ApiClaim,
     /// Name or resource indicator of the API.
-    pub aud: Audience,
+    pub aud: Option<&'t Audience>,
     /// Authentication level of the owner's session.
-    #[serde(default)]
     pub auth_level: i32,
 }
 

@@ -8,9 +8,7 @@
 //! | `cnf`   | binds the token to a certificate; two different keys make the token invalid |
 //! | others  | make the token invalid, because a restriction is never ignored              |
 
-use super::{
-    active_token::ActiveToken, audience_claim::Audience, confirmation::Confirmation, modification::Modification,
-};
+use super::{active_token::ActiveToken, audience_claim::Audience, confirmation::Confirmation};
 use quorate_raft::Timestamp;
 use serde::Deserialize;
 use std::sync::Arc;
@@ -83,18 +81,16 @@ impl Caveats {
             return Some(token);
         }
         match &mut token {
-            ActiveToken::Opaque(stored) => {
+            ActiveToken::Opaque(stored, fields) => {
                 let copy = Arc::make_mut(stored);
                 copy.expires = self.expires(copy.expires);
                 let template = Arc::make_mut(&mut copy.template);
                 template.scope = self.scope(&template.scope);
-                let mut extra = Modification::from_text(&template.extra);
                 if !self.audiences.is_empty() {
-                    let issued = extra.aud.unwrap_or_else(|| Audience::one(template.client.as_str()));
-                    extra.aud = Some(self.audience(&issued)?);
+                    let issued = fields.aud.take().unwrap_or_else(|| Audience::one(template.client.as_str()));
+                    fields.aud = Some(self.audience(&issued)?);
                 }
-                bind(&mut extra.cnf, self.cnf.as_ref())?;
-                template.extra = extra.to_text().into();
+                bind(&mut fields.cnf, self.cnf.as_ref())?;
             }
             ActiveToken::ClientBased(claims) => {
                 let claims = Arc::make_mut(claims);

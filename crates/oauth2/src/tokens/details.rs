@@ -1,10 +1,13 @@
 //! Data about an authorization that later ID tokens need. It is stored as JSON with the code and with refresh tokens,
 //! so that each node can issue the tokens, and without the session.
 
-use super::modification::{Content, Modification};
+use super::{
+    modification::{Content, Modification},
+    stored_json,
+};
 use crate::{
     authorization::{authorization_details, login::journey},
-    error::{Error, Result},
+    error::{Code, Error, Result},
     exchange::{exchanged::Exchanged, origin},
     grants::basis::Basis,
     oidc::{claims::Requested, session_reference::SessionReference},
@@ -82,23 +85,26 @@ impl Details {
     }
 
     /// Reads the details of an authorization.
-    pub fn of(authorization: &Authorization) -> Self {
-        let text = authorization.details.as_deref();
-        text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
+    ///
+    /// # Errors
+    /// `invalid_grant` if they cannot be read. The restrictions of the grant are then unknown.
+    pub fn of(authorization: &Authorization) -> Result<Self> {
+        let Some(text) = authorization.details.as_deref() else { return Ok(Self::default()) };
+        serde_json::from_str(text).map_err(|_| {
+            Error::new(Code::InvalidGrant, "The stored grant cannot be read. Request a new authorization.")
+        })
     }
 
     /// Returns the text to store; `None` if there are no details.
     ///
     /// # Errors
-    /// `invalid_request` if the request asks for more than is stored.
+    /// `invalid_request` if the request asks for more than is stored, or for what could not be read back.
     pub fn to_text(&self) -> Result<Option<Arc<str>>> {
         if *self == Self::default() {
             return Ok(None);
         }
-        let text = serde_json::to_string(self).unwrap_or_default();
-        if text.len() > MAX_BYTES {
-            return Err(Error::invalid_request("Invalid parameter: claims"));
-        }
+        let text = stored_json::write(self).filter(|text| text.len() <= MAX_BYTES);
+        let text = text.ok_or_else(|| Error::invalid_request("Invalid parameter: claims"))?;
         Ok(Some(text.into()))
     }
 }

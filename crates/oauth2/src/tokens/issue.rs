@@ -38,7 +38,7 @@ use quorate_crypto::{
     keys::{Algorithm, Purpose, Ring},
     secrets::{self, HandleKind, Minted},
 };
-use quorate_policy::api::TokenFormat;
+use quorate_policy::api::{self, TokenFormat};
 use quorate_raft::{
     Command, DurationMs, FormatLevel, GrantId, Outcome, OwnerId, RealmPath, Timestamp,
     blacklist::Spend,
@@ -47,6 +47,11 @@ use quorate_raft::{
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::{borrow::Cow, sync::Arc};
+
+/// Maximum size of the scope and the further claims of a JWT, in bytes. The token then has less than 40 KiB, for which
+/// the files in `deploy/gateways` have room.
+const MAX_CLAIM_BYTES: usize = 27 << 10;
+const _: () = assert!(api::MAX_SCOPES * (api::MAX_NAME + 3) + 1024 <= MAX_CLAIM_BYTES, "all scopes of an API fit");
 
 /// Everything about a token that is known before it is stored or signed.
 pub struct Grant<'g> {
@@ -154,7 +159,7 @@ impl Grant<'_> {
             }
             // Without a code, nothing else would show the user that this client has access. Nobody gets the secret.
             Prepared::ClientBased(..) if self.admission.grant_type() == GrantType::Implicit => {
-                let (minted, access) = self.opaque();
+                let (minted, access) = self.opaque(self.stored_fields()?);
                 commit(self.app, Command::IssueAccess(self.command(&minted, &access))).await
             }
             // A client-based token is not stored; only its revocation would be.
@@ -184,7 +189,8 @@ impl Grant<'_> {
     /// decided.
     ///
     /// # Errors
-    /// `server_error` if no token can be issued in the configured format; see also [`check_other_audiences`].
+    /// `server_error` if no token can be issued in the configured format, or if its content could not be read back;
+    /// see also [`check_other_audiences`].
     pub fn prepare(&self) -> Result<Prepared> {
         let format = self.format();
         if self.content.api.is_none() && !self.app.views().apis.is_empty() {
@@ -193,14 +199,16 @@ impl Grant<'_> {
             let audiences = named.into_iter().flat_map(Audience::iter).chain(default);
             check_other_audiences(self.app, self.realm, (id, &self.client.client), audiences)?;
         }
+        // Also for a JWT, which is read with the same types and limits.
+        let fields = self.stored_fields()?;
         match format {
             Format::Opaque => {
-                let (minted, access) = self.opaque();
+                let (minted, access) = self.opaque(fields);
                 Ok(Prepared::Opaque(minted, access))
             }
             Format::ClientBased(None) => Err(Error::new(Code::ServerError, "Unknown Signing Algorithm")),
             Format::ClientBased(Some(algorithm)) => {
-                self.check_size()?;
+                self.check_size(&fields)?;
                 let ring = self.app.ring_of(self.realm)?;
                 ring.signer(Purpose::ClientBasedTokens, algorithm)?;
                 Ok(Prepared::ClientBased(Minted::new(HandleKind::Jti, self.hint()), ring, algorithm))
@@ -208,13 +216,23 @@ impl Grant<'_> {
         }
     }
 
+    /// Returns the fields that differ from the usual ones, as an opaque token stores them.
+    fn stored_fields(&self) -> Result<String> {
+        let auth_level = self.auth_level.filter(|level| *level != 0);
+        let cnf = self.admission.confirmation().cloned();
+        Modification { auth_level, cnf, ..self.content.modification.clone() }.to_text().map_err(|cause| {
+            tracing::warn!(client = self.client.id.as_str(), "{cause}: correct the script or mapping that sets it");
+            Error::new(Code::ServerError, cause.to_string())
+        })
+    }
+
     /// Creates the secret and the record of an opaque token.
-    fn opaque(&self) -> (Minted, NewAccess) {
+    fn opaque(&self, fields: String) -> (Minted, NewAccess) {
         let minted = Minted::new(HandleKind::Access, self.hint());
         let (audit_process, audit_counter) = self.app.next_audit();
         let access = NewAccess {
             hash: minted.hash(),
-            template: Arc::new(self.template(audit_process)),
+            template: Arc::new(self.template(audit_process, fields)),
             auth_time: self.auth_time.unwrap_or_else(|| self.app.views().now().unix_secs()),
             audit_counter,
             ttl: self.content.ttl,
@@ -223,11 +241,8 @@ impl Grant<'_> {
     }
 
     /// Rejects a JWT that would be too large to be read when it comes back.
-    fn check_size(&self) -> Result<()> {
-        const MAX_CLAIM_BYTES: usize = 24 << 10;
-        let Content { scope, modification, .. } = &self.content;
-        let fields = if modification.fields.is_empty() { 0 } else { modification.to_text().len() };
-        let bytes = fields + scope.iter().map(|scope| scope.len() + 3).sum::<usize>();
+    fn check_size(&self, fields: &str) -> Result<()> {
+        let bytes = fields.len() + self.content.scope.iter().map(|scope| scope.len() + 3).sum::<usize>();
         if bytes <= MAX_CLAIM_BYTES {
             return Ok(());
         }
@@ -251,7 +266,7 @@ impl Grant<'_> {
         self.settings.has_standard_tokens || self.content.api.is_some()
     }
 
-    fn template(&self, audit_process: u128) -> Template {
+    fn template(&self, audit_process: u128, fields: String) -> Template {
         Template {
             realm: self.realm.clone(),
             client: self.client.id.clone(),
@@ -265,11 +280,7 @@ impl Grant<'_> {
             grant_type: self.admission.grant_type().name().into(),
             issuer: self.issuer.clone(),
             audit_process,
-            extra: {
-                let auth_level = self.auth_level.filter(|level| *level != 0);
-                let cnf = self.admission.confirmation().cloned();
-                Modification { auth_level, cnf, ..self.content.modification.clone() }.to_text().into()
-            },
+            extra: fields.into(),
         }
     }
 

@@ -1,6 +1,6 @@
 //! The content of an access token, and its fields that differ from the usual ones.
 
-use super::{audience_claim::Audience, confirmation::Confirmation};
+use super::{audience_claim::Audience, confirmation::Confirmation, stored_json};
 use crate::{
     apis::claim::ApiClaim,
     exchange::origin::Origin,
@@ -49,15 +49,38 @@ pub struct Modification {
 
 impl Modification {
     /// Serializes for storage with an opaque token: a JSON object, or an empty string for no modification.
-    pub fn to_text(&self) -> String {
-        if *self == Self::default() { String::new() } else { serde_json::to_string(self).unwrap_or_default() }
+    ///
+    /// # Errors
+    /// If [`parse`](Self::parse) would not return an equal value.
+    pub fn to_text(&self) -> Result<String, UnreadableField> {
+        if *self == Self::default() {
+            return Ok(String::new());
+        }
+        stored_json::write(self).ok_or_else(|| UnreadableField(self.unreadable_field().to_owned()))
     }
 
-    /// Parses the result of [`to_text`](Self::to_text).
-    pub fn from_text(text: &str) -> Self {
-        if text.is_empty() { Self::default() } else { serde_json::from_str(text).unwrap_or_default() }
+    /// Parses the result of [`to_text`](Self::to_text). `None` means that the token's restrictions are unknown, so
+    /// the token is not active.
+    pub fn parse(text: &str) -> Option<Self> {
+        if text.is_empty() { Some(Self::default()) } else { serde_json::from_str(text).ok() }
+    }
+
+    /// Returns the name of a field that cannot be read back.
+    fn unreadable_field(&self) -> &str {
+        let is_unreadable = |(name, value): &(&String, &Value)| {
+            let fields = Map::from_iter([((*name).clone(), (*value).clone())]);
+            stored_json::write(&Self { fields, ..Self::default() }).is_none()
+        };
+        // These are the only typed fields with arbitrary JSON.
+        let typed = if self.act.is_some() { "act" } else { "userinfo" };
+        self.fields.iter().find(is_unreadable).map_or(typed, |(name, _)| name)
     }
 }
+
+/// A field with which a token cannot be issued.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("The access token's field {0} has the wrong type, a reserved name or too many levels of nesting")]
+pub struct UnreadableField(String);
 
 /// Content of an access token, after everything that may change it.
 #[derive(Clone, Debug, Default)]
@@ -77,14 +100,70 @@ pub struct Content {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use proptest::prelude::*;
+    use serde_json::json;
+
+    fn with_field(name: &str, value: Value) -> Modification {
+        Modification { fields: Map::from_iter([(name.to_owned(), value)]), ..Modification::default() }
+    }
+
+    fn nested(value: Value, depth: usize) -> Value {
+        (0..depth).fold(value, |inner, _| json!([inner]))
+    }
 
     #[test]
     fn a_token_without_modification_stores_nothing() {
-        assert_eq!(Modification::default().to_text(), "");
-        assert_eq!(Modification::from_text(""), Modification::default());
-        let fields = Map::from_iter([("tier".to_owned(), "gold".into())]);
-        let modification = Modification { fields, policy_result: Some(true), ..Modification::default() };
-        assert_eq!(modification.to_text(), r#"{"policyResult":true,"tier":"gold"}"#);
-        assert_eq!(Modification::from_text(&modification.to_text()), modification);
+        assert_eq!(Modification::default().to_text().unwrap(), "");
+        assert_eq!(Modification::parse(""), Some(Modification::default()));
+        let modification = Modification { policy_result: Some(true), ..with_field("tier", json!("gold")) };
+        let text = modification.to_text().unwrap();
+        assert_eq!(text, r#"{"policyResult":true,"tier":"gold"}"#);
+        assert_eq!(Modification::parse(&text), Some(modification));
+    }
+
+    #[test]
+    fn a_field_that_cannot_be_read_back_is_named() {
+        for (name, value) in [("policyResult", json!("true")), ("aud", json!("stock")), ("x", nested(json!(1), 127))] {
+            assert_eq!(with_field(name, value).to_text(), Err(UnreadableField(name.to_owned())));
+        }
+    }
+
+    #[test]
+    fn unreadable_text_is_not_an_empty_modification() {
+        for text in [r#"{"policyResult":"true"}"#, r#"{"session":1}"#, r#"{"origins":[1]}"#, r#"{"aud":[]}"#, "{", "[]"]
+        {
+            assert_eq!(Modification::parse(text), None, "{text}");
+        }
+    }
+
+    fn scalar() -> impl Strategy<Value = Value> {
+        prop_oneof![
+            Just(Value::Null),
+            any::<bool>().prop_map(Value::from),
+            any::<i64>().prop_map(Value::from),
+            any::<f64>().prop_map(Value::from),
+            ".{0,8}".prop_map(Value::from),
+        ]
+    }
+
+    proptest! {
+        #[test]
+        fn whatever_is_issued_reads_back_equal(
+            name in "aud|policyResult|auth_level|session|userinfo|act|origins|cnf|quorate_api|[a-z]{1,4}",
+            value in scalar(),
+            depth in prop_oneof![0..3usize, 120..135usize],
+            has_audience: bool,
+        ) {
+            let aud = has_audience.then(|| Audience::one("stock"));
+            let modification = Modification { aud, ..with_field(&name, nested(value, depth)) };
+            if let Ok(text) = modification.to_text() {
+                prop_assert_eq!(Modification::parse(&text), Some(modification));
+            }
+        }
+
+        #[test]
+        fn ordinary_fields_are_accepted(value in scalar(), depth in 0..100usize) {
+            prop_assert!(with_field("custom", nested(value, depth)).to_text().is_ok());
+        }
     }
 }

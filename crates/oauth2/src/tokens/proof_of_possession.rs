@@ -37,7 +37,7 @@ use serde::{Deserialize, Serialize};
 /// `server_error` if this node cannot verify signatures; `invalid_dpop_proof`.
 pub async fn find(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
     let app = state.app();
-    let Some(found) = active::find(app, http, token).await? else { return Ok(None) };
+    let Some(found) = active::find(state, http, token).await? else { return Ok(None) };
     let target = OwnRequest { app, realm: &RealmPath::from(found.metadata().realm), http };
     Ok(is_held(app, http, &target, token, &found).await?.then_some(found))
 }

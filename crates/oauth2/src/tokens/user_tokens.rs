@@ -52,7 +52,8 @@ pub async fn owner(
         return Err("the client was changed after the user authorized it");
     }
     let app = asked.http.app;
-    if Details::of(authorization).has_ended(app, &authorization.realm) {
+    let details = Details::of(authorization).map_err(|_| "the stored grant cannot be read")?;
+    if details.has_ended(app, &authorization.realm) {
         return Err("the user has signed out, and the tokens of the realm end with the session");
     }
     let user = current_user(app, &authorization.realm, (authorization.owner.as_str(), authorization.owner_generation));
@@ -120,7 +121,7 @@ impl<'t> UserTokens<'t> {
             }
             false => None,
         };
-        let mut details = Details::of(&authorization);
+        let mut details = Details::of(&authorization)?;
         let draft = AccessTokenDraft {
             request,
             client: profile,

@@ -137,7 +137,9 @@ async fn pushed(asked: &TokenRequest<'_>) -> Result<Option<Presented>> {
 async fn persisted(asked: &TokenRequest<'_>) -> Result<Option<Presented>> {
     let request = asked.http;
     let Some(text) = request.params.get("pct") else { return Ok(None) };
-    let Some((token, _)) = active::find_of_uma(request.app, request.http, text).await? else { return Ok(None) };
+    let Some((token, _)) = active::find_of_uma(request.consistent().await?, request.http, text).await? else {
+        return Ok(None);
+    };
     let is_held = token
         .confirmation()
         .is_none_or(|key| proof_of_possession::proves(request.app, &request.realm, request.http, &key));

@@ -80,7 +80,9 @@ pub async fn introspect(request: &Request<'_>) -> Result<Option<HttpResponse>> {
 
 async fn describe(request: &Request<'_>, settings: &UmaSettings, pat: &Pat, token: &str) -> Result<Option<Value>> {
     let (app, store) = (request.app, UmaStore::of(request.app, &request.realm));
-    let Some((token, caveats)) = active::find_of_uma(app, request.http, token).await? else { return Ok(None) };
+    let Some((token, caveats)) = active::find_of_uma(request.consistent().await?, request.http, token).await? else {
+        return Ok(None);
+    };
     let (facts, modification) = (token.metadata(), token.modification());
     let rpt = modification.fields.get(FIELD).and_then(|rpt| Rpt::deserialize(rpt).ok()).filter(|rpt| {
         facts.realm == request.realm.as_str()

@@ -30,7 +30,7 @@ use quorate_crest::{
 use quorate_crypto::secrets::grant_set_hint;
 use quorate_oauth2::{
     apis::consent, authorization::saved_consent, exchange::id_token_grant, settings::client::Client,
-    tokens::active_token::ApiRecord,
+    tokens::modification::Modification,
 };
 use quorate_policy::api::IDENTITY_SCOPES;
 use quorate_raft::{
@@ -127,8 +127,8 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
             grants: BTreeMap::new(),
         });
         // Access tokens of an API have the short form of its scopes.
-        let api = serde_json::from_str::<ApiRecord>(issued.extra).ok();
-        let api = api.and_then(|record| views.apis.named(&key.realm, &record.claim.name));
+        let api = Modification::parse(issued.extra).and_then(|fields| fields.api);
+        let api = api.and_then(|claim| views.apis.named(&key.realm, &claim.name));
         application.scopes.extend(issued.scope.iter().map(|scope| match &api {
             Some(declared) if !IDENTITY_SCOPES.contains(&&**scope) => declared.api.qualified(scope).into(),
             _ => scope.clone(),
