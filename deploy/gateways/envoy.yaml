@@ -15,9 +15,8 @@ static_resources:
                 stat_prefix: stock
                 # Envoy is the first proxy, so it replaces the caller's X-Forwarded-Proto.
                 use_remote_address: true
-                common_http_protocol_options:
-                  # Many frameworks read X_Auth_Subject as X-Auth-Subject.
-                  headers_with_underscores_action: DROP_HEADER
+                # Room for the largest token, and for X-Auth-Scope with all scopes of an API.
+                max_request_headers_kb: 96
                 upgrade_configs:
                   - upgrade_type: websocket
                 route_config:
@@ -46,6 +45,10 @@ static_resources:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
                       mutations:
                         request_mutations:
+                          # A header name may have only letters, digits and hyphens, because frameworks read
+                          # X_Auth_Subject or X.Auth.Subject as X-Auth-Subject. A colon starts a pseudo-header.
+                          - remove_on_match:
+                              key_matcher: {safe_regex: {regex: ".*[^a-z0-9:-].*"}}
                           - remove_on_match:
                               key_matcher: {prefix: x-auth-}
                           - remove: x-forwarded-method
@@ -54,6 +57,8 @@ static_resources:
                           - remove: x-forwarded-prefix
                           - remove: forwarded
                           - remove: x-real-ip
+                          - remove: x-original-method
+                          - remove: x-original-uri
                           - remove: x-original-url
                           - remove: x-rewrite-url
                   - name: envoy.filters.http.ext_authz

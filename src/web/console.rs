@@ -155,21 +155,22 @@ fn without_jsdoc(mut source: &str) -> String {
     code + source
 }
 
-/// Removes indentation, comment lines, and spaces in CSS. Line numbers stay the same. A file with a template literal of
-/// several lines is left as it is.
+/// Removes indentation, comment lines, and spaces around punctuation. Line numbers stay the same. A file with a template
+/// literal of several lines is left as it is, and so is a line of JavaScript that may have a string or a pattern.
 fn compact(name: &str, source: &str) -> String {
     if source.lines().any(|line| line.matches('`').count() % 2 == 1) {
         return source.to_owned();
     }
-    let code: String = source
-        .lines()
-        .map(str::trim_start)
-        .flat_map(|line| [if line.starts_with("//") { "" } else { line }, "\n"])
-        .collect();
-    match name.ends_with(".css") {
-        true => [" { ", "; ", ": ", ", "].iter().fold(code, |code, mark| code.replace(mark, mark.trim())),
-        false => code,
-    }
+    let compact_line = |line: &str| {
+        let marks: &[&str] = match line {
+            _ if line.starts_with("//") => return "\n".to_owned(),
+            _ if name.ends_with(".css") => &[" { ", "; ", ": ", ", "],
+            _ if name.ends_with(".js") && !line.contains(['\'', '"', '`', '/']) => &[", ", " = ", " => "],
+            _ => &[],
+        };
+        marks.iter().fold(line.to_owned(), |line, mark| line.replace(mark, mark.trim())) + "\n"
+    };
+    source.lines().map(str::trim_start).map(compact_line).collect()
 }
 
 /// Returns the page of all screens.
@@ -249,6 +250,14 @@ mod tests {
     fn template_literals_keep_their_indentation() {
         assert_eq!(compact("a.js", "  // a\n  b(`c`);"), "\nb(`c`);\n");
         assert_eq!(compact("a.js", "  b(`\n  // c`);"), "  b(`\n  // c`);");
+    }
+
+    #[test]
+    fn strings_and_patterns_keep_their_spaces() {
+        assert_eq!(
+            compact("a.js", "f = (a, b) => a;\ng('a, b');\nh(/a = b/);"),
+            "f=(a,b)=>a;\ng('a, b');\nh(/a = b/);\n"
+        );
     }
 
     #[test]

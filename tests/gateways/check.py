@@ -29,13 +29,15 @@ from jwcrypto.jwt import JWT
 
 from tests.harness.node import CheckFailedError, require
 
-from .cluster import CERTIFICATE_HEADER, Cluster
+from .cluster import CERTIFICATE_HEADER, MOST_SCOPES, Cluster
 from .gateway import KINDS, Gateway, Headers, Response
 from .sample_api import SampleApi
 
 READ, WRITE = "api://stock/read", "api://stock/write"
 IDENTITY = {"x-auth-subject": "orders", "x-auth-client": "orders", "x-auth-scope": "read"}
 WAIT_SECONDS = 60
+# All characters that RFC 9110 allows in a header name, except letters, digits and the hyphen.
+PUNCTUATION = "!#$%&'*+.^_`|~"
 
 
 def bearer(token: str) -> Headers:
@@ -109,6 +111,17 @@ def check_forged_headers(gateway: Gateway, cluster: Cluster) -> None:
         require(response.status == 403 or "DELETE" not in str(response.received()), f"repeated {name}: {response}")
 
 
+def check_header_names(gateway: Gateway, cluster: Cluster) -> None:
+    """Only names of letters, digits and hyphens reach the API."""
+    token = bearer(cluster.token(READ))
+    for character in PUNCTUATION:
+        for name in ("X?Auth?Subject", "X-Auth?Client", "X?Forwarded-For", "?Other", "Other?"):
+            headers = [*token, (name.replace("?", character), "forged"), ("X-Trace-2", " kept ")]
+            response = gateway.send("GET", "/items/1", headers)
+            received = expect(response, 200, f"{name} with {character}").received()["headers"]
+            require("forged" not in str(received) and received["x-trace-2"].strip() == "kept", f"API got {received}")
+
+
 def check_paths(gateway: Gateway, cluster: Cluster) -> None:
     """A gateway may reject a path itself, or normalize it. None of these has a normal form that `read` allows."""
     token = bearer(cluster.token(READ))
@@ -120,6 +133,9 @@ def check_paths(gateway: Gateway, cluster: Cluster) -> None:
     for target in targets:
         response = gateway.send("GET", target, token)
         require(response.status in (400, 403), f"{target}: {response}")
+    # Many frameworks serve these as /items, which requires `write`.
+    for target in ("/items/", "/items/?a=1", "/items/;a", "/items/%20"):
+        expect(gateway.send("GET", target, token), 403, target)
     other = bearer(cluster.token("api://hr/read api://hr/write"))
     for target in ("/../../hr/ext-authz/items/1", "/%2e%2e/%2e%2e/hr/forward-auth", "/apis/hr/forward-auth"):
         response = gateway.send("GET", target, other)
@@ -165,6 +181,41 @@ def check_forged_certificate(gateway: Gateway, cluster: Cluster) -> None:
     status, _ = cluster.any_node().request("GET", "/am/oauth2/apis/stock/ext-authz/items/1", headers)
     require(status == 200, f"certificate from a trusted proxy: {status}")
     expect(gateway.send("GET", "/items/1", list(headers.items())), 401, "certificate from the caller", "certificate")
+
+
+def check_largest_token(gateway: Gateway, cluster: Cluster) -> None:
+    cluster.declare_most_scopes()
+    largest, smallest = (bearer(cluster.token("api://stock/.default", client)) for client in ("orders", "billing"))
+    # Often enough to reach every node twice: one that the gateway took for failed would be missing the second time.
+    for _ in range(6):
+        received = expect(gateway.send("GET", "/items/1", largest), 200, "largest token").received()
+        require(received["headers"]["x-auth-scope"].split() == MOST_SCOPES, "the API did not get all scopes")
+        expect(gateway.send("GET", "/items/1", smallest), 403, "largest challenge", MOST_SCOPES[-1])
+    cluster.declare("stock")
+
+
+def check_pool(gateway: Gateway, cluster: Cluster) -> None:
+    """Whatever one caller sends, the gateway does not count it as a failure of the nodes."""
+    token = bearer(cluster.token(READ))
+    requests: list[tuple[str, str, Headers]] = [
+        ("GET", "/items/1", [*token, *((f"X-Other-{number}", "a") for number in range(150))]),
+        ("GET", "/items/1", [*token, *[("X-HTTP-Method", "GET")] * 150]),
+        ("GET", "/items/1", [("Authorization", "Bearer \xff\xfe"), ("DPoP", "\xff")]),
+        ("GET", "/items/1", [*token, ("Expect", "100-continue"), ("TE", "trailers")]),
+        *((method, "/items/1", token) for method in ("HEAD", "TRACE", "CONNECT", "PRI", "M" * 100)),
+    ]
+    for size in (20_000, 47_000, 70_000, 140_000, 900_000):
+        text = "a" * size
+        requests += [("GET", f"/items/{text}", token), ("GET", f"/items/{text}", bearer(text))]
+        requests += [("GET", "/items/1", [("Authorization", f"DPoP {text}"), ("DPoP", text)])]
+        requests += [("GET", "/items/1", [*token, (name, text)]) for name in ("Cookie", "X-HTTP-Method", text)]
+    for method, target, headers in requests:
+        what = f"{method:.10} {target:.20} with {[(name[:20], len(value)) for name, value in headers[:3]]}"
+        for _ in range(6):
+            # A gateway may close the connection of a request that it rejects.
+            with suppress(ConnectionError):
+                gateway.send(method, target, headers)
+        expect(gateway.send("GET", "/items/1", token), 200, f"another caller after {what}")
 
 
 def check_withdrawal(gateway: Gateway, cluster: Cluster) -> None:
@@ -236,13 +287,25 @@ def check_lost_quorum(gateways: Sequence[Gateway], cluster: Cluster) -> None:
         wait_for_service(gateway, token)
 
 
+CHECKS = (
+    check_tokens,
+    check_forged_headers,
+    check_header_names,
+    check_paths,
+    check_dpop,
+    check_forged_certificate,
+    check_largest_token,
+    check_pool,
+    check_withdrawal,
+)
+
+
 def check_all(gateways: Sequence[Gateway], cluster: Cluster) -> None:
     for gateway in gateways:
         print(f"{gateway.name} {gateway.version}", flush=True)
         wait_for_service(gateway, cluster.token(READ))
-        for check in (check_tokens, check_forged_headers, check_paths, check_dpop, check_forged_certificate):
+        for check in CHECKS:
             check(gateway, cluster)
-        check_withdrawal(gateway, cluster)
     check_failover(gateways, cluster)
     check_lost_quorum(gateways, cluster)
 

@@ -15,7 +15,9 @@ ROUTES = [
     {"path": "/*", "scopes": ["write"]},
 ]
 CLIENTS = ("orders", "billing", "mtls")
-CERTIFICATE_HEADER = "X-Client-Cert"
+CERTIFICATE_HEADER = "X-Client-Crt"
+# As many and as long as a declaration allows.
+MOST_SCOPES = [f"{number:0128}" for number in range(200)]
 
 
 class Cluster:
@@ -88,6 +90,12 @@ class Cluster:
     def declare(self, api: str, clients: tuple[str, ...] = CLIENTS) -> None:
         access = [{"client": client, "scopes": ["read", "write"]} for client in clients]
         self.put(f"apis/{api}", {"scopes": {"read": "", "write": ""}, "access": access, "routes": ROUTES})
+
+    def declare_most_scopes(self) -> None:
+        """Replaces `stock`: every route requires all scopes, `orders` has them, and `billing` has one."""
+        access = [{"client": "orders", "scopes": MOST_SCOPES}, {"client": "billing", "scopes": MOST_SCOPES[:1]}]
+        routes = [{"path": "/*", "scopes": MOST_SCOPES}]
+        self.put("apis/stock", {"scopes": MOST_SCOPES, "access": access, "routes": routes})
 
     def post(
         self, endpoint: str, client: str, form: Mapping[str, str], headers: Mapping[str, str] | None = None

@@ -1,6 +1,7 @@
 """An API that checks nothing, and responds with the request that it received. It accepts any upgrade."""
 
 import json
+import re
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 
@@ -17,10 +18,10 @@ class Echo(BaseHTTPRequestHandler):
             self.close_connection = True
             return
         body = self.rfile.read(int(self.headers.get("Content-Length", "0"))).decode()
-        # As CGI and WSGI do, this treats underscores as hyphens and joins repeated headers.
+        # As CGI servers may, this treats all punctuation in a name as a hyphen and joins repeated headers.
         headers: dict[str, str] = {}
         for name, value in self.headers.items():
-            key = name.lower().replace("_", "-")
+            key = re.sub("[^a-z0-9]", "-", name.lower())
             headers[key] = f"{headers[key]},{value}" if key in headers else value
         target = self.requestline.split()[1]
         content = json.dumps({"method": self.command, "target": target, "headers": headers, "body": body}).encode()

@@ -1,4 +1,4 @@
-//! Endpoints at which gateways check each request to a declared API: `forward-auth` and `ext-authz`.
+//! Endpoints at which gateways check each request to a declared API: `forward-auth`, `auth-url` and `ext-authz`.
 //!
 //! | step                                                      | implemented in                  |
 //! |-----------------------------------------------------------|---------------------------------|
@@ -46,7 +46,7 @@ static SUBJECT: HeaderName = HeaderName::from_static("x-auth-subject");
 static CLIENT: HeaderName = HeaderName::from_static("x-auth-client");
 static SCOPE: HeaderName = HeaderName::from_static("x-auth-scope");
 
-/// Returns the service of both endpoints. Mount it before all others and outside the CORS middleware: the end of an
+/// Returns the service of all endpoints. Mount it before all others and outside the CORS middleware: the end of an
 /// `ext-authz` path can look like any other route.
 pub fn service(context_path: &str) -> impl HttpServiceFactory + use<> {
     let context = context_path.to_owned();
@@ -81,11 +81,11 @@ async fn serve(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 
 /// Returns the token of a request that may pass.
 async fn check(app: &AppState, http: &HttpRequest, address: &Address<'_>) -> Result<ActiveToken, Denial> {
-    app.read_barrier().await.map_err(|unavailable| Denial::Undecided(unavailable.into()))?;
+    let state = app.read_barrier().await.map_err(|unavailable| Denial::Undecided(unavailable.into()))?;
     let presented = bearer::from_header(http).ok_or(Denial::NoToken)?;
     // The API might read another one of several headers.
     single_header(http.headers(), &header::AUTHORIZATION).ok_or(Denial::InvalidToken)?;
-    let token = active::find(app, http, presented).await.map_err(Denial::Undecided)?.ok_or(Denial::InvalidToken)?;
+    let token = active::find(state, http, presented).await.map_err(Denial::Undecided)?.ok_or(Denial::InvalidToken)?;
 
     // An unknown realm or API is treated like any other for which the token was not issued.
     let metadata = token.metadata();
@@ -96,7 +96,7 @@ async fn check(app: &AppState, http: &HttpRequest, address: &Address<'_>) -> Res
     let is_for_api = token.api_record().is_some_and(|record| *record.claim.name == *address.api);
     let declared = app.views().apis.named(&realm, address.api).filter(|_| is_for_api).ok_or(Denial::OtherAudience)?;
 
-    let original = OriginalRequest::of(http, address.endpoint);
+    let original = OriginalRequest::of(http, address.endpoint)?;
     if !proof_of_possession::is_held(app, http, &original, presented, &token).await.map_err(Denial::of_proof)? {
         let needs_dpop = matches!(token.confirmation(), Some(Confirmation::KeyThumbprint(_)));
         return Err(Denial::NotHeld { needs_dpop });

@@ -6,8 +6,12 @@
 mod parse;
 #[cfg(test)]
 mod tests;
+mod void_routes;
 
-pub use parse::{InvalidApi, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_RESOURCES, MAX_ROUTES, MAX_RULES, MAX_SCOPES};
+pub use parse::{
+    InvalidApi, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_NAME, MAX_RESOURCES, MAX_ROUTES, MAX_RULES, MAX_SCOPES,
+};
+pub use void_routes::VoidRoute;
 
 use crate::{
     audience::GRANT,
@@ -233,6 +237,21 @@ impl AccessRule {
 }
 
 impl Route {
+    /// Whether the route is for this method.
+    pub fn has_method(&self, method: &str) -> bool {
+        self.methods.is_empty() || self.methods.iter().any(|listed| listed.eq_ignore_ascii_case(method))
+    }
+
+    /// Returns the path without its wildcard; `None` if it has none.
+    pub fn prefix(&self) -> Option<&str> {
+        self.path.strip_suffix('*')
+    }
+
+    /// Whether the route matches a decoded path exactly as it is written.
+    pub fn has_path(&self, path: &str) -> bool {
+        self.prefix().map_or(*self.path == *path, |prefix| path.starts_with(prefix))
+    }
+
     fn to_json(&self) -> Value {
         let methods = (!self.methods.is_empty()).then(|| ("methods", texts(&self.methods)));
         let members = [methods, Some(("path", json!(&*self.path))), Some(("scopes", texts(&self.scopes)))];

@@ -4,6 +4,7 @@
 //! |--------------------------------------------------------------|-------------------------------------|
 //! | syntax and limits of a declaration                           | [`quorate_policy::api`]             |
 //! | clients, users and groups exist; scopes are not reserved     | `validation`                        |
+//! | each route can decide; the last one is not removed           | `validation`                        |
 //! | a resource indicator belongs to one API of the realm         | `reservations`                      |
 //! | the policy set is created or adopted, and removed            | `authorization::api_sets`           |
 //! | `_action=explain`                                            | `explain`                           |
@@ -85,6 +86,7 @@ async fn store(call: &Call<'_>, name: &str, content: &Object, former: Option<&Cu
     validation::check_size(&body)?;
     validation::check_scopes(call, &api, former_api)?;
     let mut references = validation::references(call, &api)?;
+    validation::check_routes(call, &api, former_api)?;
     references.push(policy_sets::key_in(call.realm, name));
     let (mut writes, when) = match former {
         Some(former) => (Vec::new(), Precondition::Revision(former.revision)),

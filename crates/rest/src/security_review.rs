@@ -3,7 +3,10 @@
 use crate::warnings;
 use quorate_app::{
     app::{AppState, site::Finding},
-    identity::{mfa, realms},
+    identity::{
+        mfa, realms,
+        workloads::{self, config::IssuerConfig},
+    },
     scripts::variables::{self, Stored},
     state::authentication::{CommonPasswords, MfaPolicy},
 };
@@ -37,6 +40,7 @@ impl Resource for SecurityReview {
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         let mut findings = call.app.site().findings.clone();
         for realm in realms::all(call.app.views()) {
+            findings.extend(of_declarations(call.app, &realm));
             findings.extend(of_realm(call.app, &realm));
             actix_web::rt::task::yield_now().await;
         }
@@ -82,6 +86,31 @@ pub fn warn_of_mfa_bypass(call: &Call<'_>) {
     if let Some(risk) = mfa_bypass(call.app, call.realm) {
         warnings::warn(call.request, format!("{risk} {SET_POLICY}"));
     }
+}
+
+/// Returns a finding for each stored API and workload issuer that a write would be rejected for.
+fn of_declarations(app: &AppState, realm: &RealmPath) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    let mut add = |setting, risk: Option<String>, fix| {
+        findings.extend(risk.map(|risk| Finding { setting, realm: Some(realm.to_string()), risk, fix }));
+    };
+    for declared in app.views().apis.in_realm(realm) {
+        let void = declared.api.void_routes().into_iter().filter(|route| route.is_unsafe);
+        let text = format!("Requests to the API {} can pass without the scopes of these routes", declared.api.name);
+        let causes = void.map(|route| format!("{} ({})", route.cause.field, route.cause.problem));
+        add("routes", naming(&text, causes), "Correct or remove the routes in the API's declaration.");
+    }
+    for row in app.rows(realm, Kind::WorkloadIssuer).iter() {
+        let Ok(config) = IssuerConfig::parse(&workloads::fields_in_force(&row.entry.document)) else { continue };
+        let text = format!("Any customer of the platform can match these bindings of the workload issuer {}", row.id);
+        let fields = config.bindings_without_tenant(None).into_iter().map(|open| open.field);
+        add(
+            "workloadIssuers",
+            naming(&text, fields),
+            "Add a claim that names your repository, project or organization.",
+        );
+    }
+    findings
 }
 
 fn of_realm(app: &AppState, realm: &RealmPath) -> impl Iterator<Item = Finding> {

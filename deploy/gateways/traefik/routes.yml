@@ -19,6 +19,8 @@ http:
       headers:
         customRequestHeaders:
           Forwarded: ""
+          X-Original-Method: ""
+          X-Original-URI: ""
           X-Original-URL: ""
           X-Rewrite-URL: ""
     check-stock:
@@ -28,9 +30,9 @@ http:
         maxResponseBodySize: 65536
         # Quorate gets only these headers, so a caller cannot forge others, such as that of a certificate.
         authRequestHeaders: [Authorization, DPoP, X-HTTP-Method-Override, X-HTTP-Method, X-Method-Override]
-        # Removes the caller's headers that match, and then copies those of the check. Many frameworks read
-        # X_Auth_Subject as X-Auth-Subject.
-        authResponseHeadersRegex: (?i)^X[-_]Auth[-_]|_
+        # Removes the caller's headers that match, and then copies those of the check. A header name may have only
+        # letters, digits and hyphens, because frameworks read X_Auth_Subject or X.Auth.Subject as X-Auth-Subject.
+        authResponseHeadersRegex: (?i)^X-Auth-|[^a-z0-9-]
     next-node:
       retry:
         attempts: 4

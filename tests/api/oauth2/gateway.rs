@@ -1,5 +1,7 @@
 //! Tests of the endpoints for gateways. `tests/gateways` runs them behind the real programs.
 
+mod routes;
+
 use super::{
     certificates::{self, PROXY, self_signed, with_certificate},
     dpop::{Holder, ath},
@@ -36,6 +38,12 @@ fn without_routes() -> Value {
 async fn declare(server: &TestServer, realm: &str, name: &str, api: Value) {
     let response = server.admin_send("PUT", &format!("/realms/root{realm}/apis/{name}"), api).await;
     assert!([200, 201].contains(&response.status), "{}", response.text);
+}
+
+/// Replaces `stock` by an API without routes. An update cannot remove them all.
+async fn declare_without_routes(server: &TestServer) {
+    assert_eq!(server.admin("DELETE", "/alpha/apis/stock").send().await.status, 200);
+    declare(server, "/realms/alpha", "stock", without_routes()).await;
 }
 
 /// Declares `stock` in `/alpha`, and returns a token of `orders` with the scope `read`.
@@ -210,7 +218,7 @@ async fn the_first_matching_route_decides_and_cannot_be_skipped() {
     let token = setup(&server, stock()).await;
     for (method, uri, needs) in [
         ("GET", "/items/7?next=/../a%2Fb", None),
-        ("HEAD", "/items/", None),
+        ("HEAD", "/items/7/", None),
         ("GET", "/%69tems/a%20b;v=1/Costs", None),
         ("POST", "/items/search", None),
         ("PUT", "/orders", None),
@@ -234,7 +242,9 @@ async fn the_first_matching_route_decides_and_cannot_be_skipped() {
             assert!(challenge.ends_with(&format!("scope=\"{scopes}\"")), "{uri}: {challenge}");
         }
     }
-    for (method, uri) in [("GET", "/"), ("GET", "/items"), ("GET", "/Items/7"), ("PUT", "/items/7")] {
+    for (method, uri) in
+        [("GET", "/"), ("GET", "/items"), ("HEAD", "/items/"), ("GET", "/Items/7"), ("PUT", "/items/7")]
+    {
         assert_eq!(check(&server, &token, method, uri).await.denial(), (403, "access_denied"), "{method} {uri}");
     }
     for name in ["X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override"] {
@@ -255,7 +265,7 @@ async fn ambiguous_paths_are_rejected() {
     for uri in dot_segments.into_iter().chain(separators) {
         assert_eq!(check(&server, &token, "GET", uri).await.denial(), (403, "access_denied"), "{uri}");
     }
-    declare(&server, "/realms/alpha", "stock", without_routes()).await;
+    declare_without_routes(&server).await;
     for (uris, status) in [(dot_segments, 403), (separators, 200)] {
         for uri in uris {
             assert_eq!(check(&server, &token, "GET", uri).await.status, status, "{uri}");
@@ -286,7 +296,7 @@ async fn each_endpoint_has_one_source_for_the_original_request() {
         let check = check.header("X-Forwarded-Method", "GET").header("X-Forwarded-Uri", "/items/7");
         assert_eq!(check.send().await.status, 403);
     }
-    declare(&server, "/realms/alpha", "stock", without_routes()).await;
+    declare_without_routes(&server).await;
     assert_eq!(forward_auth(&[], &[]).await, 200);
 }
 

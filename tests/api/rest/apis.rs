@@ -107,9 +107,10 @@ async fn an_api_is_created_read_updated_patched_and_deleted() {
 
     // A response is a valid request, and a PUT replaces every field.
     expect(&server, 200, "PUT", "apis/stock", created.json.clone()).await;
-    let replaced = expect(&server, 200, "PUT", "apis/stock", json!({"scopes": ["read"]})).await;
+    let open = json!([{"path": "/*", "scopes": []}]);
+    let replaced = expect(&server, 200, "PUT", "apis/stock", json!({"scopes": ["read"], "routes": open})).await;
     let defaults = json!({"_id": "stock", "_rev": replaced["_rev"], "name": "stock", "resources": [],
-        "scopes": {"read": ""}, "tokenFormat": "jwt", "tokenLifetime": 300, "access": [], "routes": [],
+        "scopes": {"read": ""}, "tokenFormat": "jwt", "tokenLifetime": 300, "access": [], "routes": open,
         "introspectors": []});
     assert_eq!(replaced, defaults);
     assert_eq!(request_token(&server, "orders", "api://stock/read").await.json["error"], "invalid_scope");

@@ -1,4 +1,4 @@
-//! The path of a check: `{issuer}/apis/{name}/forward-auth` or `{issuer}/apis/{name}/ext-authz/{path}`.
+//! The path of a check: `{issuer}/apis/{name}/`, and then `forward-auth`, `auth-url` or `ext-authz/{path}`.
 
 use quorate_app::{
     app::AppState,
@@ -14,6 +14,8 @@ const APIS: &str = "/apis/";
 pub(super) enum Endpoint<'p> {
     /// The original request is in `X-Forwarded-*` headers.
     ForwardAuth,
+    /// The original request is in `X-Original-Method` and `X-Original-URL`, as ingress-nginx sends them.
+    AuthUrl,
     /// The check repeats the original request. Holds its raw path, which is empty if the gateway appended none.
     ExtAuthz(&'p str),
 }
@@ -39,6 +41,7 @@ impl<'p> Address<'p> {
             let endpoint = match rest.strip_prefix("ext-authz") {
                 Some(path) if path.is_empty() || path.starts_with('/') => Endpoint::ExtAuthz(path),
                 _ if rest == "forward-auth" => Endpoint::ForwardAuth,
+                _ if rest == "auth-url" => Endpoint::AuthUrl,
                 _ => return None,
             };
             Some(Self { realm, api, endpoint })
@@ -66,6 +69,7 @@ mod tests {
     fn the_first_endpoint_in_a_path_counts() {
         for (path, realm, endpoint) in [
             ("/am/oauth2/apis/stock/forward-auth", "", ForwardAuth),
+            ("/am/oauth2/apis/stock/auth-url", "", AuthUrl),
             ("/am/oauth2/alpha/apis/stock/ext-authz", "/alpha", ExtAuthz("")),
             ("/am/oauth2/realms/root/realms/apis/apis/stock/ext-authz/", "/realms/root/realms/apis", ExtAuthz("/")),
             ("/am/oauth2/apis/stock/ext-authz/apis/hr/forward-auth", "", ExtAuthz("/apis/hr/forward-auth")),

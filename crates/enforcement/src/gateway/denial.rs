@@ -38,12 +38,25 @@ pub(super) enum Denial {
     UnknownRequest,
     /// This node has no quorum or no keys.
     Undecided(Error),
+    /// There is no capacity to record a DPoP proof. Callers can cause that, and gateways take a 503 for a failure of the
+    /// node, so the status is 429.
+    OverCapacity(Error),
 }
+
+/// Maximum length of the scopes in a description, in bytes. The challenge has all of them in `scope`, and must fit into
+/// the gateway's buffer.
+const MAX_DESCRIBED_BYTES: usize = 1024;
 
 impl Denial {
     /// Returns the denial for an error in checking a DPoP proof.
     pub fn of_proof(error: Error) -> Self {
-        if error.status().is_server_error() { Self::Undecided(error) } else { Self::InvalidProof(error) }
+        if error.is_over_capacity() {
+            Self::OverCapacity(error)
+        } else if error.status().is_server_error() {
+            Self::Undecided(error)
+        } else {
+            Self::InvalidProof(error)
+        }
     }
 
     /// Returns the label for metrics.
@@ -57,7 +70,7 @@ impl Denial {
             Self::NoRoute => "no_route",
             Self::Ambiguous(_) => "ambiguous_request",
             Self::UnknownRequest => "unknown_request",
-            Self::Undecided(_) => "unavailable",
+            Self::Undecided(_) | Self::OverCapacity(_) => "unavailable",
         }
     }
 
@@ -66,7 +79,7 @@ impl Denial {
         let (status, error) = self.error();
         let mut response = error.response(None);
         *response.status_mut() = status;
-        if status.is_client_error()
+        if matches!(status, StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN)
             && let Ok(challenge) = HeaderValue::try_from(self.challenge(http, api, &error))
         {
             response.headers_mut().insert(header::WWW_AUTHENTICATE, challenge);
@@ -91,15 +104,19 @@ impl Denial {
             ),
             Self::InvalidProof(error) => (StatusCode::UNAUTHORIZED, error.clone()),
             Self::InsufficientScope(scopes) => {
-                let description = format!("The request requires the scopes: {}", joined(scopes));
+                let description = match joined(scopes) {
+                    names if names.len() <= MAX_DESCRIBED_BYTES => format!("The request requires the scopes: {names}"),
+                    _ => format!("The request requires the {} scopes in WWW-Authenticate.", scopes.len()),
+                };
                 (StatusCode::FORBIDDEN, Error::new(Code::InsufficientScope, description))
             }
             Self::NoRoute => forbidden("No route of the API matches the method and path."),
             Self::Ambiguous(description) => forbidden(description),
             Self::UnknownRequest => forbidden(
-                "The gateway must send X-Forwarded-Method and X-Forwarded-Uri once each, or append the path to ext-authz.",
+                "The gateway must send X-Forwarded-Method and X-Forwarded-Uri once each, or append the path to ext-authz. For ingress-nginx, use auth-url.",
             ),
             Self::Undecided(error) => (error.status(), error.clone()),
+            Self::OverCapacity(error) => (StatusCode::TOO_MANY_REQUESTS, error.clone()),
         }
     }
 

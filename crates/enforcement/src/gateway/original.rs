@@ -1,11 +1,14 @@
 //! The request that the gateway received.
 //!
-//! | part   | `forward-auth`       | `ext-authz`                |
-//! |--------|----------------------|----------------------------|
-//! | method | `X-Forwarded-Method` | that of the check          |
-//! | path   | `X-Forwarded-Uri`    | the end of the check's path |
-//! | host   | `X-Forwarded-Host`   | that of the check          |
-//! | scheme | `X-Forwarded-Proto`  | `X-Forwarded-Proto`        |
+//! | part   | `forward-auth`       | `auth-url`          | `ext-authz`                 |
+//! |--------|----------------------|---------------------|-----------------------------|
+//! | method | `X-Forwarded-Method` | `X-Original-Method` | that of the check           |
+//! | path   | `X-Forwarded-Uri`    | `X-Original-URL`    | the end of the check's path |
+//! | host   | `X-Forwarded-Host`   | `X-Original-URL`    | that of the check           |
+//! | scheme | `X-Forwarded-Proto`  | `X-Original-URL`    | `X-Forwarded-Proto`         |
+//!
+//! An endpoint never falls back on the headers of another, because the gateway's caller can send those. But if they
+//! describe another request, the gateway may be calling the wrong endpoint, so the check fails.
 //!
 //! A header that is repeated or holds a list counts as missing, because one of its values may be the caller's. The
 //! sender need not be a trusted proxy: only the sender acts on the result.
@@ -24,6 +27,13 @@ use url::Url;
 
 static METHOD: HeaderName = HeaderName::from_static("x-forwarded-method");
 static URI: HeaderName = HeaderName::from_static("x-forwarded-uri");
+static ORIGINAL_METHOD: HeaderName = HeaderName::from_static("x-original-method");
+static ORIGINAL_URL: HeaderName = HeaderName::from_static("x-original-url");
+/// The header in nginx's own example for `auth_request`.
+static ORIGINAL_URI: HeaderName = HeaderName::from_static("x-original-uri");
+
+const CONTRADICTION: &str = "The X-Forwarded-* and X-Original-* headers describe different requests. For ingress-nginx, \
+    use the endpoint auth-url; other gateways must not pass on the caller's headers.";
 
 /// Headers with which web frameworks let a request replace its method.
 static METHOD_OVERRIDES: [HeaderName; 3] = [
@@ -41,30 +51,66 @@ pub(super) struct OriginalRequest<'r> {
     pub path: Option<&'r str>,
 }
 
+/// Splits a URL into its origin and its path. A URL without an origin is only a path. The host is the caller's choice and
+/// may have any character but a slash, so only that ends it.
+fn split_url(url: &str) -> (&str, &str) {
+    let authority = url.split_once("://").filter(|_| !url.starts_with('/')).map(|(_, rest)| rest);
+    let target = authority.map_or(url, |rest| rest.find('/').and_then(|at| rest.get(at..)).unwrap_or_default());
+    (url.strip_suffix(target).unwrap_or_default(), without_query(target))
+}
+
+fn without_query(target: &str) -> &str {
+    target.split('?').next().unwrap_or_default()
+}
+
 impl<'r> OriginalRequest<'r> {
-    pub fn of(check: &'r HttpRequest, endpoint: Endpoint<'r>) -> Self {
+    /// Reads the request from a check.
+    ///
+    /// # Errors
+    /// If the headers of different kinds of gateways contradict each other.
+    pub fn of(check: &'r HttpRequest, endpoint: Endpoint<'r>) -> Result<Self, Denial> {
+        let headers = check.headers();
+        let method_in = |name: &HeaderName| single_header(headers, name).filter(|method| is_token(method));
+        let url_in = |name: &HeaderName| single_header(headers, name).filter(|url| !url.contains([' ', '\t']));
+        let path_in = |name: &HeaderName| url_in(name).map(|url| split_url(url).1);
         let (method, path) = match endpoint {
             Endpoint::ExtAuthz(path) => (Some(check.method().as_str()), Some(path)),
-            Endpoint::ForwardAuth => {
-                let method = single_header(check.headers(), &METHOD).filter(|method| is_token(method));
-                let uri = single_header(check.headers(), &URI).filter(|uri| !uri.contains([' ', '\t']));
-                (method, uri.and_then(|uri| uri.split('?').next()))
-            }
+            Endpoint::ForwardAuth => (method_in(&METHOD), url_in(&URI).map(without_query)),
+            Endpoint::AuthUrl => (method_in(&ORIGINAL_METHOD), path_in(&ORIGINAL_URL)),
         };
-        Self { check, endpoint, method, path: path.filter(|path| !path.is_empty()) }
+        let differs = |own: Option<&str>, name: &HeaderName, other: Option<&str>| {
+            own.is_some() && headers.contains_key(name) && own != other
+        };
+        let (other_method, other_path) =
+            if endpoint == Endpoint::AuthUrl { (&METHOD, &URI) } else { (&ORIGINAL_METHOD, &ORIGINAL_URL) };
+        if !matches!(endpoint, Endpoint::ExtAuthz(_))
+            && (differs(method, other_method, method_in(other_method))
+                || [other_path, &ORIGINAL_URI].into_iter().any(|name| differs(path, name, path_in(name))))
+        {
+            return Err(Denial::Ambiguous(CONTRADICTION));
+        }
+        Ok(Self { check, endpoint, method, path: path.filter(|path| !path.is_empty()) })
     }
 
-    /// Returns the methods in override headers. The API may use one of them in place of the request's method.
+    /// Returns the methods in override headers. The API may use one of them in place of the request's method. An
+    /// empty header names none: Caddy sends one for each that the caller has not.
     pub fn method_overrides(&self) -> impl Iterator<Item = Result<&'r str, Denial>> {
         let headers = self.check.headers();
-        METHOD_OVERRIDES.iter().flat_map(move |name| headers.get_all(name)).map(|value| {
-            let method = value.to_str().ok().filter(|method| is_token(method));
-            method.ok_or(Denial::Ambiguous("A method override header must name exactly one method."))
-        })
+        METHOD_OVERRIDES.iter().flat_map(move |name| headers.get_all(name)).filter(|value| !value.is_empty()).map(
+            |value| {
+                let method = value.to_str().ok().filter(|method| is_token(method));
+                method.ok_or(Denial::Ambiguous("A method override header must name exactly one method."))
+            },
+        )
     }
 
     /// Returns the URL without its query. `default_scheme` applies if the gateway reports none.
     fn url(&self, default_scheme: &str) -> Option<Url> {
+        let path = self.path.filter(|path| path.starts_with('/'))?;
+        Url::parse(&format!("{}{path}", self.origin(default_scheme)?)).ok()
+    }
+
+    fn origin(&self, default_scheme: &str) -> Option<Origin> {
         let headers = self.check.headers();
         let scheme = match headers.contains_key(header::X_FORWARDED_PROTO) {
             false => default_scheme,
@@ -77,12 +123,11 @@ impl<'r> OriginalRequest<'r> {
         };
         let host = match (self.endpoint, self.check.uri().authority()) {
             (Endpoint::ForwardAuth, _) => single_header(headers, header::X_FORWARDED_HOST)?,
+            (Endpoint::AuthUrl, _) => return split_url(single_header(headers, &ORIGINAL_URL)?).0.parse().ok(),
             (Endpoint::ExtAuthz(_), Some(authority)) => authority.as_str(),
             (Endpoint::ExtAuthz(_), None) => single_header(headers, header::HOST)?,
         };
-        let origin: Origin = format!("{scheme}://{host}").parse().ok()?;
-        let path = self.path.filter(|path| path.starts_with('/'))?;
-        Url::parse(&format!("{origin}{path}")).ok()
+        format!("{scheme}://{host}").parse().ok()
     }
 }
 

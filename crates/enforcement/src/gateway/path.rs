@@ -40,14 +40,20 @@ impl<'r> RequestPath<'r> {
 
     /// Returns the path as the most lenient server reads it.
     pub fn loose(&self) -> LoosePath {
-        let path = self.fully_decoded.split(['?', '#']).next().unwrap_or_default();
         let mut loose = String::from("/");
-        for name in path.split('/').map(|segment| name(segment).trim_end_matches(['.', ' '])) {
-            if !name.is_empty() {
-                loose.extend(folded(name).chain(['/']));
-            }
+        for name in loose_names(&self.fully_decoded) {
+            loose.extend(folded(name).chain(['/']));
         }
         LoosePath(loose)
+    }
+
+    /// Returns the path as a lenient server reads it, if that no longer begins with `prefix`: the prefix ends with
+    /// something that servers ignore, such as a slash, and they ignore all that follows it too.
+    pub fn shortened_below<'p>(&self, prefix: &'p str) -> Option<RequestPath<'p>> {
+        let shortened = Some(prefix.trim_end_matches(['/', '.', ' '])).filter(|path| !path.is_empty()).unwrap_or("/");
+        let rest = self.fully_decoded.strip_prefix(prefix).unwrap_or_default();
+        let is_shortened = shortened.len() < prefix.len() && loose_names(rest).next().is_none();
+        is_shortened.then(|| RequestPath { decoded: shortened.into(), fully_decoded: shortened.into() })
     }
 }
 
@@ -76,6 +82,12 @@ pub(super) fn reject_dot_segments(raw: &str) -> Result<(), Denial> {
 
 fn fully_decoded(raw: &str) -> Cow<'_, str> {
     if raw.contains('%') { String::from_utf8_lossy(&percent::decode_all(raw)).into_owned().into() } else { raw.into() }
+}
+
+/// Returns the segments of a decoded path that the most lenient server sees.
+fn loose_names(path: &str) -> impl Iterator<Item = &str> {
+    let path = path.split(['?', '#']).next().unwrap_or_default();
+    path.split('/').map(|segment| name(segment).trim_end_matches(['.', ' '])).filter(|name| !name.is_empty())
 }
 
 /// Returns the part of a decoded segment that no server ignores.

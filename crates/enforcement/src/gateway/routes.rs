@@ -1,8 +1,7 @@
 //! The scopes that an API's routes require for a request.
 //!
-//! The first route that matches decides. But many servers take `/Admin/` for `/admin`, and `HEAD` for `GET`. So that
-//! such a request cannot skip a route in favour of a later, weaker one, it also needs the scopes of the earlier routes
-//! that it matches in this loose sense.
+//! Servers read a request in different ways: many take `/Admin/` for `/admin`, and `HEAD` for `GET`. Each reading is
+//! decided against all routes, and the request needs the scopes of every route that one of them reaches.
 
 use super::{
     denial::Denial,
@@ -20,25 +19,11 @@ pub(super) fn check(routes: &[Route], request: &OriginalRequest<'_>, granted: &[
     }
     let (method, path) = request.method.zip(request.path).ok_or(Denial::UnknownRequest)?;
     let path = RequestPath::parse(path)?;
+    let mut reached = Vec::new();
     for method in iter::once(Ok(method)).chain(request.method_overrides()) {
-        check_method(routes, method?, &path, granted)?;
+        add_reached(routes, method?, &path, &mut reached)?;
     }
-    Ok(())
-}
-
-fn check_method(routes: &[Route], method: &str, path: &RequestPath<'_>, granted: &[Arc<str>]) -> Result<(), Denial> {
-    let is_match = |route: &Route| has_method(route, method) && has_path(route, path);
-    let (index, first) = routes.iter().enumerate().find(|(_, route)| is_match(route)).ok_or(Denial::NoRoute)?;
-
-    // A route that names exactly this path, or HEAD without GET, shows that the API tells them apart.
-    let is_path_loose = first.path.ends_with('*');
-    let is_like_get = method.eq_ignore_ascii_case("HEAD") && has_method(first, "GET");
-    let loose = LazyCell::new(|| path.loose());
-    let is_loose_match = |route: &&Route| {
-        (has_method(route, method) || (is_like_get && has_method(route, "GET")))
-            && (has_path(route, path) || (is_path_loose && loose.matches(&route.path)))
-    };
-    let required = routes.iter().take(index).filter(is_loose_match).chain([first]).flat_map(|route| &route.scopes);
+    let required = reached.iter().flat_map(|route| &route.scopes);
     if required.clone().all(|scope| granted.contains(scope)) {
         Ok(())
     } else {
@@ -46,13 +31,34 @@ fn check_method(routes: &[Route], method: &str, path: &RequestPath<'_>, granted:
     }
 }
 
-fn has_method(route: &Route, method: &str) -> bool {
-    route.methods.is_empty() || route.methods.iter().any(|listed| listed.eq_ignore_ascii_case(method))
-}
+/// Adds the routes that a request reaches in any reading.
+///
+/// # Errors
+/// If it reaches none as it is written, or none without its trailing slash.
+fn add_reached<'r>(
+    routes: &'r [Route],
+    method: &str,
+    path: &RequestPath<'_>,
+    reached: &mut Vec<&'r Route>,
+) -> Result<(), Denial> {
+    let of_method = || routes.iter().filter(|route| route.has_method(method));
+    let first = of_method().find(|route| route.has_path(&path.decoded)).ok_or(Denial::NoRoute)?;
+    reached.push(first);
 
-fn has_path(route: &Route, path: &RequestPath<'_>) -> bool {
-    match route.path.strip_suffix('*') {
-        Some(prefix) => path.decoded.starts_with(prefix),
-        None => *route.path == *path.decoded,
+    // A route that names exactly this path is an exception to all wildcards.
+    let loose = LazyCell::new(|| path.loose());
+    reached.extend(of_method().filter(|route| {
+        (first.prefix().is_some() || route.prefix().is_none())
+            && !route.has_path(&path.decoded)
+            && loose.matches(&route.path)
+    }));
+    // `/items/` matches `/items/*`, but a lenient server serves it as `/items`, which does not.
+    if let Some(collection) = first.prefix().and_then(|prefix| path.shortened_below(prefix)) {
+        add_reached(routes, method, &collection, reached)?;
     }
+    // A route for HEAD without GET shows that the API tells them apart.
+    if method.eq_ignore_ascii_case("HEAD") && first.has_method("GET") {
+        add_reached(routes, "GET", path, reached)?;
+    }
+    Ok(())
 }

@@ -24,7 +24,7 @@ pub const MAX_INTROSPECTORS: usize = 100;
 pub const MAX_LIFETIME: u64 = 86_400;
 
 /// Maximum length of the name of an API or a scope, in bytes.
-const MAX_NAME: usize = 128;
+pub const MAX_NAME: usize = 128;
 /// Maximum length of a description, path or resource indicator, in bytes.
 const MAX_TEXT: usize = 1024;
 const MAX_METHODS: usize = 32;
@@ -67,6 +67,18 @@ impl<'v> Field<'v> {
         Some(self).filter(|field| !field.value.is_null())
     }
 
+    /// Returns a member whose absence means "all". A key without a value, as YAML reads one whose entries are commented
+    /// out, must not mean that.
+    fn restriction(&self, name: &str, without: &str) -> Result<Self> {
+        let member = self.member(name);
+        match self.value.get(name) {
+            Some(Value::Null) => {
+                member.invalid(format!("has no value; add an entry, or leave out the key to {without}"))
+            }
+            _ => Ok(member),
+        }
+    }
+
     /// Checks that this is an object with no other members than `known` and `ignored`.
     fn object(&self, known: &[&str], ignored: &[&str]) -> Result<&'v Map<String, Value>> {
         let Some(members) = self.value.as_object() else { return self.invalid("must be an object") };
@@ -104,7 +116,8 @@ impl<'v> Field<'v> {
 }
 
 impl Api {
-    /// Parses the declaration of the API `name`. Whether clients, users and groups exist is not checked here.
+    /// Parses the declaration of the API `name`. Whether clients, users and groups exist is not checked here, nor
+    /// are the [routes as a whole](Self::void_routes), because stored declarations must always load.
     ///
     /// # Errors
     /// The first invalid field.
@@ -127,7 +140,7 @@ impl Api {
             token_format: token_format(&api.member("tokenFormat"))?,
             token_lifetime: token_lifetime(&api.member("tokenLifetime"))?,
             access: api.member("access").list(MAX_RULES, |field| rule(field, &scopes))?,
-            routes: api.member("routes").list(MAX_ROUTES, |field| route(field, &scopes))?,
+            routes: api.restriction("routes", "allow every path")?.list(MAX_ROUTES, |field| route(field, &scopes))?,
             introspectors: distinct(api.member("introspectors").list(MAX_INTROSPECTORS, Field::name)?),
             scopes,
         })
@@ -271,7 +284,7 @@ fn route(field: &Field<'_>, scopes: &Scopes) -> Result<Route> {
         name if is_name(name, "-") => Ok(name.to_ascii_uppercase().into_boxed_str()),
         _ => field.invalid("must be an HTTP method; leave out `methods` to match all"),
     };
-    let listed = field.member("methods");
+    let listed = field.restriction("methods", "match all methods")?;
     let methods = distinct(listed.list(MAX_METHODS, method)?);
     if methods.is_empty() && !listed.value.is_null() {
         return listed.invalid("must not be empty; leave it out to match all methods");

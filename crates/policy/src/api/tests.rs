@@ -54,6 +54,8 @@ fn an_error_names_the_field() {
         (rule(json!({"selfRegistered": true, "scopes": ["read"]})), "access[0].selfRegistered"),
         (("routes", json!([{"path": "/a"}])), "routes[0].scopes"),
         (("routes", json!([{"methods": [], "path": "/a", "scopes": []}])), "routes[0].methods"),
+        (("routes", json!([{"methods": null, "path": "/a", "scopes": []}])), "routes[0].methods"),
+        (("routes", json!(null)), "routes"),
         (route("items"), "routes[0].path"),
         (route("/items/*/price"), "routes[0].path"),
         (route("/items/{id}"), "routes[0].path"),

@@ -1,5 +1,6 @@
 //! Checks of a declaration that depend on the realm. [`Api::parse`] has made all others.
 
+use crate::warnings;
 use quorate_app::state::{
     groups::{EVERYBODY, group_id},
     principal::{user_id, user_key},
@@ -56,6 +57,24 @@ pub(super) fn check_scopes(call: &Call<'_>, api: &Api, former: Option<&Api>) -> 
         }
         None => Ok(()),
     }
+}
+
+/// Rejects routes with which requests would pass that their author means to deny, and warns of redundant ones. Stored
+/// routes stay valid while they are unchanged, so that access can always be withdrawn.
+pub(super) fn check_routes(call: &Call<'_>, api: &Api, former: Option<&Api>) -> Result<(), Error> {
+    let stored = former.map_or(&[][..], |former| &former.routes);
+    if api.routes.is_empty() && !stored.is_empty() {
+        let route = r#"{"path": "/*", "scopes": []}"#;
+        let problem = format!("without routes, every path would be open; if you mean that, keep the route {route}");
+        return Err(invalid("routes", problem));
+    }
+    for void in api.void_routes() {
+        if void.is_unsafe && api.routes != stored {
+            return Err(Error::bad_request(void.cause.to_string()));
+        }
+        warnings::warn(call.request, format!("{} {}", void.cause.field, void.cause.problem));
+    }
+    Ok(())
 }
 
 /// Returns the keys of the clients, users and groups that an API names, sorted.

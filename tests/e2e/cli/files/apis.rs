@@ -79,7 +79,7 @@ async fn one_file_leads_from_an_empty_server_to_a_token() {
     has(&it.run_on(&file, &["import", "--strict"], 0), &["2 unchanged"]);
 
     let more = "    tokenLifetime: 60\n    description: Stock\n    routes:\n      \
-                - {methods: [get], path: /items/*, scopes: [read]}\n      - {path: /*, scopes: [write]}\n";
+                - {methods: [get], path: /items/*, scopes: [read]}\n      - {methods: [post], path: /*, scopes: [write]}\n";
     it.save("stock.yaml", format!("{STOCK}{more}"));
     let route = r#"routes[0]: {"methods":["GET"],"path":"/items/*","scopes":["read"]}"#;
     has(&it.run_on(&file, &["apply"], 0), &["- tokenLifetime: 300", "+ tokenLifetime: 60", route, "update 1"]);
@@ -91,11 +91,21 @@ async fn one_file_leads_from_an_empty_server_to_a_token() {
     it.put("apis/stock", api).await;
     has(&it.run_on(&file, &["drift"], 3), &["differs     api stock", "by id=amadmin,ou=user,ou=am-config: routes"]);
 
-    it.save("stock.yaml", "apis:\n  stock:\n    scopes: [read, audit]\n    access:\n");
+    let bare = "apis:\n  stock:\n    scopes: [read, audit]\n    access:\n";
+    for (routes, expected) in [
+        ("", "line 2: 400 Invalid routes: without routes, every path would be open"),
+        ("    routes:\n    # - {path: /*, scopes: [read]}\n", "line 5: api stock: routes: has no value"),
+        ("    routes:\n    - {path: /items/:id, scopes: [read]}\n", "line 6: 400 Invalid routes[0].path: looks like a"),
+    ] {
+        it.save("stock.yaml", format!("{bare}{routes}"));
+        has(&it.run_on(&file, &["apply"], 1), &[expected]);
+    }
+    it.save("stock.yaml", format!("{bare}    routes: [{{path: /*, scopes: []}}]\n"));
     let applied = it.run_on(&file, &["apply", "--forget"], 0);
     has(&applied, &[&format!("- {rule}"), "- description: \"Stock\"", "+ scopes/audit: \"\"", "- scopes/write"]);
     let api = it.object("apis/stock").await;
-    assert_eq!([&api["access"], &api["routes"], &api["description"]], [&json!([]), &json!([]), &Value::Null]);
+    let open = json!([{"path": "/*", "scopes": []}]);
+    assert_eq!([&api["access"], &api["routes"], &api["description"]], [&json!([]), &open, &Value::Null]);
     assert_eq!(it.granted().await, "invalid_scope");
     it.is_clean(&file);
 }
