@@ -113,6 +113,26 @@ async fn every_rest_route_rejects_a_user_without_privileges_unless_it_is_listed(
     walk.finish();
 }
 
+#[actix_web::test]
+async fn every_described_action_has_a_right_that_a_realm_administrator_can_have() {
+    let server = setup().await;
+    server.create_user("", "operator").await;
+    server.create_group("", "operators", &["operator"], &["RealmAdmin"]).await;
+    let sign_in = async || token(&server.login_with_headers("", "operator", PASSWORD).await);
+    let (mut session, mut unmapped) = (sign_in().await, Vec::new());
+    let probes = inventory::probes(&server).await;
+    let actions: Vec<_> =
+        probes.iter().filter(|probe| probe.is_declared && probe.target.contains("_action=")).collect();
+    for probe in &actions {
+        let response = probe.request(&server).session(&session).send().await;
+        unmapped.extend(response.text.contains("No privilege mapping").then_some(&probe.target));
+        if probe.target.contains("_action=logout") {
+            session = sign_in().await;
+        }
+    }
+    assert!(actions.len() > 100 && unmapped.is_empty(), "{unmapped:#?}");
+}
+
 /// The management port has no route of its own, so the walk covers it.
 #[actix_web::test]
 async fn the_management_port_serves_only_walked_routes() {

@@ -39,7 +39,7 @@ use quorate_app::{
     state::{credentials, principal::user_key, privileges, user_profile, views::Entry},
 };
 use quorate_base::host;
-use quorate_crypto::passwords::{Queue, needs_rehash};
+use quorate_crypto::passwords::Queue;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use std::{net::IpAddr, sync::Arc};
 
@@ -130,7 +130,9 @@ pub async fn verify_password(
         Ok(fits && !locked)
     };
     let proved = attempts::guarded(state, &Attempt::new(key.clone(), from), verify).await?;
-    if let Some(outdated) = verifier.filter(|hash| proved && identities == Identities::Users && needs_rehash(hash)) {
+    if let Some(outdated) =
+        verifier.filter(|hash| proved && identities == Identities::Users && app.passwords().needs_rehash(hash))
+    {
         Box::pin(rehash(app, &key, &outdated, password)).await;
     }
     Ok(match entry {

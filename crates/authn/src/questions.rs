@@ -47,7 +47,7 @@ pub async fn stored(passwords: &Passwords, question: &Value) -> Result<Option<Va
     match passwords.hash(&answer).await {
         Ok(hash) => Ok(Some(json!({name: question, "answer": hash}))),
         Err(NewPasswordError::Overloaded(overloaded)) => Err(overloaded.into()),
-        Err(NewPasswordError::Hash(_) | NewPasswordError::Unusable(..)) => Ok(None),
+        Err(NewPasswordError::Hash(_) | NewPasswordError::Unusable(..) | NewPasswordError::Mask) => Ok(None),
     }
 }
 

@@ -27,8 +27,12 @@ fn right_for_action(endpoint: Endpoint, name: &str) -> Option<Right> {
             Endpoint::Users,
             "setGroups" | "updateMemberships" | "changePassword" | "unassignServices" | "reset" | "unlock",
         ) => Right::Modify,
-        (Endpoint::Configuration, "setDescription" | "changestatus" | "restart" | "rotate" | "test") => Right::Modify,
+        (Endpoint::Configuration, "setDescription" | "setShared" | "changestatus" | "restart" | "rotate" | "test") => {
+            Right::Modify
+        }
         (Endpoint::Configuration, "rotations" | "check") | (Endpoint::Users, "lockout") => Right::Read,
+        // `groups` is a part of the configuration.
+        (Endpoint::Users | Endpoint::Configuration, "import") => Right::Modify,
         (_, "copy" | "move" | "clone") => Right::Modify,
         (
             _,

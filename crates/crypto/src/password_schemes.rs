@@ -46,6 +46,12 @@ pub fn of(text: &str) -> Option<String> {
     })
 }
 
+/// Whether `text` is a row of asterisks or bullets, which exports write in place of a secret.
+pub fn is_mask(text: &str) -> bool {
+    let text = text.trim();
+    !text.is_empty() && text.chars().all(|c| matches!(c, '*' | '\u{2022}' | '\u{25cf}'))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -97,7 +97,9 @@ pub enum Unreachable {
     )]
     NotPermitted(String),
     /// The server does not support trials.
-    #[error("{url} cannot run a dry run or staged change: {message}. Behind a load balancer, name one node with --url")]
+    #[error(
+        "{url} cannot run a dry run or staged change: {message}. Try again; if nodes run release 0.3, name one with --url"
+    )]
     NoTrial {
         /// URL of the server.
         url: String,

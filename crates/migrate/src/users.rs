@@ -6,10 +6,13 @@
 //! | bytes become text, with a limit for each record    | `input`                                |
 //! | text becomes records with named fields             | `ldif`, `csv`, `auth0`, `keycloak`     |
 //! | fields become the attributes of a user             | `fields`                               |
+//! | what closes an account at the source closes it here | `account_state`                        |
+//! | marks for "no value" are no values                 | `placeholders`                         |
 //! | users, then groups, go to the server in batches    | `upload`                               |
 //!
 //! Files are streamed, and each is read to its end before anything is written.
 
+mod account_state;
 mod auth0;
 mod csv;
 mod fields;
@@ -19,6 +22,7 @@ mod input;
 mod json;
 mod keycloak;
 mod ldif;
+mod placeholders;
 mod upload;
 
 pub use format::Format;
@@ -45,6 +49,12 @@ pub struct UserOptions {
     /// For users: encoding of the files, such as windows-1250 or shift_jis; detected by default
     #[arg(long, value_name = "NAME", value_parser = encoding)]
     pub encoding: Option<&'static Encoding>,
+    /// For users: import passwords that are in plain text; by default, such users get no password
+    #[arg(long)]
+    pub plain_passwords: bool,
+    /// For users: restore users, groups and memberships that were removed after an earlier import
+    #[arg(long)]
+    pub restore_deleted: bool,
 }
 
 fn encoding(label: &str) -> Result<&'static Encoding, &'static str> {

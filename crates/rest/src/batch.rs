@@ -10,11 +10,46 @@ use std::collections::HashSet;
 /// Maximum number of items in a request.
 const MAX_ITEMS: usize = 250;
 
+/// Options of a request.
+#[derive(Clone, Copy)]
+pub struct Options {
+    /// Whether nothing is stored.
+    pub dry_run: bool,
+    /// Whether users, groups and memberships that were removed here are created again.
+    pub restore_deleted: bool,
+}
+
 /// What an item needs.
-pub enum Planned {
-    Create(Vec<Write>),
-    Update(Vec<Write>),
-    Nothing,
+pub struct Planned {
+    result: &'static str,
+    writes: Vec<Write>,
+    message: Option<String>,
+}
+
+impl Planned {
+    pub const fn create(writes: Vec<Write>) -> Self {
+        Self { result: "created", writes, message: None }
+    }
+
+    pub const fn update(writes: Vec<Write>) -> Self {
+        Self { result: "updated", writes, message: None }
+    }
+
+    /// The item stays as it is. `writes` are only for the records of the import.
+    pub const fn unchanged(writes: Vec<Write>) -> Self {
+        Self { result: "unchanged", writes, message: None }
+    }
+
+    /// The item was deleted here, and stays deleted.
+    pub fn deleted() -> Self {
+        let message = "it was deleted here, and stays deleted; --restore-deleted creates it again".to_owned();
+        Self { result: "deleted", writes: Vec::new(), message: Some(message) }
+    }
+
+    #[must_use]
+    pub fn with_message(self, message: Option<String>) -> Self {
+        Self { message, ..self }
+    }
 }
 
 /// Plans the `items` of a request, and stores them unless `dryRun` is set. After an error, some items may be stored; the
@@ -22,22 +57,20 @@ pub enum Planned {
 pub async fn run(
     call: &Call<'_>,
     content: &Object,
-    plan: impl AsyncFn(&Object, bool) -> Result<Planned, Error>,
+    plan: impl AsyncFn(&Object, Options) -> Result<Planned, Error>,
 ) -> Result<Value, Error> {
     call.administrator()?;
     let items = content.get("items").and_then(Value::as_array);
     let items: Option<Vec<&Object>> = items.and_then(|items| items.iter().map(Value::as_object).collect());
     let items = items.ok_or_else(|| Error::invalid_value("items"))?;
     Error::at_most("items", items.len(), MAX_ITEMS, "items")?;
-    let dry_run =
-        content.get("dryRun").map_or(Some(false), Value::as_bool).ok_or_else(|| Error::invalid_value("dryRun"))?;
+    let flag = |name| content.get(name).map_or(Some(false), Value::as_bool).ok_or_else(|| Error::invalid_value(name));
+    let options = Options { dry_run: flag("dryRun")?, restore_deleted: flag("restoreDeleted")? };
     let (mut results, mut bundles, mut keys) = (Vec::new(), Vec::new(), HashSet::<DocumentKey>::new());
     let failed = |message: &str| json!({ "result": "failed", "message": message });
     for item in items {
-        let (result, writes) = match plan(item, dry_run).await {
-            Ok(Planned::Create(writes)) => ("created", writes),
-            Ok(Planned::Update(writes)) => ("updated", writes),
-            Ok(Planned::Nothing) => ("unchanged", Vec::new()),
+        let Planned { result, writes, message } = match plan(item, options).await {
+            Ok(planned) => planned,
             Err(error) if error.code() >= 500 => return Err(error),
             Err(error) => {
                 results.push(failed(error.message()));
@@ -49,8 +82,11 @@ pub async fn run(
             continue;
         }
         keys.extend(writes.iter().map(|write| write.key.clone()));
-        results.push(json!({ "result": result }));
-        bundles.extend((!dry_run && !writes.is_empty()).then_some(writes));
+        results.push(match message {
+            Some(message) => json!({ "result": result, "message": message }),
+            None => json!({ "result": result }),
+        });
+        bundles.extend((!options.dry_run && !writes.is_empty()).then_some(writes));
     }
     match roster::store_all(call, bundles).await {
         Ok(()) => Ok(json!({ "results": results })),

@@ -4,6 +4,7 @@ mod changes;
 mod claims;
 mod email;
 mod flows;
+mod imports;
 mod mfa;
 mod requirements;
 mod tenants;

@@ -115,9 +115,11 @@ fn of_pattern(pattern: &str, is_repeated: bool) -> Vec<Probe> {
         ("/am/json", false) => [rest("/am/json", &http::rest_routes()), beside_rest_routes()].concat(),
         ("/am/frrest", false) => rest("/am", &tokens::routes()),
         ("/environment", false) => rest("", &hosted::table()),
-        ("/am/oauth2", false) => {
-            paths(&["/am/oauth2/apis/other/forward-auth", "/am/oauth2/apis/other/ext-authz/items"])
-        }
+        ("/am/oauth2", false) => paths(&[
+            "/am/oauth2/apis/other/forward-auth",
+            "/am/oauth2/apis/other/auth-url",
+            "/am/oauth2/apis/other/ext-authz/items",
+        ]),
         ("/am/oauth2", true) => Endpoint::ALL.into_iter().flat_map(oauth2).collect(),
         ("/am/uma/{tail:.*}", false) => uma_endpoints(),
         ("/am/ssf/{tail:.*}", false) => {

@@ -27,11 +27,11 @@ pub fn policy(views: &Views, realm: &RealmPath) -> MfaPolicy {
     Layers::of(views, realm, AUTHENTICATION).get(&General::mfa_policy())
 }
 
-/// Whether the policy requires a second factor of this subject.
+/// Whether a second factor is required of this subject: by the policy, or by the system from which it was imported.
 pub fn is_required(views: &Views, subject: &DocumentKey) -> bool {
     subject.kind == Kind::User
         && match policy(views, &subject.realm) {
-            MfaPolicy::Off => false,
+            MfaPolicy::Off => views.entry(subject).is_some_and(|user| credentials::has_required_factor(user.json())),
             MfaPolicy::Optional => views.entry(subject).is_some_and(|user| credentials::is_enrolled(user.json())),
             MfaPolicy::Required => true,
         }

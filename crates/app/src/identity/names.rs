@@ -65,7 +65,8 @@ fn reservation_key(realm: &RealmPath, prefix: &str, name: &str) -> DocumentKey {
     DocumentKey::new(realm, Kind::Settings, &format!("{prefix}{digest}"))
 }
 
-fn tombstone_key(user: &DocumentKey) -> DocumentKey {
+/// Returns the key of the document that records the deletion of a user.
+pub fn tombstone_key(user: &DocumentKey) -> DocumentKey {
     reservation_key(&user.realm, DELETED_USER_PREFIX, &user.id)
 }
 

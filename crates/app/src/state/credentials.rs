@@ -26,6 +26,15 @@ pub fn is_enrolled(user: &impl Document) -> bool {
     SECOND_FACTORS.iter().any(|field| !devices(user, field).is_empty())
 }
 
+/// Member that an import sets for a user whose former system required the second factor. It is then required here too,
+/// whatever the realm's policy is. Nodes below format level 5 would ignore it.
+pub const FACTOR_REQUIRED: &str = "_secondFactorRequired";
+
+/// Whether the user has a second factor that is required even in a realm without an MFA policy.
+pub fn has_required_factor(user: &impl Document) -> bool {
+    user.field(FACTOR_REQUIRED).is_some() && is_enrolled(user)
+}
+
 /// Whether the user must replace the password at the next login.
 pub fn has_temporary_password(user: &impl Document) -> bool {
     PASSWORD_RESET.first(user).is_some_and(|flag| flag.eq_ignore_ascii_case("true"))

@@ -7,6 +7,11 @@ pub fn encode(bytes: &[u8]) -> String {
     BASE32_NOPAD.encode(bytes)
 }
 
+/// Decodes a secret as authenticator apps accept it: in either letter case, and with any spaces and padding.
+pub fn decode(text: &str) -> Option<Vec<u8>> {
+    BASE32_NOPAD.decode(text.replace([' ', '='], "").to_ascii_uppercase().as_bytes()).ok()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

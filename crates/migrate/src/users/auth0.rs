@@ -7,6 +7,7 @@ use super::{
     json::{self, Elements},
     malformed,
 };
+use quorate_authn::journey::nodes::oath::imported::ImportedDevice;
 use serde::de::DeserializeSeed;
 use serde_json::Value;
 use std::io::{self, BufRead, BufReader};
@@ -64,6 +65,12 @@ fn fields(position: String, user: &Value) -> Fields {
         match name.as_str() {
             "user_id" => {}
             "custom_password_hash" => fields.push("passwordHash", json::text(&value["hash"]["value"])),
+            "mfa_factors" | "guardian_authenticators" => {
+                for factor in json::list(value) {
+                    let secret = factor["totp"]["secret"].as_str().map(str::to_owned);
+                    fields.factors.add(name.clone(), secret.map(ImportedDevice::totp));
+                }
+            }
             name if BOOKKEEPING.contains(&name) => {}
             name => fields.push_json(name, value),
         }

@@ -4,7 +4,7 @@ use super::{
     Record, Sink, UserOptions,
     fields::{Fields, Target},
     input::Input,
-    malformed,
+    malformed, placeholders,
 };
 use csv::{Reader, ReaderBuilder, StringRecord};
 use quorate_app::state::user_profile::{DESCRIPTION, POSTAL_ADDRESS, STREET};
@@ -63,7 +63,15 @@ impl Header {
 
     fn check(&self) -> io::Result<()> {
         let single = self.columns.iter().filter(|(_, target)| {
-            !matches!(target, Target::Unknown | Target::Ignored | Target::Groups | Target::Enabled | Target::Disabled)
+            !matches!(
+                target,
+                Target::Unknown
+                    | Target::Ignored
+                    | Target::Groups
+                    | Target::Enabled
+                    | Target::Disabled
+                    | Target::State(_)
+            )
         });
         for (at, (name, target)) in single.clone().enumerate() {
             if let Some((other, _)) = single.clone().take(at).find(|(_, other)| other == target) {
@@ -97,6 +105,14 @@ impl Header {
                     || attribute.starts_with("custom")
             };
             match target {
+                Target::Ignored => {}
+                // The status has its own rules for a value that cannot be read.
+                Target::Enabled | Target::Disabled => fields.push(name, cell),
+                Target::State(_) | Target::Unknown if placeholders::is_missing(cell) => {}
+                _ if placeholders::is_missing(cell) => {
+                    fields.notes.push(format!("{name} has a mark for a missing value, and is read as empty"));
+                    fields.push(name, "");
+                }
                 Target::Groups => cell.split([',', ';', '|', '\n']).for_each(|group| fields.push(name, group)),
                 Target::Unknown if name.is_empty() => fields.push(&format!("column {}", at + 1), cell),
                 Target::Attribute(attribute) if !is_prose(attribute) && cell.trim().contains('\n') => {

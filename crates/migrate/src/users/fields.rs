@@ -1,11 +1,16 @@
 //! Conversion of named fields to a user. All formats pass through here, so they know the same names, and report the
 //! same losses.
 
-use super::UserOptions;
+use super::{
+    UserOptions,
+    account_state::{Rule, State},
+    placeholders,
+};
 use quorate_app::state::{
     attributes,
     user_profile::{self, MAIL, PASSWORD, PASSWORD_RESET, STATUS, SUBJECT, Status, UNVERIFIED_MAIL, USERNAME},
 };
+use quorate_authn::journey::nodes::oath::imported::{self, ImportedDevice};
 use quorate_base::text::spelling;
 use quorate_crest::Object;
 use quorate_crypto::password_schemes;
@@ -21,6 +26,8 @@ pub(super) enum Target {
     Hash,
     Enabled,
     Disabled,
+    /// Another field that can close the account or restrict its login.
+    State(Rule),
     MailVerified,
     Temporary,
     Groups,
@@ -29,6 +36,17 @@ pub(super) enum Target {
     Ignored,
     Unknown,
 }
+
+/// Folded names of what other systems record for their own use.
+const BOOKKEEPING: &str = "objectclass structuralobjectclass entryuuid entrycsn entrydn etag creatorsname modifiersname \
+    createtimestamp modifytimestamp createdtimestamp createdat updatedat pwdchangedtime dssynchist subschemasubentry \
+    hassubordinates numsubordinates contextcsn pwdfailuretime pwdhistory pwdlastsuccess pwdgraceusetime nsuniqueid \
+    entryid parentid entryusn passwordretrycount retrycountresettime passwordexpwarned passwordgraceusertime \
+    krblastpwdchange krblastfailedauth krblastsuccessfulauth krbloginfailedcount krbextradata mepmanagedentry \
+    shadowmin shadowmax shadowwarning shadowinactive shadowflag instancetype whencreated whenchanged usncreated \
+    usnchanged objectcategory distinguishedname badpwdcount badpasswordtime lastlogon lastlogoff lastlogontimestamp \
+    logoncount codepage countrycode samaccounttype dscorepropagationdata iscriticalsystemobject admincount \
+    showinadvancedviewonly msdssupportedencryptiontypes logintime lastlogintime loginintruderattempts revision";
 
 /// Returns a name without the differences that people do not mean: `E-Mail` is `email`.
 pub(super) fn folded(name: &str) -> String {
@@ -56,12 +74,17 @@ impl Target {
 
     fn named(name: &str) -> Self {
         let attribute = |name: &str| Self::Attribute(name.to_owned());
+        // An attribute of LDAP can have options after a semicolon.
+        if let Some(rule) = Rule::named(&folded(name.split(';').next().unwrap_or_default())) {
+            return Self::State(rule);
+        }
         match folded(name).as_str() {
             "username" | "user" | "login" | "loginname" | "samaccountname" => Self::Username,
             "subject" | "sub" | "id" | "userid" | "fridmuuid" => Self::Subject,
             "password" | "userpassword" => Self::Password,
             "passwordhash" | "hashedpassword" | "hash" => Self::Hash,
-            "enabled" | "active" | "isactive" | "status" | "accountstatus" | "inetuserstatus" => Self::Enabled,
+            "enabled" | "isenabled" | "accountenabled" | "active" | "isactive" | "status" | "accountstatus"
+            | "inetuserstatus" | "orclisenabled" => Self::Enabled,
             "disabled" | "inactive" | "blocked" | "locked" | "suspended" | "nsaccountlock" | "dspwpaccountdisabled" => {
                 Self::Disabled
             }
@@ -74,23 +97,7 @@ impl Target {
             "name" | "fullname" => attribute(user_profile::COMMON_NAME.name),
             "phone" | "phonenumber" => attribute(user_profile::TELEPHONE_NUMBER.name),
             "locale" => attribute(user_profile::PREFERRED_LOCALE.name),
-            "objectclass"
-            | "structuralobjectclass"
-            | "entryuuid"
-            | "entrycsn"
-            | "entrydn"
-            | "etag"
-            | "creatorsname"
-            | "modifiersname"
-            | "createtimestamp"
-            | "modifytimestamp"
-            | "createdtimestamp"
-            | "createdat"
-            | "updatedat"
-            | "pwdchangedtime"
-            | "dssynchist"
-            | "subschemasubentry"
-            | "hassubordinates" => Self::Ignored,
+            other if BOOKKEEPING.split(' ').any(|known| known == other) => Self::Ignored,
             other => {
                 let declared = user_profile::editable().find(|known| known.eq_ignore_ascii_case(other));
                 declared
@@ -117,9 +124,33 @@ pub(super) struct Fields {
     /// DNs of groups that the directory lists at the user.
     pub member_of: Vec<String>,
     pub values: Vec<(String, String)>,
+    pub factors: Factors,
     pub notes: Vec<String>,
     /// Reason why the user cannot be imported.
     pub problem: Option<String>,
+}
+
+/// Second factors of a user at the source.
+#[derive(Default)]
+pub(super) struct Factors {
+    devices: Vec<ImportedDevice>,
+    /// Descriptions of those that cannot be imported.
+    lost: Vec<String>,
+}
+
+impl Factors {
+    /// Adds a second factor: the device, if it is an authenticator app that can be read.
+    pub fn add(&mut self, description: String, device: Option<ImportedDevice>) {
+        match device.filter(|device| device.check().is_ok()) {
+            Some(device) => self.devices.push(device),
+            None if self.lost.contains(&description) => {}
+            None => self.lost.push(description),
+        }
+    }
+
+    pub const fn is_empty(&self) -> bool {
+        self.devices.is_empty() && self.lost.is_empty()
+    }
 }
 
 /// User as the server takes it.
@@ -133,7 +164,10 @@ pub(super) struct User {
     pub groups: Vec<String>,
     pub notes: Vec<String>,
     pub problem: Option<String>,
+    /// Whether the file has a password in plain text that is left out, because the option for it is missing.
+    pub lacks_plain_password: bool,
     is_unverified: bool,
+    factors: Factors,
 }
 
 fn boolean(text: &str) -> Result<bool, &'static str> {
@@ -180,11 +214,17 @@ impl Fields {
     }
 
     pub fn into_user(self, options: &UserOptions) -> User {
-        let Self { position, dn, member_of, values, notes, problem } = self;
-        let (mut user, mut dropped) =
-            (User { position, dn, member_of, notes, problem, ..User::default() }, std::collections::BTreeSet::new());
-        for (name, value) in values.iter().filter(|(_, value)| !value.trim().is_empty()) {
+        let Self { position, dn, member_of, values, factors, notes, problem } = self;
+        let (mut user, mut dropped) = (
+            User { position, dn, member_of, notes, problem, factors, ..User::default() },
+            std::collections::BTreeSet::new(),
+        );
+        for (name, value) in &values {
             match Target::of(name, options) {
+                Target::Enabled if value.trim().is_empty() => user.close(name, "is empty"),
+                Target::MailVerified if value.trim().is_empty() => user.is_unverified = true,
+                _ if value.trim().is_empty() => {}
+                Target::State(rule) => user.set_state(name, rule.state(value.trim())),
                 Target::Unknown => {
                     dropped.insert(name.as_str());
                 }
@@ -202,6 +242,10 @@ impl Fields {
         if user.name().is_empty() && values.iter().any(|(name, _)| Target::of(name, options) == Target::Username) {
             user.notes.push("its user name is empty, so its uid or mail is used".to_owned());
         }
+        if !options.plain_passwords && user.plain_password().is_some() {
+            user.lacks_plain_password = true;
+            user.drop_password("its password is in plain text, and is left out (see --plain-passwords)");
+        }
         user.complete();
         user
     }
@@ -210,6 +254,39 @@ impl Fields {
 impl User {
     pub fn name(&self) -> &str {
         USERNAME.get(&self.body).unwrap_or_default()
+    }
+
+    /// Returns the password if it is not a hash.
+    pub fn plain_password(&self) -> Option<&str> {
+        PASSWORD.hash(&self.body).filter(|password| password_schemes::of(password).is_none())
+    }
+
+    /// Imports the user without a password.
+    pub fn drop_password(&mut self, note: &str) {
+        self.body.insert(PASSWORD.name.into(), Value::Null);
+        self.notes.push(note.to_owned());
+    }
+
+    /// Makes the user inactive because of a field.
+    fn close(&mut self, field: &str, cause: &str) {
+        self.set_active(false);
+        self.notes.push(format!("it is inactive, because {field} {cause}"));
+    }
+
+    fn set_state(&mut self, field: &str, state: State) {
+        match state {
+            // So that a later import opens an account that this field has closed.
+            State::Open => self.set_active(true),
+            State::Closed(cause) => self.close(field, cause),
+            State::ClosesOn(date) => {
+                self.set_active(true);
+                self.notes.push(format!(
+                    "{field} ends the account on {date}, which is not enforced here: deactivate it then"
+                ));
+            }
+            State::MustChangePassword => PASSWORD_RESET.set(&mut self.body, Some("true")),
+            State::HasSecondFactor => self.factors.add(field.to_owned(), None),
+        }
     }
 
     /// Errors never quote the value: in a shifted row, any field may be the password.
@@ -222,13 +299,17 @@ impl User {
             return Err("has bytes that are invalid in the file's encoding: see --encoding");
         }
         match target {
-            Target::Username | Target::Subject
-                if value.contains("E+") && value.replace(',', ".").parse::<f64>().is_ok() =>
-            {
-                return Err("is a number that a spreadsheet has rounded: format the column as text");
+            Target::Username | Target::Subject if placeholders::is_reformatted_number(value) => {
+                return Err("is a number that a spreadsheet has rounded or reformatted: format the column as text");
             }
             Target::Username => self.set_once(USERNAME.name, value)?,
             Target::Subject => self.set_once(SUBJECT.name, value)?,
+            Target::Password | Target::Hash if placeholders::is_locked_password(value) => {
+                self.close("its password", "is locked");
+            }
+            Target::Password | Target::Hash if placeholders::is_no_password(value) => {
+                self.notes.push("its password is masked or marked as unusable".to_owned());
+            }
             Target::Password | Target::Hash if password_schemes::of(value).is_some() => {
                 self.set_once(PASSWORD.name, value)?
             }
@@ -239,7 +320,10 @@ impl User {
             Target::Enabled => self.set_active(is_enabled(value)?),
             Target::Disabled => self.set_active(!boolean(value)?),
             Target::MailVerified => self.is_unverified = !boolean(value)?,
-            Target::Temporary => PASSWORD_RESET.set(&mut self.body, boolean(value)?.then_some("true")),
+            Target::Temporary => {
+                let is_temporary = boolean(value)? || PASSWORD_RESET.first(&self.body).is_some();
+                PASSWORD_RESET.set(&mut self.body, is_temporary.then_some("true"));
+            }
             Target::Groups => self.groups.push(value.to_owned()),
             Target::Attribute(name) => {
                 if let Value::Array(values) = self.body.entry(name).or_insert_with(|| json!([]))
@@ -248,7 +332,7 @@ impl User {
                     values.push(value.into());
                 }
             }
-            Target::Ignored | Target::Unknown => {}
+            Target::State(_) | Target::Ignored | Target::Unknown => {}
         }
         Ok(())
     }
@@ -266,7 +350,23 @@ impl User {
         STATUS.set(&mut self.body, status);
     }
 
+    /// Sends the devices along. A user who would lose the only second factor is inactive: otherwise the password would be
+    /// enough to sign in, and to enroll another factor.
+    fn complete_factors(&mut self) {
+        let Factors { devices, lost } = std::mem::take(&mut self.factors);
+        let lost = Some(lost.join(", ")).filter(|lost| !lost.is_empty());
+        if !devices.is_empty() {
+            self.body.insert(imported::MEMBER.into(), json!(devices));
+            self.notes.extend(lost.map(|lost| format!("of its second factors, {lost} is not imported")));
+        } else if let Some(lost) = lost {
+            let advice =
+                "cannot be imported: set mfaPolicy to required, and activate it when its user is ready to enroll";
+            self.close(&format!("its second factor ({lost})"), advice);
+        }
+    }
+
     fn complete(&mut self) {
+        self.complete_factors();
         let body = &mut self.body;
         match USERNAME.get(body).or(user_profile::UID.first(body)).or(MAIL.first(body)).map(str::to_owned) {
             Some(name) => USERNAME.set(body, &name),
@@ -284,7 +384,8 @@ impl User {
         if let Some(full_name) = Some(names.join(" ")).filter(|name| !name.is_empty()) {
             body.entry(user_profile::COMMON_NAME.name).or_insert_with(|| json!([full_name]));
         }
-        if body.entry(PASSWORD.name).or_insert(Value::Null).is_null() {
+        if !body.contains_key(PASSWORD.name) {
+            body.insert(PASSWORD.name.into(), Value::Null);
             self.notes.push("it has no password in the file".to_owned());
         }
     }

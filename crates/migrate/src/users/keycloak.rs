@@ -1,6 +1,7 @@
 //! Exports of a Keycloak realm (`kc.sh export`), in one file or with separate files for users.
 
 mod client;
+mod otp;
 
 use super::{
     Group, Record, Sink,
@@ -14,6 +15,10 @@ use std::{
     fmt,
     io::{self, BufReader},
 };
+
+const DISABLED: &str = "nobody can sign in to this realm in Keycloak: to import it nevertheless, set `enabled` to true";
+const EMAIL_LOGIN: &str = "the realm has loginWithEmailAllowed: add mail to advancedOAuth2Config.authenticationAttributes \
+    in the OAuth 2.0 provider";
 
 pub(super) fn read(input: Input<'_>, sink: &mut Sink<'_>) -> io::Result<()> {
     let size = input.size.clone();
@@ -55,7 +60,12 @@ impl<'de> Visitor<'de> for Realm<'_, '_> {
             match name.as_str() {
                 "realm" => (self.sink)(Record::Realm(text(&value).to_owned())).map_err(de::Error::custom)?,
                 "id" | "keycloakVersion" => {}
-                "enabled" => dropped.extend((value != true).then_some(name)),
+                "enabled" if value == true => {}
+                "enabled" => return Err(de::Error::custom(DISABLED)),
+                "loginWithEmailAllowed" if value == true => {
+                    let skipped = Record::Skipped { object: "sign-in by email".into(), why: EMAIL_LOGIN.into() };
+                    (self.sink)(skipped).map_err(de::Error::custom)?;
+                }
                 _ => dropped.extend((!is_blank(&value)).then_some(name)),
             }
         }
@@ -125,13 +135,23 @@ fn user(number: u64, user: &Value) -> Record {
             _ => fields.push_json(name, value),
         }
     }
+    // An export from Keycloak's console has this flag, but no credentials.
+    if user["totp"] == true && fields.factors.is_empty() {
+        fields.factors.add("otp".to_owned(), None);
+    }
     Record::User(fields)
 }
 
 fn credential(fields: &mut Fields, credential: &Value) {
     let kind = text(&credential["type"]);
-    if kind != "password" {
-        return fields.notes.push(format!("its credential of type {kind} is not imported"));
+    match kind {
+        "password" => {}
+        "otp" | "totp" | "hotp" => return fields.factors.add(kind.to_owned(), otp::device(credential)),
+        "password-history" | "kerberos" => {
+            return fields.notes.push(format!("its credential of type {kind} is not imported"));
+        }
+        // Extensions of Keycloak add further kinds of second factors.
+        _ => return fields.factors.add(kind.to_owned(), None),
     }
     if credential["temporary"] == true {
         fields.push("pwdReset", "true");
@@ -145,11 +165,16 @@ fn credential(fields: &mut Fields, credential: &Value) {
     }
 }
 
+/// Returns the secret and the public data of a credential.
+fn parts(credential: &Value) -> [Value; 2] {
+    // Before Keycloak 8, the members of both were in the credential itself.
+    ["secretData", "credentialData"]
+        .map(|name| serde_json::from_str::<Value>(text(&credential[name])).unwrap_or_else(|_| credential.clone()))
+}
+
 /// Returns the hash of a password in the PHC string format.
 fn hash(credential: &Value) -> Result<String, String> {
-    // Before Keycloak 8, the members of both were in the credential itself.
-    let [secret, data] = ["secretData", "credentialData"]
-        .map(|name| serde_json::from_str::<Value>(text(&credential[name])).unwrap_or_else(|_| credential.clone()));
+    let [secret, data] = parts(credential);
     let value = secret.get("value").unwrap_or(&secret["hashedSaltedValue"]);
     let [hash, salt] = [value, &secret["salt"]].map(|encoded| text(encoded).trim_end_matches('='));
     let iterations = &data["hashIterations"];

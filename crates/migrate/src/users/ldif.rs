@@ -1,7 +1,7 @@
 //! Directory entries in LDIF (RFC 2849), as `export-ldif`, `slapcat` and `ldapsearch` write them.
 
 use super::{
-    Group, Member, Record, Sink, UserOptions,
+    Group, Member, Record, Sink, UserOptions, account_state,
     fields::{Fields, Target},
     input::Input,
     malformed,
@@ -133,24 +133,24 @@ impl Entry {
     }
 
     fn into_fields(mut self) -> Fields {
-        /// Flag in Active Directory's `userAccountControl`.
-        const ACCOUNT_DISABLED: u32 = 2;
         let uid = self.naming("uid");
         // The first `uid` becomes the user name.
         self.attributes.sort_by_key(|(name, value)| !(name.eq_ignore_ascii_case("uid") && Some(value) == uid.as_ref()));
-        let mut fields = Fields { dn: Some(self.dn), ..Fields::at(format!("line {}", self.line)) };
+        let mut fields = Fields::at(format!("line {}", self.line));
+        if let Some(day) = account_state::shadow_end(|name| self.values(name).next()) {
+            fields.push("shadowExpire;shadowInactive", day.to_string());
+        }
+        // FreeIPA keeps future and former users in containers of their own, and 389 DS marks deleted entries.
+        if self.dn.to_lowercase().replace(", ", ",").contains(",cn=accounts,cn=provisioning,")
+            || self.is_one_of(&["nsTombstone"])
+        {
+            fields.push("deleted", "true");
+        }
+        fields.dn = Some(self.dn);
         // Directories enable an account by removing an attribute.
         fields.push("enabled", "true");
         for (name, value) in self.attributes {
             match name.to_ascii_lowercase().as_str() {
-                "pwdaccountlockedtime" => fields.push("locked", "true"),
-                "useraccountcontrol" => fields.push(
-                    "enabled",
-                    value
-                        .trim()
-                        .parse::<u32>()
-                        .map_or(value.clone(), |flags| (flags & ACCOUNT_DISABLED == 0).to_string()),
-                ),
                 "memberof" | "ismemberof" => fields.member_of.push(value),
                 _ => fields.push(&name, value),
             }

@@ -47,6 +47,7 @@ fn malformed_files_name_the_line_and_the_cause() {
         (Format::Ldif, "search: 2\nresult: 4 Size limit exceeded\n", "line 2: the search ended with an error"),
         (Format::Auth0, "{\"email\": \"a\"}\n\n{\"email\": \"b", "line 3: expected one complete JSON object"),
         (Format::Keycloak, "{\"realm\": \"a\",\n\"users\": [{}", "EOF while parsing a list at line 2"),
+        (Format::Keycloak, "{\"realm\": \"a\", \"enabled\": false}", "nobody can sign in to this realm"),
         (Format::Keycloak, "[{\"realm\": \"a\"}]", "export it with --realm"),
     ] {
         let error = preview(format, text.as_bytes()).expect_err(text).to_string();
@@ -63,6 +64,10 @@ fn ambiguous_values_fail_their_user() {
         ("passwordHash", "not-a-known-hash", "does not name its scheme"),
         ("password", "5f4dcc3b5aa765d61d8327deb882cf99", "does not name its scheme"),
         ("id", "1.23457E+17", "a spreadsheet has rounded"),
+        ("id", "1001.0", "a spreadsheet has rounded"),
+        ("id", "1.5e+17", "a spreadsheet has rounded"),
+        ("id", "\"1,001\"", "a spreadsheet has rounded"),
+        ("status", "NULL", "must be active, inactive"),
         ("sn", "a\0b", "NUL"),
         ("sn", "Smith, Jr.", "the row has 3 fields"),
         ("sn,status", "Smith", "the row has 2 fields"),
@@ -80,12 +85,119 @@ fn every_way_to_disable_a_directory_entry_counts() {
         "nsAccountLock: TRUE",
         "pwdAccountLockedTime: 000001010000Z",
         "userAccountControl: 514",
+        "msDS-User-Account-Control-Computed: 16",
+        "userAccountControl: 262656",
+        "accountExpires: 132223104000000000",
+        "lockoutTime: 132223104000000000",
+        "ds-pwp-account-expiration-time: 20200101000000Z",
+        "ds-pwp-account-expiration-time: 20200101000000.000+0100",
+        "iplanet-am-user-account-life: 2020/01/01 12:00",
+        "shadowExpire: 18262",
+        "shadowExpire: 0",
+        "shadowExpire: soon",
+        "shadowLastChange: 18000\nshadowMax: 90\nshadowInactive: 7",
+        "pwdEndTime: 202001010000Z",
+        "pwdStartTime: 29990101000000Z",
+        "krbPrincipalExpiration: 20200101000000Z",
+        "nsRoleDN: cn=nsManagedDisabledRole,o=x",
+        "accountUnlockTime: 19700101000000Z",
+        "loginDisabled: TRUE",
+        "lockedByIntruder: TRUE",
+        "loginExpirationTime: 20200101000000Z",
+        "sambaAcctFlags: [UD         ]",
+        "sambaKickoffTime: 1577836800",
+        "userPassword: {CRYPT}!$6$salt$AAAAAAAAAAAAAAAAAAAAAA",
+        "ipaUserAuthType: otp",
+        "oathDeviceProfiles: {}",
     ] {
         let user = users(Format::Ldif, format!("dn: uid=ann,o=x\nuid: alias\nuid: ann\n{line}\nstatus: active"))
             .remove(0)
             .unwrap();
         assert_eq!(json!([user["username"], user["inetUserStatus"]]), json!(["ann", ["Inactive"]]), "{line}");
     }
+}
+
+/// Returns the first user of a text, with its notes.
+fn first_user(format: Format, text: &str, options: &UserOptions) -> fields::User {
+    let mut found = None;
+    parse(format, Input::new(text.as_bytes(), encoding_rs::UTF_8), options, &mut |record| {
+        if let Record::User(fields) = record {
+            found.get_or_insert(fields.into_user(options));
+        }
+        Ok(())
+    })
+    .unwrap();
+    found.unwrap()
+}
+
+#[test]
+fn an_open_directory_entry_stays_open() {
+    for (line, note) in [
+        ("accountExpires: 0", ""),
+        ("accountExpires: 9223372036854775807", ""),
+        ("shadowExpire: -1\nshadowLastChange: 18000\nshadowMax: 99999\nshadowInactive: 7", ""),
+        ("userAccountControl: 66048\nlockoutTime: 0\nwhenCreated: 20200101000000.0Z\nuSNChanged: 7", ""),
+        ("sambaAcctFlags: [UX         ]\nsambaKickoffTime: 2147483647", ""),
+        ("pwdStartTime: 20200101000000Z\npwdEndTime: 99991231235959Z", ""),
+        ("accountUnlockTime: 20200101000000Z\nloginDisabled: FALSE", ""),
+        ("pwdEndTime: 29990102030405Z", "ends the account on 2999-01-02"),
+    ] {
+        let text = format!("dn: uid=ann,o=x\nuid: ann\nuserPassword: {HASH}\n{line}\n");
+        let user = first_user(Format::Ldif, &text, &UserOptions::default());
+        assert_eq!(user.body["inetUserStatus"], json!(["Active"]), "{line}");
+        assert!(user.notes.concat().contains(note) && user.notes.is_empty() == note.is_empty(), "{:?}", user.notes);
+    }
+}
+
+#[test]
+fn a_table_closes_accounts_too() {
+    for (column, value) in [("expires", "2020-01-01"), ("Valid until", "1/2/2020"), ("enabled", ""), ("MFA", "yes")] {
+        let user = users(Format::Csv, format!("username,{column}\nann,{value}\n")).remove(0).unwrap();
+        assert_eq!(user["inetUserStatus"], json!(["Inactive"]), "{column}");
+    }
+}
+
+#[test]
+fn a_mark_for_no_value_is_no_value() {
+    let user = users(Format::Csv, "username,id,mail,groups,sn\nann,NULL,\\N,#N/A,Null\n").remove(0).unwrap();
+    assert_eq!(Value::Object(user), json!({"username": "ann", "sn": ["Null"], "cn": ["Null"], "userpassword": null}));
+
+    let password = |value: &str, plain_passwords| {
+        let options = UserOptions { plain_passwords, ..UserOptions::default() };
+        first_user(Format::Csv, &format!("username,password\nann,{value}\n"), &options).body["userpassword"].clone()
+    };
+    assert_eq!(
+        [password("correct horse", false), password("correct horse", true)],
+        [Value::Null, json!("correct horse")]
+    );
+    for mark in ["********", "xxxxxxxx", "[REDACTED]", "undefined", "!Zq3mP8vR2tY6wK1nB5xC9dF4gH7jL0sA3eU8iO2p"] {
+        assert_eq!(password(mark, true), Value::Null, "{mark}");
+    }
+}
+
+#[test]
+fn a_second_factor_is_imported_or_closes_the_account() {
+    let otp = |data: Value| json!({"type": "otp", "secretData": r#"{"value": "abcdefghij"}"#, "credentialData": data.to_string()});
+    let totp = json!({"subType": "totp", "digits": 8, "period": 60, "algorithm": "HmacSHA256"});
+    let device = json!([{"secret": "MFRGGZDFMZTWQ2LK", "basis": "TOTP", "digest": "HMAC_SHA256",
+        "length": "EIGHT_DIGITS", "interval": 60, "counter": 0}]);
+    for (more, devices) in [
+        (json!({"credentials": [otp(totp.clone())]}), device.clone()),
+        (json!({"credentials": [{"type": "webauthn"}, otp(totp)], "totp": true}), device),
+        (json!({"credentials": [otp(json!({"subType": "totp", "digits": 7}))]}), Value::Null),
+        (json!({"credentials": [{"type": "webauthn"}]}), Value::Null),
+        (json!({"totp": true}), Value::Null),
+    ] {
+        let mut user = json!({"username": "ann", "enabled": true});
+        user.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+        let user = Value::Object(users(Format::Keycloak, json!({"users": [user]}).to_string()).remove(0).unwrap());
+        let status = if devices.is_null() { "Inactive" } else { "Active" };
+        assert_eq!([&user["oathDevices"], &user["inetUserStatus"][0]], [&devices, &json!(status)], "{more}");
+    }
+    let of_auth0 = |user: Value| users(Format::Auth0, user.to_string()).remove(0).unwrap();
+    assert_eq!(of_auth0(json!({"email": "a", "multifactor": ["guardian"]}))["inetUserStatus"], json!(["Inactive"]));
+    let user = of_auth0(json!({"email": "a", "mfa_factors": [{"totp": {"secret": "MFRGGZDFMZTWQ2LK"}}]}));
+    assert_eq!(user["oathDevices"][0]["secret"], "MFRGGZDFMZTWQ2LK");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 //! an interrupted import.
 
 mod groups;
+mod shared_passwords;
 
 use super::{Member, Record, UserFile, UserOptions, fields::User, index::Index};
 use crate::{
@@ -13,12 +14,9 @@ use crate::{
 };
 use groups::Groups;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
-use quorate_app::state::{
-    principal::user_id,
-    user_profile::{PASSWORD, SUBJECT},
-};
-use quorate_crypto::password_schemes;
+use quorate_app::state::{principal::user_id, user_profile::SUBJECT};
 use serde_json::{Value, json};
+use shared_passwords::SharedPasswords;
 use std::io::{self, IsTerminal};
 
 /// Limits of a batch, and of one user. A request has at most 1 MiB.
@@ -33,13 +31,23 @@ struct Server<'s> {
     session: &'s mut Session,
     realm: &'s str,
     dry_run: bool,
+    restore_deleted: bool,
+}
+
+/// The server's result for an item.
+struct Imported {
+    verdict: Verdict,
+    message: Option<String>,
+    /// Whether the item was deleted on the server, and stays deleted.
+    is_deleted: bool,
 }
 
 impl Server<'_> {
-    /// Returns the result of each item, with the server's message if it failed.
-    fn import(&mut self, collection: &str, items: &[Value]) -> io::Result<Vec<(Verdict, Option<String>)>> {
+    /// Returns the result of each item.
+    fn import(&mut self, collection: &str, items: &[Value]) -> io::Result<Vec<Imported>> {
         let path = format!("{}/{collection}?_action=import", realm_path(self.realm));
-        let (body, mut timer) = (json!({ "items": items, "dryRun": self.dry_run }), RetryTimer::default());
+        let body = json!({ "items": items, "dryRun": self.dry_run, "restoreDeleted": self.restore_deleted });
+        let mut timer = RetryTimer::default();
         let reply = loop {
             match self.session.send("POST", &path, "protocol=2.1,resource=4.0", Some(&body)) {
                 Ok(reply) => break reply,
@@ -54,13 +62,17 @@ impl Server<'_> {
                 _ => reply.message(),
             })
         })?;
-        let verdict = |result: &Value| match result["result"].as_str() {
-            Some("created") => Verdict::Created,
-            Some("updated") => Verdict::Updated,
-            Some("unchanged") => Verdict::Unchanged,
-            _ => Verdict::Failed,
+        let imported = |result: &Value| Imported {
+            verdict: match result["result"].as_str() {
+                Some("created") => Verdict::Created,
+                Some("updated") => Verdict::Updated,
+                Some("unchanged" | "deleted") => Verdict::Unchanged,
+                _ => Verdict::Failed,
+            },
+            message: result["message"].as_str().map(str::to_owned),
+            is_deleted: result["result"] == "deleted",
         };
-        Ok(results.iter().map(|result| (verdict(result), result["message"].as_str().map(str::to_owned))).collect())
+        Ok(results.iter().map(imported).collect())
     }
 
     fn entry(&self, object: String, verdict: Verdict, notes: Vec<String>) -> Entry {
@@ -86,6 +98,9 @@ impl Member {
 struct Upload<'u> {
     server: Server<'u>,
     index: Index,
+    shared_passwords: SharedPasswords,
+    /// Number of users whose password in plain text was left out.
+    without_plain_password: u64,
     groups: Groups,
     batch: Vec<User>,
     bytes: usize,
@@ -105,8 +120,10 @@ pub(crate) fn upload(
     let total = files.iter().map(|file| file.users).sum();
     let style = ProgressStyle::with_template("{wide_bar} {pos}/{len} users, {eta} left").map_err(io::Error::other)?;
     let mut upload = Upload {
-        server: Server { session, realm, dry_run },
+        server: Server { session, realm, dry_run, restore_deleted: options.restore_deleted },
         index: Index::new()?,
+        shared_passwords: SharedPasswords::count(files, options)?,
+        without_plain_password: 0,
         groups: Groups::default(),
         batch: Vec::new(),
         bytes: 0,
@@ -150,11 +167,20 @@ pub(crate) fn upload(
     each_group(&mut |group| upload.groups.add_members(&mut upload.server, &group, &upload.index))?;
     let entries = upload.groups.finish(&mut upload.server)?;
     upload.report(&entries);
+    if let count @ 1.. = upload.without_plain_password {
+        let why = format!(
+            "{count} of {total} users have a password in plain text, which is left out: if these are their real passwords, \
+             repeat the command with --plain-passwords"
+        );
+        upload.report(&[upload.server.entry("plain text passwords".to_owned(), Verdict::Unsupported, vec![why])]);
+    }
     Ok(())
 }
 
 impl Upload<'_> {
     fn add(&mut self, mut user: User) -> io::Result<()> {
+        self.without_plain_password += u64::from(user.lacks_plain_password);
+        self.shared_passwords.drop_from(&mut user)?;
         let bytes = serde_json::to_vec(&user.body)?.len();
         if bytes > BATCH_BYTES {
             user.problem = Some("its attributes are larger than a profile can be".to_owned());
@@ -168,8 +194,7 @@ impl Upload<'_> {
             }
         }
         // The server hashes a password in plain text, so few of them fill a batch.
-        let is_plain = PASSWORD.hash(&user.body).is_some_and(|password| password_schemes::of(password).is_none());
-        self.bytes += bytes + if is_plain { BATCH_BYTES / 20 } else { 0 };
+        self.bytes += bytes + if user.plain_password().is_some() { BATCH_BYTES / 20 } else { 0 };
         self.batch.push(user);
         if self.batch.len() >= BATCH_ITEMS || self.bytes >= BATCH_BYTES { self.flush() } else { Ok(()) }
     }
@@ -182,10 +207,13 @@ impl Upload<'_> {
         let mut results = self.server.import("users", &valid)?.into_iter();
         for mut user in batch {
             let result = if user.problem.is_none() { results.next() } else { None };
-            let (verdict, problem) = result.unwrap_or((Verdict::Failed, user.problem.take()));
+            let failed = || Imported { verdict: Verdict::Failed, message: user.problem.take(), is_deleted: false };
+            let Imported { verdict, message, is_deleted } = result.unwrap_or_else(failed);
             let name = user.name().to_owned();
             if verdict == Verdict::Failed {
-                user.notes = vec![format!("{}: {}", user.position, problem.unwrap_or_default())];
+                user.notes = vec![format!("{}: {}", user.position, message.unwrap_or_default())];
+            } else if is_deleted {
+                user.notes = Vec::from_iter(message);
             } else {
                 // Only now: the groups of a user that failed must not go to another user of that name.
                 for member in user.dn.take().map(Member::Dn).into_iter().chain([Member::Name(name.clone())]) {

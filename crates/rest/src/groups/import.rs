@@ -1,4 +1,7 @@
-//! `POST groups?_action=import`: creates groups from another system, and adds members. It removes no member.
+//! `POST groups?_action=import`: creates groups from another system, and adds members. It removes no member, and
+//! restores neither a group nor a membership that was removed here.
+
+mod record;
 
 use super::{
     EVERYBODY,
@@ -8,13 +11,14 @@ use super::{
     unknown_user,
 };
 use crate::{
-    batch::{self, Planned},
+    batch::{self, Options, Planned},
     identity,
     users::profile::attribute,
 };
 use quorate_app::state::principal::user_key;
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::Precondition;
+use record::ImportRecord;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -29,10 +33,10 @@ struct ImportedGroup {
 }
 
 pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
-    batch::run(call, content, async |item, dry_run| plan(call, item, dry_run).await).await
+    batch::run(call, content, async |item, options| plan(call, item, options).await).await
 }
 
-async fn plan(call: &Call<'_>, item: &Object, dry_run: bool) -> Result<Planned, Error> {
+async fn plan(call: &Call<'_>, item: &Object, options: Options) -> Result<Planned, Error> {
     let ImportedGroup { name, description, members } =
         ImportedGroup::deserialize(item).map_err(|error| Error::bad_request(error.to_string()))?;
     identity::new_name(&name, "name")?;
@@ -42,29 +46,46 @@ async fn plan(call: &Call<'_>, item: &Object, dry_run: bool) -> Result<Planned, 
     }
     let empty = Roster::default();
     let current = stored.as_ref().map_or(&empty, |stored| &stored.roster);
-    let mut joining: Vec<_> =
-        members.iter().map(|name| user_key(views, call.realm, name).id).filter(|id| !current.has(id)).collect();
-    joining.sort_unstable();
-    joining.dedup();
+    let record = ImportRecord::of(views, &key);
+    if stored.is_none() && record.exists() && !options.restore_deleted {
+        return Ok(Planned::deleted());
+    }
+    let mut members: Vec<_> = members.iter().map(|name| user_key(views, call.realm, name).id).collect();
+    members.sort_unstable();
+    members.dedup();
+    let absent = members.iter().filter(|id| !current.has(id)).cloned();
+    let (removed, joining): (Vec<_>, Vec<_>) = absent.partition(|id| record.has(id) && !options.restore_deleted);
     // A dry run has not created its users.
-    if !dry_run && let Some(id) = unknown_user(call, &joining).await {
+    if !options.dry_run
+        && let Some(id) = unknown_user(call, &joining).await
+    {
         return Err(Error::bad_request(format!("Identity {id} of type user not found.")));
     }
     check_count(current.count() + joining.len())?;
     let next = current.adding(&key, &joining, roster::capacity(call.app));
-    match &stored {
-        Some(_) if joining.is_empty() => Ok(Planned::Nothing),
+    let recorded = record.adding(&members);
+    let planned = match &stored {
+        Some(_) if joining.is_empty() => Planned::unchanged(recorded),
         // A name such as `admins` may have meant something else in the other system.
         Some(stored) if !stored.privileges.is_empty() => {
-            Err(Error::new(409, "The group has administrative privileges here: add its members in the console"))
+            return Err(Error::new(
+                409,
+                "The group has administrative privileges here: add its members in the console",
+            ));
         }
-        Some(stored) => Ok(Planned::Update(rewritten(stored, &next))),
+        Some(stored) => Planned::update([rewritten(stored, &next), recorded].concat()),
         None => {
             let mut body = Object::from_iter([("username".to_owned(), json!(name)), ("cn".to_owned(), json!([name]))]);
             if let Some(description) = description {
                 body.insert("description".into(), attribute("description", &description)?);
             }
-            Ok(Planned::Create(empty.change(&next, &key, Precondition::Absent, &body).writes()))
+            Planned::create([empty.change(&next, &key, Precondition::Absent, &body).writes(), recorded].concat())
         }
-    }
+    };
+    Ok(planned.with_message((!removed.is_empty()).then(|| {
+        let (count, examples) = (removed.len(), removed[..removed.len().min(5)].join(", "));
+        format!(
+            "{count} members were removed here and stay removed, such as {examples}; --restore-deleted adds them again"
+        )
+    })))
 }

@@ -1,7 +1,10 @@
 //! `POST users?_action=import`: users from another system.
 //!
 //! An import can be repeated while users already sign in here. So it changes only users that an import created, and
-//! only the attributes that changed at the source. It never replaces a password that was set or rehashed here.
+//! only the attributes that changed at the source. It never replaces a password that was set or rehashed here, and
+//! creates no user again who was deleted here.
+
+mod factors;
 
 use super::{
     Stored, check_password,
@@ -10,14 +13,17 @@ use super::{
     profile::{Changes, PASSWORD},
     verifier,
 };
-use crate::batch::{self, Planned};
+use crate::batch::{self, Options, Planned};
+use factors::Factors;
 use quorate_app::{
     app::put,
+    identity::names,
     state::{
         attributes,
         credentials::{self, IMPORTED_PASSWORD},
         email::Source,
-        user_profile::{self, MAIL, PASSWORD_RESET, STATUS, SUBJECT, UNVERIFIED_MAIL, USERNAME},
+        principal::user_key,
+        user_profile::{self, MAIL, PASSWORD_RESET, STATUS, SUBJECT, Status, UNVERIFIED_MAIL, USERNAME},
     },
 };
 use quorate_authn::password_policy::ChosenBy;
@@ -31,11 +37,12 @@ use serde_json::{Value, json};
 const IMPORTED: &str = "_imported";
 
 pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
-    batch::run(call, content, async |item, _| {
-        let name = USERNAME.get(item).unwrap_or_default();
-        match find(call, name).await {
-            Some(stored) => update(call, stored, item).await,
-            None => create(call, item).await,
+    batch::run(call, content, async |item, options| {
+        let mut item = item.clone();
+        let factors = Factors::take(call, &mut item)?;
+        match find(call, USERNAME.get(&item).unwrap_or_default()).await {
+            Some(stored) => update(call, stored, item, &factors).await,
+            None => create(call, &item, &factors, options).await,
         }
     })
     .await
@@ -63,16 +70,31 @@ fn exists() -> Error {
     Error::new(409, "A user with this name exists and was not imported: rename or delete one of the two")
 }
 
-async fn create(call: &Call<'_>, item: &Object) -> Result<Planned, Error> {
+async fn create(call: &Call<'_>, item: &Object, factors: &Factors, options: Options) -> Result<Planned, Error> {
+    let views = call.app.views();
+    let tombstone = names::tombstone_key(&user_key(views, call.realm, USERNAME.get(item).unwrap_or_default()));
+    views.stored.load(&tombstone).await;
+    if !options.restore_deleted && views.entry(&tombstone).is_some() {
+        return Ok(Planned::deleted());
+    }
     let mut user = NewUser::of(call, None, item).await?.ok_or_else(exists)?;
     mark_imported(&mut user.body, item);
     user.body.insert(IMPORTED_PASSWORD.into(), true.into());
-    Ok(Planned::Create(user.writes()))
+    factors.apply(call, &user.key, &mut user.body)?;
+    let mut writes = user.writes();
+    writes.extend((!options.restore_deleted).then(|| names::absent(&tombstone)));
+    Ok(Planned::create(writes))
 }
 
-async fn update(call: &Call<'_>, stored: Stored, item: &Object) -> Result<Planned, Error> {
+async fn update(call: &Call<'_>, stored: Stored, mut item: Object, factors: &Factors) -> Result<Planned, Error> {
     let Stored { key, revision, body: former } = stored;
     let known = former.get(IMPORTED).and_then(Value::as_str).ok_or_else(exists)?;
+    // A user without a password in the file keeps the stored one.
+    item.retain(|name, value| name != PASSWORD || !value.is_null());
+    if is_deactivated_here(&former, known) {
+        item.retain(|name, _| !name.eq_ignore_ascii_case(STATUS.name));
+    }
+    let item = &item;
     if SUBJECT.get(item) != SUBJECT.get(&former) {
         return Err(Error::new(409, "A user with this name has another subject: rename or delete one of the two"));
     }
@@ -97,12 +119,21 @@ async fn update(call: &Call<'_>, stored: Stored, item: &Object) -> Result<Planne
         changes.apply(&mut body, Source::Trusted)?;
         mark_imported(&mut body, item);
     }
+    let has_new_factors = factors.apply(call, &key, &mut body)?;
     if body == former {
-        return Ok(Planned::Nothing);
+        return Ok(Planned::unchanged(Vec::new()));
     }
-    let new_generation = STATUS.get(&body) != STATUS.get(&former) || body.get(PASSWORD) != former.get(PASSWORD);
+    let new_generation =
+        has_new_factors || STATUS.get(&body) != STATUS.get(&former) || body.get(PASSWORD) != former.get(PASSWORD);
     attributes::stamped(&mut body);
-    Ok(Planned::Update(vec![put(key, Precondition::Revision(revision), &body.into(), Vec::new(), new_generation)]))
+    Ok(Planned::update(vec![put(key, Precondition::Revision(revision), &body.into(), Vec::new(), new_generation)]))
+}
+
+/// Whether a user is inactive although no import has said so. No change at the source undoes that.
+fn is_deactivated_here(user: &Object, known: &str) -> bool {
+    let inactive = Object::from_iter([(STATUS.name.to_owned(), Status::Inactive.to_json())]);
+    STATUS.get(user) == Status::Inactive
+        && !fingerprints(&inactive).all(|(.., fingerprint)| known.contains(&fingerprint))
 }
 
 /// Whether the user has this password, or this hash.

@@ -76,6 +76,29 @@ async fn what_is_not_imported_is_named() {
 }
 
 #[actix_web::test]
+async fn plain_passwords_and_deleted_users_need_their_options() {
+    let (cluster, dir) = (Cluster::of(1).await, tempfile::tempdir().unwrap());
+    let (file, admin) = (dir.path().join("a.csv"), cluster.admin(0).await);
+    let rows = "ann,correct horse,staff\nbob,see the old system,\ncyd,see the old system,\ndee,see the old system,\n";
+    fs::write(&file, format!("username,password,groups\n{rows}")).unwrap();
+    let import = |options: &[&str], expected: &str| {
+        let output = text(&run(&cluster, 0, &[&["import", file.to_str().unwrap()], options].concat()));
+        assert!(output.contains(expected) && !output.contains("horse"), "{expected}: {output}");
+    };
+    let ann_signs_in = async || cluster.login(0, "root", "ann", "correct horse").await.is_some();
+    import(&[], "4 of 4 users have a password in plain text");
+    assert!(!ann_signs_in().await);
+    import(&["--plain-passwords"], "several other users have the same");
+    assert!(ann_signs_in().await && cluster.login(0, "root", "bob", "see the old system").await.is_none());
+
+    cluster.administer(0, &admin, Method::DELETE, "/json/users/ann", json!({})).await;
+    import(&["--plain-passwords"], "stays deleted");
+    assert!(!ann_signs_in().await);
+    import(&["--plain-passwords", "--restore-deleted"], "1 created, 1 updated");
+    assert!(ann_signs_in().await);
+}
+
+#[actix_web::test]
 async fn a_hash_in_an_am_export_is_set_once() {
     let (cluster, dir) = (Cluster::of(1).await, tempfile::tempdir().unwrap());
     let (file, users) = (dir.path().join("a.json"), fs::read_to_string(fixture("users/people.csv")).unwrap());

@@ -10,6 +10,8 @@
 //! after the last accepted password. If two requests use the same password, on any nodes, the document's revision
 //! decides which one succeeds.
 
+pub mod imported;
+
 use super::recovery::{self, RecoveryCodes};
 use crate::{
     journey::{

@@ -1,6 +1,6 @@
 //! Groups of an import. Memberships are collected and sent together, because each request rewrites a part of the group.
 
-use super::{BATCH_BYTES, BATCH_ITEMS, Server, normalized};
+use super::{BATCH_BYTES, BATCH_ITEMS, Imported, Server, normalized};
 use crate::{
     transfer::report::{Entry, Verdict},
     users::{Group, Member, fields::User, index::Index},
@@ -100,11 +100,11 @@ impl Groups {
                     json!({ "name": name, "description": description, "members": members })
                 })
                 .collect();
-            for (state, (verdict, message)) in batch.iter_mut().zip(server.import("groups", &items)?) {
+            for (state, Imported { verdict, message, .. }) in batch.iter_mut().zip(server.import("groups", &items)?) {
                 if verdict == Verdict::Failed || matches!(state.verdict, None | Some(Verdict::Unchanged)) {
                     state.verdict = Some(verdict);
                 }
-                state.group.notes.extend(message);
+                state.group.notes.extend(message.filter(|message| !state.group.notes.contains(message)));
             }
         }
         Ok(())

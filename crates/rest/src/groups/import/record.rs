@@ -1,0 +1,79 @@
+//! The members that imports have ever given to a group. One of them that the group lacks was removed here (ADR 47).
+//!
+//! The record outlives the group. It is a series of documents with short digests of user names, of which only the last
+//! one grows, so a large group does not rewrite it with each batch.
+
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::{
+    app::put,
+    state::views::{Entry, Views},
+};
+use quorate_base::text::hex;
+use quorate_crypto::secrets::sha256;
+use quorate_raft::{DocumentKey, Kind, Precondition, Write};
+use std::{collections::HashSet, sync::Arc};
+
+/// Length of a digest, in characters. Two of a group's 250 000 names have the same 54 bits once in 500 000 such groups,
+/// and then the second user is reported as removed.
+const DIGEST_CHARS: usize = 9;
+
+/// Number of digests in a document.
+const PAGE: usize = 4096;
+
+pub(super) struct ImportRecord<'g> {
+    group: &'g DocumentKey,
+    pages: Vec<Arc<Entry>>,
+    digests: HashSet<[u8; DIGEST_CHARS]>,
+}
+
+fn page_key(group: &DocumentKey, number: usize) -> DocumentKey {
+    let name = hex::encode(&sha256(group.id.as_bytes()));
+    DocumentKey::new(&group.realm, Kind::Settings, &format!("imported-members/{name}/{number}"))
+}
+
+fn digest(user: &str) -> [u8; DIGEST_CHARS] {
+    let text = URL_SAFE_NO_PAD.encode(sha256(user.as_bytes()));
+    text.as_bytes().first_chunk().copied().unwrap_or_default()
+}
+
+fn digests_in(page: &Entry) -> &[u8] {
+    page.json()["members"].as_str().unwrap_or_default().as_bytes()
+}
+
+impl<'g> ImportRecord<'g> {
+    /// Reads the record of a group.
+    pub fn of(views: &Views, group: &'g DocumentKey) -> Self {
+        let pages: Vec<_> = (0..).map_while(|number| views.entry(&page_key(group, number))).collect();
+        let digests = pages.iter().flat_map(|page| digests_in(page).as_chunks().0).copied().collect();
+        Self { group, pages, digests }
+    }
+
+    /// Whether the group was ever imported.
+    pub const fn exists(&self) -> bool {
+        !self.pages.is_empty()
+    }
+
+    /// Whether an import has named this member.
+    pub fn has(&self, user: &str) -> bool {
+        self.digests.contains(&digest(user))
+    }
+
+    /// Returns the writes that record the group with these members.
+    pub fn adding(&self, users: &[Arc<str>]) -> Vec<Write> {
+        let new: Vec<u8> =
+            users.iter().map(|user| digest(user)).filter(|it| !self.digests.contains(it)).flatten().collect();
+        if self.exists() && new.is_empty() {
+            return Vec::new();
+        }
+        let all = [self.pages.last().map_or(&[][..], |last| digests_in(last)), &new].concat();
+        // A group without members gets an empty document.
+        let pages = all.chunks(PAGE * DIGEST_CHARS).chain(all.is_empty().then_some(&[][..]));
+        let write = |(digests, number): (&[u8], usize)| {
+            let stored = self.pages.get(number);
+            let when = stored.map_or(Precondition::Absent, |page| Precondition::Revision(page.document.revision));
+            let body = serde_json::json!({"members": String::from_utf8_lossy(digests)});
+            put(page_key(self.group, number), when, &body, Vec::new(), false)
+        };
+        pages.zip(self.pages.len().saturating_sub(1)..).map(write).collect()
+    }
+}

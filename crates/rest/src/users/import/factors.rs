@@ -1,0 +1,55 @@
+//! Second factors of an imported user. The former system required them, so they are required here in any realm (G13).
+
+use quorate_app::state::credentials::{self, FACTOR_REQUIRED, OATH_DEVICES, SECOND_FACTORS};
+use quorate_authn::journey::nodes::oath::imported::{self, ImportedDevice};
+use quorate_base::text::hex;
+use quorate_crest::{Call, Error, Object};
+use quorate_crypto::secrets::sha256;
+use quorate_raft::{DocumentKey, FormatLevel};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+/// Maximum number of devices of a user.
+const MAX_DEVICES: usize = 16;
+
+/// The devices of an item.
+pub(super) struct Factors {
+    devices: Vec<ImportedDevice>,
+    /// Tells whether they have changed at the source since the last import.
+    fingerprint: String,
+}
+
+impl Factors {
+    /// Removes the devices from an item, and validates them.
+    pub fn take(call: &Call<'_>, item: &mut Object) -> Result<Self, Error> {
+        let sent = item.remove(imported::MEMBER).unwrap_or_else(|| json!([]));
+        // The parser's message could quote a secret.
+        let devices = Vec::<ImportedDevice>::deserialize(&sent).map_err(|_| Error::invalid_value(imported::MEMBER))?;
+        Error::at_most(imported::MEMBER, devices.len(), MAX_DEVICES, "devices")?;
+        if !devices.is_empty() && call.app.format_level() < FormatLevel::L5 {
+            return Err(Error::new(409, "Imported second factors need format level 5: finish the upgrade first"));
+        }
+        let identities: Vec<_> = devices.iter().map(ImportedDevice::identity).collect();
+        let fingerprint = hex::encode(&sha256(identities.join(" ").as_bytes())[..6]);
+        Ok(Self { devices, fingerprint })
+    }
+
+    /// Stores the devices in a user's document if they have changed at the source, and returns whether they have. They
+    /// replace those of earlier imports, but not a factor that the user has enrolled here.
+    pub fn apply(&self, call: &Call<'_>, key: &DocumentKey, user: &mut Object) -> Result<bool, Error> {
+        if self.devices.is_empty() || user.get(FACTOR_REQUIRED).is_some_and(|known| *known == *self.fingerprint) {
+            return Ok(false);
+        }
+        let has_own = |field: &&str| !credentials::devices(user, field).iter().all(imported::is_imported);
+        if !SECOND_FACTORS.iter().any(has_own) {
+            let stored = self.devices.iter().map(|device| device.stored(call.app, key));
+            let stored = stored.collect::<Result<Value, _>>().map_err(|error| match error {
+                imported::NotStored::Invalid(problem) => Error::bad_request(problem),
+                imported::NotStored::Keys(_) => Error::plain(500),
+            })?;
+            user.insert(OATH_DEVICES.into(), stored);
+        }
+        user.insert(FACTOR_REQUIRED.into(), self.fingerprint.as_str().into());
+        Ok(true)
+    }
+}
