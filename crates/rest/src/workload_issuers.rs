@@ -127,6 +127,14 @@ fn prepare(
     fields.retain(|name, _| !["_id", "_rev", HAS_BEARER_TOKEN].contains(&name.as_str()));
     let config = IssuerConfig::parse(&fields).map_err(invalid)?;
     check_issuer(call, &config).map_err(invalid)?;
+    // A stored binding may stay, so that others can always be removed.
+    let before = former.and_then(|former| IssuerConfig::parse(&workloads::fields_in_force(&former.document)).ok());
+    if let Some(open) = config.bindings_without_tenant(before.as_ref()).into_iter().next() {
+        return Err(invalid(open));
+    }
+    for open in config.bindings_without_tenant(None) {
+        warnings::warn(call.request, open.to_string());
+    }
     let references = references(call, &config).map_err(invalid)?;
     let key = key(call.realm, id);
     let token = encrypted_token(call, &key, &config, fields.remove(BEARER_TOKEN), former)?;

@@ -3,6 +3,7 @@
 mod keys;
 mod platform;
 mod resource;
+mod shared_issuers;
 
 use super::{
     assertions::{TYPE, ask, jwk, signed},

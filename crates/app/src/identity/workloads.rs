@@ -4,6 +4,7 @@
 //! |------------------------------------------------------------------------|----------------------------|
 //! | fields of a workload issuer, and their validation                      | [`config`]                 |
 //! | all claims of a binding match exactly                                  | `binding`                  |
+//! | a binding for an issuer that serves all customers names a tenant       | `shared_issuers`           |
 //! | keys from the document, from a URL or by discovery                     | `keys`                     |
 //! | a binding counts only with the keys of its own document                | `Candidate::is_signer`     |
 //! | a client that is created again does not inherit bindings               | `WorkloadIssuer::compile`  |
@@ -17,6 +18,7 @@ mod binding;
 pub mod config;
 mod fields;
 mod keys;
+mod shared_issuers;
 
 pub use fields::InvalidField;
 

@@ -1,6 +1,9 @@
 //! Bindings: the claims that a workload token needs to authenticate a client.
 
-use super::fields::{Fields, InvalidField};
+use super::{
+    fields::{Fields, InvalidField},
+    shared_issuers::SharedIssuer,
+};
 use crate::state::views::Object;
 use serde_json::Value;
 use std::sync::Arc;
@@ -15,11 +18,13 @@ const MAX_BYTES: usize = 2048;
 const COMMON_CLAIMS: [&str; 5] = ["iss", "aud", "exp", "nbf", "iat"];
 
 /// A client, and the claims of the tokens that authenticate it.
+#[derive(PartialEq)]
 pub(super) struct Binding {
     pub(super) client: Arc<str>,
     claims: Vec<ExpectedClaim>,
 }
 
+#[derive(PartialEq)]
 struct ExpectedClaim {
     /// Name of a top-level claim.
     name: String,
@@ -48,6 +53,11 @@ impl Binding {
             return Err(fields.invalid("claims", "would match any workload of the issuer; add a claim such as sub"));
         }
         Ok(Self { client: client.into(), claims })
+    }
+
+    /// Whether only workloads of one customer of a shared issuer can match.
+    pub(super) fn names_tenant(&self, issuer: &SharedIssuer) -> bool {
+        self.claims.iter().any(|claim| issuer.names_tenant(&claim.name, &claim.below, &claim.value))
     }
 
     /// Whether a token has all claims, each with the same type and value.

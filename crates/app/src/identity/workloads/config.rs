@@ -3,6 +3,7 @@
 use super::{
     binding::Binding,
     fields::{Fields, InvalidField},
+    shared_issuers::SharedIssuer,
 };
 use crate::{
     identity::party_keys::{has_no_private_key, is_public_jwk},
@@ -103,6 +104,16 @@ impl IssuerConfig {
     /// Returns the client of each binding, in order.
     pub fn clients(&self) -> impl Iterator<Item = &str> {
         self.bindings.iter().map(|binding| &*binding.client)
+    }
+
+    /// Returns the bindings that other customers of a shared issuer can match, except those that `former` has too.
+    /// [`parse`](Self::parse) accepts them, because stored issuers must always load.
+    pub fn bindings_without_tenant(&self, former: Option<&Self>) -> Vec<InvalidField> {
+        let Some(shared) = SharedIssuer::find(&self.issuer) else { return Vec::new() };
+        let known = former.filter(|former| former.issuer == self.issuer).map_or(&[][..], |former| &former.bindings);
+        let bindings = self.bindings.iter().enumerate();
+        let open = bindings.filter(|(_, binding)| !binding.names_tenant(shared) && !known.contains(binding));
+        open.map(|(index, _)| InvalidField::new(format!("clients[{index}].claims"), shared.problem())).collect()
     }
 
     /// Returns the URL that is fetched first, with the name of the field that determines it.
