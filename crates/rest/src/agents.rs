@@ -20,6 +20,7 @@
 pub mod client;
 pub mod flat;
 mod groups;
+mod inherited_scripts;
 mod lists;
 mod members;
 pub mod opaque;

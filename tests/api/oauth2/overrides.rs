@@ -79,3 +79,29 @@ async fn values_of_earlier_releases_and_of_am_apply_with_a_warning() {
     assert!(enabled.header_text("Warning").contains(names), "{:?}", enabled.header("Warning"));
     assert!(!gets_jwts(&server).await);
 }
+
+#[actix_web::test]
+async fn an_unset_script_is_shown_as_the_providers_and_stays_unset() {
+    const SCRIPT: &str = "accessTokenMayActScript";
+    let server = setup(json!({"providerOverridesEnabled": true})).await;
+    let path = format!("{CLIENTS}/c");
+    let shown = async || {
+        let listed = server.admin_get(&format!("{CLIENTS}?_queryFilter=true")).await.json();
+        let one = server.admin_get(&path).await.json();
+        assert_eq!(listed["result"][0][OVERRIDES][SCRIPT], one[OVERRIDES][SCRIPT]);
+        one[OVERRIDES][SCRIPT].clone()
+    };
+    let stored = async || {
+        server.admin("GET", &path).header("X-Requested-With", "quorate").send().await.json[OVERRIDES][SCRIPT].clone()
+    };
+    assert_eq!(shown().await, "[Empty]");
+    change(&server, json!({})).await;
+    assert_eq!(stored().await, Value::Null);
+
+    server.write("/alpha", Kind::Service, provider::PROVIDER, json!({"coreOAuth2Config": {SCRIPT: "s1"}})).await;
+    assert_eq!(shown().await, "s1");
+    change(&server, json!({})).await;
+    assert_eq!(stored().await, Value::Null);
+    change(&server, json!({SCRIPT: "[Empty]"})).await;
+    assert_eq!([shown().await, stored().await], ["[Empty]", "[Empty]"]);
+}

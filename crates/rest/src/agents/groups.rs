@@ -1,7 +1,7 @@
 //! Groups from which agents inherit values. They have plain values, no secret and no group of their own. A group that
 //! is in use cannot be deleted.
 
-use super::{AgentType, EXISTS, TYPES, fits, tag};
+use super::{AgentType, EXISTS, TYPES, fits, inherited_scripts::InheritedScripts, tag};
 use quorate_app::{
     app::{delete, put},
     state::{
@@ -89,16 +89,17 @@ impl Groups {
         Ok(stored)
     }
 
-    fn shown(&self, id: &str, tag: String, stored: &Object) -> Item {
+    fn shown(&self, call: &Call<'_>, id: &str, tag: String, stored: &Object) -> Item {
         let mut content = self.0.schema.plain(stored);
         self.strip(&mut content);
+        InheritedScripts::if_versioned(call, self.0).fill(&mut content);
         content.insert("_type".into(), self.0.marker());
         Item { id: id.to_owned(), revision: Some(tag), content }
     }
 
-    fn of_row(&self, row: &Row) -> Option<Item> {
+    fn of_row(&self, call: &Call<'_>, row: &Row) -> Option<Item> {
         let name = row.id.strip_prefix(self.0.id)?.strip_prefix('/')?;
-        Some(self.shown(name, tag(&row.entry.document.body, None), row.entry.json().as_object()?))
+        Some(self.shown(call, name, tag(&row.entry.document.body, None), row.entry.json().as_object()?))
     }
 }
 
@@ -126,18 +127,19 @@ impl Resource for Groups {
         let body = Value::Object(stored.clone());
         let write = put(self.0.group_key(call.realm, id), Precondition::Absent, &body, Vec::new(), false);
         call.write(write).await.map_err(|error| create.refused(call, error, EXISTS))?;
-        Ok(self.shown(id, tag(body.to_string().as_bytes(), None), &stored))
+        Ok(self.shown(call, id, tag(body.to_string().as_bytes(), None), &stored))
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let (_, entry) = self.find(call, id)?;
-        Ok(self.shown(id, tag(&entry.document.body, None), &body_of(&entry)))
+        Ok(self.shown(call, id, tag(&entry.document.body, None), &body_of(&entry)))
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
         let (key, former) = self.find(call, id)?;
         fits(when, id, &tag(&former.document.body, None))?;
-        let stored = self.read_body(content)?;
+        let mut stored = self.read_body(content)?;
+        InheritedScripts::of(call, self.0).keep_unset(former.json(), &mut stored);
         self.0.check(call, content, &stored)?;
         let body = Value::Object(stored.clone());
         // A change of the status advances the group's generation, which also applies to agents that inherit the status
@@ -145,7 +147,7 @@ impl Resource for Groups {
         let turned = inheritance::is_active(former.json(), None) != inheritance::is_active(&body, None);
         let when = Precondition::Revision(former.document.revision);
         call.write(put(key, when, &body, Vec::new(), turned)).await?;
-        Ok(self.shown(id, tag(body.to_string().as_bytes(), None), &stored))
+        Ok(self.shown(call, id, tag(body.to_string().as_bytes(), None), &stored))
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
@@ -153,12 +155,12 @@ impl Resource for Groups {
         let tag = tag(&entry.document.body, None);
         fits(when, id, &tag)?;
         call.write(delete(key, Precondition::Revision(entry.document.revision))).await?;
-        Ok(self.shown(id, tag, &body_of(&entry)))
+        Ok(self.shown(call, id, tag, &body_of(&entry)))
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         let all = call.app.rows(call.realm, Kind::AgentGroup);
-        let items = all.iter().filter_map(|row| self.of_row(row));
+        let items = all.iter().filter_map(|row| self.of_row(call, row));
         query.answer(items, Names::Exact, Totals::Exact)
     }
 
@@ -182,7 +184,7 @@ fn all(call: &Call<'_>) -> Vec<Item> {
     let all = call.app.rows(call.realm, Kind::AgentGroup);
     let types = TYPES.iter().filter_map(|agent_type| Groups::of(agent_type));
     let items = types.flat_map(|groups| {
-        let of_type: Vec<Item> = all.iter().filter_map(|row| groups.of_row(row)).collect();
+        let of_type: Vec<Item> = all.iter().filter_map(|row| groups.of_row(call, row)).collect();
         of_type
     });
     items.collect()

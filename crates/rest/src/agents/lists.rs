@@ -1,14 +1,14 @@
 //! Lists of agents of all types, and the disabled type `OAuth2Thing`.
 
 use super::{TYPES, members::OfType};
-use quorate_app::state::{privileges::Endpoint, views::Views};
+use quorate_app::state::privileges::Endpoint;
 use quorate_crest::{
     ActionDescription, Call, Create, Description, Error, Item, Items, Listing, Match, Object, Query, Resource,
-    Returned, Shape, Totals, pointer::Names, scan::aside,
+    Returned, Shape, Totals,
+    pointer::Names,
+    scan::{Rows, aside},
 };
-use quorate_raft::RealmPath;
 use serde_json::json;
-use std::sync::Arc;
 
 /// Agents of all types.
 pub struct AllAgents;
@@ -16,16 +16,17 @@ pub struct AllAgents;
 /// `OAuth2Thing`: every request fails with 501.
 pub struct Things;
 
-/// Returns the agents of a realm, grouped by type.
-fn all(views: &Arc<Views>, realm: &RealmPath) -> Items {
-    let mut all = Items::default();
-    for agent_type in TYPES {
-        let rows = views.rows(realm, agent_type.kind);
-        let rows = rows.iter().filter(|row| agent_type.lists(row)).cloned().collect();
-        let views = views.clone();
-        all.append(Items::stored(rows, move |row| agent_type.plain_of(&views, row)));
+/// Returns a function that lists the agents of the realm, grouped by type. It can run on another thread.
+fn all(call: &Call<'_>) -> impl FnOnce() -> Items + Send + use<> {
+    let types = TYPES.map(|agent_type| (call.app.rows(call.realm, agent_type.kind), OfType::new(call, agent_type)));
+    move || {
+        let mut all = Items::default();
+        for (rows, of_type) in types {
+            let rows = rows.iter().filter(|row| of_type.has(row)).cloned().collect();
+            all.append(Items::stored(rows, move |row| of_type.item(row)));
+        }
+        all
     }
-    all
 }
 
 impl Resource for AllAgents {
@@ -46,14 +47,13 @@ impl Resource for AllAgents {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let views = call.app.views().clone();
         if !query.sort.is_empty() {
-            let (query, realm) = (query.clone(), call.realm.clone());
-            return aside(move || query.answer(all(&views, &realm), Names::Exact, Totals::Unpaged)).await?;
+            let (query, all) = (query.clone(), all(call));
+            return aside(move || query.answer(all(), Names::Exact, Totals::Unpaged)).await?;
         }
         let mut found: Option<Listing> = None;
         for agent_type in TYPES {
-            let of_type = OfType { agent_type, views: views.clone() };
+            let of_type = OfType::new(call, agent_type);
             let listing = query.search(call.app.rows(call.realm, agent_type.kind), of_type, Totals::Unpaged).await?;
             match &mut found {
                 None => found = Some(listing),
@@ -72,10 +72,7 @@ impl Resource for AllAgents {
                 let types = TYPES.map(|t| json!({"_id": t.id, "name": t.listed, "collection": true}));
                 Ok(json!({"result": types}).into())
             }
-            "nextdescendents" => {
-                let (views, realm) = (call.app.views().clone(), call.realm.clone());
-                Ok(Returned::Items(aside(move || all(&views, &realm)).await?))
-            }
+            "nextdescendents" => Ok(Returned::Items(aside(all(call)).await?)),
             _ => Err(Error::unsupported_action(name)),
         }
     }

@@ -1,6 +1,6 @@
 //! Resource for the agents of one type.
 
-use super::{AgentType, EXISTS, fits, overrides, secret, tag};
+use super::{AgentType, EXISTS, fits, inherited_scripts::InheritedScripts, overrides, secret, tag};
 use crate::identity::{self, NotCreated, is_taken};
 use quorate_app::{
     app::{WriteError, delete, put},
@@ -35,8 +35,15 @@ pub struct Agents(pub &'static AgentType);
 /// the value of each member that it tests, and no others.
 #[derive(Clone)]
 pub(super) struct OfType {
-    pub(super) agent_type: &'static AgentType,
-    pub(super) views: Arc<Views>,
+    agent_type: &'static AgentType,
+    views: Arc<Views>,
+    scripts: InheritedScripts,
+}
+
+impl OfType {
+    pub(super) fn new(call: &Call<'_>, agent_type: &'static AgentType) -> Self {
+        Self { agent_type, views: call.app.views().clone(), scripts: InheritedScripts::if_versioned(call, agent_type) }
+    }
 }
 
 impl Rows for OfType {
@@ -56,7 +63,7 @@ impl Rows for OfType {
     }
 
     fn item(&self, row: &Row) -> Item {
-        self.agent_type.plain_of(&self.views, row)
+        self.scripts.filled(self.agent_type.plain_of(&self.views, row))
     }
 }
 
@@ -160,10 +167,18 @@ impl Agents {
         Ok(Stored { key: DocumentKey::new(call.realm, self.0.kind, id), entry, group })
     }
 
+    fn shown(&self, call: &Call<'_>, id: &str, stored: &Stored) -> Item {
+        InheritedScripts::of(call, self.0).filled(self.0.wrapped(id, stored.tag(), stored.entry.json(), stored.group()))
+    }
+
     /// Computes the new state of the agent from `content`.
     fn next(&self, call: &Call<'_>, content: &Object, former: Option<&Stored>) -> Result<Next, Error> {
         let InheritingContent { own: Read { mut stored, secret }, mut inherited } = self.0.schema.read_heir(content)?;
         self.0.check(call, content, &stored)?;
+        if let Some(former) = former {
+            let shown = inheritance::merged(former.entry.json(), former.group());
+            InheritedScripts::of(call, self.0).keep_unset(&shown, &mut stored);
+        }
         // A unique attribute cannot be inherited.
         inherited.retain(|(_, name)| self.0.unique.is_none_or(|unique| unique.name != *name));
         let place = self.0.group_place();
@@ -246,7 +261,7 @@ impl Agents {
                 NotCreated::Other(error) => create.refused(call, self.refused(error)?, EXISTS),
             });
         }
-        Ok(next.item(self.0, id))
+        Ok(InheritedScripts::of(call, self.0).filled(next.item(self.0, id)))
     }
 
     /// Replaces the content of an agent, and the record of its registration if there is a new one.
@@ -285,7 +300,7 @@ impl Agents {
             return Err(self.refused(error)?.into());
         }
         removal::of_server(call.app, &former.key).await?;
-        Ok(next.item(self.0, id))
+        Ok(InheritedScripts::of(call, self.0).filled(next.item(self.0, id)))
     }
 
     /// Returns the writes that reserve the value of the unique attribute for one agent.
@@ -365,7 +380,7 @@ impl Resource for Agents {
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let stored = self.find(call, id)?;
-        Ok(self.0.wrapped(id, stored.tag(), stored.entry.json(), stored.group()))
+        Ok(self.shown(call, id, &stored))
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -380,17 +395,21 @@ impl Resource for Agents {
         writes.extend(self.markers(call, id, Some(stored.entry.json()), None));
         call.write_all(writes).await?;
         removal::of_server(call.app, &stored.key).await?;
-        Ok(self.0.wrapped(id, stored.tag(), stored.entry.json(), stored.group()))
+        Ok(self.shown(call, id, &stored))
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let of_type = OfType { agent_type: self.0, views: call.app.views().clone() };
+        let of_type = OfType::new(call, self.0);
         query.search(call.app.rows(call.realm, self.0.kind), of_type, Totals::Exact).await
     }
 
-    async fn action(&self, _: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
+    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
         match (id, name) {
-            (None, "template") => Ok(Value::Object(self.0.schema.template()).into()),
+            (None, "template") => {
+                let mut template = self.0.schema.template();
+                InheritedScripts::of(call, self.0).fill(&mut template);
+                Ok(Value::Object(template).into())
+            }
             (None, "schema") => Ok(self.0.schema.explained(|_| None).into()),
             (None, "getType") => Ok(self.0.marker().into()),
             // An agent has no subresources.

@@ -1,0 +1,110 @@
+"""Exports clients with frodo, and imports them into the same realm and into another.
+
+Usage: python3 -m tests.frodo.check BINARY
+
+It installs frodo with npm.
+"""
+
+import argparse
+import json
+import secrets
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Any
+
+from tests.harness.node import CheckFailedError, Node, require, run
+
+HERE = Path(__file__).resolve().parent
+CLIENTS = "realm-config/agents/OAuth2Client"
+PASSWORD = secrets.token_hex(16)
+SCRIPT_ID = "7f0c7d1e-5d0a-4a57-9d5e-0c2b6f6f3a11"
+SCRIPT = {"name": "may act", "language": "JAVASCRIPT", "context": "OAUTH2_MAY_ACT", "script": "Ly8gbm8gb25l"}
+OVERRIDES = {
+    "plain": {},
+    "scripted": {"providerOverridesEnabled": True, "accessTokenMayActScript": SCRIPT_ID, "issueRefreshToken": False},
+}
+
+
+class Server:
+    def __init__(self, node: Node, directory: Path):
+        self.node, self.directory = node, directory
+        # As the command line, which is shown `null` for an override that is not set.
+        self.headers = node.log_in(PASSWORD) | {"X-Requested-With": "quorate"}
+        # With a recent entry in this cache, frodo does not look for newer versions on the internet.
+        (directory / ".frodo").mkdir()
+        versions = {"last_checked": int(time.time()), "github": None, "npm": None}
+        (directory / ".frodo/Versions.json").write_text(json.dumps(versions), encoding="utf-8")
+
+    def send(self, method: str, path: str, body: object = None) -> Any:
+        status, response = self.node.request(method, f"/am/json/{path}", self.headers, body)
+        require(status in (200, 201), f"{method} {path}: {status} {response}")
+        return response
+
+    def frodo(self, realm: str, *arguments: str) -> None:
+        login = ["--type", "classic", f"http://127.0.0.1:{self.node.port}/am", realm, "amAdmin", PASSWORD]
+        run([HERE / "node_modules/.bin/frodo", *arguments, *login], self.directory, {"HOME": str(self.directory)})
+
+    def clients(self, realm: str) -> dict[str, Any]:
+        found = self.send("GET", f"{realm}/{CLIENTS}?_queryFilter=true")["result"]
+        return {client["_id"]: {name: value for name, value in client.items() if name != "_rev"} for client in found}
+
+    def issues_token(self, realm: str, client: str) -> bool:
+        form = {"grant_type": "client_credentials", "client_id": client, "client_secret": PASSWORD}
+        return self.node.request("POST", f"/am/oauth2/{realm}/access_token", form=form)[0] == 200
+
+
+def check(server: Server) -> None:
+    for realm in ("alpha", "beta"):
+        body: dict[str, object] = {"name": realm, "parentPath": "/", "active": True, "aliases": []}
+        server.send("POST", "global-config/realms?_action=create", body)
+    server.send("PUT", f"alpha/scripts/{SCRIPT_ID}", SCRIPT)
+    for name, overrides in OVERRIDES.items():
+        client = {
+            "coreOAuth2ClientConfig": {"userpassword": PASSWORD, "scopes": ["api"], "defaultScopes": ["api"]},
+            "advancedOAuth2ClientConfig": {
+                "grantTypes": ["client_credentials"],
+                "tokenEndpointAuthMethod": "client_secret_post",
+            },
+            "overrideOAuth2ClientConfig": overrides,
+        }
+        server.send("PUT", f"alpha/{CLIENTS}/{name}", client)
+    original = server.clients("alpha")
+
+    server.frodo("alpha", "oauth", "client", "export", "--all", "--file", "clients.json")
+    exported = json.loads((server.directory / "clients.json").read_bytes())
+    require(exported["application"].keys() == OVERRIDES.keys(), f"exported clients: {list(exported['application'])}")
+    require(SCRIPT_ID in exported["script"], "the script of a client was not exported")
+
+    server.frodo("alpha", "oauth", "client", "import", "--all", "--file", "clients.json")
+    require(server.clients("alpha") == original, "importing an export has changed the clients")
+    require(all(server.issues_token("alpha", name) for name in OVERRIDES), "a client has lost its secret")
+
+    server.frodo("beta", "oauth", "client", "import", "--all", "--file", "clients.json")
+    copies = server.clients("beta")
+    require(copies.keys() == OVERRIDES.keys(), f"imported clients: {list(copies)}")
+    require(copies["scripted"]["overrideOAuth2ClientConfig"].items() >= OVERRIDES["scripted"].items(), "lost overrides")
+    require(server.send("GET", f"beta/scripts/{SCRIPT_ID}")["name"] == SCRIPT["name"], "the script was not imported")
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("binary", type=Path)
+    binary = parser.parse_args().binary.resolve()
+    try:
+        run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], HERE)
+        with (
+            tempfile.TemporaryDirectory() as directory,
+            Node([binary], Path(directory), {"QUORATE_ADMIN_PASSWORD": PASSWORD}) as node,
+        ):
+            check(Server(node, Path(directory)))
+    except CheckFailedError as error:
+        print(f"FAILED: {error}", file=sys.stderr)
+        return 1
+    print("frodo exports and imports clients")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
