@@ -1,17 +1,22 @@
 //! Initial content of a cluster: settings, administrator, built-in policy objects, journeys and chains, signing keys.
 //! It is written once, in one log entry, by the first node that succeeds: every write requires that the document does
-//! not exist. A cluster restored from a backup lacks only the keys, and gets new ones.
+//! not exist. A cluster restored from a backup lacks only the keys, and gets new ones: first the realms with their own
+//! keys, and the cluster last. So a node that is ready can sign in every realm.
 
 use crate::{
-    app::{AppState, WriteError, put},
-    identity::base_url::{ClusterSettings, SETTINGS},
+    app::{AppState, WriteError, put, rings},
+    identity::{
+        base_url::{ClusterSettings, SETTINGS},
+        realms,
+    },
     state::{
         consensus::Unavailable,
         principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
         user_profile::{self, Status},
+        views::Views,
     },
 };
-use quorate_crypto::keys::{KeyError, RING};
+use quorate_crypto::keys::{KeyError, KeyRing, RING};
 use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Rejection, Write, formats};
 use serde_json::json;
 
@@ -32,6 +37,23 @@ fn is_founded(app: &AppState) -> bool {
 
 fn has_keys(app: &AppState) -> bool {
     app.document(&RealmPath::root(), Kind::Keys, RING).is_some()
+}
+
+/// Returns the realms that are to have their own keys, and have none.
+pub fn realms_without_keys(views: &Views) -> Vec<RealmPath> {
+    let mut realms = realms::all(views);
+    realms.retain(|realm| rings::has_own_keys(views, realm) && views.document(realm, Kind::Keys, RING).is_none());
+    realms
+}
+
+/// Generates keys, and returns the write that stores them as a realm's first ones. Those of the top-level realm are the
+/// cluster's. Slow: do not call it on a thread that serves requests.
+///
+/// # Errors
+/// If the keys cannot be generated.
+pub fn first_keys(keys: &KeyRing, realm: &RealmPath) -> Result<Write, KeyError> {
+    let ring = if *realm == RealmPath::root() { keys.generate()? } else { keys.generate_for(realm)? };
+    Ok(put(DocumentKey::new(realm, Kind::Keys, RING), Precondition::Absent, &ring, Vec::new(), false))
 }
 
 /// Whether the cluster is set up, according to this node's views.
@@ -72,7 +94,11 @@ pub async fn run(
         writes.extend(built_in(&root));
     }
     if !has_keys(app) {
-        writes.push(first(Kind::Keys, RING, &app.keys().generate()?));
+        // One entry for each realm, because the keys of hundreds would not fit into one.
+        for realm in realms_without_keys(app.views()) {
+            store(app, vec![first_keys(app.keys(), &realm)?]).await?;
+        }
+        writes.push(first_keys(app.keys(), &root)?);
     }
     // A new or restored cluster has no earlier release to roll back to.
     if let Err(reason) = app.raise_format_level().await {
@@ -85,10 +111,15 @@ pub async fn run(
     if app.format_level() < FormatLevel::L2 {
         writes.push(formats::raise_to_level_2());
     }
+    Ok(store(app, writes).await? && founding)
+}
+
+/// Returns false if another node has written the documents first.
+async fn store(app: &AppState, writes: Vec<Write>) -> Result<bool, Unavailable> {
     match app.write(writes).await {
-        Ok(_) => Ok(founding),
+        Ok(_) => Ok(true),
         Err(WriteError::Rejected(Rejection::Exists(_))) => Ok(false),
-        Err(WriteError::Rejected(_)) => Err(Unavailable::Unknown.into()),
-        Err(WriteError::Unavailable(error)) => Err(error.into()),
+        Err(WriteError::Rejected(_)) => Err(Unavailable::Unknown),
+        Err(WriteError::Unavailable(error)) => Err(error),
     }
 }

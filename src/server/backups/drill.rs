@@ -3,14 +3,17 @@
 
 use crate::server::operate::summary;
 use actix::Arbiter;
-use quorate_app::state::{actors::Actors, views::Views};
+use quorate_app::{
+    bootstrap,
+    state::{actors::Actors, views::Views},
+};
 use quorate_base::{host, secret::MasterKey};
 use quorate_cluster::{
     ClusterId, Node, Peer, Security, Settings,
     backup::{self, NewCluster},
 };
-use quorate_crypto::keys::{KeyRing, RING};
-use quorate_raft::{Command, DocumentKey, Kind, RealmPath};
+use quorate_crypto::keys::{Algorithm, KeyRing, Purpose, RING};
+use quorate_raft::{Command, DocumentKey, Kind, RealmPath, documents::WriteDocuments};
 use std::{
     collections::BTreeMap,
     error::Error,
@@ -50,7 +53,8 @@ pub async fn run(
     passed(&summary("whole", &content));
 
     let ring = serde_json::from_slice(&ring.ok_or("the backup is from an uninitialized cluster")?.body)?;
-    if let Err(error) = KeyRing::new(key.expose())?.load_watched(&ring) {
+    let keys = KeyRing::new(key.expose())?;
+    if let Err(error) = keys.load_watched(&ring) {
         return Err(format!("{}: a restored cluster could not read its secrets", error.reason()).into());
     }
     passed("the master key decrypts its secrets");
@@ -65,11 +69,27 @@ pub async fn run(
     let (clock, random) = (Arc::new(host::now), Arc::new(host::random_id));
     let settings = Settings::new(1, data_dir.into(), NOWHERE, peer, Security::Closed, clock, random);
     let node = raft.spawn(quorate_cluster::start(settings, Arc::new(actors))).await??;
-    let served = serves(&node, &views, file).await;
+    let checked = async {
+        passed(&serves(&node, &views, file).await?);
+        passed(&signs(&node, &views, &keys).await?);
+        Ok(())
+    }
+    .await;
     raft.spawn(async move { node.shutdown().await }).await?;
     arbiter.stop();
-    passed(&served?);
-    Ok(())
+    checked
+}
+
+/// Creates new keys as a restored cluster does, and checks that each set of keys can sign tokens.
+async fn signs(node: &Node<Actors>, views: &Views, keys: &KeyRing) -> Result<String, Failure> {
+    let realms = bootstrap::realms_without_keys(views);
+    for realm in realms.iter().chain([&RealmPath::root()]) {
+        node.propose(Command::WriteDocuments(WriteDocuments(vec![bootstrap::first_keys(keys, realm)?]))).await?;
+        let stored = views.document(realm, Kind::Keys, RING);
+        let stored = stored.ok_or_else(|| format!("the restored node did not store the keys of {realm}"))?;
+        keys.load_watched(stored.json())?.signer(Purpose::ClientBasedTokens, Algorithm::ES256)?;
+    }
+    Ok(format!("it has new signing keys (realms with their own: {})", realms.len()))
 }
 
 /// Checks that a node takes a change, and has every document but the signing keys, which a restore drops.

@@ -2,7 +2,7 @@
 
 use crate::{
     cluster::stand_in::{self, Answer, Asked, answer, until, value},
-    harness::{Cluster, Node},
+    harness::{Cluster, Node, plain_command},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use md5::{Digest, Md5};
@@ -252,6 +252,39 @@ async fn a_large_backup_travels_in_parts_and_makes_a_new_cluster() {
     assert!(keys.len() == 4 && former.iter().all(|key| keys.contains(key)), "{keys:?}");
 }
 
+async fn create_realm_with_own_keys(cluster: &Cluster, admin: &str, name: &str) {
+    let realm = json!({"name": name, "parentPath": "/", "active": true, "aliases": [], "ownKeys": true});
+    cluster.administer(0, admin, reqwest::Method::POST, "/json/global-config/realms?_action=create", realm).await;
+}
+
+#[actix_web::test]
+async fn a_restored_node_that_is_ready_signs_in_every_realm() {
+    let (mut cluster, dir) = (Cluster::of(1).await, tempfile::tempdir().expect("a directory"));
+    let (admin, file) = (cluster.admin(0).await, dir.path().join("backup"));
+    let jwts =
+        json!({"overrideOAuth2ClientConfig": {"providerOverridesEnabled": true, "statelessTokensEnabled": true}});
+    for realm in ["bank", "shop"] {
+        create_realm_with_own_keys(&cluster, &admin, realm).await;
+        cluster.register(0, &admin, &format!("root/realms/{realm}"), "svc", jwts.clone()).await;
+    }
+    let node = &mut cluster.nodes[0];
+    let backup = plain_command().args(["cluster", "backup", "--peer", &node.peer()]).arg(&file).output();
+    assert!(backup.expect("runs").status.success());
+    node.stop();
+    fs::remove_dir_all(&node.data_dir).expect("removed");
+    assert!(node.quorate(&["cluster", "restore"]).arg(&file).output().expect("runs").status.success());
+    node.start();
+    cluster.ready(0).await;
+
+    for realm in ["bank", "shop"] {
+        let keys = cluster.request(0, reqwest::Method::GET, &format!("/oauth2/{realm}/connect/jwk_uri")).send().await;
+        assert_eq!(keys.expect("a response").status(), 200);
+        let form = [("grant_type", "client_credentials"), ("client_id", "svc"), ("client_secret", "client-secret")];
+        let (_, body) = cluster.form(0, &format!("/oauth2/{realm}/access_token"), &form).await.expect("a response");
+        assert!(body["access_token"].as_str().is_some_and(|token| token.starts_with("eyJ")), "{body}");
+    }
+}
+
 #[actix_web::test]
 async fn a_folder_keeps_the_newest_and_a_drill_tells_whether_they_are_of_use() {
     let dir = tempfile::tempdir().expect("a directory");
@@ -262,6 +295,7 @@ async fn a_folder_keeps_the_newest_and_a_drill_tells_whether_they_are_of_use() {
     let mut cluster = Cluster::with(1, &settings).await;
     let admin = cluster.admin(0).await;
     cluster.register(0, &admin, "root", "svc", json!({})).await;
+    create_realm_with_own_keys(&cluster, &admin, "bank").await;
     until("a failure", async || value(&cluster.metrics(0).await, FAILED) > 0.0).await;
     assert!(!folder.exists(), "a volume that is not mounted is not replaced by a folder");
 
@@ -284,6 +318,7 @@ async fn a_folder_keeps_the_newest_and_a_drill_tells_whether_they_are_of_use() {
     let drill = ["drill", "--work-dir", work.to_str().expect("text")];
     let report = backups(node, &settings, &drill).expect("passes");
     assert!(report.contains("users: 1, clients: 1,") && report.contains("the drill passed"), "{report}");
+    assert!(report.contains("new signing keys (realms with their own: 1)"), "{report}");
 
     let key = STANDARD.encode([7; 32]);
     let other_key = [&settings[..], &[("QUORATE_MASTER_KEY", Path::new(&key))]].concat();

@@ -2,6 +2,7 @@
 //! cluster's ring.
 
 use super::AppState;
+use crate::state::views::Views;
 use quorate_crypto::keys::{KeyError, Purpose, RING, Ring, key_id};
 use quorate_raft::{Kind, RealmPath};
 use serde_json::Value;
@@ -9,6 +10,11 @@ use std::sync::Arc;
 
 /// Field of a realm that gives it its own keys.
 pub const OWN_KEYS: &str = "ownKeys";
+
+/// Whether a realm has its own keys.
+pub fn has_own_keys(views: &Views, realm: &RealmPath) -> bool {
+    views.document(&RealmPath::root(), Kind::Realm, realm.as_str()).is_some_and(|entry| entry.json()[OWN_KEYS] == true)
+}
 
 impl AppState {
     /// Returns the cluster's decrypted keys, parsed once per revision.
@@ -21,8 +27,7 @@ impl AppState {
 
     /// Whether a realm has its own keys.
     pub fn has_own_keys(&self, realm: &RealmPath) -> bool {
-        self.document(&RealmPath::root(), Kind::Realm, realm.as_str())
-            .is_some_and(|entry| entry.json()[OWN_KEYS] == true)
+        has_own_keys(self.views(), realm)
     }
 
     /// Returns the keys that a realm publishes, and with which it signs and decrypts for other parties.

@@ -159,7 +159,8 @@ async fn rotate(call: &Call<'_>, id: &str, content: &Object) -> Result<Value, Er
 pub async fn advance(app: &AppState) -> Result<(), String> {
     advance_in(app, &RealmPath::root()).await?;
     for realm in realms::all(app.views()).into_iter().filter(|realm| app.has_own_keys(realm)) {
-        // A restored cluster has no keys. If another node creates them first, this write is rejected.
+        // Release 0.3 created these only here after a restore, and may have stopped before it did. If another
+        // node creates them first, this write is rejected.
         if let Some(write) = super::own_keys(app, &realm, true).await.map_err(|error| error.message().to_owned())?
             && let Err(WriteError::Unavailable(error)) = app.write(vec![write]).await
         {
