@@ -101,6 +101,8 @@ pub struct Config {
     pub management: Option<SocketAddr>,
     /// Certificates of the `http` port; `None` for plain HTTP.
     pub tls: Option<HttpTls>,
+    /// Whether TLS connections to the `http` port may use HTTP/2.
+    pub has_http2: bool,
     /// Client certificates.
     pub client_tls: ClientTls,
     /// Number of HTTP worker threads; `None` for one per core.
@@ -184,6 +186,7 @@ impl Config {
         let http = reader.address("http").flatten();
         let management = reader.address("management");
         let tls = HttpTls::read(reader);
+        let has_http2 = reader.switch("tls.http2");
         let client_tls = ClientTls::read(reader);
         let http_workers = reader.number("http_workers", 0..=1024);
         let peers = Peers::read(reader, node_id);
@@ -231,6 +234,7 @@ impl Config {
             http: http?,
             management: management?,
             tls: tls?,
+            has_http2: has_http2?,
             client_tls: client_tls?,
             http_workers: NonZeroUsize::new(usize::try_from(http_workers?).ok()?),
             site: site?,

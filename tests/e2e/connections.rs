@@ -6,6 +6,7 @@
 //! | `crowd`        | more connections than allowed                                              |
 //! | `slow`         | headers, bodies and handshakes that never end; responses that are not read |
 //! | `framing`      | requests whose end is ambiguous for two servers                            |
+//! | `protocols`    | HTTP/2, and the setting that turns it off                                  |
 //! | `sizes`        | request bodies over the limits                                             |
 //! | `passwords`    | more logins than the machine can check                                     |
 //! | `stopping`     | shutdown of a node while its load balancer sends requests                  |
@@ -15,6 +16,7 @@ mod crowd;
 mod framing;
 mod node;
 mod passwords;
+mod protocols;
 mod sizes;
 mod slow;
 mod stopping;

@@ -238,6 +238,7 @@ pub const SETTINGS: &[Setting] = &[
     ),
     setting("tls.cert", Text, None, None, "PEM file: certificate chain for the `http` port; unset: plain HTTP"),
     setting("tls.key", Text, None, None, "PEM file: the private key of tls.cert"),
+    setting("tls.http2", Switch, Some("true"), None, "offer HTTP/2 on TLS connections; false: only HTTP/1.1"),
     setting(
         "tls.client_ca",
         Text,

@@ -43,6 +43,8 @@ pub struct Port {
     pub address: SocketAddr,
     /// Certificate and key; `None` for cleartext.
     pub tls: Option<PortTls>,
+    /// Whether TLS connections may use HTTP/2.
+    pub has_http2: bool,
     /// Number of worker threads.
     pub workers: usize,
     /// Connections of the process.
@@ -51,14 +53,14 @@ pub struct Port {
     pub limits: Limits,
 }
 
-/// Enables HTTP/2 on TLS connections, negotiated by ALPN.
+/// Sets the protocols of TLS connections, which are negotiated by ALPN.
 ///
 /// Cleartext connections support only HTTP/1.1, although actix-web can detect HTTP/2 by its first bytes. With
 /// cleartext, this server is behind a proxy that uses HTTP/1.1. A client that makes the proxy forward an HTTP/2 preface
 /// or an upgrade would get a connection that the proxy no longer checks. Also, the limits per connection would have to
 /// apply to each of its streams.
-fn protocols(mut tls: ServerConfig) -> ServerConfig {
-    tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+fn protocols(mut tls: ServerConfig, has_http2: bool) -> ServerConfig {
+    tls.alpn_protocols = has_http2.then(|| b"h2".to_vec()).into_iter().chain([b"http/1.1".to_vec()]).collect();
     tls
 }
 
@@ -76,9 +78,9 @@ where
     S::Response: Into<Response<B>> + 'static,
     B: MessageBody + 'static,
 {
-    let Port { address, tls, workers, connections, limits } = port;
+    let Port { address, tls, has_http2, workers, connections, limits } = port;
     let secure = tls.is_some();
-    let tls = tls.map(Acceptor::new);
+    let tls = tls.map(|tls| Acceptor::new(tls, has_http2));
     let most = connections.ceiling().div_ceil(workers).max(1);
     let server: Server = Server::build()
         .workers(workers)
@@ -154,10 +156,10 @@ struct Acceptor {
 }
 
 impl Acceptor {
-    fn new(tls: PortTls) -> Self {
+    fn new(tls: PortTls, has_http2: bool) -> Self {
         let PortTls { usual, asking } = tls;
-        let asking = asking.map(|(hosts, config)| (hosts, Arc::new(protocols(config))));
-        Self { usual: TlsAcceptor::from(Arc::new(protocols(usual))), asking }
+        let asking = asking.map(|(hosts, config)| (hosts, Arc::new(protocols(config, has_http2))));
+        Self { usual: TlsAcceptor::from(Arc::new(protocols(usual, has_http2))), asking }
     }
 
     async fn accept(&self, tcp: TcpStream) -> io::Result<TlsStream<TcpStream>> {
