@@ -13,8 +13,9 @@
 name: quorate
 
 x-node: &node
+  # The service `certs` builds the image. Docker rejects concurrent builds of the same tag.
   image: quorate:local
-  build: .
+  pull_policy: never
   restart: unless-stopped
   depends_on:
     certs:

@@ -248,6 +248,7 @@ async fn run<A: ActorSet>(
         disk_space: disk_space::DiskMonitor::default(),
         comparisons: Mutex::default(),
         responder: OnceLock::new(),
+        inquiry_connections: Default::default(),
         volumes,
         restart,
         saved,

@@ -72,6 +72,7 @@ pub(crate) struct Shared<A: ActorSet> {
     pub(crate) disk_space: disk_space::DiskMonitor,
     pub(crate) comparisons: Mutex<digests::Comparisons>,
     pub(crate) responder: OnceLock<inquiry::Responder>,
+    pub(crate) inquiry_connections: inquiry::IdleConnections,
     pub(crate) volumes: volumes::Volumes,
     pub(crate) restart: Arc<restart::Restart>,
     pub(crate) saved: Saved,

@@ -1,7 +1,7 @@
 //! Data that only one node has, and that administrators read through any node: audit files, usage of APIs,
-//! version, disk space.
+//! trials, version, disk space.
 
-use super::operate;
+use super::{forwarded_trials::ForwardedTrials, operate};
 use futures_util::future::join;
 use quorate_app::{
     app::usage::{self, UsageInquiry},
@@ -13,6 +13,7 @@ use quorate_cluster::{
     Node, Operation, Role, Space,
     wire::{admin::AdminResponse, status::FaultTolerance},
 };
+use quorate_rest::trials::forwarding;
 use serde_json::{Value, json};
 
 fn facts(space: Space) -> Value {
@@ -25,7 +26,13 @@ fn facts(space: Space) -> Value {
 }
 
 /// Answers a question of another node. Blocks.
-pub fn respond(audit: &Audit, views: &Views, question: &[u8], space: Space) -> Option<Vec<u8>> {
+pub fn respond(
+    audit: &Audit,
+    views: &Views,
+    trials: &ForwardedTrials,
+    question: &[u8],
+    space: Space,
+) -> Option<Vec<u8>> {
     let question: Value = serde_json::from_slice(question).ok()?;
     if question == "facts" {
         return serde_json::to_vec(&facts(space)).ok();
@@ -33,6 +40,9 @@ pub fn respond(audit: &Audit, views: &Views, question: &[u8], space: Space) -> O
     if let Some(inquiry) = question.get(usage::INQUIRY) {
         let inquiry: UsageInquiry = serde_json::from_value(inquiry.clone()).ok()?;
         return serde_json::to_vec(&inquiry.respond(views)).ok();
+    }
+    if let Some(request) = question.get(forwarding::INQUIRY) {
+        return serde_json::to_vec(&trials.respond(serde_json::from_value(request.clone()).ok()?)?).ok();
     }
     let search: TrailSearch = serde_json::from_value(question.get("trail")?.clone()).ok()?;
     serde_json::to_vec(&audit.search(&search)).ok()

@@ -14,7 +14,7 @@ use quorate_base::telemetry::{
 use quorate_cluster::{Node, Operation, ProposeError, ReadError};
 use quorate_raft::{Command, Outcome};
 use serde_json::Value;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tracing::{Span, field::Empty};
 
 /// Node of the cluster, with metrics.
@@ -118,6 +118,18 @@ impl Consensus for Clustered {
             answers
         }
         .boxed()
+    }
+
+    fn ask(&self, node: u64, question: Value, time_limit: Duration) -> BoxFuture<'_, Option<Value>> {
+        async move {
+            let response = self.node.inquire_one(node, question.to_string().into_bytes(), time_limit).await?;
+            serde_json::from_slice(&response).ok()
+        }
+        .boxed()
+    }
+
+    fn node_id(&self) -> Option<u64> {
+        Some(self.node.id())
     }
 
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {

@@ -10,6 +10,7 @@ use crate::server::{
         Bootstrap, Config, PeerSecurity,
         tls::in_use::{HttpCertificates, Renewal},
     },
+    forwarded_trials::ForwardedTrials,
     http::{
         self,
         connections::{Bounds, Connections},
@@ -54,7 +55,10 @@ use quorate_base::{
     text::egress::EgressPolicy,
 };
 use quorate_cluster::{Node, Security};
-use quorate_crypto::{keys::KeyRing, passwords::Passwords};
+use quorate_crypto::{
+    keys::KeyRing,
+    passwords::{HashCost, Passwords},
+};
 use quorate_enforcement::signals;
 use quorate_js::{self as javascript, Launch};
 use quorate_oauth2::endpoints::backchannel;
@@ -226,7 +230,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         consensus: Arc::new(Clustered::new(node.clone())),
         actors,
         views,
-        passwords: Passwords::start(cores()).during("starting password threads")?,
+        passwords: Passwords::start(cores(), HashCost::PRODUCTION).during("starting password threads")?,
         keys: KeyRing::new(master.expose())?,
         audit: Audit::start(config.audit.clone(), config.log.format)
             .during("starting to record events (audit.directory, audit.enabled)")?,
@@ -310,14 +314,15 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     .with_tracer(config.traces.as_ref().map(traces::Tracer::new));
     let outgoing = Outgoing::new(config.scripts.requests(&config.base_url(), &config.site.valid_hosts), trusted);
     let outgoing = Arc::new(outgoing);
-    let backchannel = actix_web::rt::spawn({
+    let in_process = {
         let (served, status) = (app.clone(), status.clone());
         let service = move || http::service(served.clone(), status.clone(), None);
-        let scripts = HttpClient::new(outgoing.clone(), home(service, config.http, config.limits));
-        backchannel::worker::run(app.clone(), Some(scripts), Rc::new(leads))
-    });
+        HttpClient::new(outgoing.clone(), home(service, config.http, config.limits))
+    };
+    let trials = ForwardedTrials::start(in_process.clone());
+    let backchannel = actix_web::rt::spawn(backchannel::worker::run(app.clone(), Some(in_process), Rc::new(leads)));
     let (audit, views) = (app.audit().clone(), app.views().clone());
-    node.respond_with(move |question, space| super::inquiries::respond(&audit, &views, question, space));
+    node.respond_with(move |question, space| super::inquiries::respond(&audit, &views, &trials, question, space));
     let servers = listen(config, &certificates, &app, &status, &metrics, &connections, outgoing)?;
     let sweeping = actix_web::rt::spawn({
         let connections = connections.clone();
@@ -452,6 +457,7 @@ fn listen(
     let port = Port {
         address: config.http,
         tls: certificates.port().map_err(|error| ServeError::Tls(error.to_string()))?,
+        has_http2: config.has_http2,
         workers,
         connections: connections.clone(),
         limits: config.limits,

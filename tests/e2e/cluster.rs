@@ -24,6 +24,7 @@
 //! | `sessions`       | sessions, quotas and failed attempts, written on one node, read on another          |
 //! | `signals`        | revocations reach a slow receiver, although follower and leader are killed          |
 //! | `traces`         | one request through nodes, scripts and other servers, as a collector sees it        |
+//! | `trials`         | a trial that is started at one node, and used through the others                    |
 //! | `uma`            | a resource is shared and withdrawn; one ticket at all nodes at once                 |
 //! | `journeys`       | steps of one journey on different nodes, replays, leader crash                      |
 //! | `chaos`          | random faults under random load; the history is checked                             |
@@ -54,4 +55,5 @@ mod signals;
 mod stand_in;
 mod state_store;
 mod traces;
+mod trials;
 mod uma;

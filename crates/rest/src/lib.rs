@@ -177,12 +177,13 @@ async fn handle(
     app: web::Data<AppState>,
     routes: web::Data<Routes>,
 ) -> HttpResponse {
+    // The request failed before a resource was found, so only the query can say how to format the answer.
+    let fail = |error| response::fail(&error, ResponseFormat { pretty: pretty(&request), ..ResponseFormat::default() });
+    if let Some(node) = trials::forwarding::destination(&app, &request) {
+        return Box::pin(trials::forwarding::forward(&app, node, &request, payload)).await.unwrap_or_else(fail);
+    }
     let mut agent = RESOURCE;
-    let mut response = match answer(&app, &routes, &request, payload, &mut agent).await {
-        Ok(response) => response,
-        // The request failed before a resource was found, so only the query can say how to format the answer.
-        Err(error) => response::fail(&error, ResponseFormat { pretty: pretty(&request), ..ResponseFormat::default() }),
-    };
+    let mut response = answer(&app, &routes, &request, payload, &mut agent).await.unwrap_or_else(fail);
     if agent != RESOURCE {
         response::secure(&mut response); // resources have these headers already
     }
@@ -207,6 +208,13 @@ async fn check_origin(app: &AppState, request: &HttpRequest) -> Result<(), Error
     Ok(())
 }
 
+/// Returns the path of a request below `{context}/json`.
+fn below_json<'r>(app: &AppState, request: &'r HttpRequest) -> &'r str {
+    let path = request.uri().path();
+    let below = path.strip_prefix(app.site().context_path.as_str()).unwrap_or(path);
+    below.strip_prefix("/json").unwrap_or(below)
+}
+
 /// Checks the path, then the head, the body and the realm: the cheapest check comes first. Sets `agent` to the agent
 /// name for warnings.
 async fn answer(
@@ -216,10 +224,7 @@ async fn answer(
     payload: web::Payload,
     agent: &mut &str,
 ) -> Result<HttpResponse, Error> {
-    let context = &app.site().context_path;
-    let path = request.uri().path();
-    let below = path.strip_prefix(context.as_str()).unwrap_or(path);
-    let path = below.strip_prefix("/json").unwrap_or(below);
+    let path = below_json(app, request);
     let copy;
     let (app, path, trial) = match trials::asked(path) {
         None => (app, path, None),

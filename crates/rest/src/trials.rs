@@ -17,7 +17,10 @@
 //! It shows whether a secret is the stored one, so only administrators of the top-level realm may start it.
 //!
 //! Callers with any administrative privilege in the top-level realm may start a dry run. Within a trial they have the same
-//! privileges as outside. Only the session that started a trial can use it.
+//! privileges as outside. Only the session that started a trial can use it, through any node
+//! ([`forwarding`]).
+
+pub mod forwarding;
 
 use crate::routes::require_session;
 use actix_web::{HttpRequest, HttpResponse, http::Method};

@@ -146,7 +146,8 @@ impl StagingCopies {
         if let Some(data) = session {
             state.app.propose(Command::CreateSession(CreateSession { hash: owner, data })).await?;
         }
-        let id = format!("{:032x}", host::random_id());
+        let random = format!("{:032x}", host::random_id());
+        let id = app.node_id().map_or_else(|| random.clone(), |node| format!("{node}-{random}"));
         self.running().insert(id.clone(), StagingCopy { state, owner, used: Instant::now(), _slot: slot });
         let trials = self.clone();
         rt::spawn(async move {
@@ -178,6 +179,11 @@ impl StagingCopies {
         running.retain(|_, trial| trial.used.elapsed() < IDLE);
         !running.is_empty()
     }
+}
+
+/// Returns the node that has the trial with this id. The ids of release 0.3 name none.
+pub fn node_of(id: &str) -> Option<u64> {
+    id.split_once('-')?.0.parse().ok()
 }
 
 /// Creates a state on a copy of the documents.

@@ -10,7 +10,7 @@ use quorate_raft::{
     actor_set::Clock, limits::PROPOSAL_WINDOW_MS,
 };
 use serde_json::Value;
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 use tokio::sync::Mutex;
 
 /// Reason why there is no answer. Refusals by the business logic are outcomes, not errors.
@@ -132,6 +132,16 @@ pub trait Consensus: Send + Sync + 'static {
     /// Asks the other nodes for data that is not replicated. Returns their ids and answers; null for a silent one.
     fn ask_others(&self, _question: Value) -> BoxFuture<'_, Vec<(u64, Value)>> {
         async { Vec::new() }.boxed()
+    }
+
+    /// Asks one other node, once. Returns `None` if there is no response within `time_limit`.
+    fn ask(&self, _node: u64, _question: Value, _time_limit: Duration) -> BoxFuture<'_, Option<Value>> {
+        async { None }.boxed()
+    }
+
+    /// Returns the id of this node; `None` if this is no node of a cluster.
+    fn node_id(&self) -> Option<u64> {
+        None
     }
 }
 

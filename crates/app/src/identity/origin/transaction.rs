@@ -38,6 +38,11 @@ impl TransactionId {
         id
     }
 
+    /// Returns the id that another node has given to a request; `None` if it is not valid.
+    pub fn parse(id: &str) -> Option<Self> {
+        is_id(id).then(|| Self(id.into()))
+    }
+
     /// Adds the transaction id to the response, if the request has one. Requests that need no tracing have none.
     pub fn tell<B>(answer: &mut ServiceResponse<B>) {
         let id = answer.request().extensions().get::<Self>().and_then(|id| HeaderValue::from_str(&id.0).ok());

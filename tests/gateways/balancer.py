@@ -1,0 +1,94 @@
+"""Runs `plan`, `apply` and `drift` through deploy/haproxy.cfg in front of three nodes.
+
+Usage: python3 -m tests.gateways.balancer BINARY
+
+`haproxy` must be on the PATH.
+"""
+
+import argparse
+import re
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+
+from tests.harness.node import CheckFailedError, environment, free_ports, require, run
+
+from .check import wait_until
+from .cluster import Cluster
+
+ROOT = Path(__file__).resolve().parents[2]
+# Exit status of `plan` and `drift` if the server differs from the files.
+DIFFERS = 3
+
+
+@contextmanager
+def haproxy(directory: Path, node_ports: Sequence[int]) -> Iterator[int]:
+    """Runs the shipped configuration with loopback addresses in place of Compose's names. Yields its port."""
+    port = free_ports(1)[0]
+    text = (ROOT / "deploy/haproxy.cfg").read_text(encoding="utf-8").partition("resolvers docker\n    nameserver")[0]
+    text = text.replace(" resolvers docker", "").replace("bind :8080", f"bind 127.0.0.1:{port}")
+    text = re.sub(r"node(\d):8080", lambda found: f"127.0.0.1:{node_ports[int(found[1]) - 1]}", text)
+    (directory / "haproxy.cfg").write_text(text, encoding="utf-8")
+    with subprocess.Popen(["haproxy", "-f", "haproxy.cfg"], cwd=directory, stdout=subprocess.DEVNULL) as process:
+        try:
+            probe = ["curl", "--silent", "--fail", "--output", "/dev/null", f"http://127.0.0.1:{port}/readyz"]
+            wait_until("HAProxy serves", lambda: subprocess.run(probe, check=False).returncode == 0)
+            yield port
+        finally:
+            process.kill()
+
+
+def check_commands(cluster: Cluster, port: int) -> None:
+    variables = {
+        "QUORATE_URL": f"http://127.0.0.1:{port}/am",
+        "QUORATE_ADMIN_PASSWORD": cluster.password,
+        "SECRET_ORDERS": cluster.password,
+    }
+    granted, withdrawn = ROOT / "examples/stock.yaml", cluster.directory / "withdrawn.yaml"
+    withdrawn.write_text(run(["sed", "/client: orders/d", granted], ROOT), encoding="utf-8")
+
+    def quorate(command: str, file: Path, status: int) -> None:
+        words: list[str | Path] = [cluster.binary, command, file]
+        done = subprocess.run(words, env=environment(variables), capture_output=True, text=True, check=False)
+        require(done.returncode == status, f"{command} exited with {done.returncode}: {done.stdout}{done.stderr}")
+
+    def gateway_status(token: str) -> int:
+        headers = {"Authorization": f"Bearer {token}"}
+        return cluster.any_node().request("GET", "/am/oauth2/apis/stock/ext-authz/items/7", headers)[0]
+
+    # More rounds than a node has trials, so that one left open would be noticed.
+    for _ in range(3):
+        quorate("plan", granted, DIFFERS)
+        quorate("apply", granted, 0)
+        quorate("drift", granted, 0)
+        quorate("drift", withdrawn, DIFFERS)
+        token = cluster.token("api://stock/read")
+        require(gateway_status(token) == 200, "the granted token is rejected")
+        quorate("apply", withdrawn, 0)
+        require(gateway_status(token) == 401, "the withdrawn token passes")
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("binary", type=Path)
+    binary = parser.parse_args().binary.resolve()
+    with tempfile.TemporaryDirectory() as directory:
+        cluster = Cluster(binary, Path(directory))
+        try:
+            cluster.start()
+            with haproxy(Path(directory), cluster.ports) as port:
+                check_commands(cluster, port)
+        except CheckFailedError as error:
+            print(f"FAILED: {error}", file=sys.stderr)
+            return 1
+        finally:
+            cluster.stop()
+    print("plan, apply and drift work through HAProxy")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
