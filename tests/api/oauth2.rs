@@ -53,6 +53,7 @@ mod secret_digests;
 mod security_profile;
 mod self_registered;
 mod signals;
+mod stored_restrictions;
 mod token;
 mod token_administration;
 mod tokeninfo;

@@ -24,7 +24,8 @@ const PATIENCE: Duration = Duration::from_secs(60);
 pub struct Cluster {
     pub nodes: Vec<Node>,
     outside: Outside,
-    dir: TempDir,
+    /// Holds the data directories and logs until the cluster is dropped.
+    _dir: TempDir,
 }
 
 /// Client access to the cluster.
@@ -211,7 +212,7 @@ impl Cluster {
                 child: None,
             })
             .collect();
-        Self { nodes, outside: Outside { client: http_client(), http: http.to_vec() }, dir }
+        Self { nodes, outside: Outside { client: http_client(), http: http.to_vec() }, _dir: dir }
     }
 
     async fn started(mut self) -> Self {

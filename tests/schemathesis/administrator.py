@@ -10,7 +10,9 @@ import schemathesis
 @schemathesis.auth(refresh_interval=1)
 class Administrator:
     def get(self, _case, _context):
-        request = urllib.request.Request(os.environ["NODE_BASE"] + "/json/realms/root/authenticate", b"{}", method="POST")
+        request = urllib.request.Request(
+            os.environ["NODE_BASE"] + "/json/realms/root/authenticate", b"{}", method="POST"
+        )
         request.add_header("Content-Type", "application/json")
         request.add_header("Accept-API-Version", "resource=2.1")
         request.add_header("X-OpenAM-Username", "amAdmin")

@@ -129,12 +129,12 @@ def completed(document):
                 responses.setdefault(status, {"description": "Common REST"})
     return document
 
+
 # 501 is the answer of Common REST to methods and actions that a resource does not have.
 CONFIGURATION = """
 [checks.not_a_server_error]
 expected-statuses = ["2xx", "3xx", "4xx", 501]
 """
-
 
 
 def main():
@@ -166,10 +166,29 @@ def main():
         if not given.document:
             checks += ",content_type_conformance,response_schema_conformance"
         command = [
-            interpreter, "-m", "schemathesis.cli", "run", str(where), "--url", url, "--checks", checks,
-            "--phases", "examples,coverage,fuzzing", "--max-examples", str(given.cases), "--seed", str(given.seed),
-            "--generation-deterministic", "--continue-on-failure", "--suppress-health-check", "all",
-            "--request-timeout", "10", "--warnings", "off",
+            interpreter,
+            "-m",
+            "schemathesis.cli",
+            "run",
+            str(where),
+            "--url",
+            url,
+            "--checks",
+            checks,
+            "--phases",
+            "examples,coverage,fuzzing",
+            "--max-examples",
+            str(given.cases),
+            "--seed",
+            str(given.seed),
+            "--generation-deterministic",
+            "--continue-on-failure",
+            "--suppress-health-check",
+            "all",
+            "--request-timeout",
+            "10",
+            "--warnings",
+            "off",
         ]
         signing_in = {"NODE_BASE": node.base, "NODE_PASSWORD": node.password}
         signing_in["SCHEMATHESIS_HOOKS"] = str(HERE / "administrator.py")

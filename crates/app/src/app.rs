@@ -60,6 +60,7 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
+    time::Duration,
 };
 use web_client::WebClient;
 
@@ -306,6 +307,16 @@ impl AppState {
         self.0.consensus.ask_others(question).await
     }
 
+    /// See [`Consensus::ask`].
+    pub async fn ask(&self, node: u64, question: serde_json::Value, time_limit: Duration) -> Option<serde_json::Value> {
+        self.0.consensus.ask(node, question, time_limit).await
+    }
+
+    /// See [`Consensus::node_id`].
+    pub fn node_id(&self) -> Option<u64> {
+        self.0.consensus.node_id()
+    }
+
     /// Returns the format level of the cluster. A feature whose data older nodes would misread must check it (ADR 35).
     pub fn format_level(&self) -> FormatLevel {
         self.0.views.format_level()
@@ -364,10 +375,27 @@ impl AppState {
         most: usize,
         fits: impl Fn(&Session) -> bool,
     ) -> Result<Listed, Unavailable> {
+        self.search_sessions_in_pieces(PIECE, whose, most, fits).await
+    }
+
+    /// Like [`Self::search_sessions`], in pieces of `limit` sessions.
+    ///
+    /// # Errors
+    /// As [`Self::sessions_of`].
+    pub async fn search_sessions_in_pieces(
+        &self,
+        limit: usize,
+        whose: SessionSelection,
+        most: usize,
+        fits: impl Fn(&Session) -> bool,
+    ) -> Result<Listed, Unavailable> {
         let (mut found, mut after) = (Vec::new(), None);
         loop {
-            let piece = self.list_sessions(ListSessions { whose: whose.clone(), after }).await?;
-            after = piece.get(PIECE - 1).map(|(hash, session)| (session.data.subject.clone(), *hash));
+            let piece = self.list_sessions(ListSessions { whose: whose.clone(), after, limit }).await?;
+            after = piece
+                .last()
+                .filter(|_| piece.len() == limit)
+                .map(|(hash, session)| (session.data.subject.clone(), *hash));
             found.extend(piece.into_iter().filter(|(_, session)| fits(session)).take(most - found.len()));
             if after.is_none() || found.len() == most {
                 return Ok(found);
@@ -382,7 +410,7 @@ impl AppState {
         if !owner.connected() {
             return Err(Unavailable::NoQuorum);
         }
-        match tokio::time::timeout(std::time::Duration::from_secs(2), owner.send(question)).await {
+        match tokio::time::timeout(Duration::from_secs(2), owner.send(question)).await {
             Ok(Ok(listed)) => Ok(listed),
             Ok(Err(MailboxError::Closed)) => Err(Unavailable::NoQuorum),
             Ok(Err(MailboxError::Timeout)) | Err(_) => Err(Unavailable::Overloaded),

@@ -32,7 +32,7 @@ use quorate_base::{host, telemetry::log::LogFormat, text::egress::EgressPolicy};
 use quorate_cluster::Health;
 use quorate_crypto::{
     keys::{KeyRing, RING},
-    passwords::Passwords,
+    passwords::{HashCost, Passwords},
     secrets::{HandleKind, Minted},
 };
 use quorate_js::{Engine, Launch};
@@ -161,7 +161,7 @@ pub async fn app_of(
         consensus: consensus.clone(),
         actors,
         views,
-        passwords: Passwords::start(1).expect("threads"),
+        passwords: Passwords::start(1, HashCost::TEST).expect("threads"),
         keys: KeyRing::new(&[7; 32]).expect("a key"),
         audit,
         rules: EvaluationState::new(decisions),

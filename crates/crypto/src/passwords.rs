@@ -13,7 +13,7 @@ pub use stored::UnusableHash;
 pub use workers::Queue;
 
 use crate::{password_schemes, secrets};
-use argon2::password_hash::phc::{PasswordHash, Salt};
+use argon2::password_hash::phc::{Output, PasswordHash, Salt};
 use aws_lc_rs::hmac;
 use futures_util::{
     FutureExt,
@@ -37,9 +37,38 @@ pub const MAX_PASSWORD_BYTES: usize = 1024;
 /// Minimum length of a password that a person chooses, in characters.
 pub const MIN_PASSWORD: usize = 8;
 
-/// OWASP's second recommended setting for argon2id: 19 MiB, two passes, one lane. Unit tests use less memory, because
-/// they hash thousands of passwords.
-const MEMORY_KIB: u32 = if cfg!(test) { 256 } else { 19 * 1024 };
+/// Memory that argon2id uses for a new hash.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HashCost {
+    memory_kib: u32,
+}
+
+impl HashCost {
+    /// OWASP's second recommended setting for argon2id: 19 MiB, two passes, one lane.
+    pub const PRODUCTION: Self = Self { memory_kib: 19 * 1024 };
+    /// For tests that run the application in their own process, and hash thousands of passwords.
+    pub const TEST: Self = Self { memory_kib: 256 };
+
+    /// Returns the start of the PHC string of new hashes.
+    fn scheme(self) -> String {
+        format!("$argon2id$v=19$m={},t={PASSES},p=1", self.memory_kib)
+    }
+
+    /// Returns the parameters of a new hash, with a new salt.
+    fn salted(self) -> Option<PasswordHash> {
+        let mut hash = PasswordHash::new(&self.scheme()).ok()?;
+        hash.salt = Some(Salt::new(&host::random::<16>()).ok()?);
+        Some(hash)
+    }
+
+    /// Returns a hash that costs as much to verify as any other, and that no known password has.
+    fn decoy(self) -> Option<String> {
+        let mut hash = self.salted()?;
+        hash.hash = Some(Output::new(&host::random::<32>()).ok()?);
+        Some(hash.to_string())
+    }
+}
+
 const PASSES: u32 = 2;
 
 /// Maximum number of secrets from files whose hashes are remembered as fitting.
@@ -81,19 +110,26 @@ pub enum NewPasswordError {
         "The value is a password hash of the scheme {0}, which {1}: send the password itself, or let the user reset it"
     )]
     Unusable(String, UnusableHash),
+    /// The value is what exports and consoles show in place of a password.
+    #[error("The value is a mask, such as asterisks, in place of a password: send the password itself")]
+    Mask,
     /// The value cannot be hashed now.
     #[error(transparent)]
     Overloaded(#[from] Overloaded),
 }
 
-/// Rejects a hash that is sent in place of a new password or secret.
-fn check_not_hashed(password: &str) -> Result<(), NewPasswordError> {
+/// Rejects a hash or a mask that is sent in place of a new password or secret.
+fn check_is_password(password: &str) -> Result<(), NewPasswordError> {
+    if password_schemes::is_mask(password) {
+        return Err(NewPasswordError::Mask);
+    }
     password_schemes::of(password).map_or(Ok(()), |scheme| Err(NewPasswordError::Hash(scheme)))
 }
 
 /// Thread pool for hashing, with the cache of verified client secrets.
 pub struct Passwords {
     jobs: Arc<Workers<Job>>,
+    cost: HashCost,
     key: hmac::Key,
     verified: papaya::HashMap<DocumentKey, Verified>,
     checking: Mutex<HashMap<Check, WeakChecking>>,
@@ -115,11 +151,6 @@ pub enum NewSecrets {
     Dropped,
     /// Hashed as usual, because the trial may be committed.
     Hashed,
-}
-
-/// Returns the start of the PHC string of new hashes.
-fn scheme() -> String {
-    format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p=1")
 }
 
 /// Whether a password or secret has an allowed length.
@@ -146,25 +177,24 @@ pub fn is_common(password: &str, username: &str) -> bool {
 
 /// Hashes `password` as a PHC string. Slow: do not call it on a thread that serves requests.
 pub fn hash_now(password: &str) -> Option<String> {
-    let hash = hash_on_worker(password);
+    let hash = hash_on_worker(password, HashCost::PRODUCTION);
     argon::release_memory();
     hash
 }
 
 /// Keeps the memory for the next job. A worker releases it when it is idle.
-fn hash_on_worker(password: &str) -> Option<String> {
-    let mut hash = PasswordHash::new(&scheme()).ok()?;
-    hash.salt = Some(Salt::new(&host::random::<16>()).ok()?);
+fn hash_on_worker(password: &str, cost: HashCost) -> Option<String> {
+    let mut hash = cost.salted()?;
     hash.hash = argon::compute(&hash, spelling::password(password).as_bytes());
     hash.hash.is_some().then(|| hash.to_string())
 }
 
-fn verify_now(verifier: &str, password: &str) -> bool {
+fn verify_now(verifier: &str, password: &str, cost: HashCost) -> bool {
     let Ok(stored) = StoredHash::parse(verifier) else { return false };
     let fits = spelling::passwords(password).iter().any(|password| stored.matches(password.as_bytes()));
     if !fits && matches!(stored, StoredHash::Sha { .. } | StoredHash::Pbkdf2 { .. }) {
         // A faster rejection than for an unknown name would reveal that the account exists.
-        drop(hash_on_worker(password));
+        drop(hash_on_worker(password, cost));
     }
     fits
 }
@@ -174,19 +204,14 @@ pub fn is_verifier(text: &str) -> bool {
     StoredHash::parse(text).is_ok()
 }
 
-/// Whether a stored hash has another scheme or cost than new hashes.
-pub fn needs_rehash(verifier: &str) -> bool {
-    !verifier.starts_with(&format!("{}$", scheme()))
-}
-
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn work(job: Job) {
+fn work(job: Job, cost: HashCost) {
     match job {
-        Job::Hash(password, result) => drop(result.send(hash_on_worker(&password))),
-        Job::Verify { verifier, password, result } => drop(result.send(verify_now(&verifier, &password))),
+        Job::Hash(password, result) => drop(result.send(hash_on_worker(&password, cost))),
+        Job::Verify { verifier, password, result } => drop(result.send(verify_now(&verifier, &password, cost))),
     }
 }
 
@@ -195,13 +220,14 @@ impl Passwords {
     ///
     /// # Errors
     /// If the operating system cannot start a thread.
-    pub fn start(threads: usize) -> io::Result<Self> {
-        let jobs = Workers::start("password", threads, work)?;
-        let decoy = hash_now("no account has this password").unwrap_or_default();
+    pub fn start(threads: usize, cost: HashCost) -> io::Result<Self> {
+        let jobs = Workers::start("password", threads, move |job| work(job, cost))?;
+        let decoy = cost.decoy().ok_or_else(|| io::Error::other("invalid parameters for argon2id"))?;
         let key = hmac::Key::new(hmac::HMAC_SHA256, &host::random::<32>());
         let (verified, checking, compared) = (papaya::HashMap::new(), Mutex::default(), Arc::default());
         Ok(Self {
             jobs,
+            cost,
             key,
             verified,
             checking,
@@ -227,6 +253,7 @@ impl Passwords {
         let (key, decoy) = (hmac::Key::new(hmac::HMAC_SHA256, &host::random::<32>()), self.decoy.clone());
         Ok(Self {
             jobs,
+            cost: self.cost,
             key,
             verified: papaya::HashMap::new(),
             checking: Mutex::default(),
@@ -312,7 +339,7 @@ impl Passwords {
     /// # Errors
     /// Same as [`hash`](Self::hash).
     pub async fn hash_in(&self, queue: Queue, password: &str) -> Result<String, NewPasswordError> {
-        check_not_hashed(password)?;
+        check_is_password(password)?;
         Ok(self.compute_hash(queue, password).await?)
     }
 
@@ -341,9 +368,16 @@ impl Passwords {
     /// # Errors
     /// If `password` is a hash that cannot be verified, or if the queue is full.
     pub async fn verifier(&self, password: &str) -> Result<String, NewPasswordError> {
-        let Some(scheme) = password_schemes::of(password) else { return Ok(self.hash_verbatim(password).await?) };
+        let Some(scheme) = password_schemes::of(password) else {
+            return self.hash_in(Queue::Administrators, password).await;
+        };
         StoredHash::parse(password.trim()).map_err(|cause| NewPasswordError::Unusable(scheme, cause))?;
         Ok(password.trim().to_owned())
+    }
+
+    /// Whether a stored hash has another scheme or cost than new hashes.
+    pub fn needs_rehash(&self, verifier: &str) -> bool {
+        !verifier.starts_with(&format!("{}$", self.cost.scheme()))
     }
 
     /// Hashes a password that was just verified with an outdated hash, or that hash.
@@ -485,7 +519,7 @@ mod tests {
 
     #[actix_web::test]
     async fn a_password_fits_its_own_verifier_only() {
-        let pool = Passwords::start(1).expect("threads");
+        let pool = Passwords::start(1, HashCost::TEST).expect("threads");
         let verifier = pool.hash("correct horse").await.expect("hashes");
         assert!(verifier.starts_with("$argon2id$"));
         assert_eq!(pool.verify(Some(&verifier), "correct horse").await, Ok(true));
@@ -495,13 +529,29 @@ mod tests {
         assert_eq!(pool.verify(Some(&verifier), &"x".repeat(MAX_PASSWORD_BYTES + 1)).await, Ok(false));
     }
 
+    /// Otherwise an unknown name would be rejected faster than a wrong password.
+    #[test]
+    fn the_decoy_has_the_cost_of_a_real_hash() {
+        let pool = Passwords::start(1, HashCost::PRODUCTION).expect("threads");
+        assert!(is_verifier(&pool.decoy) && pool.decoy.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"));
+    }
+
+    #[actix_web::test]
+    async fn a_mask_is_no_password() {
+        let pool = Passwords::start(1, HashCost::TEST).expect("threads");
+        for mask in ["********", "\u{2022}\u{2022}\u{2022}\u{2022}"] {
+            assert_eq!(pool.hash(mask).await, Err(NewPasswordError::Mask));
+            assert_eq!(pool.verifier(mask).await, Err(NewPasswordError::Mask));
+        }
+    }
+
     /// A password matches in every Unicode form, whichever form was hashed, also by older versions.
     #[actix_web::test]
     async fn a_password_fits_in_every_spelling() {
-        let pool = Passwords::start(1).expect("threads");
+        let pool = Passwords::start(1, HashCost::TEST).expect("threads");
         let (one, two) = ("schl\u{fc}ssel", "schlu\u{308}ssel");
         let raw = |password: &str| {
-            Argon2::from(Params::new(MEMORY_KIB, PASSES, 1, None).expect("valid"))
+            Argon2::from(Params::new(HashCost::TEST.memory_kib, PASSES, 1, None).expect("valid"))
                 .hash_password_with_salt(password.as_bytes(), b"0123456789abcdef")
                 .expect("hashes")
                 .to_string()
@@ -517,9 +567,9 @@ mod tests {
 
     #[actix_web::test]
     async fn only_administrators_set_a_hash() {
-        let pool = Passwords::start(1).expect("threads");
+        let pool = Passwords::start(1, HashCost::TEST).expect("threads");
         let brought = pool.hash("correct horse").await.expect("hashes");
-        assert!(!needs_rehash(&brought) && needs_rehash(&brought.replace("t=2", "t=1")));
+        assert!(!pool.needs_rehash(&brought) && pool.needs_rehash(&brought.replace("t=2", "t=1")));
         assert_eq!(pool.verifier(&brought).await.as_deref(), Ok(brought.as_str()));
         assert_eq!(pool.verify(Some(&format!("{{ARGON2}}{brought}")), "correct horse").await, Ok(true));
         assert_eq!(pool.hash(&brought).await, Err(NewPasswordError::Hash("$argon2id$".into())));
@@ -531,7 +581,7 @@ mod tests {
 
     #[actix_web::test]
     async fn a_remembered_secret_is_forgotten_with_the_revision() {
-        let pool = Passwords::start(1).expect("threads");
+        let pool = Passwords::start(1, HashCost::TEST).expect("threads");
         let key = DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, "c");
         let (old, new) = (pool.hash("old").await.expect("hashes"), pool.hash("new").await.expect("hashes"));
         assert_eq!(pool.verify_client(&key, LogPosition(1), Some(&old), "old").await, Ok(true));
@@ -543,7 +593,7 @@ mod tests {
 
     #[actix_web::test]
     async fn a_crowd_with_the_same_secret_is_hashed_once() {
-        let pool = Passwords::start(1).expect("threads");
+        let pool = Passwords::start(1, HashCost::TEST).expect("threads");
         let key = DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, "c");
         let verifier = pool.hash("secret").await.expect("hashes");
         // More checks than the queue could hold if each were a separate job.
@@ -564,7 +614,7 @@ mod tests {
     /// G8: the size of the cache is limited by the existing documents.
     #[actix_web::test]
     async fn secrets_of_what_is_gone_are_forgotten() {
-        let pool = Passwords::start(1).expect("threads");
+        let pool = Passwords::start(1, HashCost::TEST).expect("threads");
         let verifier = pool.hash("s3cret").await.expect("hashes");
         let key = |id: &str| DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, id);
         for id in ["kept", "changed", "gone"] {

@@ -4,7 +4,7 @@ use crate::support::{Request, Response, TestServer};
 use quorate_app::{
     app,
     identity::sessions::{self, New},
-    state::actors::sessions::{PIECE, SessionSelection},
+    state::actors::sessions::SessionSelection,
     testing::lookup_session,
 };
 use quorate_raft::{Command, DocumentKey, Kind, Precondition, RealmPath};
@@ -581,6 +581,7 @@ async fn privileges_reach_as_far_as_they_say() {
 
 #[actix_web::test]
 async fn a_search_in_pieces_finds_each_session_once_and_none_of_others() {
+    const PIECE: usize = 3;
     let server = setup().await;
     for (name, count) in [("demo", 2 * PIECE), ("other", PIECE + 1)] {
         for _ in 0..count {
@@ -589,7 +590,8 @@ async fn a_search_in_pieces_finds_each_session_once_and_none_of_others() {
     }
     let alpha = RealmPath::from("/alpha");
     let count = async |whose, most, name: &str| {
-        let found = server.app.search_sessions(whose, most, |session| session.data.name.contains(name)).await;
+        let found =
+            server.app.search_sessions_in_pieces(PIECE, whose, most, |session| session.data.name.contains(name)).await;
         let mut keys: Vec<_> = found.expect("answers").into_iter().map(|(hash, _)| hash).collect();
         let all = keys.len();
         keys.sort();

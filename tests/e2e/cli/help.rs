@@ -155,7 +155,7 @@ fn a_closed_pipe_is_no_error() {
     for args in [&["config", "print"][..], &["config", "validate"]] {
         let (reader, writer) = std::io::pipe().expect("a pipe");
         drop(reader);
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_quorate"));
+        let mut command = crate::harness::plain_command();
         let output = command.args(args).stdout(writer).stderr(std::process::Stdio::piped()).output().expect("it runs");
         assert_eq!((output.status.code(), stderr(&output).as_str()), (Some(0), ""), "{args:?}");
     }

@@ -78,12 +78,12 @@ impl SessionSelection {
 }
 
 /// Most sessions in one answer. No entry is applied while the actor collects them.
-pub const PIECE: usize = if cfg!(test) { 3 } else { 2048 };
+pub const PIECE: usize = 2048;
 
 /// Sessions with their keys.
 pub type Listed = Vec<(TokenHash, Arc<Session>)>;
 
-/// Lists up to [`PIECE`] valid sessions. The cost depends only on the number of results.
+/// Lists valid sessions. The cost depends only on the number of results.
 #[derive(Message)]
 #[rtype(result = "Listed")]
 pub struct ListSessions {
@@ -91,23 +91,29 @@ pub struct ListSessions {
     pub whose: SessionSelection,
     /// Subject and key of the last session in the response before.
     pub after: Option<(DocumentKey, TokenHash)>,
+    /// Maximum number of results.
+    pub limit: usize,
 }
 
 impl Handler<ListSessions> for StateActor<Sessions> {
     type Result = MessageResult<ListSessions>;
 
-    fn handle(&mut self, ListSessions { whose, after }: ListSessions, context: &mut Self::Context) -> Self::Result {
-        fn copies<'s>(found: impl Iterator<Item = (&'s TokenHash, &'s Arc<Session>)>) -> Listed {
-            found.take(PIECE).map(|(hash, session)| (*hash, session.clone())).collect()
+    fn handle(
+        &mut self,
+        ListSessions { whose, after, limit }: ListSessions,
+        context: &mut Self::Context,
+    ) -> Self::Result {
+        fn copies<'s>(found: impl Iterator<Item = (&'s TokenHash, &'s Arc<Session>)>, limit: usize) -> Listed {
+            found.take(limit).map(|(hash, session)| (*hash, session.clone())).collect()
         }
         // An actor keeps its thread as long as its mailbox is not empty, and several searches would keep it filled.
         context.wait(wrap_future(tokio::task::yield_now()));
         let sessions = self.state();
         MessageResult(match (after, &whose) {
-            (None, SessionSelection::Subject(subject)) => copies(sessions.of_subject(subject)),
-            (None, SessionSelection::Realm(realm)) => copies(sessions.of_realm(realm)),
+            (None, SessionSelection::Subject(subject)) => copies(sessions.of_subject(subject), limit),
+            (None, SessionSelection::Realm(realm)) => copies(sessions.of_realm(realm), limit),
             (Some((subject, hash)), _) => {
-                copies(sessions.after(subject, hash).take_while(|(_, session)| whose.includes(session)))
+                copies(sessions.after(subject, hash).take_while(|(_, session)| whose.includes(session)), limit)
             }
         })
     }
