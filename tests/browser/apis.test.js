@@ -230,7 +230,7 @@ test('names and descriptions stay text, on pages and in snippets that work', asy
   context.after(() => rm(directory, { recursive: true }));
   await writeFile(join(directory, 'constructor.yaml'), await snippet('YAML file'));
   const stored = await read('/apis/constructor');
-  await am.put('/apis/constructor', { scopes: { other: '' } });
+  await am.put('/apis/constructor', { scopes: { other: '' }, routes: [{ path: '/*', scopes: [] }] });
   const env = { QUORATE_URL: `${am.base}/am`, QUORATE_ADMIN_PASSWORD: ADMIN };
   execFileSync(String(process.env.QUORATE), ['apply', directory], { env });
   assert.deepEqual({ ...await read('/apis/constructor'), _rev: stored._rev }, stored);
