@@ -47,10 +47,10 @@ use quorate_app::{
         caller::{self, Accept, Caller},
         realms::{self, InPath, NoRealm},
     },
+    request::reading,
     state::consensus::Unavailable,
 };
 use quorate_authn::email;
-use quorate_base::text::web::reading;
 use quorate_crest::body;
 use quorate_oauth2::response;
 use quorate_pages::{

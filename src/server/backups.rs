@@ -22,11 +22,8 @@ use self::{
 };
 use super::config::Backups;
 use metrics::{counter, gauge};
-use quorate_app::{app::AppState, bootstrap, state::actors::Actors};
-use quorate_base::{
-    host,
-    telemetry::{BACKUP_AGE, BACKUP_BYTES, BACKUP_INTERVAL, BACKUPS, label},
-};
+use quorate_app::{app::AppState, bootstrap, clock, state::actors::Actors};
+use quorate_base::telemetry::{BACKUP_AGE, BACKUP_BYTES, BACKUP_INTERVAL, BACKUPS, label};
 use quorate_cluster::Node;
 use std::{io, time::Duration};
 use tokio::time::sleep;
@@ -51,7 +48,7 @@ struct Job {
 }
 
 fn now() -> u64 {
-    host::now().unix_secs()
+    clock::now().unix_secs()
 }
 
 impl Job {

@@ -11,13 +11,10 @@ use actix_web::{
 };
 use checks::Checks;
 use metrics::{Counter, Histogram, counter, histogram};
-use quorate_app::{app::AppState, bootstrap, identity::origin};
-use quorate_base::{
-    telemetry::{
-        self, Cause, Metrics, label,
-        trace::{self, RequestTrace},
-    },
-    text::web::reading,
+use quorate_app::{app::AppState, bootstrap, identity::origin, request::reading};
+use quorate_base::telemetry::{
+    self, Cause, Metrics, label,
+    trace::{self, RequestTrace},
 };
 use quorate_cluster::{Follower, Health};
 use quorate_crypto::keys::KeyError;

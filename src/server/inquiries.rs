@@ -6,9 +6,10 @@ use futures_util::future::join;
 use quorate_app::{
     app::usage::{self, UsageInquiry},
     audit::{Audit, trail::TrailSearch},
+    clock,
     state::{actors::Actors, views::Views},
 };
-use quorate_base::{host, telemetry::rate::ISSUED_TOKENS};
+use quorate_base::telemetry::rate::ISSUED_TOKENS;
 use quorate_cluster::{
     Node, Operation, Role, Space,
     wire::{admin::AdminResponse, status::FaultTolerance},
@@ -21,7 +22,7 @@ fn facts(space: Space) -> Value {
             "version": env!("CARGO_PKG_VERSION"),
             "freeBytes": space.free,
             "neededBytes": space.needed,
-            "tokensPerMinute": ISSUED_TOKENS.last_hour(host::now().unix_secs()),
+            "tokensPerMinute": ISSUED_TOKENS.last_hour(clock::now().unix_secs()),
     })
 }
 

@@ -10,6 +10,7 @@
 
 use quorate_app::{
     app::{AppState, WriteError, put},
+    clock,
     state::{
         attributes::stamped,
         credentials,
@@ -17,7 +18,7 @@ use quorate_app::{
         user_profile::{self, Status},
     },
 };
-use quorate_base::{host, secret::write_private};
+use quorate_base::secret::write_private;
 use quorate_crypto::passwords;
 use quorate_raft::{DocumentKey, DurationMs, Kind, Precondition, RealmPath, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -63,7 +64,7 @@ impl Request {
     pub fn new(password: &str) -> Option<Self> {
         Some(Self {
             verifier: passwords::hash_now(password)?,
-            until: host::now().0.saturating_add(LIFETIME.0),
+            until: clock::now().0.saturating_add(LIFETIME.0),
             removes_mfa: false,
         })
     }
@@ -113,7 +114,7 @@ async fn look(app: &AppState, data_dir: &Path) {
     let file = path(data_dir);
     let request = match blocking(data_dir, Request::read).await {
         Ok(None) => return,
-        Ok(Some(request)) if Timestamp(request.until) >= host::now() => request,
+        Ok(Some(request)) if Timestamp(request.until) >= clock::now() => request,
         Ok(Some(_)) => {
             tracing::warn!(file = %file.display(), "password reset request expired; run `quorate reset-password` again");
             return remove(data_dir).await;

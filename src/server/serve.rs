@@ -40,7 +40,7 @@ use quorate_app::{
         web_client::WebClient,
     },
     audit::{self, Audit},
-    bootstrap,
+    bootstrap, clock,
     identity::{
         base_url::{BaseUrl, ClusterSettings},
         secret_digests, sessions,
@@ -156,7 +156,7 @@ pub fn run(config: &Config) -> Result<(), ServeError> {
             "no traces are exported: the OTEL_ variables disable them, or name no endpoint for OTLP over HTTP"
         );
     }
-    let metrics = Metrics::install(env!("VERSION_AND_COMMIT"))?;
+    let metrics = Metrics::install(env!("VERSION_AND_COMMIT"), quorate_raft::store::FORMAT.to_string())?;
     let connections = connections(config, files::raise_limit());
     // One provider for the whole process; installing it again has no effect.
     drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
@@ -426,7 +426,7 @@ fn settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings 
         listen,
         me,
         security,
-        Arc::new(host::now),
+        Arc::new(clock::now),
         Arc::new(host::random_id),
     );
     settings.bootstrap = found;

@@ -27,6 +27,7 @@ use quorate_app::{
         mfa,
         sessions::{self, properties, settings::SessionSettings},
     },
+    request::accepted_locales,
     state::{actors::sessions::SessionSelection, authentication::MfaPolicy, user_profile},
 };
 use quorate_authn::{
@@ -35,7 +36,6 @@ use quorate_authn::{
     password_policy,
     profile::{OATH_DEVICES, WEBAUTHN_DEVICES},
 };
-use quorate_base::text::locales::Locales;
 use quorate_crest::{
     self as crest, Call, Error, Item, Match, Object, Params, Protocol, Query, Resource, Verb, Version,
 };
@@ -354,7 +354,7 @@ impl<'a> AccountVisit<'a> {
             from: properties::get(session, "Host").filter(|host| !host.is_empty()).unwrap_or("?".into()).into_owned(),
             is_this: *hash == self.caller.hash,
         };
-        let locales = Locales::of(self.visit.http.headers(), Some(frame.speech.language().tag));
+        let locales = accepted_locales(self.visit.http.headers(), Some(frame.speech.language().tag));
         let name = |id: &str| {
             let client = Client::find(app, self.caller.realm(), id);
             let name = client.as_ref().map_or(id, |(client, _)| client.name(&locales, id));

@@ -2,8 +2,7 @@
 
 use super::{Fields, Visit, signed_in, unavailable_page};
 use actix_web::{HttpRequest, HttpResponse, http::StatusCode, web};
-use quorate_app::{app::AppState, identity::caller::Caller};
-use quorate_base::text::locales::Locales;
+use quorate_app::{app::AppState, identity::caller::Caller, request::accepted_locales};
 use quorate_crypto::keys::KeyError;
 use quorate_oauth2::{
     authorization::{authorization_details, consent, requirements::Requirements},
@@ -19,7 +18,7 @@ fn decision<'d>(caller: &'d Caller, request: &'d str) -> Decision<'d> {
 /// Returns the requests that wait for the caller.
 pub(super) fn waiting(visit: &Visit, caller: &Caller) -> Result<Vec<WaitingRequest>, KeyError> {
     let app = &visit.app;
-    let locales = Locales::of(visit.http.headers(), Some(visit.frame.speech.language().tag));
+    let locales = accepted_locales(visit.http.headers(), Some(visit.frame.speech.language().tag));
     let account = format!("{}/account", app.site().context_path);
     let login = |required: Requirements| {
         visit.link("UI/Login", &required.login_parameters().chain([("goto", &*account)]).collect::<Vec<_>>())

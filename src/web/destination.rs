@@ -8,8 +8,8 @@ use quorate_app::{
         base_url::{BaseUrl, RealmForm},
         realms,
     },
+    request::accepted_locales,
 };
-use quorate_base::text::locales::Locales;
 use quorate_oauth2::{
     self as oauth2,
     authorization::{
@@ -56,7 +56,7 @@ impl Destination {
             None => asked.get(name),
         };
         let (client, _) = Client::find(app, &realm, id)?;
-        let locales = Locales::of(http.headers(), locale);
+        let locales = accepted_locales(http.headers(), locale);
         let name = client.name(&locales, id);
         let cancel = || {
             let target = redirect::choose(&client, get("redirect_uri"), app.site().compat).ok()?;

@@ -657,7 +657,7 @@ async fn devices_are_registered_and_used() {
     assert_eq!(codes.len(), 10);
     let step = server.submit(&step, &[]).await;
     assert_eq!(step.json["callbacks"][1]["output"][2]["value"], json!(["Submit", "Use Recovery Code"]));
-    let now = || quorate_base::host::now().secs() / 30;
+    let now = || quorate_app::clock::now().secs() / 30;
     let first = totp(&secret, now());
     assert!(!token(&server.submit(&step, &[json!(first)]).await).is_empty());
 

@@ -26,7 +26,8 @@ use std::{collections::BTreeMap, sync::LazyLock};
 
 /// Starts a server whose optional services are enabled, so that no route is closed merely because it is off.
 async fn setup() -> TestServer {
-    static METRICS: LazyLock<Metrics> = LazyLock::new(|| Metrics::install("test").expect("the only recorder"));
+    static METRICS: LazyLock<Metrics> =
+        LazyLock::new(|| Metrics::install("test", String::new()).expect("the only recorder"));
     let server = TestServer::with(Options { metrics: Some(METRICS.clone()), ..Options::default() }).await;
     let grant_types = GrantType::ALL.map(GrantType::name);
     let provider = json!({"advancedOAuth2Config": {"grantTypes": grant_types},

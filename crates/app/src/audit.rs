@@ -32,6 +32,7 @@ mod sample;
 pub mod topic;
 pub mod trail;
 
+use crate::clock;
 pub use decisions::{Event as DecisionEvent, Principal, Purpose, named_set};
 pub use queue::{Full, WhenFull};
 pub use sample::{NoShare, Sampler, Share};
@@ -209,7 +210,7 @@ impl Audit {
         };
         let context = context::current();
         let head = Head {
-            at: i64::try_from(host::now().0).unwrap_or(i64::MAX),
+            at: i64::try_from(clock::now().0).unwrap_or(i64::MAX),
             name: event.happened.name().into(),
             transaction: context.map_or_else(|| topics.next_id().into(), |context| context.transaction().clone()),
             user_id: event.user_id.clone(),

@@ -30,6 +30,7 @@ use self::{
 use crate::{
     app::{AppState, consistent::Consistent},
     audit::{DecisionEvent as Event, Full, Principal, Purpose, context},
+    clock,
     identity::caller::Caller,
     state::{
         consensus::Unavailable,
@@ -39,10 +40,7 @@ use crate::{
 };
 use actix_web::HttpRequest;
 use metrics::{Counter, Histogram, counter, histogram};
-use quorate_base::{
-    host,
-    telemetry::{self, label, log::LogLimiter},
-};
+use quorate_base::telemetry::{self, label, log::LogLimiter};
 use quorate_policy::{
     self as policy, PolicySetIndex,
     circumstances::{Circumstances, Environment},
@@ -209,7 +207,7 @@ fn profile(user: &Value) -> Profile {
 
 /// Returns the current time in epoch milliseconds.
 fn now() -> i64 {
-    i64::try_from(host::now().0).unwrap_or(i64::MAX)
+    i64::try_from(clock::now().0).unwrap_or(i64::MAX)
 }
 
 /// Reason why there is no decision.

@@ -28,3 +28,9 @@ pub mod audit;
 
 // The cluster's state on this node.
 pub mod state;
+
+// Headers and methods of requests.
+pub mod request;
+
+// This node's clock.
+pub mod clock;

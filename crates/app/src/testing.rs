@@ -17,7 +17,7 @@ use crate::{
         web_client::WebClient,
     },
     audit::Audit,
-    bootstrap,
+    bootstrap, clock,
     identity::{base_url::ClusterSettings, caller::Caller},
     state::{
         actors::Actors,
@@ -69,7 +69,7 @@ pub struct TestConsensus {
 
 impl TestConsensus {
     async fn decide(&self, command: Command) -> Result<Outcome, Unavailable> {
-        self.log.decide(command, Timestamp(host::now().0 + self.clock_offset_ms.load(Ordering::Relaxed))).await
+        self.log.decide(command, Timestamp(clock::now().0 + self.clock_offset_ms.load(Ordering::Relaxed))).await
     }
 
     async fn catch_up(&self) -> Result<(), Unavailable> {

@@ -11,19 +11,13 @@
 pub mod people;
 pub mod source;
 
-pub use source::Source;
-
-use crate::{
-    attempts::{self, Attempt, AttemptError},
-    lockout,
-};
-use actix_web::rt::time::sleep_until;
 use quorate_app::{
     app::{
         AppState,
         consistent::Consistent,
         directory::{Failure, Notice, PasswordRejection, Person, Verdict},
     },
+    clock,
     identity::caller::is_active,
     state::{
         consensus::Unavailable,
@@ -31,6 +25,13 @@ use quorate_app::{
         views::Entry,
     },
 };
+pub use source::Source;
+
+use crate::{
+    attempts::{self, Attempt, AttemptError},
+    lockout,
+};
+use actix_web::rt::time::sleep_until;
 use quorate_base::host;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use std::{borrow::Cow, net::IpAddr, time::Duration};
@@ -172,7 +173,7 @@ async fn check(
         *user = user_key(app.views(), realm, own);
     }
     // A user who is locked here after too many failures is not locked out there as well.
-    let is_locked = |entry: &Entry| !is_active(Kind::User, entry) || lockout::is_locked(entry, host::now());
+    let is_locked = |entry: &Entry| !is_active(Kind::User, entry) || lockout::is_locked(entry, clock::now());
     if app.views().entry(user).is_some_and(|entry| is_locked(&entry)) {
         return Ok(DirectoryVerdict::Locked);
     }

@@ -35,10 +35,10 @@ pub mod zero_page;
 use crate::attempts::{Attempt, AttemptError};
 use quorate_app::{
     app::AppState,
+    clock,
     identity::{agents, secret_digests},
     state::{credentials, principal::user_key, privileges, user_profile, views::Entry},
 };
-use quorate_base::host;
 use quorate_crypto::passwords::Queue;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use std::{net::IpAddr, sync::Arc};
@@ -114,7 +114,7 @@ pub async fn verify_password(
     let (key, entry) = identities.find(app, realm, name);
     let verifier =
         entry.as_ref().and_then(|entry| entry.json().get(identities.verifier())?.as_str().map(str::to_owned));
-    let locked = entry.as_deref().is_some_and(|entry| lockout::is_locked(entry, host::now()));
+    let locked = entry.as_deref().is_some_and(|entry| lockout::is_locked(entry, clock::now()));
     let verify = async {
         let passwords = app.passwords();
         let fits = match (identities, &entry) {

@@ -1,14 +1,12 @@
 //! Clock and random numbers of the host. Code above `cluster/` gets both only from here; code below must not use them.
 
 use aws_lc_rs::rand::{SecureRandom, SystemRandom};
-use quorate_raft::Timestamp;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// Returns the time of this node in milliseconds since the epoch. For data that are not replicated: JWT `iat`, cookies,
-/// logs.
-pub fn now() -> Timestamp {
+/// Returns the time of this node in milliseconds since the epoch.
+pub fn unix_millis() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    Timestamp(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
+    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Fills `bytes` from the operating system's random generator.

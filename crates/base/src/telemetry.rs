@@ -422,8 +422,8 @@ pub enum Error {
 pub struct Metrics(PrometheusHandle);
 
 impl Metrics {
-    /// Installs the recorder of this process and describes every metric.
-    pub fn install(version: &'static str) -> Result<Self, Error> {
+    /// Installs the recorder of this process and describes every metric. The arguments are labels of the build.
+    pub fn install(version: &'static str, data_format: String) -> Result<Self, Error> {
         let handle = builder()?.install_recorder()?;
         describe();
         counter!(UNNAMED_PROXY_REQUESTS).absolute(0);
@@ -432,7 +432,6 @@ impl Metrics {
                 counter!(*name, label::OUTCOME => *outcome).absolute(0);
             }
         }
-        let data_format = quorate_raft::store::FORMAT.to_string();
         gauge!(BUILD, "version" => version, "data_format" => data_format).set(1.0);
         Ok(Self(handle))
     }

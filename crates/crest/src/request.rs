@@ -22,8 +22,7 @@ use actix_web::{
     HttpRequest,
     http::header::{self, HeaderMap, HeaderName},
 };
-use quorate_app::state::views::Object;
-use quorate_base::text::web::answered_as;
+use quorate_app::{request::answered_as, state::views::Object};
 use quorate_raft::{LogPosition, Precondition};
 use std::fmt;
 

@@ -187,7 +187,7 @@ impl KeyRing {
         // AM's key ids are base64 of a digest; any unique text works.
         let kid = format!("{prefix}{}", STANDARD.encode(host::random::<20>()));
         let encrypted = self.encrypt(&kid, &secret)?;
-        Ok(StoredKey { alg, kid, encrypted, alias: alias.to_owned(), created: Some(host::now().unix_secs()) })
+        Ok(StoredKey { alg, kid, encrypted, alias: alias.to_owned(), created: Some(host::unix_millis() / 1000) })
     }
 
     /// Maps `label` to other aliases in a stored key ring, now and in the `steps` to come. Creates keys for new aliases,

@@ -40,12 +40,12 @@ use quorate_app::{
         caller::Accept,
         realms::{self, Addressed, InPath},
     },
+    request::reading,
     state::{
         consensus::Unavailable,
         privileges::{Endpoint, Right},
     },
 };
-use quorate_base::text::web::reading;
 use quorate_crest::{
     self as crest, Object,
     body::{self, parse},

@@ -30,11 +30,8 @@ use denial::Denial;
 use metrics::{Counter, counter};
 use original::OriginalRequest;
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
-use quorate_app::{app::AppState, audit::context};
-use quorate_base::{
-    telemetry::{GATEWAY_CHECKS, label},
-    text::web::single_header,
-};
+use quorate_app::{app::AppState, audit::context, request::single_header};
+use quorate_base::telemetry::{GATEWAY_CHECKS, label};
 use quorate_oauth2::{
     bearer, scope,
     settings::provider,

@@ -29,8 +29,8 @@ use quorate_app::{
     app::AppState,
     audit::context,
     identity::{base_url::RealmForm, realms},
+    request::reading,
 };
-use quorate_base::text::web::reading;
 use quorate_oauth2::{
     error::{Code, Error, Result},
     params::Params,

@@ -32,8 +32,9 @@ use quorate_app::{
         base_url::RealmForm,
         realms::{self, InPath},
     },
+    request::answered_as,
 };
-use quorate_base::text::{json, web::answered_as};
+use quorate_base::text::json;
 use quorate_oauth2::{
     self as oauth2,
     error::{Code, Error, Result},

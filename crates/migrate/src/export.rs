@@ -158,7 +158,7 @@ fn ask(session: &mut Session, method: &str, path: &str, kind: &Kind) -> Result<R
 }
 
 fn meta(session: &Session, realms: &[Realm]) -> Value {
-    let now = Timestamp::from_millisecond(i64::try_from(host::now().0).unwrap_or(i64::MAX)).unwrap_or_default();
+    let now = Timestamp::from_millisecond(i64::try_from(host::unix_millis()).unwrap_or(i64::MAX)).unwrap_or_default();
     let paths: Object = realms.iter().map(|realm| (realm_key(realm), json!(realm))).collect();
     json!({
         "origin": session.url(),

@@ -34,12 +34,13 @@ use actix_web::{
 use quorate_app::{
     app::AppState,
     identity::realms::{self, InPath},
+    request::single_header,
     state::{
         layers::{Layers, cluster_instances},
         views::{Entry, Ordered, Remembered},
     },
 };
-use quorate_base::text::web::{is_token, single_header};
+use quorate_base::text::web::is_token;
 use quorate_raft::{Kind, RealmPath};
 use serde_json::Value;
 use std::{

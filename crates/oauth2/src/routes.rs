@@ -24,8 +24,12 @@ use crate::{
 };
 use actix_web::{HttpRequest, HttpResponse, http::Method, web};
 use futures_util::future::LocalBoxFuture;
-use quorate_app::{app::AppState, audit::context, identity::base_url::RealmForm};
-use quorate_base::text::web::{answered_as, reading};
+use quorate_app::{
+    app::AppState,
+    audit::context,
+    identity::base_url::RealmForm,
+    request::{answered_as, reading},
+};
 use quorate_raft::RealmPath;
 
 /// Handlers for clients that register themselves. They write clients through their REST resource, so the caller

@@ -9,8 +9,7 @@ use actix_web::{
     },
 };
 use askama::Template;
-use quorate_app::audit::context;
-use quorate_base::host;
+use quorate_app::{audit::context, clock};
 use quorate_raft::RealmPath;
 
 /// An error to show.
@@ -47,7 +46,7 @@ impl Report<'_> {
             _ => (Text::ClientErrorTitle, Text::ClientErrorAdvice),
         };
         let transaction = context::transaction();
-        let when = format!("{} {}", crate::moment(host::now()), transaction.as_deref().unwrap_or_default());
+        let when = format!("{} {}", crate::moment(clock::now()), transaction.as_deref().unwrap_or_default());
         let page = Page { frame, title: frame.say(title), advice: frame.say(advice), report: self, when };
         let mut response = frame.send(self.status, Cache::Never, &page);
         let headers = response.headers_mut();

@@ -13,6 +13,7 @@ use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentB
 use quorate_app::{
     app::AppState,
     identity::sessions::{cookies, settings},
+    request::accepted_locales,
 };
 use quorate_base::text::locales::Locales;
 use quorate_raft::RealmPath;
@@ -70,12 +71,12 @@ impl Translator {
         let chosen = cookies::values(request, COOKIE).find(|tag| LANGUAGES.iter().any(|language| language.tag == tag));
         let wanted = asked.iter().copied().chain([chosen.as_deref()]);
         let wanted = wanted.flatten().collect::<Vec<_>>().join(" ");
-        Self::choose(app, realm, Locales::of(request.headers(), Some(&wanted)))
+        Self::choose(app, realm, accepted_locales(request.headers(), Some(&wanted)))
     }
 
     /// Chooses the language for somebody who has sent no request, by the locale in the profile.
     pub fn in_locale(app: &AppState, realm: &RealmPath, locale: Option<&str>) -> Self {
-        Self::choose(app, realm, Locales::of(&Default::default(), locale))
+        Self::choose(app, realm, accepted_locales(&Default::default(), locale))
     }
 
     fn choose(app: &AppState, realm: &RealmPath, locales: Locales) -> Self {

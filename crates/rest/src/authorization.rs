@@ -37,13 +37,13 @@ pub mod subject_attributes;
 pub use policies::Policies;
 pub use policy_sets::PolicySets;
 pub use questions::SavedQuestions;
+use quorate_app::clock;
 pub use resource_types::ResourceTypes;
 
 use crate::{
     descriptors,
     routes::{Csrf, Routes, Scope},
 };
-use quorate_base::host;
 use quorate_crest::{Call, Error, Match, Object};
 use quorate_policy::model::Audit;
 use quorate_raft::{LogPosition, Precondition};
@@ -65,7 +65,7 @@ pub fn routes(routes: Routes) -> Routes {
 
 /// Returns the current time in milliseconds, the unit of dates in policy objects.
 fn now() -> i64 {
-    i64::try_from(host::now().0).unwrap_or(i64::MAX)
+    i64::try_from(clock::now().0).unwrap_or(i64::MAX)
 }
 
 /// Returns the universal id of the caller, which policy objects show as author.

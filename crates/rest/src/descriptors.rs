@@ -13,8 +13,8 @@ use actix_web::{HttpRequest, HttpResponse};
 use quorate_app::{
     app::AppState,
     identity::{base_url::BaseUrl, caller::Accept},
+    request::answered_as,
 };
-use quorate_base::text::web::answered_as;
 use quorate_crest::{
     Error, Params, RestSettings,
     describe::Exchange,

@@ -12,17 +12,17 @@ pub mod hosted;
 mod secrets;
 mod variables;
 
+use quorate_app::{
+    app::WriteError,
+    clock,
+    scripts::variables::{Stored, VariableInfo, find, write},
+};
 pub use secrets::{Secrets, Versions};
 pub use variables::Variables;
 
 use crate::routes::{Routes, Scope};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use jiff::Timestamp;
-use quorate_app::{
-    app::WriteError,
-    scripts::variables::{Stored, VariableInfo, find, write},
-};
-use quorate_base::host;
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::{Precondition, Rejection};
 use serde_json::Value;
@@ -85,7 +85,7 @@ fn about(call: &Call<'_>, content: &Object, former: Option<&VariableInfo>) -> Re
         Some(description) => description.to_owned(),
         None => former.map(|about| about.description.clone()).unwrap_or_default(),
     };
-    Ok(VariableInfo { description, changed_by: call.signed_in()?.name().to_owned(), changed: host::now().0 }
+    Ok(VariableInfo { description, changed_by: call.signed_in()?.name().to_owned(), changed: clock::now().0 }
         .checked()?)
 }
 

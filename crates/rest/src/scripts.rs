@@ -136,7 +136,7 @@ fn in_use(name: &str, count: usize) -> Error {
 
 fn author(call: &Call<'_>) -> Result<Author, Error> {
     let id = call.signed_in()?.session.data.universal_id.to_string();
-    Ok(Author { id, at: i64::try_from(quorate_base::host::now().0).unwrap_or(i64::MAX) })
+    Ok(Author { id, at: i64::try_from(quorate_app::clock::now().0).unwrap_or(i64::MAX) })
 }
 
 /// Logs a warning if the source does not compile. It is stored anyway.

@@ -23,10 +23,10 @@ use quorate_app::{
         caller::{Accept, BOUND_TO, Caller},
         sessions,
     },
+    request::answered_as,
     state::{user_profile, views::Entry},
 };
 use quorate_authn::things::{ThingSettings, is_thing, keys};
-use quorate_base::text::web::answered_as;
 use quorate_crest::{
     Error, Object, Params, RestSettings, Version, body,
     response::{self, ResponseFormat},

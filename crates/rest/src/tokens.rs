@@ -21,9 +21,9 @@ use crate::{
 use actix_web::{dev::Service, http::header::HeaderValue, web};
 use quorate_app::{
     app::AppState,
+    request::accepted_locales,
     state::{consensus::Unavailable, principal::user_id, views::offload},
 };
-use quorate_base::text::locales::Locales;
 use quorate_crest::{
     Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals, Verb,
     filter::Filter, query::Select, request::X_REQUESTED_WITH,
@@ -176,7 +176,7 @@ impl Resource for Tokens {
                 "A list has at most {MAX_LISTED} tokens: add clientID or realm to _queryId"
             )));
         }
-        let locales = Locales::of(call.request.headers(), None);
+        let locales = accepted_locales(call.request.headers(), None);
         let items = found.iter().map(|token| {
             let id = if administers { token.reference() } else { String::new() };
             let mut content = token.listed(call.app, &id, &locales);

@@ -31,9 +31,10 @@ use quorate_app::{
         staging_copy::{ENDED, NotBegun, PATH, Purpose, StagingState},
     },
     identity::caller::{Caller, SessionStorage},
+    request::answered_as,
     state::{applied, consensus::Unavailable},
 };
-use quorate_base::text::{file::Size, web::answered_as};
+use quorate_base::text::file::Size;
 use quorate_crest::{Error, Params};
 use quorate_raft::{RealmPath, Rejection};
 use serde_json::{Value, json};

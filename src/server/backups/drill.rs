@@ -4,7 +4,7 @@
 use crate::server::operate::summary;
 use actix::Arbiter;
 use quorate_app::{
-    bootstrap,
+    bootstrap, clock,
     state::{actors::Actors, views::Views},
 };
 use quorate_base::{host, secret::MasterKey};
@@ -66,7 +66,7 @@ pub async fn run(
 
     let (arbiter, views) = (Arbiter::new(), Arc::new(Views::default()));
     let actors = Actors::start(&[arbiter.handle()], views.clone()).ok_or("cannot start the state machine thread")?;
-    let (clock, random) = (Arc::new(host::now), Arc::new(host::random_id));
+    let (clock, random) = (Arc::new(clock::now), Arc::new(host::random_id));
     let settings = Settings::new(1, data_dir.into(), NOWHERE, peer, Security::Closed, clock, random);
     let node = raft.spawn(quorate_cluster::start(settings, Arc::new(actors))).await??;
     let checked = async {

@@ -11,7 +11,8 @@ use crate::server::{
     operate::failed,
 };
 use clap::Subcommand;
-use quorate_base::{host, secret::MasterKeySource};
+use quorate_app::clock;
+use quorate_base::secret::MasterKeySource;
 use std::{
     error::Error,
     path::{Path, PathBuf},
@@ -97,7 +98,7 @@ fn place(config: &Config) -> Outcome<BackupTarget> {
 }
 
 fn age(name: Name) -> String {
-    match host::now().unix_secs().saturating_sub(name.taken) / 60 {
+    match clock::now().unix_secs().saturating_sub(name.taken) / 60 {
         minutes @ 0..120 => format!("{minutes} min old"),
         minutes @ 120..2880 => format!("{} h old", minutes / 60),
         minutes => format!("{} days old", minutes / 1440),

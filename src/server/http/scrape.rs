@@ -3,10 +3,8 @@
 use super::{Status, files, memory};
 use actix_web::{HttpResponse, web};
 use metrics::gauge;
-use quorate_base::{
-    host,
-    telemetry::{self, GaugeSeries, Metrics, label},
-};
+use quorate_app::clock;
+use quorate_base::telemetry::{self, GaugeSeries, Metrics, label};
 use quorate_raft::FormatLevel;
 use std::{io, path::Path};
 
@@ -59,7 +57,7 @@ fn passing(status: &Status, reason: Option<&'static str>) -> [GaugeSeries; 5] {
         (member.id.to_string(), seconds)
     });
     let round_trips = (status.round_trips)().into_iter().map(|(id, time)| (id.to_string(), time.as_secs_f64()));
-    let ages = status.app.ring().map(|ring| ring.ages(host::now())).unwrap_or_default();
+    let ages = status.app.ring().map(|ring| ring.ages(clock::now())).unwrap_or_default();
     let ages = ages.into_iter().map(|(algorithm, age)| (algorithm.to_owned(), age as f64));
     [
         GaugeSeries::new(telemetry::NOT_READY, label::REASON, reason.map(|reason| (reason.to_owned(), 1.0))),

@@ -1,7 +1,7 @@
 //! The account page's sections for UMA: requests for access, and resources with their shares.
 
 use super::{AccountVisit, Fields};
-use quorate_base::text::locales::Locales;
+use quorate_app::request::accepted_locales;
 use quorate_crest::Error;
 use quorate_oauth2::{
     settings::client::Client,
@@ -86,7 +86,7 @@ impl AccountVisit<'_> {
 
     fn card(&self, sharer: &Sharer<'_>, resource: &ProtectedResource) -> ResourceCard {
         let (rules, user) = (sharer.rules(), &sharer.user);
-        let locales = Locales::of(self.visit.http.headers(), Some(self.visit.frame.speech.language().tag));
+        let locales = accepted_locales(self.visit.http.headers(), Some(self.visit.frame.speech.language().tag));
         let client = Client::find(&self.visit.app, self.caller.realm(), &resource.server);
         let row = |share: &Share| ShareRow {
             by: share.by.clone(),

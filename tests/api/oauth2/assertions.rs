@@ -1,8 +1,7 @@
 //! Tests of client authentication with signed assertions, and of the keys behind them.
 
 use super::*;
-use quorate_app::app::site::Compat;
-use quorate_base::host;
+use quorate_app::{app::site::Compat, clock};
 use quorate_crypto::keys::{Algorithm, Purpose};
 use std::sync::atomic::AtomicUsize;
 use tokio::{
@@ -31,7 +30,7 @@ pub(super) fn with_keys(keys: &[Value]) -> Value {
 }
 
 pub(super) fn claims(client: &str, jti: &str) -> Value {
-    let now = host::now().unix_secs();
+    let now = clock::now().unix_secs();
     json!({ "iss": client, "sub": client, "aud": ISSUER, "jti": jti, "iat": now, "exp": now + 60 })
 }
 
@@ -70,7 +69,7 @@ async fn an_assertion_authenticates_its_client_once() {
 async fn what_is_wrong_with_an_assertion_is_told() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", with_keys(&[jwk(&server, Algorithm::ES256)])).await;
-    let now = host::now().unix_secs();
+    let now = clock::now().unix_secs();
     for (member, value, says) in [
         ("exp", Value::Null, "JWT is not valid"),
         ("exp", json!("soon"), "JWT is not valid"),

@@ -5,7 +5,7 @@ use super::{
     *,
 };
 use crate::support::{Response, TestServer};
-use quorate_base::host;
+use quorate_app::clock;
 use quorate_crypto::jose::{Mac, jwe::Encryption, jws::sign_with_secret};
 
 const LONG: &str = "a long secret, which is at least as long as the longest hash: 64.";
@@ -119,7 +119,7 @@ async fn a_client_signs_its_requests_with_its_secret() {
     client(&server, "c", json!({})).await;
     server.alpha_user("demo").await;
     let session = server.alpha_session("demo").await;
-    let now = host::now().unix_secs();
+    let now = clock::now().unix_secs();
     let said = json!({ "iss": "c", "aud": ISSUER, "exp": now + 60, "scope": "read", "state": "inside" });
     for (secret, expected) in
         [(LONG, None), ("another secret that is long enough for HS256", Some("invalid_request_object"))]

@@ -3,6 +3,7 @@
 use super::*;
 use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::clock;
 use quorate_base::host;
 
 /// Somebody with a key.
@@ -32,7 +33,7 @@ impl Holder {
     pub(super) fn proof(&self, method: &str, endpoint: &str, more: &Value) -> String {
         let id = host::random_id().to_string();
         let claims = json!({ "jti": id, "htm": method, "htu": format!("{ISSUER}/{endpoint}"),
-            "iat": host::now().unix_secs() });
+            "iat": clock::now().unix_secs() });
         self.sign(&self.header(), &merged(claims, more))
     }
 }
@@ -57,7 +58,7 @@ async fn each_proof_is_checked_and_counts_once() {
     let first = proof(&json!({}));
     let reply = ask(&server, "c", &first).await;
     assert_eq!((reply.status, &reply.json()["token_type"]), (200, &json!("DPoP")), "{}", reply.text);
-    let now = host::now().unix_secs();
+    let now = clock::now().unix_secs();
     let mut other_key = holder.header();
     other_key["jwk"] = Holder::new(2).jwk();
     let mut secret = holder.header();

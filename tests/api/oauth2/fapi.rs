@@ -9,6 +9,7 @@ use super::{
     *,
 };
 use crate::support::{Response, TestServer};
+use quorate_app::clock;
 use quorate_base::host;
 use quorate_crypto::keys::Algorithm;
 
@@ -62,7 +63,7 @@ fn id() -> String {
 }
 
 fn now() -> u64 {
-    host::now().unix_secs()
+    clock::now().unix_secs()
 }
 
 impl Bank {

@@ -175,7 +175,7 @@ async fn the_tokens_of_a_former_era_are_dead() {
         let (token, other) = (server.token(client, "read").await, server.token(client, "read").await);
         let asked = [("token", token.as_str()), ("client_id", client), ("client_secret", SECRET)];
         let exp = server.post_endpoint("introspect", &asked).await.json()["exp"].as_u64().expect("a time");
-        let day = quorate_base::host::now().0 + server.consensus.clock_offset_ms.load(Ordering::Relaxed) % (1 << 48);
+        let day = quorate_app::clock::now().0 + server.consensus.clock_offset_ms.load(Ordering::Relaxed) % (1 << 48);
         assert!(exp.abs_diff(day / 1000 + 3600) < 60, "{exp}");
         assert_eq!(server.post_endpoint("token/revoke", &asked).await.status, 200);
         assert!(!server.is_active(client, &token).await && server.is_active(client, &other).await);

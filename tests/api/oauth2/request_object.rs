@@ -2,8 +2,7 @@
 
 use super::{authorize::inputs, *};
 use crate::support::{Options, Response, TestServer};
-use quorate_app::app::site::Compat;
-use quorate_base::host;
+use quorate_app::{app::site::Compat, clock};
 use quorate_crypto::{
     jose::{KeySet, jwe::Encryption},
     keys::{Algorithm, Purpose},
@@ -35,7 +34,7 @@ async fn setup(provider: Value) -> (TestServer, String) {
 }
 
 fn claims() -> Value {
-    let now = host::now().unix_secs();
+    let now = clock::now().unix_secs();
     json!({ "iss": "c", "aud": ISSUER, "nbf": now, "exp": now + 60, "client_id": "c", "response_type": "code",
         "redirect_uri": CALLBACK, "scope": "read", "state": "inside" })
 }
@@ -107,7 +106,7 @@ async fn what_is_wrong_with_a_request_object_is_told_to_the_client() {
         assert_eq!((&*answer["error"], &*answer["state"]), ("invalid_request_object", "outside"));
         assert_eq!(answer["error_description"], format!("Invalid request object: {says}"));
     };
-    let now = host::now().unix_secs();
+    let now = clock::now().unix_secs();
     for (member, value, says) in [
         ("iss", json!("other"), "it is from another client"),
         ("client_id", json!("other"), "it is from another client"),

@@ -23,7 +23,7 @@ async fn setup() -> TestServer {
     server.alpha_user("demo").await;
     server.alpha_user("babs").await;
     trust(&server, json!({ "samlCertificates": CERTIFICATES })).await;
-    server.advance_clock(BEGIN - quorate_base::host::now().unix_secs()).await;
+    server.advance_clock(BEGIN - quorate_app::clock::now().unix_secs()).await;
     server
 }
 

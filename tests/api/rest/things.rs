@@ -2,7 +2,7 @@ use crate::support::{
     Response, TestServer,
     journeys::{DeviceKey, output, token},
 };
-use quorate_base::host;
+use quorate_app::clock;
 use quorate_raft::Kind;
 use serde_json::{Value, json};
 
@@ -37,7 +37,7 @@ impl Thing {
         let config = json!({"issueRestrictedToken": is_bound});
         self.server.tree("Things", &[("known", "IotAuthenticationNode", config, &ends)]).await;
         let step = self.server.start_journey("Things").await;
-        let now = host::now().unix_secs();
+        let now = clock::now().unix_secs();
         let claims = json!({"sub": "lamp", "aud": "/", "iat": now, "exp": now + 60, "nonce": output(&step, "value"),
             "cnf": {"kid": self.key.kid}});
         token(&self.server.submit(&step, &[self.key.sign(json!({"typ": "JWT"}), &claims).into()]).await)

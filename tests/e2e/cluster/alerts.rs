@@ -352,7 +352,7 @@ async fn the_state_outgrows_its_budget() {
 /// Runs a stopped node in this process, adds a revocation to its state that is in no log, and has it write a snapshot.
 fn corrupt(node: &Node) {
     let me = Peer { addr: node.peer(), http: String::new() };
-    let (clock, random) = (Arc::new(quorate_base::host::now), Arc::new(quorate_base::host::random_id));
+    let (clock, random) = (Arc::new(quorate_app::clock::now), Arc::new(quorate_base::host::random_id));
     let listen = node.peer().parse().expect("an address");
     let settings =
         Settings::new(node.id, node.data_dir.clone(), listen, me, Security::PlaintextLoopback, clock, random);

@@ -13,6 +13,7 @@ pub mod writes;
 use super::consistent::Consistent;
 use crate::{
     app::AppState,
+    clock,
     state::{
         actors::Actors,
         consensus::{Consensus, Solo, Unavailable},
@@ -220,7 +221,7 @@ impl Consensus for Log {
             if !codec::encode(&command).is_ok_and(|bytes| bytes.len() <= MAX_PROPOSAL_BYTES) {
                 return Err(Unavailable::TooLarge);
             }
-            let outcome = self.solo.decide(command.clone(), host::now()).await?;
+            let outcome = self.solo.decide(command.clone(), clock::now()).await?;
             if let (Some(kept), Command::WriteDocuments(writes), Outcome::Written(_)) =
                 (&self.writes, command, &outcome)
             {

@@ -15,7 +15,7 @@ use super::{
     context::{self, Arrival, Client, Context},
     redact::{self, Redactor, bounded},
 };
-use crate::state::views::Object;
+use crate::{clock, state::views::Object};
 use actix_web::{
     Error, HttpResponse,
     body::{EitherBody, MessageBody},
@@ -23,7 +23,6 @@ use actix_web::{
     http::{StatusCode, header},
     middleware::Next,
 };
-use quorate_base::host;
 use serde_json::{Value, json};
 use std::{
     net::SocketAddr,
@@ -307,7 +306,7 @@ fn record(
     };
     let user = context.user();
     let head = Head {
-        at: i64::try_from(host::now().0).unwrap_or(i64::MAX),
+        at: i64::try_from(clock::now().0).unwrap_or(i64::MAX),
         name: name.into(),
         transaction: context.transaction().clone(),
         user_id: user.map(|user| user.id.clone()),

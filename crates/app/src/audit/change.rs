@@ -20,14 +20,16 @@ use super::{
     context::{self, Context, INTERNAL},
     redact::Redactor,
 };
-use crate::state::{
-    applied::is_edits,
-    groups::group_id,
-    history::is_history,
-    principal::universal_id,
-    views::{EndedSession, Entry, Object, Views},
+use crate::{
+    clock,
+    state::{
+        applied::is_edits,
+        groups::group_id,
+        history::is_history,
+        principal::universal_id,
+        views::{EndedSession, Entry, Object, Views},
+    },
 };
-use quorate_base::host;
 use quorate_raft::{
     Command, DocumentKey, Kind, Outcome, RealmPath, TokenHash,
     documents::{Change as DocumentChange, RemoveRealm},
@@ -347,7 +349,7 @@ impl Pending<'_> {
             Outcome::Written(revisions) => revisions.first().map_or(0, |log_position| log_position.0),
             Outcome::Done | Outcome::Issued { .. } => 0,
         };
-        let at = i64::try_from(host::now().0).unwrap_or(i64::MAX);
+        let at = i64::try_from(clock::now().0).unwrap_or(i64::MAX);
         let context = self.context.as_deref();
         let user = context.and_then(Context::user);
         let transaction: Arc<str> =

@@ -8,9 +8,8 @@ use super::{
     Body, Component, Event, Full, Head, Topic, Topics, context,
     redact::{bounded, guarded},
 };
-use crate::state::views::Object;
+use crate::{clock, state::views::Object};
 use jiff::Timestamp;
-use quorate_base::host;
 use quorate_raft::RealmPath;
 use serde_json::Value;
 
@@ -82,7 +81,7 @@ impl Report {
         let name = required("eventName")?;
         let transaction = required("transactionId")?;
         let at = match text("timestamp")? {
-            None => host::now().0.try_into().unwrap_or(i64::MAX),
+            None => clock::now().0.try_into().unwrap_or(i64::MAX),
             Some(text) => text.parse::<Timestamp>().map_err(|_| wrong("timestamp"))?.as_millisecond(),
         };
         let component = match text("component")? {

@@ -23,12 +23,13 @@ use crate::{
         origin::outside::{self, ForwardedOrigin},
         realms::{self, InPath},
     },
+    request::single_header,
     state::layers::Layers,
 };
 use actix_web::HttpRequest;
 use quorate_base::text::{
     percent,
-    web::{Origin, is_context_path, single_header},
+    web::{Origin, is_context_path},
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde::{Deserialize, Serialize};

@@ -27,6 +27,7 @@ use self::{
 use super::mfa;
 use crate::{
     app::AppState,
+    clock,
     identity::caller::{self, Caller, SessionStorage},
     state::{
         actors::sessions::SessionSelection,
@@ -35,7 +36,7 @@ use crate::{
         views::Entry,
     },
 };
-use quorate_base::{host, text::hex};
+use quorate_base::text::hex;
 use quorate_crypto::secrets::{HandleKind, Minted};
 use quorate_raft::{
     Command, DocumentKey, DurationMs, Kind, Outcome, RealmPath, Rejection, SessionData, Timestamp, TokenHash,
@@ -351,7 +352,7 @@ fn describe(app: &AppState, new: &New, settings: &SessionSettings) -> SessionDat
         ("AMCtxId", audit_text(process, counter)),
         ("Service", new.service.clone()),
         ("Organization", realm_dn(&new.realm)),
-        ("authInstant", instant(host::now())),
+        ("authInstant", instant(clock::now())),
     ];
     properties.extend(own.iter().map(|(name, value)| text((name, value))));
     match new.from {

@@ -102,7 +102,7 @@ pub fn apply(body: &mut Map<String, Value>, attributes: Vec<(String, Value)>, so
 
 /// Returns the current time in the form `20240108232723Z`.
 fn stamp() -> String {
-    let now = jiff::Timestamp::from_millisecond(i64::try_from(quorate_base::host::now().0).unwrap_or(i64::MAX));
+    let now = jiff::Timestamp::from_millisecond(i64::try_from(crate::clock::now().0).unwrap_or(i64::MAX));
     now.unwrap_or_default().strftime("%Y%m%d%H%M%SZ").to_string()
 }
 

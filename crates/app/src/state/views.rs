@@ -16,6 +16,10 @@ mod remembered;
 mod stored;
 mod stored_rows;
 
+use crate::{
+    clock,
+    state::groups::{GroupSummary, group_id},
+};
 pub use access_tokens::AccessTokens;
 pub use apis::{Apis, DeclaredApi, OwnScopes};
 pub use by_owner::ByOwner;
@@ -31,9 +35,7 @@ pub use remembered::Remembered;
 pub use stored::StoredView;
 pub use stored_rows::StoredRows;
 
-use crate::state::groups::{GroupSummary, group_id};
 use papaya::HashMap;
-use quorate_base::host;
 use quorate_crypto::secrets::Presented;
 use quorate_policy::PolicySetIndex;
 use quorate_raft::{
@@ -214,7 +216,7 @@ impl Views {
     pub fn now(&self) -> Timestamp {
         let at = self.log_time();
         let since = uptime().saturating_sub(self.reached.load(Ordering::Acquire));
-        host::now().in_era_of(at).max(at + DurationMs(since))
+        clock::now().in_era_of(at).max(at + DurationMs(since))
     }
 
     /// Publishes log time. Called after the changes of that time.

@@ -9,6 +9,7 @@ use actix_web::{HttpRequest, http::header::HeaderMap};
 use quorate_app::{
     app::consistent::Consistent,
     identity::{base_url::BaseUrl, origin, realms, request_filter::RequestFilter, sessions::cookies},
+    request::accepted_locales,
     scripts::Runner,
     state::layers::Layers,
 };
@@ -48,7 +49,7 @@ impl JourneyRequest {
         let upgrade_token = params.get("sessionUpgradeSSOTokenId").map(str::to_owned);
         params.retain(|name, value| filter.allows_parameter(name, value));
         let headers = filter.headers(request.headers());
-        let locales = Locales::of(&headers, params.get("locale"));
+        let locales = accepted_locales(&headers, params.get("locale"));
         let from = origin::address(&state, request);
         Self { http: request.clone(), headers, params, cookies, upgrade_token, from, unattended: None, locales }
     }

@@ -1,7 +1,5 @@
 //! Selection of the text in the language that matches a request best.
 
-use actix_web::http::header::{ACCEPT_LANGUAGE, HeaderMap};
-
 /// Maximum number of languages read from a request.
 const MAX_LANGUAGES: usize = 16;
 
@@ -11,8 +9,7 @@ pub struct Locales(Vec<String>);
 
 impl Locales {
     /// Returns the languages in the parameter `asked`, then those of `Accept-Language` by weight (RFC 9110 §12.5.4).
-    pub fn of(headers: &HeaderMap, asked: Option<&str>) -> Self {
-        let header = headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    pub fn parse(header: &str, asked: Option<&str>) -> Self {
         let mut weighed: Vec<(f32, String)> = header
             .split(',')
             .take(MAX_LANGUAGES)

@@ -1,13 +1,5 @@
-//! Syntax of URLs, headers and routes.
+//! Syntax of URLs and headers.
 
-use actix_web::{
-    HttpRequest, Route, guard,
-    http::{
-        Method,
-        header::{AsHeaderName, HeaderMap},
-    },
-    web,
-};
 use std::{fmt, str::FromStr};
 
 /// Origin `scheme://host[:port]` for issuers and links, without the context path.
@@ -88,26 +80,6 @@ pub fn runs_in_browser(url: &str) -> bool {
 pub fn is_token(text: &str) -> bool {
     let legal = |byte: u8| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte);
     !text.is_empty() && text.bytes().all(legal)
-}
-
-/// Returns the value of a header that occurs exactly once and is valid UTF-8.
-pub fn single_header(headers: &HeaderMap, name: impl AsHeaderName) -> Option<&str> {
-    let mut values = headers.get_all(name);
-    match (values.next(), values.next()) {
-        (Some(value), None) => str::from_utf8(value.as_bytes()).ok(),
-        _ => None,
-    }
-}
-
-/// Creates a route for GET and HEAD (RFC 9110 §9.3.2).
-pub fn reading() -> Route {
-    web::route().guard(guard::Any(guard::Get()).or(guard::Head()))
-}
-
-/// Returns the method by which a request is answered: GET for HEAD, whose body the HTTP layer leaves out.
-pub fn answered_as(request: &HttpRequest) -> &Method {
-    static GET: Method = Method::GET;
-    if request.method() == Method::HEAD { &GET } else { request.method() }
 }
 
 #[cfg(test)]

@@ -18,9 +18,10 @@ use actix_web::{
     HttpRequest,
     http::header::{self, HeaderName},
 };
+use quorate_app::request::single_header;
 use quorate_base::text::{
     percent,
-    web::{Origin, is_token, single_header},
+    web::{Origin, is_token},
 };
 use quorate_oauth2::tokens::dpop::ProofTarget;
 use url::Url;

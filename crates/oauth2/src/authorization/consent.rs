@@ -25,6 +25,7 @@ use actix_web::{
 use quorate_app::{
     app::AppState,
     identity::{base_url::BaseUrl, caller::Caller},
+    request::accepted_locales,
     state::attributes::canonical,
 };
 use quorate_base::text::locales::Locales;
@@ -115,7 +116,7 @@ pub fn page(
     can_save: bool,
 ) -> Result<HttpResponse> {
     let csrf = decision(&caller.hash, &canonical_params(request)).sign(request.app)?;
-    let locales = Locales::of(request.http.headers(), locale(request));
+    let locales = accepted_locales(request.http.headers(), locale(request));
     let mut shown = descriptions(request.app, &request.realm, client, provider, &locales, scope);
     shown.extend(details.iter().map(authorization_details::described));
     let origin = target.origin();

@@ -29,8 +29,11 @@ use actix_web::{
     HttpResponse,
     http::{Method, StatusCode},
 };
-use quorate_app::identity::caller::{self, Caller};
-use quorate_base::{host, text::locales::Locales};
+use quorate_app::{
+    identity::caller::{self, Caller},
+    request::accepted_locales,
+};
+use quorate_base::host;
 use quorate_crypto::{
     jose::RegisteredClaims,
     secrets::{self, HandleKind},
@@ -69,7 +72,7 @@ pub async fn ask(
 ) -> Result<HttpResponse> {
     let AuthorizeRequest { request, client, provider, .. } = asked;
     let service = ConsentService::of(asked)?;
-    let locales = Locales::of(request.http.headers(), consent::locale(request));
+    let locales = accepted_locales(request.http.headers(), consent::locale(request));
     let described = |name: &Arc<str>| {
         (name.to_string(), consent::description(request.app, &request.realm, client, provider, &locales, name).into())
     };

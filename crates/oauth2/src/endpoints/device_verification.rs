@@ -40,10 +40,10 @@ use quorate_app::{
         caller::{Accept, Caller},
         origin,
     },
+    request::accepted_locales,
     state::layers::{Layers, PROVIDER},
 };
 use quorate_authn::attempts::{self, Attempt, AttemptError};
-use quorate_base::text::locales::Locales;
 use quorate_crypto::secrets::{self, HandleKind};
 use quorate_pages::{
     Frame, csrf,
@@ -121,7 +121,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let has_expired = !is_authentic && params.get("csrf").is_some_and(|sent| proof.was_shown(app, request.http, sent));
     let Some(decision) = decision.filter(|_| !has_expired) else {
         let csrf = proof.sign(app)?;
-        let locales = Locales::of(request.http.headers(), locale);
+        let locales = accepted_locales(request.http.headers(), locale);
         let scopes = consent::descriptions(app, &request.realm, &client, &provider, &locales, &verdict.to_ask());
         let ask = Waiting {
             action: &action,

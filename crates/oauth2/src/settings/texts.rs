@@ -89,15 +89,12 @@ pub(super) fn scope_names(entries: &[Box<str>]) -> Vec<Arc<str>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use actix_web::http::header::HeaderMap;
 
     #[test]
     fn names_are_shown_as_administrators_write_them() {
         let texts =
             Texts::of_scopes(&["read|en|Read things", "read|de|Dinge lesen", "write|Write things", "profile|", "bare"]);
-        let find = |name: &str, locale: &str| {
-            texts.find(name, &Locales::of(&HeaderMap::new(), Some(locale))).map(str::to_owned)
-        };
+        let find = |name: &str, locale: &str| texts.find(name, &Locales::parse("", Some(locale))).map(str::to_owned);
         for (name, locale, text) in [
             ("read", "de-AT", Some("Dinge lesen")),
             ("read", "fr", Some("Read things")),

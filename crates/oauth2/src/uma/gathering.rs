@@ -19,11 +19,13 @@ use actix_web::{
     HttpResponse,
     http::{Method, StatusCode},
 };
-use quorate_app::identity::{
-    caller::{Accept, Caller},
-    consents,
+use quorate_app::{
+    identity::{
+        caller::{Accept, Caller},
+        consents,
+    },
+    request::accepted_locales,
 };
-use quorate_base::text::locales::Locales;
 use quorate_pages::{Frame, consent::Consent, csrf, i18n::Text, redirect_page::onward};
 use quorate_raft::{DurationMs, Kind};
 use url::Url;
@@ -95,7 +97,7 @@ pub(super) async fn handle(request: &Request<'_>, settings: &UmaSettings) -> Res
         let page = Consent {
             action: request.http.path(),
             fields: [&fields[..], &[("realm", realm.as_str()), ("csrf", &csrf)]].concat(),
-            client: client.name(&Locales::of(request.http.headers(), locale), id),
+            client: client.name(&accepted_locales(request.http.headers(), locale), id),
             is_unknown: client.is_unknown,
             publisher: client.document_host(id),
             owner: caller.name(),

@@ -22,8 +22,10 @@ use actix_web::{
     middleware::{Next, from_fn},
     web,
 };
-use quorate_app::scripts::variables::{self, Stored};
-use quorate_base::text::web::answered_as;
+use quorate_app::{
+    request::answered_as,
+    scripts::variables::{self, Stored},
+};
 use quorate_crest::{
     ActionDescription, Call, Description, Error, Item, Object, Operation, Resource, Returned, Shape, Version,
     request::ACCEPT_API_VERSION,

@@ -3,13 +3,13 @@
 use super::{about, changed, check_members, date, described, set_description, text, value};
 use quorate_app::{
     app::{WriteError, delete},
+    clock,
     scripts::variables::{
         self, Secret, Stored,
         secret::{self, Encoding},
     },
 };
 use quorate_authn::settings::AuthenticationSettings;
-use quorate_base::host;
 use quorate_crest::{
     ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource,
     Returned, Shape, Totals, Version, describe::Ids, pointer::Names, unchanged,
@@ -212,7 +212,7 @@ impl Versions {
                 return Err(absent());
             };
             let number = change(secret)?;
-            (secret.about.changed_by, secret.about.changed) = (by.to_owned(), host::now().0);
+            (secret.about.changed_by, secret.about.changed) = (by.to_owned(), clock::now().0);
             self.to_response(secret, number)
         })
         .await
@@ -249,7 +249,7 @@ impl Resource for Versions {
         check_members(create.content, &["valueBase64"])?;
         let value = required(create.content)?;
         let place = variables::key(call.realm, &self.secret);
-        self.changed(call, |secret| Ok(Some(secret.add(&value, host::now().0, (call.app.keys(), &place))?.number)))
+        self.changed(call, |secret| Ok(Some(secret.add(&value, clock::now().0, (call.app.keys(), &place))?.number)))
             .await
     }
 

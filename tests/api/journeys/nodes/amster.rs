@@ -3,8 +3,7 @@ use crate::support::{
     journeys::{DeviceKey, PASSWORD, output, token},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
-use quorate_app::{identity::caller::Role, testing::lookup_session};
-use quorate_base::host;
+use quorate_app::{clock, identity::caller::Role, testing::lookup_session};
 use serde_json::{Value, json};
 
 /// Returns the line of a key in the file `authorized_keys`.
@@ -21,7 +20,7 @@ async fn tree(server: &TestServer, keys: &str) {
 
 fn signed(key: &DeviceKey, step: &Response, more: &Value) -> String {
     assert_eq!(output(step, "id"), "jwt");
-    let mut claims = json!({"sub": "amAdmin", "nonce": output(step, "value"), "exp": host::now().unix_secs() + 60});
+    let mut claims = json!({"sub": "amAdmin", "nonce": output(step, "value"), "exp": clock::now().unix_secs() + 60});
     for (name, value) in more.as_object().into_iter().flatten() {
         claims[name] = value.clone();
     }
@@ -43,7 +42,7 @@ async fn the_owner_of_a_key_signs_in() {
     for wrong in [
         json!({"nonce": "mine"}),
         json!({"nonce": null}),
-        json!({"exp": host::now().unix_secs() - 100}),
+        json!({"exp": clock::now().unix_secs() - 100}),
         json!({"exp": "never"}),
         json!({"sub": null}),
         json!({"sub": ""}),

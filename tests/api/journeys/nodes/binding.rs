@@ -2,9 +2,8 @@ use crate::support::{
     Response, TestServer,
     journeys::{DeviceKey, PASSWORD, Plan, output, token, types},
 };
-use quorate_app::testing::lookup_session;
+use quorate_app::{clock, testing::lookup_session};
 use quorate_authn::profile::BOUND_DEVICES;
-use quorate_base::host;
 use quorate_raft::{Kind, RealmPath};
 use serde_json::{Value, json};
 
@@ -42,7 +41,7 @@ async fn start(server: &TestServer, node_type: &str, config: Value) -> Response 
 
 /// Signs what `step` asks for, as an app does. `more` changes the claims.
 fn signed(key: &DeviceKey, step: &Response, more: &Value) -> String {
-    let now = host::now().unix_secs();
+    let now = clock::now().unix_secs();
     let claims = json!({"sub": output(step, "userId"), "iss": APP, "challenge": output(step, "challenge"),
         "iat": now, "nbf": now, "exp": now + 60});
     let header = match types(step)[..] {
@@ -120,7 +119,7 @@ async fn hostile_answers_bind_nothing_and_prove_nothing() {
     let server = TestServer::for_journeys().await;
     let (own, key) = (DeviceKey::new("own"), DeviceKey::new("new"));
     assert_eq!(bind(&server, &own, json!({})).await, "success");
-    let now = host::now().unix_secs();
+    let now = clock::now().unix_secs();
     for wrong in [
         json!({"challenge": "mine"}),
         json!({"challenge": null}),
@@ -159,7 +158,7 @@ async fn hostile_answers_bind_nothing_and_prove_nothing() {
         [json!(null), json!("k"), json!({"kty": "oct", "k": "AQ"}), with(key.jwk(), &json!({"kid": null})), secret]
     {
         let step = start(&server, BINDING, json!({})).await;
-        let now = host::now().unix_secs();
+        let now = clock::now().unix_secs();
         let claims = json!({"sub": output(&step, "userId"), "iss": APP, "challenge": output(&step, "challenge"),
             "exp": now + 60});
         assert_eq!(
@@ -205,7 +204,7 @@ async fn an_app_signs_in_its_own_user_only() {
     server.tree("Free", &[("sign", SIGNING, config, &ends)]).await;
     let sign = async |user: &str| {
         let step = server.start_journey("Free").await;
-        let now = host::now().unix_secs();
+        let now = clock::now().unix_secs();
         let claims = json!({"sub": user, "iss": APP, "challenge": output(&step, "challenge"), "exp": now + 60});
         server.submit(&step, &[key.sign(json!({"kid": "k"}), &claims).into(), "".into()]).await
     };
@@ -231,7 +230,7 @@ async fn signed_data_counts_once() {
     let jws = signed(&key, &step, &json!({}));
     assert_eq!(send(&server, &step, &jws).await, "success");
     assert_eq!(send(&server, &start(&server, SIGNING, config.clone()).await, &jws).await, "401");
-    let far = json!({"exp": host::now().unix_secs() + 1_000_000});
+    let far = json!({"exp": clock::now().unix_secs() + 1_000_000});
     assert_eq!(verify(&server, &key, config, &far).await, "401", "it could be used again one day");
     let nothing = json!({"challenge": false, "sharedStateAttribute": "amount"});
     assert_eq!(outcome(&start(&server, SIGNING, nothing).await), "401");

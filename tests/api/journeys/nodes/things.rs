@@ -4,8 +4,7 @@ use crate::support::{
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use futures_util::future::join;
-use quorate_app::testing::lookup_session;
-use quorate_base::host;
+use quorate_app::{clock, testing::lookup_session};
 use quorate_raft::{Kind, RealmPath};
 use rcgen::{
     BasicConstraints, Certificate, CertificateParams, DistinguishedName, DnType, IsCa, Issuer, KeyPair, PublicKeyData,
@@ -32,7 +31,7 @@ async fn things(server: &TestServer, authentication: Value, mut registration: Va
 }
 
 fn claims(name: &str, audience: &str, more: Value) -> Value {
-    let now = host::now().unix_secs();
+    let now = clock::now().unix_secs();
     let mut claims = json!({"sub": name, "aud": audience, "iat": now, "exp": now + 300});
     for (name, value) in more.as_object().into_iter().flatten() {
         claims[name] = value.clone();
@@ -104,7 +103,7 @@ async fn hostile_answers_end_in_a_failed_login() {
     things(&server, json!({"additionalAudienceValues": ["mine"]}), register).await;
     let (key, other) = (DeviceKey::new("k"), DeviceKey::new("k"));
     token(&enter(&server, &key, "lamp", json!({"aud": "mine"})).await);
-    let now = host::now().unix_secs();
+    let now = clock::now().unix_secs();
     for wrong in [
         json!({"aud": "/alpha"}),
         json!({"aud": ["/", "https://elsewhere.example"]}),

@@ -39,7 +39,7 @@ impl Flow {
         let mut server = TestServer::new().await;
         if *self == Self::Grant(GrantType::Saml2Bearer) {
             // The assertion was signed for the year 2100.
-            server.advance_clock(4_102_444_800 - quorate_base::host::now().unix_secs()).await;
+            server.advance_clock(4_102_444_800 - quorate_app::clock::now().unix_secs()).await;
             server.admin = server.session(&RealmPath::root(), Kind::User, "amadmin").await;
         }
         Realm::on(server).await

@@ -5,6 +5,7 @@ use crate::journey::{
     node::{Node, NodeContext, Step},
     node_error::NodeError,
 };
+use quorate_app::clock;
 use quorate_base::host;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -145,7 +146,7 @@ pub struct TimerStart {
 
 impl Node for TimerStart {
     async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
-        visit.journey.state.put_shared(or_timer(&self.start_time_property), host::now().0);
+        visit.journey.state.put_shared(or_timer(&self.start_time_property), clock::now().0);
         Step::done()
     }
 }
@@ -162,7 +163,7 @@ impl Node for TimerStop {
     async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let start = visit.journey.state.get(or_timer(&self.start_time_property)).and_then(Value::as_u64);
         let start = start.ok_or_else(|| NodeError::of("the timer was not started"))?;
-        let milliseconds = host::now().0.saturating_sub(start);
+        let milliseconds = clock::now().0.saturating_sub(start);
         tracing::info!(realm = %visit.context.realm, key = self.metric_key, milliseconds, "a journey's timer stopped");
         Step::done()
     }

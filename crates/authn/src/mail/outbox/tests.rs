@@ -7,7 +7,7 @@ use quorate_app::{
         mail::mock_smtp::{MockSmtpServer, ReplyOverrides, TlsMode},
         put,
     },
-    testing,
+    clock, testing,
 };
 use quorate_base::host;
 use quorate_raft::{DocumentKey, Kind, Precondition};
@@ -60,7 +60,7 @@ async fn mails_are_sent_again_only_if_the_server_is_busy() {
 
 #[actix_web::test]
 async fn a_mail_is_tried_neither_too_soon_nor_for_ever() {
-    let before = host::now();
+    let before = clock::now();
     let (app, smtp) = posted(vec![("CONNECT", Some("421 later"))], "text").await;
     retry(&app, before).await;
     round(&app, GIVE_UP_AFTER.0 / 1000).await;

@@ -49,7 +49,7 @@ fn the_examples_of_the_specification_register_and_sign() {
         let signer = registered.clone().map(|credential| match credential.attested {
             Attested::None => "nobody",
             Attested::SelfSigned => "itself",
-            Attested::Certificates(chain) if authorities.verify_chain(&chain, host::now().unix_secs()) => "CA",
+            Attested::Certificates(chain) if authorities.verify_chain(&chain, host::unix_millis() / 1000) => "CA",
             Attested::Certificates(_) => "a stranger",
         });
         assert_eq!(signer, result, "{name}");
