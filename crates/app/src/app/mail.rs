@@ -198,7 +198,7 @@ impl Mailer {
             counter!(MAILS, label::OUTCOME => "failed").increment(1);
             return tracing::warn!("mail delivery not attempted: {MAX_WAITING} messages are already queued");
         };
-        actix_web::rt::spawn(async move {
+        tokio::task::spawn_local(async move {
             attempt.await;
             drop(place);
         });

@@ -65,11 +65,11 @@ impl MockSmtpServer {
             connections: Arc::default(),
         };
         let inner = smtp.clone();
-        actix_web::rt::spawn(async move {
+        tokio::task::spawn_local(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 inner.connections.fetch_add(1, Ordering::Relaxed);
                 let (smtp, tls_mode) = (inner.clone(), tls_mode.clone());
-                actix_web::rt::spawn(async move {
+                tokio::task::spawn_local(async move {
                     // A client that disconnects is not an error.
                     drop(match tls_mode {
                         TlsMode::Plain => smtp.serve(stream, true, false, false).await.map(drop),

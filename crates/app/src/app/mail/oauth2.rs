@@ -2,7 +2,7 @@
 
 use super::Failure;
 use crate::app::web_client::WebClient;
-use quorate_crypto::secrets::sha256;
+use aws_lc_rs::digest::{SHA256, digest};
 use serde_json::Value;
 use std::{
     collections::HashMap,
@@ -31,7 +31,7 @@ pub struct OAuth2Client {
 }
 
 /// Tokens and the end of their use, by the digest of the request that obtained them.
-type Cached = HashMap<[u8; 32], (Zeroizing<String>, Instant)>;
+type Cached = HashMap<Vec<u8>, (Zeroizing<String>, Instant)>;
 
 #[derive(Default)]
 pub(super) struct Tokens(Mutex<Cached>);
@@ -53,7 +53,7 @@ impl Tokens {
                 ("scope", scope),
             ])
             .finish();
-        let key = sha256(format!("{token_endpoint} {form}").as_bytes());
+        let key = digest(&SHA256, format!("{token_endpoint} {form}").as_bytes()).as_ref().to_vec();
         if let Some((token, _)) = self.current().get(&key) {
             return Ok(token.clone());
         }
