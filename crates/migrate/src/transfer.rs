@@ -26,6 +26,7 @@ pub mod placeholders;
 pub mod references;
 pub mod report;
 pub mod scripts;
+mod uma;
 pub mod yaml;
 
 pub use kinds::{KINDS, Kind, Shape, Subtype};

@@ -45,6 +45,13 @@ impl fmt::Display for Origin {
     }
 }
 
+/// Returns the origin of a web URL as browsers write it.
+pub fn origin_of(url: &str) -> Option<String> {
+    let url = url::Url::parse(url).ok()?;
+    let origin = url.origin();
+    origin.is_tuple().then(|| origin.ascii_serialization())
+}
+
 /// Parses a context path such as `/am`.
 ///
 /// # Errors

@@ -464,7 +464,7 @@ fn beside(file: &Path, name: &str) -> io::Result<String> {
 /// Whether several files may each have a part of an object.
 fn comes_in_parts(item: &Item) -> bool {
     item.kind.member == "service"
-        && [quorate_enforcement::microservices::settings::SERVICE, quorate_authn::journey::objects::settings::SERVICE]
+        && [quorate_app::identity::issuers::MICROSERVICES, quorate_authn::journey::objects::settings::SERVICE]
             .contains(&item.id.as_str())
 }
 

@@ -11,7 +11,7 @@
 
 use super::{
     Contents, Item, Kind, Realm, Shape, SkippedObject, Subtype, Unreadable, groovy, managed_users, realm_of_key,
-    scripts,
+    scripts, uma,
 };
 use base64::{
     Engine,
@@ -26,7 +26,6 @@ use quorate_app::{
     },
 };
 use quorate_crest::Object;
-use quorate_oauth2::uma;
 use quorate_raft::RealmPath;
 use serde_json::{Value, json};
 
@@ -392,7 +391,7 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, SkippedObject> {
                 notes.push("its clientSecret is not in the file: set it before people sign in there".to_owned());
             }
         }
-        "service" if item.id == uma::settings::SERVICE => quorate_oauth2::uma::schema::group(&mut item.body),
+        "service" if item.id == uma::SERVICE => uma::group(&mut item.body),
         "nodeTypes" => {
             let lines = item.body.get("script").filter(|script| script.is_array());
             if let Some(text) = lines.and_then(scripts::to_api).as_ref().and_then(scripts::text) {

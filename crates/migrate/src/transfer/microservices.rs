@@ -9,7 +9,7 @@ use quorate_crest::{Object, body};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
-pub use quorate_enforcement::microservices::settings::SERVICE;
+pub use quorate_app::identity::issuers::MICROSERVICES as SERVICE;
 
 /// Variables, and what they are called here.
 const TEXTS: [(&str, &str); 12] = [

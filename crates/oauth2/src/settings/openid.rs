@@ -11,6 +11,7 @@ use super::{
 };
 use crate::error::{Code, Error, Result};
 use base64::{Engine, engine::general_purpose::STANDARD};
+use quorate_base::text::web::origin_of;
 use quorate_crypto::secrets;
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
@@ -185,13 +186,6 @@ impl OpenIdClient {
         let first = host(first)?;
         others.iter().all(|uri| host(uri).as_deref() == Some(&*first)).then_some(first)
     }
-}
-
-/// Returns the origin of a web URL as browsers write it.
-pub fn origin_of(url: &str) -> Option<String> {
-    let url = url::Url::parse(url).ok()?;
-    let origin = url.origin();
-    origin.is_tuple().then(|| origin.ascii_serialization())
 }
 
 #[cfg(test)]

@@ -1,11 +1,7 @@
 //! Attributes of the service `uma`, with AM's defaults.
 
 use crate::uma::settings::{PARTIAL_GRANTS, PCT_SECS, TICKET_SECS};
-use quorate_crest::{
-    Object,
-    schema::{Attribute as A, Section},
-};
-use serde_json::Value;
+use quorate_crest::schema::{Attribute as A, Section};
 
 /// Attributes in a realm.
 pub const SECTIONS: &[Section] = &[
@@ -41,16 +37,3 @@ const GATHERING: &[A] = &[
     A::default_text("claimsGatheringService", "Journey that gathers claims", "[Empty]"),
     A::int("pctLifetime", "Persisted Claims Token Lifetime (seconds)", 1, PCT_SECS as i64),
 ];
-
-/// Moves attributes into their groups. AM up to 7.1 exports them without.
-pub fn group(service: &mut Object) {
-    for section in SECTIONS {
-        let loose: Object =
-            section.attributes.iter().filter_map(|attribute| service.remove_entry(attribute.name)).collect();
-        if !loose.is_empty()
-            && let Value::Object(group) = service.entry(section.name).or_insert_with(|| Object::new().into())
-        {
-            group.extend(loose);
-        }
-    }
-}

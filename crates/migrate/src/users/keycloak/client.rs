@@ -5,6 +5,7 @@ use crate::users::{
     Record,
     json::{is_blank, list, text},
 };
+use quorate_base::text::web::origin_of;
 use serde_json::{Value, json};
 
 const BUILT_IN: [&str; 6] =
@@ -98,7 +99,7 @@ pub(super) fn convert(client: &Value) -> Record {
     let expand = |uri| if uri == "+" { redirects.clone() } else { vec![uri] };
     let logout: Vec<&str> = attribute("post.logout.redirect.uris").split_terminator("##").flat_map(expand).collect();
     let origins: std::collections::BTreeSet<String> =
-        texts("webOrigins").flat_map(expand).filter_map(quorate_oauth2::settings::openid::origin_of).collect();
+        texts("webOrigins").flat_map(expand).filter_map(origin_of).collect();
     let defaults: Vec<&str> = match client.get("defaultClientScopes") {
         Some(_) => texts("defaultClientScopes").filter(|scope| SCOPES.contains(scope)).collect(),
         None => vec!["profile", "email"],
