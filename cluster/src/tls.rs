@@ -15,12 +15,11 @@
 //! [`Security::MtlsNamed`] lists the names that members have.
 
 pub mod members;
-pub mod pem;
 
 use crate::{sync::lock, tcp};
 use futures_util::future::BoxFuture;
 use members::{RejectionLog, Verifier};
-use pem::{FileName, Validity};
+use quorate_base::pem::{self, FileName, Validity};
 use rustls::{
     ClientConfig, RootCertStore, ServerConfig,
     client::{Resumption, WebPkiServerVerifier},

@@ -13,14 +13,12 @@ use hyper::{
     header::{CONNECTION, CONTENT_TYPE},
 };
 use quorate_app::{
-    app::{
-        AppState,
-        web_client::{Options, WebClient},
-    },
+    app::AppState,
     state::{consensus::Unavailable, views::EndedSession},
 };
 use quorate_crypto::secrets::{HandleKind, hash};
 use quorate_oauth2::oidc::logout_token::LogoutNotification;
+use quorate_outbound::web_client::{Options, WebClient};
 use quorate_raft::{Command, DurationMs, blacklist::BlacklistJti};
 use std::{
     sync::{

@@ -29,15 +29,11 @@ use quorate_app::{
     app::{
         AppState, Parts,
         client_documents::ClientDocuments,
-        directory::Directories,
         login_limits::{ClientCertificates, LoginLimits},
-        mail::Mailer,
         retries::RetryQueues,
         rules::EvaluationState,
         site::{CookieSecure, SiteSettings},
-        tls::roots,
         usage::{self, Changes},
-        web_client::WebClient,
     },
     audit::{self, Audit},
     bootstrap, clock,
@@ -62,6 +58,7 @@ use quorate_crypto::{
 use quorate_enforcement::signals;
 use quorate_js::{self as javascript, Launch};
 use quorate_oauth2::endpoints::backchannel;
+use quorate_outbound::{ldap::Directories, mail::Mailer, tls::roots, web_client::WebClient};
 use quorate_raft::{RealmPath, store::Peer};
 use quorate_rest::{self as rest, stores};
 use std::{

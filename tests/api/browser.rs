@@ -5,7 +5,8 @@ use crate::support::{
     browser::{Browser, LOGIN, Page, attribute},
     journeys::{PASSWORD, Plan},
 };
-use quorate_app::{app::mail::mock_smtp::ReceivedMail, testing::lookup_session};
+use quorate_app::testing::lookup_session;
+use quorate_outbound::mail::mock_smtp::ReceivedMail;
 use quorate_raft::{Kind, RealmPath};
 use serde_json::json;
 use std::{collections::BTreeSet, sync::atomic::Ordering};

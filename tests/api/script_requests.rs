@@ -6,7 +6,7 @@ use quorate::server::{
     http::{self, Status, home::home},
 };
 use quorate_app::{
-    app::{AppState, put, web_client::is_own},
+    app::{AppState, put},
     audit::{Audit, Topic, TopicSettings},
     identity::origin::transaction::TransactionId,
     scripts::{
@@ -22,6 +22,7 @@ use quorate_app::{
 };
 use quorate_base::text::egress::AllowedHost;
 use quorate_js as javascript;
+use quorate_outbound::web_client::is_own;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use reqwest::Url;

@@ -6,9 +6,7 @@
 pub mod client_documents;
 pub mod consistent;
 pub mod difference;
-pub mod directory;
 pub mod login_limits;
-pub mod mail;
 pub mod memory;
 pub mod published;
 pub mod retries;
@@ -17,9 +15,7 @@ pub mod rules;
 pub mod site;
 pub mod staged;
 pub mod staging_copy;
-pub mod tls;
 pub mod usage;
-pub mod web_client;
 
 use crate::{
     audit::Audit,
@@ -34,13 +30,12 @@ use crate::{
 };
 use actix::MailboxError;
 use client_documents::ClientDocuments;
-use directory::Directories;
 use login_limits::LoginLimits;
-use mail::Mailer;
 use memory::MemoryLimits;
 use quorate_base::telemetry::log::LogFormat;
 use quorate_crypto::{keys::KeyRing, passwords::Passwords};
 use quorate_js::Engine;
+use quorate_outbound::{ldap::Directories, mail::Mailer, web_client::WebClient};
 use quorate_policy::PolicySetIndex;
 use quorate_raft::{
     Command, DocumentKey, FormatLevel, Kind, LogPosition, Outcome, Precondition, RealmPath, Rejection, Session,
@@ -62,7 +57,6 @@ use std::{
     },
     time::Duration,
 };
-use web_client::WebClient;
 
 /// Application state, shared by all workers; cheap to clone.
 #[derive(Clone)]

@@ -6,15 +6,12 @@ use crate::{
         AppState, Parts,
         client_documents::ClientDocuments,
         consistent::Consistent,
-        directory::{self, Directories},
         login_limits::LoginLimits,
-        mail::{self, Mailer},
         memory::MemoryLimits,
         put,
         retries::RetryQueues,
         rules::{self, EvaluationState},
         site::{CookieSecure, SiteSettings},
-        web_client::WebClient,
     },
     audit::Audit,
     bootstrap, clock,
@@ -36,15 +33,19 @@ use quorate_crypto::{
     secrets::{HandleKind, Minted},
 };
 use quorate_js::{Engine, Launch};
+use quorate_outbound::{
+    ldap::Directories,
+    mail::Mailer,
+    testing::{certificate, directory_settings, mailer_settings},
+    web_client::WebClient,
+};
 use quorate_policy::model::built_in;
 use quorate_raft::{
     Command, DocumentKey, DurationMs, Kind, LogPosition, Outcome, Precondition, RealmPath, Timestamp, Write,
     actor_set::Clock,
     sessions::{CreateSession, SessionData},
 };
-use rcgen::{CertificateParams, KeyPair};
-use rustls::{RootCertStore, ServerConfig};
-use rustls_pki_types::PrivatePkcs8KeyDer;
+use rustls::RootCertStore;
 use serde_json::json;
 use std::sync::{
     Arc, OnceLock,
@@ -188,38 +189,10 @@ pub async fn app_of(
     (app, consensus)
 }
 
-/// Settings for mail in tests: to servers on loopback, and nowhere else.
-pub fn mailer_settings() -> mail::MailerSettings {
-    let allowed_hosts = vec!["127.0.0.1".parse().expect("a host")];
-    mail::MailerSettings { allowed_hosts, public_hosts: false, ..Default::default() }
-}
-
-/// Settings for directories in tests: servers on loopback, and no others.
-pub fn directory_settings() -> directory::DirectorySettings {
-    let allowed_hosts = vec!["127.0.0.1".parse().expect("a host")];
-    directory::DirectorySettings { allowed_hosts, public_hosts: false, ..Default::default() }
-}
-
 /// Returns the [`certificate`] that all apps trust for client ID metadata documents.
 pub fn document_host() -> &'static (TlsAcceptor, RootCertStore) {
     static HOST: OnceLock<(TlsAcceptor, RootCertStore)> = OnceLock::new();
     HOST.get_or_init(certificate)
-}
-
-/// Certificate for 127.0.0.1, and a store that trusts it.
-pub fn certificate() -> (TlsAcceptor, RootCertStore) {
-    let key = KeyPair::generate().expect("a key");
-    let certificate = CertificateParams::new(vec!["127.0.0.1".to_owned()]).expect("a name");
-    let certificate = certificate.self_signed(&key).expect("a certificate");
-    let mut roots = RootCertStore::empty();
-    roots.add(certificate.der().clone()).expect("a CA");
-    drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
-    let key = PrivatePkcs8KeyDer::from(key.serialize_der());
-    let config = ServerConfig::builder()
-        .with_no_client_auth()
-        .with_single_cert(vec![certificate.der().clone()], key.into())
-        .expect("a key that fits");
-    (Arc::new(config).into(), roots)
 }
 
 /// Health of a node that works.

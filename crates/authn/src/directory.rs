@@ -12,11 +12,7 @@ pub mod people;
 pub mod source;
 
 use quorate_app::{
-    app::{
-        AppState,
-        consistent::Consistent,
-        directory::{Failure, Notice, PasswordRejection, Person, Verdict},
-    },
+    app::{AppState, consistent::Consistent},
     clock,
     identity::caller::is_active,
     state::{
@@ -25,6 +21,7 @@ use quorate_app::{
         views::Entry,
     },
 };
+use quorate_outbound::ldap::{Failure, Notice, PasswordRejection, Person, Verdict};
 pub use source::Source;
 
 use crate::{

@@ -12,7 +12,7 @@ pub mod outbox;
 pub mod settings;
 pub mod templates;
 
-use quorate_app::app::mail::{Content, Failure, MailMessage};
+use quorate_outbound::mail::{Content, Failure, MailMessage};
 use settings::MailSettings;
 use templates::Text;
 

@@ -12,7 +12,7 @@ use object_store::{
     list::{PaginatedListOptions, PaginatedListStore},
     path::Path,
 };
-use quorate_app::app::web_client::Egress;
+use quorate_outbound::web_client::Egress;
 use std::{fmt, io};
 use transport::Transport;
 

@@ -7,8 +7,8 @@ pub mod renewal;
 use super::{Certs, Exit};
 use crate::server::config::peers::is_host_name;
 use jiff::{Span, Zoned};
-use quorate_app::app::tls::{certificates, private_key};
 use quorate_base::secret::write_private;
+use quorate_outbound::tls::{certificates, private_key};
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, SanType, date_time_ymd,

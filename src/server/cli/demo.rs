@@ -25,7 +25,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use self::nodes::Nodes;
 use self::talk::Talk;
 use super::{Demo, Exit};
-use quorate_app::app::web_client::NoResponse;
+use quorate_outbound::web_client::NoResponse;
 
 /// Maximum time for a node to become ready.
 const READY_WITHIN: Duration = Duration::from_secs(60);

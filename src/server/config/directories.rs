@@ -1,15 +1,15 @@
 //! Settings for LDAP directories.
 
 use super::{reader::Reader, tls::check_certificates};
-use quorate_app::app::directory;
 use quorate_base::text::egress::AllowedHost;
+use quorate_outbound::ldap;
 use std::path::PathBuf;
 
 /// Settings for LDAP directories.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Directories {
     /// Directory servers that realms may use.
-    pub servers: directory::DirectorySettings,
+    pub servers: ldap::DirectorySettings,
     /// File of CAs that directory servers may have in addition to the system's.
     pub ca: Option<PathBuf>,
 }
@@ -22,7 +22,7 @@ impl Directories {
         if let Some(Some(ca)) = &ca {
             check_certificates(reader, "directories.ca", ca)?;
         }
-        let servers = directory::DirectorySettings {
+        let servers = ldap::DirectorySettings {
             allowed_hosts: allowed_hosts?,
             public_hosts: public_hosts?,
             ..Default::default()

@@ -1,8 +1,8 @@
 //! Settings for outgoing mail.
 
 use super::{reader::Reader, tls::check_certificates};
-use quorate_app::app::mail;
 use quorate_base::text::egress::AllowedHost;
+use quorate_outbound::mail;
 use std::path::PathBuf;
 
 /// Settings for outgoing mail.

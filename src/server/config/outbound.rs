@@ -1,11 +1,11 @@
 //! Settings for all outbound connections: forward proxy, further CAs, and private networks.
 
 use super::{Secret, reader::Reader, tls::check_certificates};
-use quorate_app::app::{
+use quorate_base::text::egress::{AllowedHost, EgressPolicy};
+use quorate_outbound::{
     tls::roots,
     web_client::{Egress, Options, proxy::Proxy},
 };
-use quorate_base::text::egress::{AllowedHost, EgressPolicy};
 use std::{
     convert::Infallible,
     io,

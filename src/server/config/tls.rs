@@ -6,12 +6,10 @@ pub mod in_use;
 
 use super::{Config, Invalid, PeerSecurity, peers::is_host_name, reader::Reader};
 use jiff::Timestamp;
-use quorate_app::app::tls::{certificates, private_key};
-use quorate_cluster::{
-    Security,
-    tls::pem::{FileName, Validity},
-};
+use quorate_base::pem::{FileName, Validity};
+use quorate_cluster::Security;
 use quorate_crypto::revocation::RevocationLists;
+use quorate_outbound::tls::{certificates, private_key};
 use rustls::sign::CertifiedKey;
 use rustls_pki_types::UnixTime;
 use std::{

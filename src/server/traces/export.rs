@@ -20,11 +20,11 @@ use opentelemetry_sdk::{
     error::OTelSdkResult,
     trace::{SpanData, SpanExporter},
 };
-use quorate_app::app::web_client::{
+use quorate_base::telemetry::{SPANS, label, log::LogLimiter};
+use quorate_outbound::web_client::{
     Egress, Options,
     blocking::{BlockingClient, Limits},
 };
-use quorate_base::telemetry::{SPANS, label, log::LogLimiter};
 use std::{
     fmt, io,
     sync::{Arc, Mutex, PoisonError},

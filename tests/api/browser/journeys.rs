@@ -4,12 +4,12 @@ use super::{Browser, LOGIN, link_in, page_tree};
 use crate::support::{TestServer, journeys::PASSWORD};
 use actix_web::{body::to_bytes, test::TestRequest};
 use quorate::web::login::page::Step;
-use quorate_app::app::mail::mock_smtp::MockSmtpServer;
 use quorate_authn::journey::{
     auth_id,
     callback::{self, AttributeType, Callback, Message, PhonePrompt, Validation, filled, parse_responses},
     prompt::Prompt,
 };
+use quorate_outbound::mail::mock_smtp::MockSmtpServer;
 use quorate_pages::Frame;
 use quorate_raft::RealmPath;
 use serde_json::{Value, json};

@@ -5,8 +5,8 @@ use crate::support::{
     TestServer,
     journeys::{PASSWORD, named},
 };
-use quorate_app::app::mail::mock_smtp::MockSmtpServer;
 use quorate_migrate::transfer::frodo;
+use quorate_outbound::mail::mock_smtp::MockSmtpServer;
 use quorate_raft::Kind;
 use serde_json::{Value, json};
 

@@ -5,10 +5,7 @@ use crate::support::{
     journeys::{PASSWORD, named, token, types},
 };
 use futures_util::future::join_all;
-use quorate_app::{
-    app::mail::mock_smtp::{MockSmtpServer, ReceivedMail},
-    testing::lookup_session,
-};
+use quorate_app::testing::lookup_session;
 use quorate_authn::{
     journey::{nodes::mail::SUSPENDED, suspended::key},
     mail::limits::Kind,
@@ -17,6 +14,7 @@ use quorate_crypto::{
     jose::jwe::direct::decrypt,
     secrets::{HandleKind, Presented},
 };
+use quorate_outbound::mail::mock_smtp::{MockSmtpServer, ReceivedMail};
 use quorate_raft::Command;
 use serde_json::{Value, json};
 use std::sync::atomic::Ordering;

@@ -5,7 +5,8 @@ use crate::support::{
     Response, TestServer,
     journeys::{PASSWORD, Plan, token, types},
 };
-use quorate_app::{app::mail::mock_smtp::MockSmtpServer, identity::caller::Caller, testing::lookup_session};
+use quorate_app::{identity::caller::Caller, testing::lookup_session};
+use quorate_outbound::mail::mock_smtp::MockSmtpServer;
 use serde_json::{Value, json};
 
 const NAME: &str = "UsernameCollectorNode";

@@ -18,10 +18,10 @@ use crate::support::{
     journeys::{PASSWORD, filled_in, named, output, token},
     oath::{from_base32, totp, uri_parameter},
 };
-use quorate_app::app::mail::mock_smtp::MockSmtpServer;
 use quorate_crypto::keys::Algorithm;
 use quorate_migrate::transfer::frodo;
 use quorate_oauth2::settings::grant_type::GrantType;
+use quorate_outbound::mail::mock_smtp::MockSmtpServer;
 
 const MAIL: &str = "demo@example.com";
 

@@ -6,12 +6,13 @@ use super::{
 };
 use crate::support::{Options, Response, TestServer};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::app::{site::Compat, web_client::WebClient};
+use quorate_app::app::site::Compat;
 use quorate_base::text::egress::EgressPolicy;
 use quorate_crypto::{
     jose::{KeySet, UnverifiedJwt},
     keys::Algorithm,
 };
+use quorate_outbound::web_client::WebClient;
 
 const CREDENTIALS: [(&str, &str); 2] = [("client_id", "c"), ("client_secret", SECRET)];
 const DEVICE: &str = "urn:ietf:params:oauth:grant-type:device_code";

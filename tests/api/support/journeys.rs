@@ -6,9 +6,9 @@ use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use quorate_app::app::{mail::mock_smtp::MockSmtpServer, site::SiteSettings};
-use quorate_app::testing;
+use quorate_app::{app::site::SiteSettings, testing};
 use quorate_authn::journey::model::{FAILURE, SUCCESS};
+use quorate_outbound::mail::mock_smtp::MockSmtpServer;
 use quorate_raft::{Kind, RealmPath};
 use rcgen::{KeyPair, PKCS_ED25519, SigningKey};
 use serde_json::{Value, json};

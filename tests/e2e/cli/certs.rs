@@ -9,7 +9,7 @@ use quorate::server::{
     },
     config::{Config, Sources, tls::outdated},
 };
-use quorate_app::app::tls::{certificates, private_key};
+use quorate_outbound::tls::{certificates, private_key};
 use rcgen::{CertificateParams, KeyPair, date_time_ymd};
 use rustls::{
     ClientConfig, ClientConnection, RootCertStore, ServerConfig, ServerConnection, server::WebPkiClientVerifier,

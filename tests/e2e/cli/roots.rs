@@ -4,7 +4,7 @@ use crate::{
     cli::{quorate, stderr},
     harness::{Cluster, free_port},
 };
-use quorate_app::app::tls::{certificates, private_key};
+use quorate_outbound::tls::{certificates, private_key};
 use std::{
     fs,
     path::Path,

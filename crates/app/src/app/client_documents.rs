@@ -8,13 +8,11 @@
 //! | `Cache-Control` is respected within bounds; no error is cached  | `lifetime`                   |
 //! | concurrent requests share one fetch                             | [`ClientDocuments::get`]     |
 
-use super::{
-    site::Compat,
-    web_client::{Egress, NoResponse, WebClient},
-};
+use super::site::Compat;
 use http_body_util::Full;
 use hyper::{HeaderMap, Request, StatusCode, body::Bytes, header};
 use quorate_base::text::egress::EgressPolicy;
+use quorate_outbound::web_client::{Egress, NoResponse, WebClient};
 use quorate_raft::{DurationMs, Timestamp};
 use std::{
     any::Any,

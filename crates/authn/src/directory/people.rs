@@ -17,7 +17,7 @@
 use super::{LoginError, Source, alias};
 use crate::settings::AuthenticationSettings;
 use quorate_app::{
-    app::{AppState, WriteError, directory::Person, put},
+    app::{AppState, WriteError, put},
     identity::names::{self, Named},
     state::{
         attributes::{self, stamped, stored},
@@ -27,6 +27,7 @@ use quorate_app::{
         views::{Entry, Views},
     },
 };
+use quorate_outbound::ldap::Person;
 use quorate_raft::{DocumentKey, Precondition, RealmPath, Rejection};
 use serde_json::{Value, json};
 

@@ -11,13 +11,11 @@
 use super::LoginError;
 use ldap3::Scope;
 use quorate_app::{
-    app::{
-        AppState,
-        directory::{Directory, Login, Person, Security, Server},
-    },
+    app::AppState,
     state::{attributes::canonical, principal::is_name, user_profile},
 };
 use quorate_crypto::encrypted_attribute::decrypt_attribute;
+use quorate_outbound::ldap::{Directory, Login, Person, Security, Server};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Map, Value};
 use std::sync::Arc;

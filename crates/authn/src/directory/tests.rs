@@ -3,12 +3,10 @@
 use super::*;
 use crate::directory::source::NODE;
 use quorate_app::{
-    app::{
-        directory::mock_ldap::{Entry, MockLdapServer, PASSWORD, PEOPLE},
-        login_limits::{AttemptLimits, LoginLimits},
-    },
+    app::login_limits::{AttemptLimits, LoginLimits},
     testing,
 };
+use quorate_outbound::ldap::mock_ldap::{Entry, MockLdapServer, PASSWORD, PEOPLE};
 use serde_json::json;
 
 async fn asked(limits: AttemptLimits, people: &[Entry]) -> (AppState, MockLdapServer, Source) {

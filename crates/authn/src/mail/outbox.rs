@@ -11,11 +11,9 @@
 use super::{settings::MailSettings, templates::Text};
 use futures_util::{StreamExt, stream};
 use miniz_oxide::{deflate::compress_to_vec, inflate::decompress_to_vec_with_limit};
-use quorate_app::{
-    app::{AppState, mail::Failure},
-    state::consensus::Unavailable,
-};
+use quorate_app::{app::AppState, state::consensus::Unavailable};
 use quorate_crypto::secrets::{HandleKind, Minted};
+use quorate_outbound::mail::Failure;
 use quorate_raft::{
     Command, DurationMs, FormatLevel, Outcome, RealmPath, Timestamp, TokenHash,
     journeys::{Resume, Suspend},

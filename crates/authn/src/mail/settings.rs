@@ -9,10 +9,7 @@
 //! document.
 
 use quorate_app::{
-    app::{
-        AppState,
-        mail::{Login, Security, Server, oauth2::OAuth2Client},
-    },
+    app::AppState,
     scripts::contexts::EMPTY,
     state::{
         layers::{Layers, realm_key},
@@ -20,6 +17,7 @@ use quorate_app::{
     },
 };
 use quorate_crypto::encrypted_attribute::decrypt_attribute;
+use quorate_outbound::mail::{Login, Security, Server, oauth2::OAuth2Client};
 use quorate_raft::RealmPath;
 use serde_json::Value;
 

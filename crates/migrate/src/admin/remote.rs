@@ -1,11 +1,13 @@
 //! Connection of an administration command to a server: URL checks, TLS options and limits.
 
 use hyper::{Request, body::Bytes, header::CONTENT_LENGTH};
-use quorate_app::app::tls::{certificates, private_key, roots};
-use quorate_app::app::web_client::{
-    Options,
-    blocking::{BlockingClient, Limits},
-    tls_builder,
+use quorate_outbound::{
+    tls::{certificates, private_key, roots},
+    web_client::{
+        Options,
+        blocking::{BlockingClient, Limits},
+        tls_builder,
+    },
 };
 use rustls::RootCertStore;
 use std::{io, path::PathBuf, time::Duration};
@@ -128,7 +130,7 @@ fn https_options(tls: &TlsOptions) -> io::Result<Options> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use quorate_app::app::web_client::testing::scripted_server;
+    use quorate_outbound::web_client::testing::scripted_server;
 
     #[test]
     fn warnings_about_written_data_are_parsed() {

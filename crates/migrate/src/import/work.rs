@@ -533,7 +533,7 @@ fn without(body: &mut Object, reply: &Reply, described: &Described) -> Option<Ve
 mod tests {
     use super::*;
     use crate::{admin::Admin, transfer::tests::item};
-    use quorate_app::app::web_client::testing::scripted_server;
+    use quorate_outbound::web_client::testing::scripted_server;
 
     #[test]
     fn what_is_not_known_is_taken_out_where_it_is() {

@@ -13,7 +13,7 @@
 use super::{identity_providers, secret::with_secret, table::mail_server};
 use crate::routes::Scope;
 use quorate_app::{
-    app::{AppState, delete, mail::message::is_sender, put},
+    app::{AppState, delete, put},
     state::{
         layers::{cluster_instances, cluster_key, instances, realm_key},
         principal::is_name,
@@ -30,6 +30,7 @@ use quorate_crest::{
     unchanged,
 };
 use quorate_oauth2::{cors, scripts::jwt_issuer};
+use quorate_outbound::mail::message::is_sender;
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath};
 use serde_json::{Value, json};
 use std::sync::{Arc, LazyLock};

@@ -24,11 +24,7 @@
 //! [`super::effects`] lists the effect of each attribute, and the attributes that are only stored.
 
 use super::{Defaults, OfUser, PROVIDER, Service};
-use quorate_app::{
-    app::mail::{Security, message::is_sender},
-    identity::base_url::is_fixed_value,
-    state::settings::SettingsGroup,
-};
+use quorate_app::{identity::base_url::is_fixed_value, state::settings::SettingsGroup};
 use quorate_authn::{
     journey::objects::settings as managed_users, mail::settings as mail, providers::settings as providers, things,
 };
@@ -44,6 +40,7 @@ use quorate_oauth2::{
     settings::config::{global::GlobalConfig, provider},
     uma::{schema as uma, settings::SERVICE as UMA},
 };
+use quorate_outbound::mail::{Security, message::is_sender};
 use quorate_pages::theme;
 
 /// Creates a list of a mail server's attributes, followed by others.

@@ -14,7 +14,7 @@ use object_store::{
     ClientOptions,
     client::{HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService},
 };
-use quorate_app::app::web_client::{Egress, Options, WebClient};
+use quorate_outbound::web_client::{Egress, Options, WebClient};
 use std::{
     error::Error,
     fmt, io,

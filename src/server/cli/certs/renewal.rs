@@ -11,8 +11,8 @@
 use super::{CertificateFiles, Error, authority, issuer, member, names, report};
 use crate::server::{cli::Exit, config::peers::is_host_name};
 use clap::Subcommand;
-use quorate_app::app::tls::certificates;
-use quorate_cluster::tls::pem::Validity;
+use quorate_base::pem::Validity;
+use quorate_outbound::tls::certificates;
 use rustls::{RootCertStore, client::verify_server_cert_signed_by_trust_anchor, server::ParsedCertificate};
 use rustls_pki_types::{CertificateDer, UnixTime};
 use std::{

@@ -6,7 +6,7 @@ use hyper::{
     body::Bytes,
     header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE},
 };
-use quorate_app::app::web_client::{NoResponse, Options, WebClient};
+use quorate_outbound::web_client::{NoResponse, Options, WebClient};
 use rustls::RootCertStore;
 use serde_json::Value;
 use std::time::Duration;

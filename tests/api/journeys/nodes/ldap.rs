@@ -4,11 +4,11 @@ use crate::support::{
     Response, TestServer,
     journeys::{self, named, token, types},
 };
-use quorate_app::{
-    app::directory::mock_ldap::{Entry, InjectedFault, MockLdapServer, PASSWORD, PEOPLE, SERVICE, TlsMode, element},
-    testing::lookup_session,
-};
+use quorate_app::testing::lookup_session;
 use quorate_crypto::encrypted_attribute::EncryptedAttribute;
+use quorate_outbound::ldap::mock_ldap::{
+    Entry, InjectedFault, MockLdapServer, PASSWORD, PEOPLE, SERVICE, TlsMode, element,
+};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 

@@ -4,8 +4,8 @@ use crate::support::{
     TestServer,
     journeys::{PASSWORD, token, types},
 };
-use quorate_app::app::mail::mock_smtp::{MockSmtpServer, TlsMode};
 use quorate_crypto::encrypted_attribute::EncryptedAttribute;
+use quorate_outbound::mail::mock_smtp::{MockSmtpServer, TlsMode};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use futures_util::future::join_all;
-use quorate_app::app::mail::mock_smtp::MockSmtpServer;
+use quorate_outbound::mail::mock_smtp::MockSmtpServer;
 
 fn id(item: &Value) -> &str {
     item["_id"].as_str().expect("an id")

@@ -1,7 +1,7 @@
 //! Credentials for a document whose server has a private CA or requires a bearer token.
 
-use crate::app::{tls::roots, web_client::WebClient};
 use bytes::Bytes;
+use quorate_outbound::{tls::roots, web_client::WebClient};
 use rustls::RootCertStore;
 use std::path::PathBuf;
 use zeroize::Zeroizing;

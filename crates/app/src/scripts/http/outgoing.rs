@@ -9,9 +9,9 @@
 //! and redirects are left to the script. All workers share the open connections.
 
 use super::{Failure, MAX_RESPONSE, Origin, Request, Response, text};
-use crate::app::web_client::{Egress, NoResponse, WebClient};
 use hyper::body::Bytes;
 use quorate_base::text::egress::{AllowedHost, EgressPolicy, name};
+use quorate_outbound::web_client::{Egress, NoResponse, WebClient};
 use std::{
     sync::{Mutex, PoisonError},
     time::{Duration, Instant},

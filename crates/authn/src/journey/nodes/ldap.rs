@@ -14,11 +14,9 @@ use crate::{
         state::Inputs,
     },
 };
-use quorate_app::{
-    app::directory::{Notice, PasswordRejection, Person},
-    state::principal::{is_administrator, universal_id, user_key},
-};
+use quorate_app::state::principal::{is_administrator, universal_id, user_key};
 use quorate_base::text::spelling;
+use quorate_outbound::ldap::{Notice, PasswordRejection, Person};
 use quorate_raft::{DocumentKey, Kind};
 use serde::Deserialize;
 use serde_json::{Map, Value};

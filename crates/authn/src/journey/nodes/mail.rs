@@ -24,11 +24,11 @@ use crate::{
     },
 };
 use quorate_app::{
-    app::mail::{Content, Failure, Login, MailMessage, Security, Server},
     scripts::identities,
     state::{principal::universal_id, user_profile, views::Object},
 };
 use quorate_crypto::encrypted_attribute::decrypt_attribute;
+use quorate_outbound::mail::{Content, Failure, Login, MailMessage, Security, Server};
 use quorate_raft::DocumentKey;
 use serde::Deserialize;
 use serde_json::{Map, Value};

@@ -2,14 +2,9 @@
 
 use super::*;
 use futures_util::future::join_all;
-use quorate_app::{
-    app::{
-        mail::mock_smtp::{MockSmtpServer, ReplyOverrides, TlsMode},
-        put,
-    },
-    clock, testing,
-};
+use quorate_app::{app::put, clock, testing};
 use quorate_base::host;
+use quorate_outbound::mail::mock_smtp::{MockSmtpServer, ReplyOverrides, TlsMode};
 use quorate_raft::{DocumentKey, Kind, Precondition};
 use serde_json::json;
 

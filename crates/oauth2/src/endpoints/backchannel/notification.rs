@@ -22,9 +22,10 @@ use crate::{
 };
 use actix_web::rt::time::sleep;
 use quorate_app::{
-    app::{AppState, consistent::Consistent, web_client::NoResponse},
+    app::{AppState, consistent::Consistent},
     identity::base_url::RealmForm,
 };
+use quorate_outbound::web_client::NoResponse;
 use serde_json::{Value, json};
 use std::time::Duration;
 

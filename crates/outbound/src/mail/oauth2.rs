@@ -1,7 +1,7 @@
 //! Access tokens for XOAUTH2, from the client credentials grant (RFC 6749 §4.4).
 
 use super::Failure;
-use crate::app::web_client::WebClient;
+use crate::web_client::WebClient;
 use aws_lc_rs::digest::{SHA256, digest};
 use serde_json::Value;
 use std::{

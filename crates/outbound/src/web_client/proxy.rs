@@ -69,7 +69,7 @@ impl Route {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::app::web_client::{Egress, WebClient, testing::scripted_server};
+    use crate::web_client::{Egress, WebClient, testing::scripted_server};
 
     #[tokio::test]
     async fn the_proxy_has_exceptions_and_keeps_the_egress_filter() {

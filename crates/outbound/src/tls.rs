@@ -2,7 +2,7 @@
 
 pub mod roots;
 
-use quorate_cluster::tls::pem::{self, FileName, PemError};
+use quorate_base::pem::{self, FileName, PemError};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use std::{io, path::Path};
 

@@ -121,7 +121,7 @@ async fn realms_use_only_servers_that_the_configuration_allows() {
 
 #[actix_web::test]
 async fn xoauth2_gets_one_token_for_several_messages() {
-    use crate::app::web_client::{Options, WebClient, testing::scripted_server};
+    use crate::web_client::{Options, WebClient, testing::scripted_server};
     let issued = "HTTP/1.1 200 OK\r\ncontent-length: 38\r\n\r\n{\"access_token\":\"t\",\"expires_in\":3600}";
     let (token_endpoint, _requests) = scripted_server(vec![vec![issued]]).expect("a port");
     let http = WebClient::with_options(Options::trusting(RootCertStore::empty()));

@@ -5,7 +5,7 @@ use super::{
     oauth2::{OAuth2Client, Tokens},
     wire::{self, Wire},
 };
-use crate::app::web_client::addresses;
+use crate::web_client::addresses;
 use lettre::transport::smtp::{
     authentication::{Credentials, DEFAULT_MECHANISMS, Mechanism},
     client::AsyncSmtpConnection,

@@ -7,7 +7,7 @@
 //! | unused connections are closed                                             | `relay`        |
 
 use super::{Security, Server, ServerFailure, ber};
-use crate::app::web_client::open;
+use crate::web_client::open;
 use bytes::BytesMut;
 use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, StdStream};
 use quorate_base::text::egress::EgressPolicy;
