@@ -15,7 +15,7 @@ export default [
     languageOptions: { globals: globals.nodeBuiltin },
   },
   {
-    files: ["crates/authn/**", "crates/oauth2/**", "crates/pages/**", "src/web/**", "tests/browser/**"],
+    files: ["crates/authn/**", "crates/oauth2/**", "crates/pages/**", "crates/web/src/**", "tests/browser/**"],
     languageOptions: { globals: globals.browser },
   },
   // Server-side scripts in AM's dialect. They name their bindings in a `global` comment.

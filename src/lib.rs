@@ -4,4 +4,3 @@
 //! `ARCHITECTURE.md` describes all of them.
 
 pub mod server;
-pub mod web;

@@ -1,6 +1,6 @@
 //! HTTP port: routing of requests to services, health, metrics, and common handling of all responses.
 
-use crate::{server::traces::Tracer, web as browser};
+use crate::server::traces::Tracer;
 use actix_web::{
     App, Error, HttpRequest, HttpResponse,
     body::MessageBody,
@@ -338,7 +338,7 @@ pub fn service_with(
                         .guard(guard::fn_guard(is_only_for_oauth2))
                         .configure(oauth2::routes::configure(registration::HANDLERS)),
                 )
-                .configure(browser::configure_posts)
+                .configure(quorate_web::configure_posts)
                 .configure(uma::configure)
                 .configure(signals::configure)
                 .service(web::scope("/oauth2").configure(oauth2::routes::configure(registration::HANDLERS)))
@@ -346,11 +346,11 @@ pub fn service_with(
                 .configure(oauth2::routes::configure_webfinger)
                 .configure(authzen::configure)
                 .configure(microservices::configure)
-                .configure(browser::configure),
+                .configure(quorate_web::configure),
         )
         .route("/livez", reading().to(live))
         .route("/readyz", reading().to(ready))
-        .route("/", reading().to(browser::home))
+        .route("/", reading().to(quorate_web::home))
         .configure(oauth2::routes::configure_root)
         .configure(signals::configure_root)
         .configure(authzen::configure_root)

@@ -3,7 +3,6 @@
 use super::{Browser, LOGIN, link_in, page_tree};
 use crate::support::{TestServer, journeys::PASSWORD};
 use actix_web::{body::to_bytes, test::TestRequest};
-use quorate::web::login::page::Step;
 use quorate_authn::journey::{
     auth_id,
     callback::{self, AttributeType, Callback, Message, PhonePrompt, Validation, filled, parse_responses},
@@ -12,6 +11,7 @@ use quorate_authn::journey::{
 use quorate_outbound::mail::mock_smtp::MockSmtpServer;
 use quorate_pages::Frame;
 use quorate_raft::RealmPath;
+use quorate_web::login::page::Step;
 use serde_json::{Value, json};
 
 #[actix_web::test]

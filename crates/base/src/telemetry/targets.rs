@@ -8,8 +8,6 @@ use std::borrow::Cow;
 /// Modules that log and have moved, with their original paths. The longest match applies.
 const MOVED: &[(&str, &str)] = &[
     ("quorate::server::backchannel_logout", "quorate::server::notices"),
-    ("quorate::web", "quorate::api::browser"),
-    ("quorate::web::login::social_login", "quorate::api::browser::login::elsewhere"),
     ("quorate_app::app", "quorate::app"),
     ("quorate_app::audit", "quorate::audit"),
     ("quorate_app::bootstrap", "quorate::server::bootstrap"),
@@ -47,6 +45,8 @@ const MOVED: &[(&str, &str)] = &[
     ("quorate_rest", "quorate::api::rest"),
     ("quorate_rest::registration", "quorate::api::oauth2::register"),
     ("quorate_rest::registration::script", "quorate::api::oauth2::scripts::registration"),
+    ("quorate_web", "quorate::api::browser"),
+    ("quorate_web::login::social_login", "quorate::api::browser::login::elsewhere"),
 ];
 
 /// Folders of original paths that targets leave out, with what is in them.
@@ -192,7 +192,7 @@ mod tests {
             ("quorate::attempts", "quorate_authn::attempts", true),
             ("quorate=debug,quorate::api::rest=off", "quorate_rest::users", false),
             ("quorate=debug,quorate::api::rest=off", "quorate_app::state::views", true),
-            ("quorate::api=debug", "quorate::web::login", true),
+            ("quorate::api=debug", "quorate_web::login", true),
             ("info,quorate_cluster::turnover=debug", "quorate_cluster::auto_membership", true),
             ("info,quorate_cluster::turnover=debug", "quorate_cluster::maintenance", false),
             ("info,quorate_cluster=debug", "quorate_cluster::maintenance", true),

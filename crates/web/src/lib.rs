@@ -92,7 +92,7 @@ pub fn configure_posts(config: &mut web::ServiceConfig) {
 }
 
 /// Sends people on who come without a page. Clients of AM are often registered at other providers with this address.
-pub(crate) async fn home(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
+pub async fn home(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
     let context = &app.site().context_path;
     let next = || response::redirect(StatusCode::FOUND, &format!("{context}/console"));
     login::social_login::forward(&app, &http).unwrap_or_else(next)

@@ -1,6 +1,6 @@
 //! The page behind a link that verifies an email address. GET asks and POST verifies, because mail scanners open links.
 
-use crate::web::{Visit, login::page::Step};
+use crate::{Visit, login::page::Step};
 use actix_web::{HttpRequest, HttpResponse, http::StatusCode, web};
 use quorate_app::{app::AppState, state::consensus::Unavailable};
 use quorate_authn::{

@@ -111,11 +111,11 @@ const FILES: &[(&str, &str)] = files![
 
 /// The tested gateway configurations, which an API's page adapts.
 const GATEWAYS: &[(&str, &str)] = &[
-    ("gateways/Caddyfile", include_str!("../../deploy/gateways/Caddyfile")),
-    ("gateways/envoy.yaml", include_str!("../../deploy/gateways/envoy.yaml")),
-    ("gateways/nginx.conf", include_str!("../../deploy/gateways/nginx.conf")),
-    ("gateways/routes.yml", include_str!("../../deploy/gateways/traefik/routes.yml")),
-    ("gateways/traefik.yml", include_str!("../../deploy/gateways/traefik/traefik.yml")),
+    ("gateways/Caddyfile", include_str!("../../../deploy/gateways/Caddyfile")),
+    ("gateways/envoy.yaml", include_str!("../../../deploy/gateways/envoy.yaml")),
+    ("gateways/nginx.conf", include_str!("../../../deploy/gateways/nginx.conf")),
+    ("gateways/routes.yml", include_str!("../../../deploy/gateways/traefik/routes.yml")),
+    ("gateways/traefik.yml", include_str!("../../../deploy/gateways/traefik/traefik.yml")),
 ];
 
 /// All files as they are served.
@@ -228,7 +228,7 @@ mod tests {
 
     #[test]
     fn every_file_is_served() {
-        let mut there = below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src/web/console"), "");
+        let mut there = below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src/console"), "");
         there.retain(|name| name != "index.html");
         there.sort_unstable();
         assert_eq!(FILES.iter().map(|(name, _)| *name).collect::<Vec<_>>(), there);

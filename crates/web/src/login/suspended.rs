@@ -3,7 +3,7 @@
 //! A GET of the link only asks whether to go on, because scanners of mails open all links. The form goes on.
 
 use super::Login;
-use crate::web::login::page::Step;
+use crate::login::page::Step;
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_authn::journey::{
     callback::Kind,

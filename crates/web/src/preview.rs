@@ -1,7 +1,7 @@
 //! `UI/Login?preview`: the login page in the look that a realm has drafted, for its administrators.
 
 use super::Visit;
-use crate::web::login::page::Step;
+use crate::login::page::Step;
 use actix_web::{HttpRequest, HttpResponse, guard::GuardContext, http::StatusCode, web};
 use quorate_app::{
     app::{AppState, consistent::Consistent},

@@ -9,7 +9,7 @@
 //! | a provider that lets nobody in is not asked again by itself                     | `Login::send_away` |
 
 use super::{Login, count};
-use crate::web::Fields;
+use crate::Fields;
 use actix_web::{
     HttpRequest, HttpResponse,
     cookie::{Cookie, SameSite, time::Duration},
@@ -134,7 +134,7 @@ impl Login<'_> {
         }
         let url = text("redirectUrl")?;
         let state = Url::parse(url).ok()?.query_pairs().find(|(name, _)| name == "state")?.1.into_owned();
-        let crate::web::Visit { app, http, realm, frame, .. } = &self.visit;
+        let crate::Visit { app, http, realm, frame, .. } = &self.visit;
         if let Some(problem) = problem {
             let again = Some((frame.say(Text::TryAgain), self.address()));
             return Some(frame.tell(StatusCode::OK, frame.say(Text::SignIn), problem.to_owned(), again));
@@ -158,7 +158,7 @@ impl Login<'_> {
     }
 
     fn cookie(&self, name: String, value: String, life: Duration) -> Cookie<'static> {
-        let crate::web::Visit { app, http, .. } = &self.visit;
+        let crate::Visit { app, http, .. } = &self.visit;
         let path = Some(app.site().context_path.as_str()).filter(|path| !path.is_empty()).unwrap_or("/").to_owned();
         let cookie = Cookie::build(name, value).path(path).http_only(true).max_age(life);
         let mut cookie = cookie.same_site(SameSite::Lax).secure(cookies::is_secure(app, http)).finish();
@@ -179,7 +179,7 @@ impl Login<'_> {
 
     /// Goes on with the journey to which the provider's answer in the address belongs.
     pub(super) async fn come_back(&self) -> Option<(Result<Reply, Failure>, Journey)> {
-        let crate::web::Visit { app, http, realm, query, .. } = &self.visit;
+        let crate::Visit { app, http, realm, query, .. } = &self.visit;
         let auth_id = awaited(app, http, query)?.auth_id;
         let journey = auth_id::open(app, realm, &auth_id, app.views().now()).ok()?.journey;
         let names = ANSWER.into_iter().chain(["locale"]);

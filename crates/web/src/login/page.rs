@@ -1,7 +1,7 @@
 //! The login: one step of a journey is one form, with its questions in order and one main button.
 
 use super::control::{self, Control};
-use crate::web::passkey;
+use crate::passkey;
 use actix_web::{
     HttpResponse,
     http::{
