@@ -13,5 +13,6 @@ pub mod node;
 pub mod operate;
 pub mod recovery;
 pub mod serve;
+pub mod tasks;
 pub mod traces;
 mod upgrade;

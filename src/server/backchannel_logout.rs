@@ -7,6 +7,7 @@
 //! | a delivered notice is put on the blacklist, so that no node repeats it  | `deliver`      |
 //! | if a node fails, another makes the next attempt                         | `ATTEMPTS`     |
 
+use super::tasks::{Stop, Tasks};
 use http_body_util::Full;
 use hyper::{
     Request,
@@ -47,11 +48,11 @@ pub struct Deliveries(mpsc::Sender<EndedSession>);
 
 impl Deliveries {
     /// Starts the delivery. Call this on a thread that runs an event loop.
-    pub fn start(app: AppState, options: Options) -> Self {
+    pub fn start(tasks: &mut Tasks, app: AppState, options: Options) -> Self {
         let sender = Arc::new(Sender::new(options));
         let (queue, mut ended) = mpsc::channel::<EndedSession>(MAX_WAITING);
         let waiting = Arc::new(AtomicUsize::new(0));
-        actix_web::rt::spawn(async move {
+        tasks.spawn("back-channel logout", Stop::AfterDrain, async move {
             while let Some(session) = ended.recv().await {
                 for notice in LogoutNotification::of(&session) {
                     if waiting.fetch_add(1, Ordering::Relaxed) >= MAX_WAITING {

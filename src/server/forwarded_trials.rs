@@ -1,5 +1,6 @@
 //! Requests that other nodes forward to this one, because it has their trial ([`forwarding`]).
 
+use super::tasks::{Stop, Tasks};
 use actix_http::{Payload, Request, header::CONTENT_LENGTH};
 use actix_service::Service;
 use actix_web::{HttpMessage, body::to_bytes_limited, rt};
@@ -16,9 +17,9 @@ pub struct ForwardedTrials(mpsc::Sender<(ForwardedRequest, oneshot::Sender<Optio
 
 impl ForwardedTrials {
     /// Starts to serve requests on this thread, until the result is dropped.
-    pub fn start(http: HttpClient) -> Self {
+    pub fn start(tasks: &mut Tasks, http: HttpClient) -> Self {
         let (sender, mut requests) = mpsc::channel::<(_, oneshot::Sender<_>)>(QUEUE);
-        rt::spawn(async move {
+        tasks.spawn("forwarded trials", Stop::AfterDrain, async move {
             while let Some((request, reply)) = requests.recv().await {
                 let http = http.clone();
                 rt::spawn(async move { drop(reply.send(serve(&http, request).await)) });

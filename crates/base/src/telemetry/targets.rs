@@ -8,6 +8,10 @@ use std::borrow::Cow;
 /// Modules that log and have moved, with their original paths. The longest match applies.
 const MOVED: &[(&str, &str)] = &[
     ("quorate::server::backchannel_logout", "quorate::server::notices"),
+    ("quorate::server::serve::background", "quorate::server::serve"),
+    ("quorate::server::serve::ports", "quorate::server::serve"),
+    ("quorate::server::serve::setup", "quorate::server::serve"),
+    ("quorate::server::serve::shutdown", "quorate::server::serve"),
     ("quorate_app::app", "quorate::app"),
     ("quorate_app::audit", "quorate::audit"),
     ("quorate_app::bootstrap", "quorate::server::bootstrap"),
@@ -165,6 +169,8 @@ mod tests {
             ("quorate_oauth2::uma::grant", "quorate::api::uma::grant"),
             ("quorate_rest::registration::quota", "quorate::oauth2::register::quota"),
             ("quorate::server::serve", "quorate::serve"),
+            ("quorate::server::serve::shutdown", "quorate::serve"),
+            ("quorate_outbound::ldap::pool", "quorate::app::directory::pool"),
             ("quorate_authn::attempts", "quorate::attempts"),
             ("quorate_authn::lockout", "quorate::authn::lockout"),
             ("quorate::decision", "quorate::decision"),

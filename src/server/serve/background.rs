@@ -1,0 +1,116 @@
+//! The list of a node's background tasks.
+
+use super::setup;
+use crate::server::{
+    backchannel_logout::Deliveries,
+    backups::{self, place::BackupTarget},
+    config::Config,
+    forwarded_trials::ForwardedTrials,
+    http::connections::Connections,
+    inquiries, recovery,
+    tasks::{Stop, Tasks},
+    upgrade,
+};
+use quorate_app::{
+    app::{
+        AppState,
+        usage::{self, Changes},
+    },
+    identity::{secret_digests, sessions},
+    scripts::http::HttpClient,
+    state::actors::Actors,
+};
+use quorate_authn::mail::outbox;
+use quorate_base::telemetry::Metrics;
+use quorate_cluster::Node;
+use quorate_enforcement::signals;
+use quorate_oauth2::endpoints::backchannel;
+use quorate_outbound::web_client::Options;
+use quorate_rest::stores;
+use std::{rc::Rc, time::Duration};
+use tokio::time::sleep;
+
+/// Interval between two checks for slow clients.
+const SWEEP: Duration = Duration::from_millis(500);
+
+/// Starts the tasks that complete the effects of requests. They must run before the first request arrives.
+pub(super) fn start_workers(
+    tasks: &mut Tasks,
+    app: &AppState,
+    node: &Node<Actors>,
+    in_process: HttpClient,
+    logout_options: Options,
+) {
+    let leads = {
+        let node = node.clone();
+        move || node.leader() == Some(node.id())
+    };
+    tasks.spawn("mail outbox", Stop::AfterDrain, outbox::run(app.clone(), leads.clone()));
+    tasks.spawn("secret digests", Stop::AfterDrain, secret_digests::run(app.clone(), leads.clone()));
+    tasks.spawn("invalidated sessions", Stop::AfterDrain, sessions::invalidated::run(app.clone(), leads.clone()));
+    tasks.spawn("shared signals", Stop::AfterDrain, signals::push::run(app.clone(), leads.clone()));
+
+    // Every node notices the end of a session; only the leader records a timeout.
+    let logouts = Deliveries::start(tasks, app.clone(), logout_options);
+    app.views().watch_sessions({
+        let (app, leads) = (app.clone(), leads.clone());
+        move |ended| {
+            logouts.enqueue(ended, &app);
+            if leads() {
+                app.audit().session_timed_out(ended);
+            }
+        }
+    });
+
+    let trials = ForwardedTrials::start(tasks, in_process.clone());
+    tasks.spawn("CIBA", Stop::AfterDrain, backchannel::worker::run(app.clone(), Some(in_process), Rc::new(leads)));
+    let (audit, views) = (app.audit().clone(), app.views().clone());
+    node.respond_with(move |question, space| inquiries::respond(&audit, &views, &trials, question, space));
+}
+
+/// Starts the tasks that maintain the node and the cluster, once the ports are bound.
+pub(super) fn start_maintenance(
+    tasks: &mut Tasks,
+    config: &Config,
+    app: &AppState,
+    node: &Node<Actors>,
+    metrics: Metrics,
+    connections: Connections,
+    backup_target: Option<BackupTarget>,
+) {
+    tasks.spawn("slow clients", Stop::AfterDrain, close_slow_connections(connections));
+    tasks.spawn("cluster setup", Stop::BeforeDrain, setup::run(app.clone(), node.clone(), config.clone()));
+    tasks.spawn("housekeeping", Stop::BeforeDrain, housekeeping(app.clone(), metrics));
+    tasks.spawn("password recovery", Stop::BeforeDrain, recovery::watch(app.clone(), config.data_dir.clone()));
+    let upgrade = upgrade::run(app.clone(), node.clone(), config.data_dir.clone(), config.upgrade_after);
+    tasks.spawn("format upgrade", Stop::BeforeDrain, upgrade);
+    if let Some((settings, target)) = config.backups.clone().zip(backup_target) {
+        tasks.spawn("backups", Stop::BeforeDrain, backups::run(app.clone(), node.clone(), settings, target));
+    }
+}
+
+async fn close_slow_connections(connections: Connections) {
+    loop {
+        sleep(SWEEP).await;
+        connections.sweep();
+    }
+}
+
+/// Folds the samples of metrics, and once a minute cleans caches, rotates keys and saves the usage of APIs.
+async fn housekeeping(app: AppState, metrics: Metrics) {
+    loop {
+        // Scanning all cached clients is needed less often than folding samples.
+        for _ in 0..12 {
+            sleep(Duration::from_secs(5)).await;
+            metrics.fold();
+        }
+        app.forget_secrets();
+        if let Err(error) = stores::advance(&app).await {
+            tracing::debug!(error, "scheduled key rotation postponed");
+        }
+        app.scripts().tidy();
+        if let Err(error) = usage::save(&app, Changes::Significant).await {
+            tracing::debug!(%error, "saving the usage of APIs postponed");
+        }
+    }
+}

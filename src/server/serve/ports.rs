@@ -1,0 +1,133 @@
+//! The HTTP port and the management port.
+
+use super::{
+    cores,
+    error::{During, ServeError},
+};
+use crate::server::{
+    config::{Config, tls::in_use::HttpCertificates},
+    http::{
+        self,
+        connections::{Bounds, Connections},
+        files,
+        home::home,
+        listener::{self, Port},
+    },
+    traces::Tracer,
+};
+use actix_server::ServerHandle;
+use actix_web::{App, web};
+use quorate_app::{
+    app::AppState,
+    scripts::http::{HttpClient, outgoing::Outgoing},
+    state::actors::Actors,
+};
+use quorate_base::telemetry::{self, Metrics};
+use quorate_cluster::Node;
+use std::sync::Arc;
+
+/// Default maximum number of HTTP connections. An idle one needs about 15 KB in cleartext, so all of them about 150 MB.
+const USUAL_CONNECTIONS: usize = 10_000;
+
+/// Creates the set of HTTP connections, limited by the settings and by the limit of open files.
+pub(super) fn connections(config: &Config, files: Option<u64>) -> Connections {
+    let room = files::room_for_connections(files);
+    let set = config.limits.connections.map(usize::from);
+    if let Some(set) = set.filter(|set| *set > room) {
+        tracing::warn!(
+            limits.connections = set,
+            possible = room,
+            open_files = files,
+            "the limit of open files allows fewer HTTP connections: raise it (ulimit -n)"
+        );
+    }
+    metrics::gauge!(telemetry::OPEN_FILES_LIMIT).set(files.map_or(f64::INFINITY, |files| files as f64));
+    Connections::new(Bounds {
+        most: set.unwrap_or(USUAL_CONNECTIONS).min(room),
+        head: config.limits.request_head,
+        stall: config.limits.stall,
+    })
+}
+
+/// Returns the source of the health checks and of the node's metrics.
+pub(super) fn status(config: &Config, app: &AppState, node: &Node<Actors>) -> http::Status {
+    http::Status::new(app.clone(), &config.data_dir, {
+        let node = node.clone();
+        move || {
+            telemetry::record_clocks(node.clock_error(), node.log_time_error());
+            let space = node.space();
+            telemetry::record_space(space.free, space.needed);
+            let agreement = node.agreement();
+            telemetry::record_agreement(agreement.comparisons, agreement.differing.len());
+            metrics::gauge!(telemetry::PEER_CONNECTIONS).set(node.peer_connections() as f64);
+            node.health()
+        }
+    })
+    .with_followers({
+        let node = node.clone();
+        move || node.followers()
+    })
+    .with_round_trips({
+        let node = node.clone();
+        move || node.round_trips()
+    })
+    .with_tracer(config.traces.as_ref().map(Tracer::new))
+}
+
+/// Returns a client whose requests to this server are handled in process.
+pub(super) fn in_process_client(
+    config: &Config,
+    app: &AppState,
+    status: &http::Status,
+    outgoing: Arc<Outgoing>,
+) -> HttpClient {
+    let (app, status) = (app.clone(), status.clone());
+    let service = move || http::service(app.clone(), status.clone(), None);
+    HttpClient::new(outgoing, home(service, config.http, config.limits))
+}
+
+/// Binds the ports and starts to serve requests.
+pub(super) fn listen(
+    config: &Config,
+    certificates: &HttpCertificates,
+    app: &AppState,
+    status: &http::Status,
+    metrics: &Metrics,
+    connections: &Connections,
+    outgoing: Arc<Outgoing>,
+) -> Result<Vec<ServerHandle>, ServeError> {
+    let workers = config.http_workers.map_or_else(|| if cores() >= 8 { cores() - 3 } else { cores() }, usize::from);
+    let port = Port {
+        address: config.http,
+        tls: certificates.port().map_err(|error| ServeError::Tls(error.to_string()))?,
+        has_http2: config.has_http2,
+        workers,
+        connections: connections.clone(),
+        limits: config.limits,
+    };
+    let (app, status, metrics) = (app.clone(), status.clone(), metrics.clone());
+    let served_metrics = config.management.is_none().then(|| metrics.clone());
+    let server = listener::listen(port.clone(), {
+        let (address, limits, status) = (config.http, config.limits, status.clone());
+        move || {
+            let service = {
+                let (app, status, metrics) = (app.clone(), status.clone(), served_metrics.clone());
+                move || http::service(app.clone(), status.clone(), metrics.clone())
+            };
+            let scripts = HttpClient::new(outgoing.clone(), home(service.clone(), address, limits));
+            service().app_data(scripts)
+        }
+    });
+    let mut handles = vec![server.during("binding the HTTP port")?];
+    if let Some(address) = config.management {
+        let (status, metrics) = (status.clone(), metrics.clone());
+        let server = listener::listen(Port { address, tls: None, workers: 1, ..port }, move || {
+            App::new()
+                .app_data(web::Data::new(status.clone()))
+                .app_data(web::Data::new(metrics.clone()))
+                .configure(http::management)
+        });
+        handles.push(server.during("binding the management port")?);
+    }
+    Ok(handles)
+}

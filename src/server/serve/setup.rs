@@ -1,0 +1,69 @@
+//! The first start of a cluster.
+
+use crate::server::config::Config;
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::{
+    app::AppState,
+    bootstrap,
+    identity::base_url::{BaseUrl, ClusterSettings},
+    state::actors::Actors,
+};
+use quorate_base::host;
+use quorate_cluster::Node;
+use quorate_raft::RealmPath;
+use quorate_rest as rest;
+use std::{
+    io::{self, Write},
+    time::Duration,
+};
+use tokio::time::sleep;
+
+/// Sets up a new cluster if this node is the leader. Returns when the setup is complete.
+pub(super) async fn run(app: AppState, node: Node<Actors>, config: Config) {
+    let settings = ClusterSettings { base_url: config.base_url(), context_path: config.site.context_path.clone() };
+    let mut generated = None;
+    while !bootstrap::is_done(&app) {
+        if node.leader() == Some(config.node_id) {
+            let password = match &config.admin_password {
+                Some(password) => password.expose(),
+                None => generated.get_or_insert_with(|| URL_SAFE_NO_PAD.encode(host::random::<18>())),
+            };
+            match bootstrap::run(&app, &settings, password, rest::built_in).await {
+                Ok(true) => announce(generated.as_deref()),
+                Ok(false) => {}
+                Err(error) => tracing::warn!(%error, "the cluster could not be set up yet"),
+            }
+        }
+        sleep(Duration::from_millis(50)).await;
+    }
+    // Logs at startup, before the first request, if this node cannot use the cluster's keys.
+    drop(app.ring());
+    compare_base_url(&app, &config);
+}
+
+/// Warns if `base_url` differs from the one that the cluster uses in issuers and links. The setting affects them only
+/// when a cluster is created.
+fn compare_base_url(app: &AppState, config: &Config) {
+    let Some(configured) = config.site.base_url.as_ref().map(ToString::to_string) else { return };
+    let cluster = BaseUrl::fixed(app, &RealmPath::root()).unwrap_or_else(|| BaseUrl::of(app)).origin().to_owned();
+    if cluster != configured {
+        tracing::warn!(
+            %configured,
+            %cluster,
+            "base_url differs from the cluster's, which issuers and links still use (cookies use the setting); to change the \
+             cluster's, PUT {{\"defaults\":{{\"source\":\"FIXED_VALUE\",\"fixedValue\":\"{configured}\"}}}} to \
+             {}/json/global-config/services/baseurl; this invalidates tokens of the previous issuer",
+            config.site.context_path
+        );
+    }
+}
+
+/// Prints a generated password, the only secret that is ever printed.
+fn announce(generated: Option<&str>) {
+    tracing::info!("the cluster is set up");
+    if let Some(password) = generated {
+        // If the output cannot be written, the node continues. `QUORATE_ADMIN_PASSWORD` sets the password for a new
+        // data directory.
+        drop(writeln!(io::stdout(), "amAdmin's password is {password} (shown once)"));
+    }
+}

@@ -1,0 +1,103 @@
+//! Graceful shutdown.
+
+use crate::server::{
+    config::Config,
+    http::{self, connections::Connections},
+};
+use actix_server::ServerHandle;
+use quorate_app::{
+    app::{
+        AppState,
+        usage::{self, Changes},
+    },
+    state::actors::Actors,
+};
+use quorate_cluster::Node;
+use std::{io, process, time::Duration};
+use tokio::{
+    runtime::Handle,
+    signal::unix::{SignalKind, signal},
+    time::{sleep, timeout},
+};
+
+/// Time for requests to complete before the port is closed.
+const LAST_REQUESTS: Duration = Duration::from_secs(1);
+
+/// Time for saving the usage of APIs at shutdown.
+const SAVE_USAGE: Duration = Duration::from_secs(1);
+
+/// Closes connections as they become idle; returns when none is left. Otherwise the server would check its remaining
+/// connections only once per second.
+async fn last_requests(connections: &Connections) {
+    loop {
+        connections.close_idle();
+        if connections.count() == 0 {
+            return;
+        }
+        sleep(Duration::from_millis(5)).await;
+    }
+}
+
+async fn save_usage(app: &AppState) {
+    if !matches!(timeout(SAVE_USAGE, usage::save(app, Changes::All)).await, Ok(Ok(()))) {
+        tracing::info!("the latest usage of APIs could not be saved");
+    }
+}
+
+/// Waits for SIGTERM or SIGINT.
+pub(super) async fn requested() -> io::Result<()> {
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    tokio::select! {
+        _ = terminate.recv() => tracing::info!("SIGTERM"),
+        _ = interrupt.recv() => tracing::info!("SIGINT"),
+    }
+    Ok(())
+}
+
+/// Shuts down gracefully: reports not ready, hands over leadership, waits for load balancers, completes requests in
+/// flight, then stops.
+pub(super) async fn drain(
+    config: &Config,
+    raft: &Handle,
+    app: &AppState,
+    node: &Node<Actors>,
+    status: &http::Status,
+    servers: &[ServerHandle],
+    connections: &Connections,
+) {
+    let deadline = tokio::time::Instant::now() + config.shutdown.mul_f32(0.9);
+    let whole = async {
+        status.stop();
+        // If all nodes are stopping, there is no quorum later.
+        save_usage(app).await;
+        connections.wind_down();
+        // Until the load balancer knows, a closed port would fail requests. The node continues to serve for at most
+        // half of the shutdown time.
+        tokio::join!(node.retire(), status.noticed(config.shutdown / 2));
+        drop(timeout(LAST_REQUESTS, last_requests(connections)).await);
+        // Mails are sent on the threads of the servers.
+        app.mailer().settle(LAST_REQUESTS).await;
+        for server in servers {
+            server.stop(true).await;
+        }
+        save_usage(app).await;
+        // No more decisions are made; writes the recorded ones before the process ends.
+        let audit = app.audit().clone();
+        drop(actix_web::rt::task::spawn_blocking(move || audit.settle(Duration::from_secs(1))).await);
+        let node = node.clone();
+        drop(
+            raft.spawn(async move {
+                node.prepare_restart(deadline).await;
+                node.shutdown().await
+            })
+            .await,
+        );
+    };
+    if timeout(config.shutdown, whole).await.is_err() {
+        // Acknowledged writes are on disk, so no data are lost.
+        tracing::warn!("graceful shutdown timed out; exiting");
+        app.audit().settle(Duration::from_secs(1));
+        process::exit(0);
+    }
+}

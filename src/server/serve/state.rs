@@ -1,0 +1,188 @@
+//! Builds what handlers share: the actors, this node's member of the cluster, and the application state.
+
+use super::{
+    cores,
+    error::{During, ServeError},
+};
+use crate::server::{
+    config::{Bootstrap, Config, PeerSecurity, tls::in_use::HttpCertificates},
+    http,
+    node::Clustered,
+};
+use actix::Arbiter;
+use quorate_app::{
+    app::{
+        AppState, Parts,
+        client_documents::ClientDocuments,
+        login_limits::{ClientCertificates, LoginLimits},
+        retries::RetryQueues,
+        rules::EvaluationState,
+        site::{CookieSecure, SiteSettings},
+    },
+    audit::Audit,
+    clock,
+    state::{actors::Actors, views::Views},
+};
+use quorate_base::{host, text::egress::EgressPolicy};
+use quorate_cluster::{Node, Security};
+use quorate_crypto::{
+    keys::KeyRing,
+    passwords::{HashCost, Passwords},
+};
+use quorate_js::{self as javascript, Launch};
+use quorate_outbound::{
+    ldap::Directories,
+    mail::Mailer,
+    web_client::{Egress, Options, WebClient},
+};
+use quorate_raft::store::Peer;
+use std::sync::{Arc, atomic::AtomicU64};
+use tokio::runtime::Handle;
+
+/// This node's copy of the replicated state.
+pub(super) struct Replica {
+    /// Its member of the cluster.
+    pub node: Node<Actors>,
+    actors: Arc<Actors>,
+    views: Arc<Views>,
+    arbiters: Vec<Arbiter>,
+}
+
+impl Replica {
+    /// Starts the actors, and Raft on its own runtime.
+    pub async fn start(config: &Config, raft: &Handle) -> Result<Self, ServeError> {
+        let arbiters: Vec<Arbiter> = (0..if cores() < 8 { 1 } else { 2 }).map(|_| Arbiter::new()).collect();
+        let handles: Vec<_> = arbiters.iter().map(Arbiter::handle).collect();
+        let views = Arc::new(Views::with_cache(config.cache_bytes));
+        let actors = Actors::start(&handles, views.clone()).ok_or_else(|| ServeError::Fatal("no arbiter".into()))?;
+        let actors = Arc::new(actors);
+        let node = raft.spawn(quorate_cluster::start(cluster_settings(config, &actors), actors.clone()));
+        let node = node.await.map_err(|error| ServeError::Fatal(error.to_string()))??;
+        Ok(Self { node, actors, views, arbiters })
+    }
+
+    /// Stops the actors.
+    pub fn stop(self) {
+        for arbiter in self.arbiters {
+            arbiter.stop();
+        }
+    }
+}
+
+/// Returns the proxy and the trusted CAs for outgoing HTTP requests.
+pub(super) fn egress(config: &Config) -> Result<Egress, ServeError> {
+    config.outbound.log();
+    config.outbound.egress(config.scripts.ca.as_deref()).during("reading CA certificates (outbound.ca, scripts.ca)")
+}
+
+/// Returns the options for requests to URLs that realms and clients supply.
+pub(super) fn for_supplied_urls(config: &Config, egress: &Egress, reach: EgressPolicy) -> Options {
+    let reach = if config.compat.backchannel_to_loopback { EgressPolicy::Anywhere } else { reach };
+    config.outbound.for_supplied_urls(egress.clone(), reach)
+}
+
+/// Builds the application state.
+pub(super) fn build(
+    config: &Config,
+    replica: &Replica,
+    master_key: &[u8; 32],
+    certificates: &HttpCertificates,
+    egress: &Egress,
+) -> Result<AppState, ServeError> {
+    let outbound = &config.outbound;
+    let mail_authorities =
+        outbound.egress(config.mail.ca.as_deref()).during("reading CA certificates (mail.ca)")?.roots;
+    let directory_authorities =
+        outbound.egress(config.directories.ca.as_deref()).during("reading CA certificates (directories.ca)")?.roots;
+    Ok(AppState::new(Parts {
+        consensus: Arc::new(Clustered::new(replica.node.clone())),
+        actors: replica.actors.clone(),
+        views: replica.views.clone(),
+        passwords: Passwords::start(cores(), HashCost::PRODUCTION).during("starting password threads")?,
+        keys: KeyRing::new(master_key)?,
+        audit: Audit::start(config.audit.clone(), config.log.format)
+            .during("starting to record events (audit.directory, audit.enabled)")?,
+        rules: EvaluationState::new(&config.decisions),
+        login_limits: LoginLimits {
+            limits: config.attempts,
+            trusted_proxies: config.site.trusted_proxies.clone(),
+            certificates: ClientCertificates {
+                authorities: certificates.authorities(),
+                revoked: certificates.revoked(),
+                hosts: config.client_tls.hosts.clone(),
+            },
+        },
+        memory: config.memory.limits(http::memory::limit()),
+        site: site_settings(config),
+        audit_process: host::random_id(),
+        audit_counter: AtomicU64::new(1),
+        retry_queues: RetryQueues::default(),
+        staging_copies: Default::default(),
+        scripts: javascript::Engine::new(Launch::Process),
+        web_client: WebClient::with_options(for_supplied_urls(config, egress, EgressPolicy::Outside)),
+        client_documents: Arc::new(ClientDocuments::new(egress.clone(), config.compat)),
+        mailer: Mailer::new(config.mail.servers.clone(), mail_authorities),
+        directories: Directories::new(config.directories.servers.clone(), directory_authorities),
+    }))
+}
+
+fn site_settings(config: &Config) -> SiteSettings {
+    SiteSettings {
+        context_path: config.site.context_path.clone(),
+        cookie_name: config.site.cookie_name.clone(),
+        cookie_secure: match config.site.cookie_secure {
+            // Then clients use https, whether TLS ends here or at a proxy.
+            CookieSecure::Auto if config.base_url().starts_with("https:") => CookieSecure::Always,
+            set => set,
+        },
+        cookie_same_site: config.site.cookie_same_site,
+        valid_hosts: config.site.valid_hosts.clone(),
+        trust_transaction_ids: config.site.trust_transaction_ids,
+        base_url_from_request: config.site.base_url_from_request,
+        console: config.site.console,
+        compat: config.compat,
+        kubernetes: config.kubernetes.clone(),
+        findings: config.findings(),
+    }
+}
+
+fn cluster_settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings {
+    let (security, listen) = match &config.peers.security {
+        PeerSecurity::MutualTls(tls) => (tls.security(), config.peers.listen),
+        PeerSecurity::PlaintextOnLoopback => (Security::PlaintextLoopback, config.peers.listen),
+        PeerSecurity::Closed => (Security::Closed, config.peers.listen),
+    };
+    let http = config.base_url();
+    let found = match &config.peers.bootstrap {
+        Bootstrap::Found(members) => Some(
+            members
+                .iter()
+                .map(|member| (member.id, member.address.to_string()))
+                .collect::<std::collections::BTreeMap<_, _>>(),
+        ),
+        Bootstrap::Join => None,
+    };
+    // A node that is not listed cannot know under which name the others reach it: it may listen on all interfaces.
+    let me = Peer { addr: config.peers.own.as_ref().map(ToString::to_string).unwrap_or_default(), http };
+    let mut settings = quorate_cluster::Settings::new(
+        config.node_id,
+        config.data_dir.clone(),
+        listen,
+        me,
+        security,
+        Arc::new(clock::now),
+        Arc::new(host::random_id),
+    );
+    settings.bootstrap = found;
+    settings.auto_membership = config.auto_membership.clone();
+    let owners = actors.clone();
+    settings.next_expiration = Arc::new(move || owners.next_expiration());
+    settings.timing.heartbeat = config.raft.heartbeat;
+    settings.timing.election_min = config.raft.election_min;
+    settings.timing.election_max = config.raft.election_max;
+    settings.preferred_leaders = config.preferred_leaders.iter().copied().collect();
+    settings.digest_interval = config.digest_interval;
+    settings.limits.cache_bytes = config.cache_bytes;
+    settings.limits.in_flight = config.limits.max_inflight_proposals;
+    settings
+}
