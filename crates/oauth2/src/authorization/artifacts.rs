@@ -22,7 +22,7 @@ use crate::{
     settings::grant_type::GrantType,
     tokens::{
         admission::TokenRequest,
-        details::{self, Details},
+        details::{self, Details, ParsedAuthorization},
         draft::AccessTokenDraft,
         issue::{Grant, TokenResponse, commit},
         owner::Owner,
@@ -78,7 +78,7 @@ pub async fn issue(
     granted: Granted<'_>,
 ) -> Result<Artifacts> {
     let app = asked.request.app;
-    let authorization = Arc::new(authorization(asked, checked, &granted)?);
+    let authorization = authorization(asked, checked, &granted)?;
     let client = AuthenticatedClient::at_redirection(
         asked.client_id,
         asked.client.clone(),
@@ -110,7 +110,7 @@ pub async fn issue(
         (artifacts.access, issued) = (Some((token, seconds)), at);
     }
     if checked.types.code {
-        let (code, at) = code(asked, &authorization).await?;
+        let (code, at) = code(asked, authorization.stored()).await?;
         (artifacts.code, issued) = (Some(code), at);
     }
     if let Some(signer) = signer {
@@ -141,7 +141,7 @@ fn authorization(
     asked: &AuthorizeRequest<'_>,
     checked: &ValidatedRequest<'_>,
     granted: &Granted<'_>,
-) -> Result<Authorization> {
+) -> Result<ParsedAuthorization> {
     let owner = granted.owner;
     let key = asked.request.params.get("dpop_jkt").map(|key| Thumbprint::try_from(key.to_owned()));
     let login = Login::of(owner, origin::address(asked.request.app, asked.request.http));
@@ -168,7 +168,7 @@ fn authorization(
         },
         None => known,
     };
-    Ok(Authorization {
+    let authorization = Authorization {
         realm: asked.request.realm.clone(),
         client: ClientId::from(asked.client_id),
         client_generation: asked.client_generation,
@@ -186,11 +186,12 @@ fn authorization(
         redirect_uri_sent: asked.target.sent,
         challenge: checked.challenge,
         nonce: checked.nonce.map(Into::into),
-        details: details.to_text()?,
+        details: None,
         acr: granted.acr.as_deref().map(Into::into),
         auth_level: owner.session.data.auth_level,
         auth_time: owner.session.created.unix_secs(),
-    })
+    };
+    Ok(ParsedAuthorization::new(authorization, details)?)
 }
 
 /// Issues the code. Returns it with the time of issue.
@@ -211,11 +212,11 @@ async fn code(asked: &AuthorizeRequest<'_>, authorization: &Arc<Authorization>) 
 async fn access_token(
     asked: &AuthorizeRequest<'_>,
     client: &AuthenticatedClient,
-    authorization: &Authorization,
+    authorization: &ParsedAuthorization,
 ) -> Result<(TokenResponse, Timestamp)> {
     let (app, realm, settings) = (asked.request.app, &asked.request.realm, &asked.settings);
     let admitted = TokenRequest::admit(asked.request, client.clone(), GrantType::Implicit).await?;
-    let details = Details::of(authorization)?;
+    let details = authorization.details().clone();
     let draft = AccessTokenDraft {
         request: asked.request,
         client: (asked.client_id, &asked.client),

@@ -32,7 +32,7 @@ use crate::{
         caveats::Caveats,
         client_based::AccessClaims,
         confirmation::Confirmation,
-        details::Details,
+        details::ParsedAuthorization,
         macaroon::{self, Unwrapped},
         refresh,
         token_subject::TokenSubject,
@@ -116,8 +116,8 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     if let Some(token) = found {
         return respond(request, &provider, &client, &of_access_token(request.app, &provider, &token)).await;
     }
-    if let Some((refresh, caveats)) = Box::pin(refresh_token(request, &client, token)).await? {
-        let Some(scope) = Box::pin(refreshable_scope(request, &refresh, &caveats)).await? else {
+    if let Some((refresh, authorization, caveats)) = Box::pin(refresh_token(request, &client, token)).await? {
+        let Some(scope) = Box::pin(refreshable_scope(request, &authorization, &caveats)).await? else {
             return respond(request, &provider, &client, &Inactive { active: false }).await;
         };
         return respond(
@@ -207,7 +207,7 @@ async fn refresh_token(
     request: &Request<'_>,
     client: &AuthenticatedClient,
     token: &str,
-) -> Result<Option<(Arc<StoredRefresh>, Caveats)>> {
+) -> Result<Option<(Arc<StoredRefresh>, ParsedAuthorization, Caveats)>> {
     let Some(Unwrapped { token, caveats, .. }) = macaroon::unwrap(request.app, request.http, token)? else {
         return Ok(None);
     };
@@ -216,25 +216,25 @@ async fn refresh_token(
     let valid = stored.filter(|stored| {
         let authorization = &stored.authorization;
         let visible = may_see(client, request, &authorization.realm, authorization.client == client.id);
-        visible && stored.token == token.hash() && active::is_authorized(request.app, authorization)
+        visible && stored.token == token.hash()
     });
-    Ok(valid.map(|stored| (stored, caveats)))
+    let authorization = valid.as_ref().and_then(|stored| active::authorized(request.app, &stored.authorization));
+    Ok(valid.zip(authorization).map(|(stored, authorization)| (stored, authorization, caveats)))
 }
 
 /// Returns the scope of a refresh token without what declared APIs no longer grant (G11); `None` if they grant nothing.
 async fn refreshable_scope(
     request: &Request<'_>,
-    stored: &StoredRefresh,
+    authorization: &ParsedAuthorization,
     caveats: &Caveats,
 ) -> Result<Option<Vec<Arc<str>>>> {
-    let authorization = &stored.authorization;
     let (realm, id) = (&authorization.realm, authorization.client.as_str());
     let Some((client, _)) = Client::find(request.app, realm, id) else { return Ok(None) };
-    let (mut scope, basis) = (caveats.scope(&authorization.scope), Details::of(authorization)?.basis);
+    let (mut scope, basis) = (caveats.scope(&authorization.scope), &authorization.details().basis);
     let had_scope = !scope.is_empty();
     scope.retain(|scope| !basis.is_of_deleted_api(request.app, realm, scope));
     let request = &Request { realm: realm.clone(), ..*request };
-    let access = AccessRequest { request, client: (id, &client), subject: TokenSubject::of(authorization, &basis) };
+    let access = AccessRequest { request, client: (id, &client), subject: TokenSubject::of(authorization, basis) };
     match access.still_allowed(scope).await {
         Ok(scope) => Ok(Some(scope).filter(|scope| !had_scope || !scope.is_empty())),
         Err(error) if error.code() == Code::InvalidScope => Ok(None),

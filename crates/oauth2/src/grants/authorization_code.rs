@@ -20,7 +20,7 @@ use crate::{
     settings::security_profile::Profile,
     tokens::{
         admission::TokenRequest,
-        details::Details,
+        details::ParsedAuthorization,
         dpop::Proof,
         issue::TokenResponse,
         refresh,
@@ -55,14 +55,14 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         return Err(Error::of(Code::RedirectUriMismatch));
     }
     let presented = Presented::parse(HandleKind::Code, code).ok_or_else(|| refused(asked, UNKNOWN))?;
-    let authorization = peek(asked, &request.realm, &presented.hash)?;
-    let expected = Details::of(&authorization)?.dpop_jkt;
+    let authorization = ParsedAuthorization::parse(peek(asked, &request.realm, &presented.hash)?)?;
+    let expected = authorization.details().dpop_jkt;
     if expected.is_some() && expected != Proof::of(request.http).map(Proof::key) {
         return Err(refused(asked, "it did not prove the key that the authorization request named"));
     }
     let user = user_tokens::owner(asked, &authorization).await.map_err(|cause| refused(asked, cause))?;
     let scope = authorization.scope.clone();
-    let tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
+    let tokens = UserTokens::prepare(asked, &authorization, user, scope).await?;
     let redeem = RedeemCode {
         hint: presented.hint,
         code: presented.hash,

@@ -13,6 +13,7 @@ use crate::{
     settings::backchannel::DeliveryMode,
     tokens::{
         admission::TokenRequest,
+        details::ParsedAuthorization,
         issue::TokenResponse,
         user_tokens::{self, UserTokens},
     },
@@ -74,12 +75,13 @@ pub async fn redeem(asked: &TokenRequest<'_>, stored: &BackchannelRequest) -> Re
         Decision::Denied(_) => return Err(denied()),
         Decision::Allowed(_, authorization) => authorization.clone(),
     };
+    let authorization = ParsedAuthorization::parse(authorization).map_err(|_| denied())?;
     let user = user_tokens::owner(asked, &authorization)
         .await
         .ok()
         .filter(|user| !lockout::is_locked(user, app.views().now()));
     let (user, scope) = (user.ok_or_else(denied)?, authorization.scope.clone());
-    let tokens = UserTokens::prepare(asked, authorization, user, scope).await?;
+    let tokens = UserTokens::prepare(asked, &authorization, user, scope).await?;
     let pushed = stored.contents.auth_req_id.as_deref().filter(|_| stored.contents.mode == DeliveryMode::Push);
     tokens.pushed_for(pushed).start(stored.hash, MEMORY).await
 }

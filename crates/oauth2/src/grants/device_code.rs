@@ -13,6 +13,7 @@ use crate::{
     error::{Code, Error, Result, unexpected},
     tokens::{
         admission::TokenRequest,
+        details::ParsedAuthorization,
         issue::TokenResponse,
         user_tokens::{self, UserTokens},
     },
@@ -62,8 +63,9 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     if authorization.challenge != verifier {
         return Err(Error::of(Code::InvalidGrant));
     }
+    let authorization = ParsedAuthorization::parse(authorization).map_err(|_| declined())?;
     let user = user_tokens::owner(asked, &authorization).await.map_err(|_| declined())?;
     let scope = authorization.scope.clone();
-    let tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
+    let tokens = UserTokens::prepare(asked, &authorization, user, scope).await?;
     tokens.start(hash, DurationMs::from_secs(MAX_CODE_SECS)).await
 }

@@ -11,7 +11,11 @@ use crate::{
     external_jwt,
     grants::trusted_issuer::{AssertedUser, TrustedIssuer},
     tokens::{
-        admission::TokenRequest, issue::TokenResponse, new_authorization::without_redirect, user_tokens::UserTokens,
+        admission::TokenRequest,
+        details::{Details, ParsedAuthorization},
+        issue::TokenResponse,
+        new_authorization::without_redirect,
+        user_tokens::UserTokens,
     },
 };
 use quorate_app::{app::AppState, decisions::tokens::Login, identity::caller, state::views::Entry};
@@ -59,7 +63,7 @@ pub async fn issue(
     let TokenRequest { http: request, client, .. } = asked;
     let app = request.app;
     let (name, login) = (entry.user_name(&key.id), login(app));
-    let authorization = Arc::new(without_redirect(
+    let authorization = without_redirect(
         app,
         &request.realm,
         request.issuer().into(),
@@ -67,6 +71,7 @@ pub async fn issue(
         (OwnerId::from(name), caller::account_state(app.views(), key, &entry).generation),
         scope.clone(),
         (login.level, login.time),
-    ));
-    UserTokens::prepare(asked, authorization, entry, scope).await?.issue().await
+    );
+    let authorization = ParsedAuthorization::new(authorization, Details::default())?;
+    UserTokens::prepare(asked, &authorization, entry, scope).await?.issue().await
 }

@@ -17,7 +17,10 @@ use crate::{
     scope::{self, scope_policy},
     scripts::scope::Purpose,
     tokens::{
-        admission::TokenRequest, details::Details, issue::TokenResponse, new_authorization::without_redirect,
+        admission::TokenRequest,
+        details::{Details, ParsedAuthorization},
+        issue::TokenResponse,
+        new_authorization::without_redirect,
         user_tokens::UserTokens,
     },
 };
@@ -27,8 +30,7 @@ use quorate_authn::{
     settings::AuthenticationSettings,
 };
 use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint};
-use quorate_raft::{DurationMs, FormatLevel, OwnerId, grant_sets::Authorization, limits::PROPOSAL_WINDOW_MS};
-use std::sync::Arc;
+use quorate_raft::{DurationMs, FormatLevel, OwnerId, limits::PROPOSAL_WINDOW_MS};
 
 /// Issues tokens for a user's name and password.
 ///
@@ -59,19 +61,17 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let exchanged = Exchanged::addressed(resources::of_apis(request)).map(Box::new);
     let owner = OwnerId::from(name);
     let hint = grant_set_hint(realm, &client.id, &owner);
-    let authorization = Arc::new(Authorization {
-        details: Details { basis, exchanged, ..Details::default() }.to_text()?,
-        ..without_redirect(
-            app,
-            realm,
-            request.issuer().into(),
-            (client.id.clone(), client.generation),
-            (owner, caller::account_state(app.views(), &key, &entry).generation),
-            scope.clone(),
-            (level, login.time),
-        )
-    });
-    let tokens = UserTokens::prepare(asked, authorization.clone(), entry, scope).await?;
+    let authorization = without_redirect(
+        app,
+        realm,
+        request.issuer().into(),
+        (client.id.clone(), client.generation),
+        (owner, caller::account_state(app.views(), &key, &entry).generation),
+        scope.clone(),
+        (level, login.time),
+    );
+    let authorization = ParsedAuthorization::new(authorization, Details { basis, exchanged, ..Details::default() })?;
+    let tokens = UserTokens::prepare(asked, &authorization, entry, scope).await?;
     tokens.start(Minted::new(HandleKind::Code, hint).hash(), DurationMs(PROPOSAL_WINDOW_MS)).await
 }
 

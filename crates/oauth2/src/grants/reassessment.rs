@@ -23,7 +23,7 @@ use crate::{
         self,
         scope_policy::{self, Delegation, PolicySubject},
     },
-    tokens::{admission::TokenRequest, details::Details, token_subject::TokenSubject},
+    tokens::{admission::TokenRequest, details::ParsedAuthorization, token_subject::TokenSubject},
 };
 use quorate_app::decisions::trail::PolicyTrail;
 use quorate_raft::grant_sets::Authorization;
@@ -36,11 +36,11 @@ use std::{mem, sync::Arc};
 /// [`scope_policy::decide_scope`].
 pub async fn reassess(
     asked: &TokenRequest<'_>,
-    authorization: &Authorization,
+    authorization: &ParsedAuthorization,
     mut requested: Vec<Arc<str>>,
-) -> Result<(Arc<Authorization>, Vec<Arc<str>>)> {
+) -> Result<(ParsedAuthorization, Vec<Arc<str>>)> {
     let TokenRequest { http: request, client, provider, settings, .. } = asked;
-    let mut details = Details::of(authorization)?;
+    let mut details = authorization.details().clone();
     let had_rights = !requested.is_empty() || !details.authorized.is_empty();
     let (id_token, userinfo) = (mem::take(&mut details.id_token), mem::take(&mut details.userinfo));
     let mut claims = ClaimsRequest { id_token, userinfo, ..ClaimsRequest::default() };
@@ -73,7 +73,7 @@ pub async fn reassess(
         return Err(Error::new(code, description));
     }
     let scope = authorization.scope.iter().filter(|scope| allowed.contains(scope)).cloned().collect();
-    Ok((Arc::new(Authorization { scope, details: details.to_text()?, ..authorization.clone() }), requested))
+    Ok((ParsedAuthorization::new(Authorization { scope, ..Authorization::clone(authorization) }, details)?, requested))
 }
 
 fn subject<'a>(authorization: &'a Authorization, basis: &'a Basis) -> PolicySubject<'a> {

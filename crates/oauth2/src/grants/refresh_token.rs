@@ -22,6 +22,7 @@ use crate::{
     scripts::scope::Purpose,
     tokens::{
         admission::TokenRequest,
+        details::ParsedAuthorization,
         issue::TokenResponse,
         macaroon::{self, Unwrapped},
         proof_of_possession::{self, Binding},
@@ -67,9 +68,10 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
         refused(asked, OF_OTHERS);
         return Err(of_another_client());
     }
-    let user = user_tokens::owner(asked, authorization).await.map_err(|cause| refused(asked, cause))?;
+    let authorization = ParsedAuthorization::parse(authorization.clone()).map_err(|_| refused(asked, UNREADABLE))?;
+    let user = user_tokens::owner(asked, &authorization).await.map_err(|cause| refused(asked, cause))?;
     let scope = scope_of(asked, &caveats.scope(&authorization.scope)).await?;
-    let mut tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
+    let mut tokens = UserTokens::prepare(asked, &authorization, user, scope).await?;
     tokens.add_claims_of(&token)?;
 
     let next = if settings.refresh.replaced { Some(token.next(app.ring()?.as_ref())?) } else { None };
@@ -83,7 +85,7 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
         grace: settings.refresh.grace,
         new_token: tokens.new_token(),
     };
-    let issued = match redeem::propose(request, authorization, Redemption::Refresh(command)).await? {
+    let issued = match redeem::propose(request, &authorization, Redemption::Refresh(command)).await? {
         Outcome::Issued { issued, expires } => (issued, expires),
         Outcome::Rejected(Rejection::Replayed) => return Err(refused(asked, REUSED)),
         Outcome::Rejected(Rejection::UnknownToken | Rejection::Expired) => return Err(refused(asked, UNKNOWN)),
@@ -144,6 +146,7 @@ fn narrowed(request: &Request<'_>, authorized: &[Arc<str>], is_self_registered: 
 const UNKNOWN: &str = "it sent a refresh token that does not exist, has expired or is revoked";
 const OF_OTHERS: &str = "it sent a refresh token that was issued to another client";
 const UNPROVED: &str = "it sent a refresh token without proof of the key to which the token is bound";
+const UNREADABLE: &str = "the stored grant cannot be read";
 const REUSED: &str = "it sent a refresh token that was replaced before: all tokens of the grant are revoked";
 
 fn of_another_client() -> Error {

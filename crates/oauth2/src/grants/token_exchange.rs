@@ -26,7 +26,7 @@ use crate::{
     settings::{exchange::TokenType, grant_type::GrantType},
     tokens::{
         admission::TokenRequest,
-        details::Details,
+        details::{Details, ParsedAuthorization},
         draft::AccessTokenDraft,
         issue::{Grant, TokenResponse},
         new_authorization::without_redirect,
@@ -152,8 +152,7 @@ impl Exchange<'_> {
             exchanged: Some(Box::new(exchanged)),
             ..Details::default()
         };
-        let authorization = Arc::new(Authorization {
-            details: details.to_text()?,
+        let authorization = Authorization {
             acr: subject.acr.clone(),
             ..without_redirect(
                 request.app,
@@ -164,12 +163,13 @@ impl Exchange<'_> {
                 scope.clone(),
                 (self.auth_level(), subject.auth_time),
             )
-        });
+        };
+        let authorization = ParsedAuthorization::new(authorization, details)?;
         let user = user_tokens::owner(asked, &authorization).await.map_err(|cause| self.record.reject(cause))?;
         if wanted == TokenType::Id {
             return id_token_alone(asked, &authorization, user.json()).await;
         }
-        let tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
+        let tokens = UserTokens::prepare(asked, &authorization, user, scope).await?;
         if !client.client.exchange.outlives_subject {
             return tokens.issue().await;
         }
@@ -227,7 +227,7 @@ impl Exchange<'_> {
 /// Issues an ID token, and nothing else.
 async fn id_token_alone(
     asked: &TokenRequest<'_>,
-    authorization: &Authorization,
+    authorization: &ParsedAuthorization,
     profile: &serde_json::Value,
 ) -> Result<TokenResponse> {
     let TokenRequest { http: request, client, provider, settings, .. } = asked;
@@ -261,7 +261,7 @@ async fn id_token_alone(
         id_token: None,
         issued_token_type: None,
         token_type: "N_A",
-        expires_in: id_token.expires()?.saturating_sub(issued.unix_secs()),
+        expires_in: id_token.expires().saturating_sub(issued.unix_secs()),
         more: Map::new(),
     })
 }

@@ -33,7 +33,11 @@ use crate::{
         openid::SubjectType,
         provider::{Provider, TokenSettings},
     },
-    tokens::{client_based, details::Details, token_subject::TokenSubject},
+    tokens::{
+        client_based,
+        details::{Details, ParsedAuthorization},
+        token_subject::TokenSubject,
+    },
 };
 use quorate_app::{
     app::AppState,
@@ -41,7 +45,7 @@ use quorate_app::{
     state::principal::user_id,
 };
 use quorate_crypto::jose::RegisteredClaims;
-use quorate_raft::{RealmPath, Timestamp, events::Whose, grant_sets::Authorization};
+use quorate_raft::{RealmPath, Timestamp, events::Whose};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -62,7 +66,7 @@ pub struct IdTokenDraft<'d> {
     /// Settings that apply to the client.
     pub settings: &'d TokenSettings,
     /// Authorization by the resource owner.
-    pub authorization: &'d Authorization,
+    pub authorization: &'d ParsedAuthorization,
     /// The owner's document.
     pub profile: &'d Value,
     /// Whether the client gets neither an access token nor a code for one.
@@ -77,14 +81,13 @@ impl IdTokenDraft<'_> {
     pub async fn claims(&self) -> Result<Map<String, Value>> {
         let Self { request, provider, client, settings, authorization, profile, .. } = *self;
         let (owner, Details { id_token: requested, basis, .. }) =
-            (authorization.owner.as_str(), Details::of(authorization)?);
+            (authorization.owner.as_str(), authorization.details());
         // Without an access token, now or for the code, the client cannot ask for userinfo (OpenID Connect Core §5.4).
         let by_scope = provider.always_add_claims || client.1.openid.has_scope_claims || self.is_all_it_gets;
         let scope = if by_scope { &*authorization.scope } else { &[] };
         let mut claims = Map::new();
         if by_scope || !requested.is_empty() || !settings.overridable.is_empty() {
-            let wanted =
-                UserClaims { request, provider, client, settings, owner, profile, scope, requested: &requested };
+            let wanted = UserClaims { request, provider, client, settings, owner, profile, scope, requested };
             claims = wanted.compute().await?;
         }
         if !by_scope {
@@ -108,7 +111,7 @@ impl IdTokenDraft<'_> {
                 "claims": {"sub": owner, "aud": client.0, "azp": client.0, "iss": authorization.issuer},
             })
         };
-        let (subject, plugin) = (TokenSubject::of(authorization, &basis), &settings.may_act.id_token);
+        let (subject, plugin) = (TokenSubject::of(authorization, basis), &settings.may_act.id_token);
         let may_act = scripts::may_act::decide(request, client, subject, plugin, token).await?;
         claims.extend(may_act.map(|value| (may_act::CLAIM.to_owned(), value)));
         Ok(claims)
@@ -128,7 +131,7 @@ pub struct IdToken<'t> {
     /// Settings that apply to the client.
     pub settings: &'t TokenSettings,
     /// Authorization by the resource owner.
-    pub authorization: &'t Authorization,
+    pub authorization: &'t ParsedAuthorization,
     /// Result of [`IdTokenDraft::claims`].
     pub claims: Map<String, Value>,
     /// Code that is issued with the ID token, or that was redeemed for it.
@@ -234,15 +237,8 @@ impl Hint {
 
 impl IdToken<'_> {
     /// Returns when the token expires, seconds since the epoch: with what was exchanged for it, at the latest.
-    ///
-    /// # Errors
-    /// As [`Details::of`].
-    pub fn expires(&self) -> Result<u64> {
-        Ok(self.expires_by(&Details::of(self.authorization)?))
-    }
-
-    fn expires_by(&self, details: &Details) -> u64 {
-        let until = details.exchanged.as_ref().and_then(|exchanged| exchanged.until);
+    pub fn expires(&self) -> u64 {
+        let until = self.authorization.details().exchanged.as_ref().and_then(|exchanged| exchanged.until);
         let exp = self.issued.unix_secs().saturating_add(self.settings.id_token_secs);
         exp.min(until.map_or(u64::MAX, Timestamp::unix_secs))
     }
@@ -254,7 +250,7 @@ impl IdToken<'_> {
     pub fn sign(&self, signer: &Signer) -> Result<String> {
         let Self { provider, authorization, .. } = self;
         let client = self.client.id.as_str();
-        let details = Details::of(authorization)?;
+        let details = authorization.details();
         let owner = authorization.owner.as_str();
         let sub = self.client.client.subject(self.app, self.realm, owner)?;
         let is_public = self.client.client.openid.subject_type == SubjectType::Public;
@@ -287,8 +283,8 @@ impl IdToken<'_> {
             realm: self.realm.as_str(),
             nonce: authorization.nonce.as_deref(),
             act: exchanged.and_then(|exchanged| exchanged.act.as_ref()),
-            auth_grant: can_return.then(|| id_token_grant::seal(&signer.ring, authorization, &details)).transpose()?,
-            exp: self.expires_by(&details),
+            auth_grant: can_return.then(|| id_token_grant::seal(&signer.ring, authorization, details)).transpose()?,
+            exp: self.expires(),
             iat,
             token_type: "JWTToken",
             more: &self.claims,

@@ -9,13 +9,13 @@
 //! | G3            | client and owner still exist, are active and were not replaced | `principals::are_current`        |
 //! | G11           | a declared API still grants the scope                          | [`withdrawal`]                   |
 //! | G2            | the read barrier, or the request's log entry, confirms this    | [`Consistent`], `find_for_exchange` |
-//! | G7            | stored restrictions that cannot be read make a token inactive  | [`Modification::parse`], [`Details::of`] |
+//! | G7            | stored restrictions that cannot be read make a token inactive  | [`Modification::parse`], [`authorized`] |
 
 use super::{
     active_token::ActiveToken,
     caveats::Caveats,
     client_based::{self, AccessClaims, Read},
-    details::Details,
+    details::ParsedAuthorization,
     macaroon::{self, Unwrapped},
     modification::Modification,
     principals::are_current,
@@ -31,6 +31,7 @@ use actix_web::HttpRequest;
 use quorate_app::app::{AppState, consistent::Consistent};
 use quorate_crypto::secrets::{self, HandleKind, Presented};
 use quorate_raft::{AccessToken, GrantId, RealmPath, grant_sets::Authorization};
+use std::sync::Arc;
 
 /// Returns the token if it is active, narrowed by its caveats if it is a macaroon, and to the scope that its API still
 /// grants.
@@ -136,10 +137,13 @@ fn is_active(app: &AppState, claims: &AccessClaims<'_>) -> bool {
         )
 }
 
-/// Whether client and owner of an authorization are active, and still the ones of that time (G3).
-pub fn is_authorized(app: &AppState, authorization: &Authorization) -> bool {
+/// Returns an authorization if it can be read, and client and owner are active and still the ones of that time (G3).
+pub fn authorized(app: &AppState, authorization: &Arc<Authorization>) -> Option<ParsedAuthorization> {
     let client = (authorization.client.as_str(), authorization.client_generation);
     let owner = (authorization.owner.as_str(), authorization.owner_generation);
-    are_current(app, &authorization.realm, client, Some(owner), &authorization.grant)
-        && Details::of(authorization).is_ok_and(|details| !details.has_ended(app, &authorization.realm))
+    if !are_current(app, &authorization.realm, client, Some(owner), &authorization.grant) {
+        return None;
+    }
+    let parsed = ParsedAuthorization::parse(authorization.clone()).ok()?;
+    (!parsed.details().has_ended(app, &parsed.realm)).then_some(parsed)
 }

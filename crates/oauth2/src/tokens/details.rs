@@ -21,7 +21,7 @@ use quorate_crypto::thumbprint::Thumbprint;
 use quorate_raft::{RealmPath, Timestamp, grant_sets::Authorization};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use std::sync::Arc;
+use std::{ops::Deref, sync::Arc};
 
 /// Largest size, bytes.
 const MAX_BYTES: usize = 8 << 10;
@@ -84,17 +84,6 @@ impl Details {
         self.ends_with.is_some_and(|session| !session.is_live(app)) || !origin::are_live(origins, app, realm)
     }
 
-    /// Reads the details of an authorization.
-    ///
-    /// # Errors
-    /// `invalid_grant` if they cannot be read. The restrictions of the grant are then unknown.
-    pub fn of(authorization: &Authorization) -> Result<Self> {
-        let Some(text) = authorization.details.as_deref() else { return Ok(Self::default()) };
-        serde_json::from_str(text).map_err(|_| {
-            Error::new(Code::InvalidGrant, "The stored grant cannot be read. Request a new authorization.")
-        })
-    }
-
     /// Returns the text to store; `None` if there are no details.
     ///
     /// # Errors
@@ -106,6 +95,54 @@ impl Details {
         let text = stored_json::write(self).filter(|text| text.len() <= MAX_BYTES);
         let text = text.ok_or_else(|| Error::invalid_request("Invalid parameter: claims"))?;
         Ok(Some(text.into()))
+    }
+}
+
+/// An authorization with its details, which are parsed once for a request.
+#[derive(Clone)]
+pub struct ParsedAuthorization {
+    stored: Arc<Authorization>,
+    details: Arc<Details>,
+}
+
+impl ParsedAuthorization {
+    /// Gives an authorization its details.
+    ///
+    /// # Errors
+    /// As [`Details::to_text`].
+    pub fn new(authorization: Authorization, details: Details) -> Result<Self> {
+        let stored = Arc::new(Authorization { details: details.to_text()?, ..authorization });
+        Ok(Self { stored, details: Arc::new(details) })
+    }
+
+    /// Reads the details of a stored authorization.
+    ///
+    /// # Errors
+    /// `invalid_grant` if they cannot be read. The restrictions of the grant are then unknown.
+    pub fn parse(stored: Arc<Authorization>) -> Result<Self> {
+        let details = stored.details.as_deref().map_or_else(|| Ok(Details::default()), serde_json::from_str);
+        let details = details.map_err(|_| {
+            Error::new(Code::InvalidGrant, "The stored grant cannot be read. Request a new authorization.")
+        })?;
+        Ok(Self { stored, details: Arc::new(details) })
+    }
+
+    /// Returns the form that the log stores.
+    pub const fn stored(&self) -> &Arc<Authorization> {
+        &self.stored
+    }
+
+    /// Returns the details.
+    pub fn details(&self) -> &Details {
+        &self.details
+    }
+}
+
+impl Deref for ParsedAuthorization {
+    type Target = Authorization;
+
+    fn deref(&self) -> &Authorization {
+        &self.stored
     }
 }
 

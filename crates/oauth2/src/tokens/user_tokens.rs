@@ -11,7 +11,7 @@
 
 use super::{
     admission::TokenRequest,
-    details::{self, Details},
+    details::{self, ParsedAuthorization},
     draft::AccessTokenDraft,
     issue::{self, Grant, Prepared, TokenResponse},
     owner::Owner,
@@ -45,15 +45,14 @@ use std::sync::Arc;
 /// The reason why the authorization is no longer valid, for audit and log.
 pub async fn owner(
     asked: &TokenRequest<'_>,
-    authorization: &Authorization,
+    authorization: &ParsedAuthorization,
 ) -> std::result::Result<Arc<Entry>, &'static str> {
     asked.http.app.views().load_user(&authorization.realm, authorization.owner.as_str()).await;
     if authorization.client_generation != asked.client.generation {
         return Err("the client was changed after the user authorized it");
     }
     let app = asked.http.app;
-    let details = Details::of(authorization).map_err(|_| "the stored grant cannot be read")?;
-    if details.has_ended(app, &authorization.realm) {
+    if authorization.details().has_ended(app, &authorization.realm) {
         return Err("the user has signed out, and the tokens of the realm end with the session");
     }
     let user = current_user(app, &authorization.realm, (authorization.owner.as_str(), authorization.owner_generation));
@@ -70,7 +69,7 @@ pub struct UserTokens<'t> {
     /// The authorization as the log stores it.
     stored: Arc<Authorization>,
     /// The part of it that is still allowed.
-    authorization: Arc<Authorization>,
+    authorization: ParsedAuthorization,
     grant: Grant<'t>,
     prepared: Prepared,
     /// Key of the ID token, and claims that scripts may have computed.
@@ -88,19 +87,20 @@ impl<'t> UserTokens<'t> {
     /// the scope is allowed any more.
     pub async fn prepare(
         asked: &'t TokenRequest<'t>,
-        stored: Arc<Authorization>,
+        authorization: &ParsedAuthorization,
         user: Arc<Entry>,
         scope: Vec<Arc<str>>,
     ) -> Result<Self> {
         let TokenRequest { http: request, client, provider, settings, .. } = asked;
         let profile = (client.id.as_str(), &*client.client);
         let grant_type = asked.grant_type();
+        let stored = authorization.stored().clone();
         let (authorization, scope) = match grant_type {
             // This request has decided on the scope.
             GrantType::Password | GrantType::JwtBearer | GrantType::Saml2Bearer | GrantType::TokenExchange => {
-                (stored.clone(), scope)
+                (authorization.clone(), scope)
             }
-            _ => Box::pin(reassess(asked, &stored, scope)).await?,
+            _ => Box::pin(reassess(asked, authorization, scope)).await?,
         };
         let scope = Targets::of(request).select(request, scope)?;
         let is_for_api = only_api(request.app, &request.realm, &scope)?.is_some();
@@ -121,7 +121,7 @@ impl<'t> UserTokens<'t> {
             }
             false => None,
         };
-        let mut details = Details::of(&authorization)?;
+        let mut details = authorization.details().clone();
         let draft = AccessTokenDraft {
             request,
             client: profile,

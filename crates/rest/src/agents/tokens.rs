@@ -10,7 +10,7 @@ use quorate_app::{
     state::{consensus::Unavailable, privileges::Endpoint},
 };
 use quorate_crest::{Call, Description, Error, Item, Match, Object, Operation, Resource, Shape};
-use quorate_oauth2::tokens::{active::is_authorized, principals::are_current};
+use quorate_oauth2::tokens::{active::authorized, principals::are_current};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection};
 use serde_json::Value;
 
@@ -31,7 +31,7 @@ fn count(app: &AppState, realm: &RealmPath, client: &str) -> Object {
     for (_, token) in views.refresh.shards().flat_map(|shard| shard.iter()) {
         let of = &token.authorization;
         if of.client.as_str() == client && of.realm == *realm && token.expires.is_none_or(|end| end > now) {
-            refresh += u64::from(is_authorized(app, of));
+            refresh += u64::from(authorized(app, of).is_some());
         }
     }
     Object::from_iter([

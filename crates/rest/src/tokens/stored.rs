@@ -69,7 +69,7 @@ impl StoredToken {
         self.expires().is_none_or(|expires| expires > app.views().log_time())
             && match self {
                 Self::Access(token) => active::is_valid(app, token),
-                Self::Refresh(_, token) => active::is_authorized(app, &token.authorization),
+                Self::Refresh(_, token) => active::authorized(app, &token.authorization).is_some(),
             }
     }
 
