@@ -52,7 +52,11 @@ fn is_shown_as(printed: &str, shown: &str) -> bool {
 /// Runs the commands of a page, and describes what differs from the page.
 fn differences(page: &Path) -> Vec<String> {
     let (dir, address) = (TempDir::new().expect("a directory"), format!("127.0.0.1:{}", free_port()));
-    differences_in(dir.path(), page, |script| script.replace("127.0.0.1:8080", &address))
+    let with_free_port = |script: &str| script.replace("127.0.0.1:8080", &address);
+    let session = fs::read_to_string(root().join("examples/session.sh")).expect("the script");
+    fs::create_dir(dir.path().join("examples")).expect("created");
+    fs::write(dir.path().join("examples/session.sh"), with_free_port(&session)).expect("written");
+    differences_in(dir.path(), page, with_free_port)
 }
 
 /// Like [`differences`], in `dir`. `with_free_ports` replaces the addresses in the commands.
