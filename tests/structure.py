@@ -1,10 +1,12 @@
-"""Checks the size of crates and of import cycles.
+"""Checks the size of crates and of import cycles, and the table of crates in ARCHITECTURE.md.
 
 Usage: python3 -m tests.structure
 """
 
 import re
+import subprocess
 import sys
+import tomllib
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -77,9 +79,49 @@ def largest_cycle(modules: dict[Module, str]) -> set[Module]:
     return max(({other for other in reached[module] if module in reached[other]} for module in modules), key=len)
 
 
+def documented_crates() -> dict[str, set[str]]:
+    """Returns the rows of the table of crates, in order: each crate with those that it must not depend on."""
+    text = (ROOT / "ARCHITECTURE.md").read_text(encoding="utf-8")
+    table = text[text.index("| crate | responsibility |") :].split("\n\n")[0]
+    rows = [row.split("|") for row in table.splitlines()[2:]]
+    return {row[1].strip(" `/"): set(re.findall(r"`([\w-]+)`", row[3])) for row in rows}
+
+
+def short_name(package: str) -> str:
+    """Returns the name that the table uses."""
+    return "src" if package == "quorate" else package.removeprefix("quorate-")
+
+
+def built_with(package: str) -> set[str]:
+    """Returns the packages that building one compiles, without those for tests and build scripts."""
+    command = ["cargo", "tree", "--locked", "--package", package, "--edges", "normal", "--prefix", "none"]
+    tree = subprocess.run(command, cwd=ROOT, check=True, stdout=subprocess.PIPE, text=True).stdout
+    return {short_name(line.split()[0]) for line in tree.splitlines()[1:]}
+
+
+def table_errors(directories: list[Path]) -> Iterator[str]:
+    """Compares the table of crates with the build."""
+    table = documented_crates()
+    manifests = [tomllib.loads((directory / "Cargo.toml").read_text(encoding="utf-8")) for directory in directories]
+    by_name = {short_name(manifest["package"]["name"]): manifest for manifest in manifests}
+    if different := set(table) ^ set(by_name):
+        yield f"ARCHITECTURE.md and the workspace differ in the crates {sorted(different)}: update the table"
+        return
+    everything = built_with("quorate")
+    for position, (name, forbidden) in enumerate(table.items()):
+        for unknown in sorted(forbidden - everything):
+            yield f"ARCHITECTURE.md forbids {unknown} for {name}, but no crate uses it: correct the name"
+        above = set(list(table)[:position])
+        for found in sorted(built_with(by_name[name]["package"]["name"]) & (forbidden | above)):
+            yield f"{name} depends on {found}, against ARCHITECTURE.md: move the code that needs it to a higher crate"
+        if name not in ("raft", "cluster") and {"sled", "openraft"} & set(by_name[name]["dependencies"]):
+            yield f"{name} imports sled or openraft: use them through raft/ or cluster/"
+
+
 def main() -> int:
-    errors = []
-    for source in [ROOT / "src", ROOT / "raft/src", ROOT / "cluster/src", *sorted(ROOT.glob("crates/*/src"))]:
+    directories = [ROOT, ROOT / "raft", ROOT / "cluster", *sorted(ROOT.glob("crates/*"))]
+    errors = list(table_errors(directories))
+    for source in (directory / "src" for directory in directories):
         name, modules = source.relative_to(ROOT), production_code(source)
         lines, cycle = sum(text.count("\n") for text in modules.values()), largest_cycle(modules)
         print(f"{name!s:20} {lines:6} lines, largest import cycle: {len(cycle)} files")
