@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures Quorate and its peers on this machine. docs/development/performance.md describes the method.
+# Measures Quorate and its peers on this machine. docs/operations/performance.md describes the method.
 #
 #   bench/run.sh                              the main job, about twelve minutes
 #   bench/run.sh --suites gateway,state       other suites; `gateway` needs oauth2-proxy on the PATH

@@ -1,5 +1,5 @@
 //! Brute-force protection. Failed attempts to authenticate are counted in the log, for all nodes together. Too many
-//! failures block further attempts for some time: a pause (ADR 13).
+//! failures block further attempts for some time: a pause (ADR 54).
 //!
 //! | counted by                   | limits                                 | setting                            |
 //! |------------------------------|----------------------------------------|------------------------------------|

@@ -1,4 +1,4 @@
-//! Decisions that are based on at least a given revision (ADR 11).
+//! Decisions that are based on at least a given revision (ADR 53).
 
 use crate::error::Error;
 use actix_web::{HttpRequest, http::header::HeaderName};

@@ -1,4 +1,4 @@
-//! Model of a cluster with several Raft groups, between which realms move (`docs/development/scaling.md`). No node works this way yet.
+//! Model of a cluster with several Raft groups, between which realms move (ADR 50). No node works this way yet.
 //!
 //! Each group is taken to apply one message at a time, as the simulation of one group shows it to do. A realm is the real
 //! replicated state, and moves as a real snapshot. Messages are lost, repeated and late, routes are out of date, clocks
