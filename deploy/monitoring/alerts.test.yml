@@ -86,3 +86,15 @@ tests:
           - { labels: '{alertname="QuorateCertificateExpires", severity="critical", certificate="tls.cert"}', value: 1 }
           - { labels: '{alertname="QuorateLoginsFail", severity="warning"}', value: 1 }
           - { labels: '{alertname="QuorateRequestsFail", severity="critical"}', value: 1 }
+
+  - name: the keys of a workload issuer cannot be fetched once at one node, and for long at another
+    interval: 1m
+    input_series:
+      - { series: 'quorate_ready{job="q", instance="a"}', values: 1x40 }
+      - { series: 'quorate_workload_key_fetches_total{job="q", instance="a", outcome="failed"}', values: 0x15 1x25 }
+      - { series: 'quorate_workload_key_fetches_total{job="q", instance="b", outcome="failed"}', values: 0+6x40 }
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 22m
+        exp_samples:
+          - { labels: '{alertname="QuorateWorkloadKeysUnavailable", instance="b"}', value: 1 }

@@ -195,6 +195,15 @@ groups:
           description: The log names the address. Add it to `trusted_proxies` if the proxy is yours.
           runbook: docs/operations/reverse-proxy.md#trusted-proxies
 
+      - alert: QuorateWorkloadKeysUnavailable
+        expr: increase(quorate_workload_key_fetches_total{outcome="failed"}[10m]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The keys of a workload issuer cannot be fetched by {{ $labels.instance }}. Cached keys work for a day.
+          description: The node's log names the host and the cause.
+          runbook: docs/guides/workload-identity.md#when-a-token-is-rejected
+
       - alert: QuorateSigningKeyOld
         expr: max by (job, algorithm) (quorate_signing_key_age_seconds) > 400 * 86400
         labels: { severity: info }

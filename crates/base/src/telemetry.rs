@@ -37,6 +37,12 @@ pub mod label {
     pub const ALGORITHM: &str = "algorithm";
     /// Kind of replicated state: grant_sets, blacklist, sessions, policy_sets, documents.
     pub const OWNER: &str = "owner";
+    /// Realm of a declared API.
+    pub const REALM: &str = "realm";
+    /// Name of a declared API.
+    pub const API: &str = "api";
+    /// URL that an administrator has configured, without its query.
+    pub const URL: &str = "url";
 }
 
 /// Type of a metric.
@@ -107,6 +113,12 @@ pub const MAILS: &str = "quorate_mails_total";
 pub const SIGNALS: &str = "quorate_signals_total";
 /// Checks that gateways requested.
 pub const GATEWAY_CHECKS: &str = "quorate_gateway_checks_total";
+/// Checks that gateways requested, for each API.
+pub const API_CHECKS: &str = "quorate_api_checks_total";
+/// Attempts to fetch the keys or the discovery document of a workload issuer.
+pub const WORKLOAD_KEY_FETCHES: &str = "quorate_workload_key_fetches_total";
+/// Age of the keys of a workload issuer that cannot be fetched again.
+pub const WORKLOAD_KEYS_STALE: &str = "quorate_workload_keys_stale_seconds";
 /// Requests to directories.
 pub const DIRECTORY_REQUESTS: &str = "quorate_directory_requests_total";
 /// Logins decided.
@@ -275,8 +287,28 @@ pub const METRICS: &[Metric] = &[
         GATEWAY_CHECKS,
         Kind::Counter,
         Unit::Count,
-        "Gateway checks, by outcome: allowed, no_token, invalid_token, other_audience, invalid_proof, \
-         insufficient_scope, no_route, ambiguous_request, unknown_request, unavailable",
+        "Gateway checks, by outcome: allowed, reported, no_token, invalid_token, other_audience, invalid_proof, \
+         unbound_token, insufficient_scope, too_many_groups, no_route, ambiguous_request, unknown_request, unknown_api, \
+         unavailable",
+    ),
+    metric(
+        API_CHECKS,
+        Kind::Counter,
+        Unit::Count,
+        "Gateway checks of declared APIs, by realm, api and outcome; a request that passes in report mode has the outcome \
+         of its denial",
+    ),
+    metric(
+        WORKLOAD_KEY_FETCHES,
+        Kind::Counter,
+        Unit::Count,
+        "Fetches of the keys and discovery documents of workload issuers, by outcome: fetched, failed",
+    ),
+    metric(
+        WORKLOAD_KEYS_STALE,
+        Kind::Gauge,
+        Unit::Seconds,
+        "Age of a workload issuer's cached document at the last failed fetch, by url; 0 after a successful one",
     ),
     metric(
         DIRECTORY_REQUESTS,
@@ -382,6 +414,7 @@ const FROM_ZERO: &[(&str, &[&str])] = &[
     (MAILS, &["failed"]),
     (SIGNALS, &["failed", "lost", "refused"]),
     (GATEWAY_CHECKS, &["allowed", "unknown_request", "unavailable"]),
+    (WORKLOAD_KEY_FETCHES, &["failed"]),
     (DIRECTORY_REQUESTS, &["failed"]),
     (HTTP_CONNECTIONS_CLOSED, &["refused", "room", "stalled"]),
     (BACKUPS, &["written", "failed", "not_removed"]),

@@ -36,7 +36,7 @@ use quorate_app::{
         authentication::{Authentication, EventKind, FailureReason, Progress},
         context, redact,
     },
-    identity::origin,
+    identity::{origin, workloads::WorkloadRejection},
 };
 use quorate_authn::attempts::{self, Attempt};
 use quorate_base::telemetry::log::LogLimiter;
@@ -111,6 +111,9 @@ pub async fn authenticate_for_token(request: &Request<'_>) -> Result<(Authentica
     Ok(checked)
 }
 
+/// `Retry-After` while the keys of a workload issuer cannot be fetched: the default time between two attempts.
+const KEYS_RETRY_SECS: u32 = 10;
+
 /// Returns the error for a client that has not proved itself, and reports it.
 fn rejected(
     app: &AppState,
@@ -126,6 +129,7 @@ fn rejected(
     }
     match doubt {
         RejectionReason::OtherMethod => Error::other_method(realm, is_in_header),
+        RejectionReason::Workload(WorkloadRejection::Unreachable) => Error::undecided(503, Some(KEYS_RETRY_SECS)),
         RejectionReason::Workload(reason) if reason.is_verified() => Error::new(Code::InvalidClient, reason.text()),
         _ => Error::unauthenticated(realm, is_in_header),
     }

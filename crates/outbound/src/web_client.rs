@@ -145,6 +145,18 @@ pub fn tls_builder(roots: RootCertStore) -> ConfigBuilder<ClientConfig, WantsCli
     ClientConfig::builder().with_root_certificates(roots)
 }
 
+/// Returns for how many more seconds a response may be cached (RFC 9111 §4.2). `default` applies if it names no time.
+pub fn cache_seconds(headers: &hyper::HeaderMap, default: u64) -> u64 {
+    let lines = headers.get_all(hyper::header::CACHE_CONTROL).iter().filter_map(|line| line.to_str().ok());
+    let limit = |directive: &str| match directive.trim().to_ascii_lowercase().as_str() {
+        "no-store" | "no-cache" => Some(0),
+        other => other.strip_prefix("max-age=").map(|seconds| seconds.trim_matches('"').parse().unwrap_or(0)),
+    };
+    let max_age: u64 = lines.flat_map(|line| line.split(',')).filter_map(limit).min().unwrap_or(default);
+    let age = headers.get(hyper::header::AGE).and_then(|age| age.to_str().ok()?.parse().ok()).unwrap_or(0);
+    max_age.saturating_sub(age)
+}
+
 /// HTTP/1.1 client with its own connection pool. Cheap to clone.
 #[derive(Clone)]
 pub struct WebClient {
@@ -176,6 +188,12 @@ impl WebClient {
     #[must_use]
     pub fn trusting_only(&self, roots: RootCertStore) -> Self {
         Self::with_options(Options { tls: tls_builder(roots).with_no_client_auth(), ..Options::clone(&self.options) })
+    }
+
+    /// Creates a client that reaches any address, for a server that the operator has named.
+    #[must_use]
+    pub fn unrestricted(&self) -> Self {
+        Self::with_options(Options { reach: EgressPolicy::Anywhere, ..Options::clone(&self.options) })
     }
 
     /// Sends a request and returns the response with a body of at most `max_body` bytes. The caller sets the timeout.
@@ -242,10 +260,10 @@ impl WebClient {
     /// # Errors
     /// The cause, for the log only: a caller who chose the URL must not learn what this server can reach.
     pub async fn fetch(&self, url: &str, accept: &str, max_body: usize) -> Result<Bytes, String> {
-        self.fetch_with_token(url, None, accept, max_body).await
+        self.fetch_with_token(url, None, accept, max_body).await.map(Response::into_body)
     }
 
-    /// Like [`fetch`](Self::fetch), with an optional bearer token.
+    /// Like [`fetch`](Self::fetch), with an optional bearer token. Also returns the headers.
     ///
     /// # Errors
     /// As [`fetch`](Self::fetch).
@@ -255,7 +273,7 @@ impl WebClient {
         bearer_token: Option<&str>,
         accept: &str,
         max_body: usize,
-    ) -> Result<Bytes, String> {
+    ) -> Result<Response<Bytes>, String> {
         let mut request = Request::get(url).header("accept", accept);
         if let Some(token) = bearer_token {
             request = request.header("authorization", format!("Bearer {token}"));
@@ -263,7 +281,7 @@ impl WebClient {
         let request = request.body(Full::default()).map_err(|error| error.to_string())?;
         let response = self.send_within(FETCH_TIMEOUT, request, max_body).await.map_err(|error| error.to_string())?;
         match response.status().as_u16() {
-            200 => Ok(response.into_body()),
+            200 => Ok(response),
             status @ 300..400 => {
                 let location =
                     response.headers().get("location").and_then(|value| value.to_str().ok()?.split('?').next());

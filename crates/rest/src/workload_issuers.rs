@@ -16,7 +16,7 @@ use quorate_app::{
         issuers::{RealmIssuers, has_custom_issuer},
         workloads::{
             self, InvalidField, MAX_ISSUERS,
-            config::{BEARER_TOKEN, HAS_BEARER_TOKEN, IssuerConfig},
+            config::{AUDIENCE, BEARER_TOKEN, HAS_BEARER_TOKEN, IssuerConfig, MAX_LIFETIME},
         },
     },
     state::{consensus::Unavailable, principal::is_name, views::Entry},
@@ -120,7 +120,9 @@ fn prepare(
     when: Precondition,
     former: Option<&Entry>,
 ) -> Result<(Write, Object), Error> {
-    if call.app.format_level() < FormatLevel::L4 {
+    let has_new_field =
+        [AUDIENCE, MAX_LIFETIME].iter().any(|name| content.get(*name).is_some_and(|value| !value.is_null()));
+    if call.app.format_level() < if has_new_field { FormatLevel::L5 } else { FormatLevel::L4 } {
         return Err(Unavailable::FormatLevel.into());
     }
     let mut fields = content.clone();
@@ -132,7 +134,7 @@ fn prepare(
     if let Some(open) = config.bindings_without_tenant(before.as_ref()).into_iter().next() {
         return Err(invalid(open));
     }
-    for open in config.bindings_without_tenant(None) {
+    for open in config.bindings_without_tenant(None).into_iter().chain(config.doubtful_claims()) {
         warnings::warn(call.request, open.to_string());
     }
     let references = references(call, &config).map_err(invalid)?;

@@ -68,6 +68,13 @@ fn pod(server: &TestServer, iss: &str, over: &Value) -> Value {
 /// Requests an access token. Returns its client, or the description of the error.
 async fn client_of(server: &TestServer, token: &str, more: &[(&str, &str)]) -> Result<String, String> {
     let response = ask(server, token, more).await;
+    if response.status == 503 {
+        assert_eq!(
+            (response.oauth2_error().1.as_str(), response.header_text("retry-after")),
+            ("temporarily_unavailable", "10")
+        );
+        return unavailable();
+    }
     if response.status != 200 {
         let (status, code, description) = response.oauth2_error();
         assert_eq!((status, code.as_str()), (400, "invalid_client"), "{description}");
@@ -80,6 +87,10 @@ async fn client_of(server: &TestServer, token: &str, more: &[(&str, &str)]) -> R
 
 fn accepted(client: &str) -> Result<String, String> {
     Ok(client.to_owned())
+}
+
+fn unavailable() -> Result<String, String> {
+    Err("503".to_owned())
 }
 
 fn rejected() -> Result<String, String> {
@@ -335,4 +346,39 @@ async fn the_audit_has_causes_and_changes_but_no_tokens() {
     let change = events.iter().find(|event| event["objectId"] == "/alpha/WorkloadIssuer/remote").expect("an event");
     assert_eq!(change["after"], issuer("https://cluster.example", &json!({})));
     assert!(events.iter().map(Value::to_string).all(|event| !event.contains("planted") && !event.contains(&token)));
+}
+
+#[actix_web::test]
+async fn an_issuer_can_have_a_fixed_audience_and_longer_tokens() {
+    let server = setup().await;
+    let key = cluster(&server).await;
+    let (now, azure) = (server.app.views().now().unix_secs(), "api://AzureADTokenExchange");
+    let token = |aud: &str, seconds: u64| key.sign(&pod(&server, CLUSTER, &json!({"aud": aud, "exp": now + seconds})));
+    assert!(client_of(&server, &token(azure, 3600), &[]).await.is_err());
+    store(
+        &server,
+        "k8s",
+        issuer(CLUSTER, &json!({"jwkSet": key.set(), "audience": azure, "maxTokenLifetime": 86_700})),
+    )
+    .await;
+    for (aud, seconds, is_accepted) in
+        [(azure, 86_700, true), (ISSUER, 60, true), ("other", 60, false), (azure, 90_000, false)]
+    {
+        assert_eq!(client_of(&server, &token(aud, seconds), &[]).await.is_ok(), is_accepted, "{aud} {seconds}");
+    }
+}
+
+#[actix_web::test]
+async fn a_binding_that_cannot_match_gets_a_warning() {
+    let server = setup().await;
+    for (claims, warning) in [
+        (json!({"repository_id": 123}), "put it in quotes"),
+        (json!({"sub": "repo:acme/*"}), "no wildcard"),
+        (json!({"repository_id": "123"}), ""),
+    ] {
+        let body = json!({"issuer": "https://token.actions.githubusercontent.com", "clients": [{"client": "orders", "claims": claims}]});
+        let response = store(&server, "github", body).await;
+        let found = response.header("Warning").unwrap_or_default();
+        assert!(found.contains(warning) && found.is_empty() == warning.is_empty(), "{found}");
+    }
 }

@@ -12,7 +12,7 @@ use super::site::Compat;
 use http_body_util::Full;
 use hyper::{HeaderMap, Request, StatusCode, body::Bytes, header};
 use quorate_base::text::egress::EgressPolicy;
-use quorate_outbound::web_client::{Egress, NoResponse, WebClient};
+use quorate_outbound::web_client::{Egress, NoResponse, WebClient, cache_seconds};
 use quorate_raft::{DurationMs, Timestamp};
 use std::{
     any::Any,
@@ -262,14 +262,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 /// Returns the cache time of a response, seconds (RFC 9111 §4.2).
 fn lifetime(headers: &HeaderMap) -> u64 {
-    let lines = headers.get_all(header::CACHE_CONTROL).iter().filter_map(|line| line.to_str().ok());
-    let limit = |directive: &str| match directive.trim().to_ascii_lowercase().as_str() {
-        "no-store" | "no-cache" => Some(0),
-        other => other.strip_prefix("max-age=").map(|seconds| seconds.trim_matches('"').parse().unwrap_or(0)),
-    };
-    let max_age: u64 = lines.flat_map(|line| line.split(',')).filter_map(limit).min().unwrap_or(DEFAULT_CACHE_SECS);
-    let age = headers.get(header::AGE).and_then(|age| age.to_str().ok()?.parse().ok()).unwrap_or(0);
-    max_age.saturating_sub(age).clamp(MIN_CACHE_SECS, MAX_CACHE_SECS)
+    cache_seconds(headers, DEFAULT_CACHE_SECS).clamp(MIN_CACHE_SECS, MAX_CACHE_SECS)
 }
 
 #[cfg(test)]

@@ -3,26 +3,29 @@
 //! | requirement                                                  | implemented in      |
 //! |--------------------------------------------------------------|---------------------|
 //! | a document is kept for its time, and for a day if its server is down | `STALE`     |
+//! | its publisher can shorten that time                          | `Published::fetch`  |
 //! | one that does not serve is fetched again, but not too often  | [`Published::find`] |
 //! | only https, to other machines; size and time are limited     | `Published::fetch`  |
 
 mod credentials;
 
 pub use credentials::Credentials;
-
-use super::AppState;
-use quorate_base::telemetry::log::LogLimiter;
-use quorate_crypto::jose::KeySet;
+use metrics::{counter, gauge};
+use quorate_base::telemetry::{WORKLOAD_KEY_FETCHES, WORKLOAD_KEYS_STALE, label, log::LogLimiter};
+use quorate_outbound::web_client::cache_seconds;
 use std::{
     fmt,
     sync::{
-        Arc, LazyLock, PoisonError, RwLock,
+        Arc, LazyLock, PoisonError, RwLock, RwLockReadGuard,
         atomic::{AtomicBool, Ordering},
     },
     time::{Duration, Instant},
 };
+use url::{Position, Url};
+
+use super::AppState;
+use quorate_crypto::jose::KeySet;
 use tokio::sync::Mutex;
-use url::Url;
 
 /// Largest document that is fetched, bytes.
 const MAX_BYTES: usize = 256 << 10;
@@ -54,6 +57,19 @@ pub const KEY_SETS: Format<KeySet> = Format {
     advice: "public keys cannot be fetched",
 };
 
+/// The cache time in a SPIFFE bundle, in seconds.
+#[derive(serde::Deserialize)]
+struct RefreshHint {
+    spiffe_refresh_hint: u64,
+}
+
+struct Fetched<T> {
+    document: Arc<T>,
+    at: Instant,
+    /// Time for which it is used without another fetch.
+    max_age: Duration,
+}
+
 /// Document at a URL, as far as it was fetched.
 pub struct Published<T: 'static> {
     url: Url,
@@ -62,7 +78,9 @@ pub struct Published<T: 'static> {
     max_age: Duration,
     /// Shortest time between two fetches.
     pause: Duration,
-    fetched: RwLock<Option<(Instant, Arc<T>)>>,
+    fetched: RwLock<Option<Fetched<T>>>,
+    /// Whether fetches are counted in the metrics of workload issuers.
+    is_monitored: bool,
     /// Time of the last fetch. The request that fetches holds the lock, and the others wait for the result.
     last_try: Mutex<Option<Instant>>,
     /// Whether the last fetch failed. Then only the request that tries again waits for the server.
@@ -86,6 +104,7 @@ impl<T> Published<T> {
             max_age,
             pause,
             fetched: RwLock::default(),
+            is_monitored: false,
             last_try: Mutex::default(),
             is_failing: AtomicBool::new(false),
         }
@@ -97,28 +116,43 @@ impl<T> Published<T> {
         Self { credentials, ..self }
     }
 
+    /// Counts its fetches in the metrics. Only for URLs that administrators choose, because the URL is a label.
+    #[must_use]
+    pub fn monitored(self) -> Self {
+        Self { is_monitored: true, ..self }
+    }
+
+    fn fetched(&self) -> RwLockReadGuard<'_, Option<Fetched<T>>> {
+        // The value is only ever replaced as a whole, so it is valid even if the lock is poisoned.
+        self.fetched.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Returns the document that was fetched last, whatever its age.
     pub fn last_fetched(&self) -> Option<Arc<T>> {
-        self.fetched.read().unwrap_or_else(PoisonError::into_inner).as_ref().map(|(_, document)| document.clone())
+        self.fetched().as_ref().map(|fetched| fetched.document.clone())
+    }
+
+    /// Whether the last fetch failed.
+    pub fn is_failing(&self) -> bool {
+        self.is_failing.load(Ordering::Relaxed)
     }
 
     /// Returns the document if it serves the purpose.
     pub async fn find(&self, app: &AppState, serves: impl Fn(&T) -> bool) -> Option<Arc<T>> {
-        let known = |max_age: Duration| {
-            // The value is only ever replaced as a whole, so it is valid even if the lock is poisoned.
-            let fetched = self.fetched.read().unwrap_or_else(PoisonError::into_inner).clone();
-            let fresh = fetched.filter(|(at, _)| at.elapsed() <= max_age);
-            fresh.map(|(_, document)| document).filter(|document| serves(document))
+        let known = |max_age: Option<Duration>| {
+            let fetched = self.fetched();
+            let fresh = fetched.as_ref().filter(|fetched| fetched.at.elapsed() <= max_age.unwrap_or(fetched.max_age));
+            fresh.map(|fetched| &fetched.document).filter(|document| serves(document)).cloned()
         };
-        if let Some(document) = known(self.max_age) {
+        if let Some(document) = known(None) {
             return Some(document);
         }
         let mut last_try = match self.last_try.try_lock() {
             Ok(last_try) => last_try,
-            Err(_) if self.is_failing.load(Ordering::Relaxed) => return known(STALE),
+            Err(_) if self.is_failing() => return known(Some(STALE)),
             Err(_) => self.last_try.lock().await,
         };
-        if let Some(document) = known(self.max_age) {
+        if let Some(document) = known(None) {
             return Some(document);
         }
         if last_try.is_none_or(|at| at.elapsed() >= self.pause) {
@@ -126,22 +160,38 @@ impl<T> Published<T> {
             let result = Box::pin(self.fetch(app)).await;
             self.is_failing.store(result.is_err(), Ordering::Relaxed);
             match result {
-                Ok(document) => {
-                    let fetched = Some((Instant::now(), Arc::new(document)));
-                    *self.fetched.write().unwrap_or_else(PoisonError::into_inner) = fetched;
-                }
+                Ok(fetched) => *self.fetched.write().unwrap_or_else(PoisonError::into_inner) = Some(fetched),
                 Err(cause) => self.report(&cause),
             }
+            self.count();
         }
-        known(STALE)
+        known(Some(STALE))
     }
 
-    async fn fetch(&self, app: &AppState) -> Result<T, String> {
+    async fn fetch(&self, app: &AppState) -> Result<Fetched<T>, String> {
         if !app.site().may_call(self.url.as_str()) {
             return Err("only https is allowed".into());
         }
-        let text = self.credentials.fetch(app.web_client(), self.url.as_str(), self.format.accept, MAX_BYTES).await?;
-        (self.format.parse)(&text).ok_or_else(|| self.format.unreadable.into())
+        let response =
+            self.credentials.fetch(app.web_client(), self.url.as_str(), self.format.accept, MAX_BYTES).await?;
+        let document = (self.format.parse)(response.body()).ok_or(self.format.unreadable)?;
+        let hint = serde_json::from_slice(response.body()).map(|hint: RefreshHint| hint.spiffe_refresh_hint);
+        let allowed = cache_seconds(response.headers(), u64::MAX).min(hint.unwrap_or(u64::MAX));
+        Ok(Fetched {
+            document: Arc::new(document),
+            at: Instant::now(),
+            max_age: self.max_age.min(Duration::from_secs(allowed)),
+        })
+    }
+
+    fn count(&self) {
+        if self.is_monitored {
+            counter!(WORKLOAD_KEY_FETCHES, label::OUTCOME => if self.is_failing() { "failed" } else { "fetched" })
+                .increment(1);
+            let age = self.fetched().as_ref().filter(|_| self.is_failing()).map(|fetched| fetched.at.elapsed());
+            let url = self.url[..Position::AfterPath].to_owned();
+            gauge!(WORKLOAD_KEYS_STALE, label::URL => url).set(age.unwrap_or_default());
+        }
     }
 
     fn report(&self, cause: &str) {

@@ -21,6 +21,11 @@ mod keys;
 mod shared_issuers;
 
 pub use fields::InvalidField;
+use quorate_base::telemetry::log::LogLimiter;
+use std::{
+    collections::{BTreeMap, HashSet},
+    sync::{Arc, LazyLock},
+};
 
 use crate::{
     app::AppState,
@@ -28,7 +33,7 @@ use crate::{
 };
 use actix_web::rt;
 use binding::Binding;
-use config::{BEARER_TOKEN, IssuerConfig, SPIFFE};
+use config::{BEARER_TOKEN, IssuerConfig, SPIFFE, TokenLimits};
 use futures_util::future::join_all;
 use keys::{IssuerKeys, Refetch};
 use quorate_crypto::{
@@ -38,17 +43,10 @@ use quorate_crypto::{
 };
 use quorate_raft::{Document, DocumentKey, Kind, RealmPath};
 use serde_json::Value;
-use std::{
-    collections::{BTreeMap, HashSet},
-    sync::Arc,
-};
 use tracing::Instrument;
 
 /// Maximum number of workload issuers in a realm (G8).
 pub const MAX_ISSUERS: usize = 256;
-
-/// Maximum lifetime of a workload token, in seconds.
-const MAX_LIFETIME: u64 = 24 * 3600;
 
 /// Reason why a workload token authenticates no client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -61,8 +59,10 @@ pub enum WorkloadRejection {
     UnknownIssuer,
     /// Its claims match no binding.
     NoBinding,
-    /// The issuer's keys are not available.
+    /// The issuer's discovery document does not lead to its keys.
     NoKeys,
+    /// The issuer's keys cannot be fetched, so nothing is decided (G7).
+    Unreachable,
     /// None of the issuer's keys has signed it.
     NotSigned,
     /// It matches bindings of several clients.
@@ -91,13 +91,16 @@ impl WorkloadRejection {
                 "the assertion's `iss` differs from its `sub`, and is not the `issuer` of a workload issuer"
             }
             Self::NoBinding => "the claims of the workload token match no binding, or none of the requested client",
-            Self::NoKeys => "the keys of the workload issuer cannot be fetched; the log has the cause",
+            Self::NoKeys => "the discovery document of the workload issuer is not usable; the log has the cause",
+            Self::Unreachable => "the keys of the workload issuer cannot be fetched; the log has the cause",
             Self::NotSigned => "no key of the workload issuer has signed the token",
             Self::Ambiguous => "the workload token matches bindings of several clients: send `client_id`",
             Self::InvalidTimes => "the workload token needs `exp`, and its times must be numbers",
             Self::Expired => "the workload token has expired: read or request a new one",
             Self::NotYetValid => "the workload token is not valid yet: check the clocks",
-            Self::TooLong => "the workload token is valid for more than 24 hours: request a shorter one",
+            Self::TooLong => {
+                "the workload token is valid for longer than `maxTokenLifetime`, by default 24 hours: request a shorter one, or raise that"
+            }
             Self::Audience => "the `aud` of the workload token must be the issuer URL of this realm, and nothing else",
             Self::SecurityProfile => "FAPI clients authenticate with their own key or certificate, not as workloads",
         }
@@ -107,7 +110,13 @@ impl WorkloadRejection {
     pub const fn is_verified(self) -> bool {
         !matches!(
             self,
-            Self::Algorithm | Self::OwnToken | Self::UnknownIssuer | Self::NoBinding | Self::NoKeys | Self::NotSigned
+            Self::Algorithm
+                | Self::OwnToken
+                | Self::UnknownIssuer
+                | Self::NoBinding
+                | Self::NoKeys
+                | Self::Unreachable
+                | Self::NotSigned
         )
     }
 }
@@ -129,6 +138,7 @@ struct WorkloadIssuer {
     key: DocumentKey,
     issuer: String,
     bindings: Vec<Binding>,
+    limits: TokenLimits,
     keys: IssuerKeys,
 }
 
@@ -150,7 +160,7 @@ impl WorkloadIssuer {
         let stored = entry.json().as_object().ok_or("the document is not an object")?;
         let token = decrypt_attribute(app.keys(), &key, stored, BEARER_TOKEN).map_err(|error| error.to_string())?;
         let keys = IssuerKeys::new(app.site(), &config, token);
-        Ok(Self { key, issuer: config.issuer, bindings: config.bindings, keys })
+        Ok(Self { key, issuer: config.issuer, bindings: config.bindings, limits: config.limits, keys })
     }
 
     /// Whether a token claims to come from this issuer. A JWT-SVID belongs to the trust domain of its subject.
@@ -181,8 +191,8 @@ impl Candidate {
     }
 }
 
-/// Verifies a workload token, except for its audience. Returns the id and the document of the client to which it is
-/// bound, which may be inactive. `wanted` is the request's `client_id`.
+/// Verifies a workload token. Returns the id and the document of the client to which it is bound, which may be inactive.
+/// `wanted` is the request's `client_id`.
 ///
 /// # Errors
 /// See [`WorkloadRejection`].
@@ -191,6 +201,7 @@ pub async fn identify(
     realm: &RealmPath,
     token: &UnverifiedJwt<'_>,
     wanted: Option<&str>,
+    is_own_issuer: impl Fn(&str) -> bool,
 ) -> Result<(Arc<str>, Arc<Entry>), WorkloadRejection> {
     if token.algorithm.asymmetric().is_none() {
         return Err(WorkloadRejection::Algorithm);
@@ -200,10 +211,16 @@ pub async fn identify(
         return Err(WorkloadRejection::OwnToken);
     }
     let signers = signers(app, token, &candidates).await?;
-    check_times(&token.registered_claims(), app.views().now().unix_secs())?;
-    let bound = signers.iter().flat_map(|signer| signer.clients.iter().map(|client| (client, &signer.issuer.key)));
-    let mut bound: BTreeMap<&Arc<str>, &DocumentKey> = bound.collect();
-    let (id, issuer) = bound.pop_first().filter(|_| bound.is_empty()).ok_or(WorkloadRejection::Ambiguous)?;
+    let bound = signers.iter().flat_map(|signer| signer.clients.iter().map(|client| (client, &*signer.issuer)));
+    let mut bound: BTreeMap<&Arc<str>, &WorkloadIssuer> = bound.collect();
+    let (id, WorkloadIssuer { key: issuer, limits, .. }) =
+        bound.pop_first().filter(|_| bound.is_empty()).ok_or(WorkloadRejection::Ambiguous)?;
+    let claims = token.registered_claims();
+    check_times(&claims, app.views().now().unix_secs(), limits.max_lifetime)?;
+    // Any other audience could replay the token here.
+    if !claims.aud.all(|audience| is_own_issuer(audience) || limits.audience.as_deref() == Some(audience)) {
+        return Err(WorkloadRejection::Audience);
+    }
     // The client may have been deleted and created again while keys were fetched. So read it first, and then check
     // that the issuer still references it.
     let key = DocumentKey::new(realm, Kind::OAuth2Client, id);
@@ -221,17 +238,39 @@ fn candidates(
 ) -> Result<Vec<Candidate>, WorkloadRejection> {
     let (rows, registered) = (app.rows(realm, Kind::WorkloadIssuer), token.registered_claims());
     let issuers = rows.iter().filter_map(|row| WorkloadIssuer::of(app, realm, row));
-    let (mut candidates, mut rejection) = (Vec::new(), WorkloadRejection::UnknownIssuer);
-    for issuer in issuers.filter(|issuer| issuer.is_named_by(&registered)) {
-        rejection = WorkloadRejection::NoBinding;
+    let (issuers, mut candidates): (Vec<_>, _) =
+        (issuers.filter(|issuer| issuer.is_named_by(&registered)).collect(), Vec::new());
+    for issuer in &issuers {
         let bindings = issuer.bindings.iter().filter(|binding| wanted.is_none_or(|id| *binding.client == *id));
         let matching = bindings.filter(|binding| binding.matches(token.unverified_claims()));
         let clients: Vec<_> = matching.map(|binding| binding.client.clone()).collect();
         if !clients.is_empty() {
-            candidates.push(Candidate { issuer, clients });
+            candidates.push(Candidate { issuer: issuer.clone(), clients });
         }
     }
-    if candidates.is_empty() { Err(rejection) } else { Ok(candidates) }
+    match issuers.first() {
+        None => Err(WorkloadRejection::UnknownIssuer),
+        Some(first) if candidates.is_empty() => {
+            static LOGGED: LazyLock<LogLimiter> = LazyLock::new(LogLimiter::default);
+            if LOGGED.is_due((realm, &first.issuer)).is_some() {
+                log_closest_binding(&issuers, token, wanted);
+            }
+            Err(WorkloadRejection::NoBinding)
+        }
+        Some(_) => Ok(candidates),
+    }
+}
+
+/// Logs which claims of a token differ from the binding that it is closest to.
+fn log_closest_binding(issuers: &[Arc<WorkloadIssuer>], token: &UnverifiedJwt<'_>, wanted: Option<&str>) {
+    let bindings = issuers.iter().flat_map(|issuer| issuer.bindings.iter().map(|binding| (&issuer.key, binding)));
+    let bindings = bindings.filter(|(_, binding)| wanted.is_none_or(|id| *binding.client == *id));
+    let compared =
+        bindings.map(|(key, binding)| (key, &binding.client, binding.differences(token.unverified_claims())));
+    if let Some((key, client, differences)) = compared.min_by_key(|(.., differences)| differences.len()) {
+        let (name, client, differences) = (&*key.id, &**client, differences.join(", "));
+        tracing::info!(realm = %key.realm, name, client, differences, "a workload token differs from its closest binding");
+    }
 }
 
 /// Returns the candidates whose keys have signed the token; at least one. Clusters can share an issuer name, so an
@@ -241,9 +280,9 @@ async fn signers<'c>(
     token: &UnverifiedJwt<'_>,
     candidates: &'c [Candidate],
 ) -> Result<Vec<&'c Candidate>, WorkloadRejection> {
-    let mut rejection = WorkloadRejection::NotSigned;
+    let (mut rejection, mut results) = (WorkloadRejection::NotSigned, Vec::new());
     for refetch in [Refetch::IfExpired, Refetch::IfKeyIsUnknown] {
-        let results = join_all(candidates.iter().map(|candidate| candidate.is_signer(app, token, refetch))).await;
+        results = join_all(candidates.iter().map(|candidate| candidate.is_signer(app, token, refetch))).await;
         let signers = candidates.iter().zip(&results).filter(|(_, result)| **result == Some(true));
         let signers: Vec<_> = signers.map(|(candidate, _)| candidate).collect();
         if !signers.is_empty() {
@@ -253,11 +292,14 @@ async fn signers<'c>(
             rejection = WorkloadRejection::NoKeys;
         }
     }
-    Err(rejection)
+    // The issuer may have a new key that this node could not fetch.
+    let may_have_key =
+        |(candidate, result): (&Candidate, &Option<bool>)| result.is_none() && candidate.issuer.keys.is_failing();
+    Err(if candidates.iter().zip(&results).any(may_have_key) { WorkloadRejection::Unreachable } else { rejection })
 }
 
 /// Checks the validity period. The token is reusable, so no clock skew is added to `exp`.
-fn check_times(claims: &RegisteredClaims<'_>, now: u64) -> Result<(), WorkloadRejection> {
+fn check_times(claims: &RegisteredClaims<'_>, now: u64, max_lifetime: u64) -> Result<(), WorkloadRejection> {
     let validity = claims.validity().ok_or(WorkloadRejection::InvalidTimes)?;
     let expires = validity.end.ok_or(WorkloadRejection::InvalidTimes)?;
     let issued = claims.iat.seconds().optional().map_err(|_| WorkloadRejection::InvalidTimes)?.unwrap_or(now);
@@ -267,7 +309,7 @@ fn check_times(claims: &RegisteredClaims<'_>, now: u64) -> Result<(), WorkloadRe
     if validity.is_not_yet_valid(now) || issued > now + SKEW {
         return Err(WorkloadRejection::NotYetValid);
     }
-    if expires > issued + MAX_LIFETIME + SKEW {
+    if expires > issued + max_lifetime + SKEW {
         return Err(WorkloadRejection::TooLong);
     }
     Ok(())

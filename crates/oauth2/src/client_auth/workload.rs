@@ -24,11 +24,9 @@ pub(super) async fn verify(
     if !provider.assertion_algorithms.contains(&token.algorithm) {
         return Err(RejectionReason::Workload(WorkloadRejection::Algorithm));
     }
-    let (id, entry) = workloads::identify(app, realm, token, wanted).await.map_err(RejectionReason::Workload)?;
-    // Any other audience could replay the token here.
-    if !token.registered_claims().aud.all(|audience| is_own_issuer(app, realm, audience)) {
-        return Err(RejectionReason::Workload(WorkloadRejection::Audience));
-    }
+    let identified =
+        workloads::identify(app, realm, token, wanted, |audience| is_own_issuer(app, realm, audience)).await;
+    let (id, entry) = identified.map_err(RejectionReason::Workload)?;
     let (client, generation) = Client::of(app.views(), realm, &entry);
     if !client.active {
         return Err(RejectionReason::Inactive);

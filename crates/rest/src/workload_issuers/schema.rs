@@ -1,6 +1,8 @@
 //! JSON schemas of a workload issuer, for API descriptors.
 
-use quorate_app::identity::workloads::config::{BEARER_TOKEN, CACHE_TIMES, HAS_BEARER_TOKEN, MAX_BINDINGS};
+use quorate_app::identity::workloads::config::{
+    AUDIENCE, BEARER_TOKEN, CACHE_TIMES, HAS_BEARER_TOKEN, LIFETIMES, MAX_BINDINGS, MAX_LIFETIME,
+};
 use serde_json::{Value, json};
 
 /// Returns the schema of responses.
@@ -26,6 +28,11 @@ pub(super) fn shown() -> Value {
             "description": text("Note for administrators"),
             "issuer": text("The iss claim of the tokens, or a SPIFFE trust domain such as spiffe://example.org"),
             "clients": {"type": "array", "maxItems": MAX_BINDINGS, "items": binding, "description": "Bindings"},
+            AUDIENCE: text("An aud claim that is accepted besides the realm's issuer, for platforms with a fixed one"),
+            MAX_LIFETIME: {
+                "type": "integer", "minimum": LIFETIMES.start(), "maximum": LIFETIMES.end(),
+                "description": "Maximum lifetime of a token, in seconds; 24 hours if it is left out",
+            },
             "jwksUri": text("URL of a JWK set or SPIFFE bundle, instead of discovery"),
             "jwkSet": {
                 "oneOf": [{"type": "object"}, {"type": "string"}],

@@ -86,10 +86,10 @@ async fn keys_need_the_right_ca_token_and_issuer() {
     let billing = merged(right, &json!({"clients": [{"client": "billing", "claims": {"sub": ORDERS}}]}));
     let billing = issuer(&api_server.url, &billing);
     for (over, expected) in [
-        (json!({"ca": null}), rejected()),
-        (json!({"ca": Authority::new().pem}), rejected()),
-        (json!({"bearerToken": "wrong"}), rejected()),
-        (json!({"bearerToken": null}), rejected()),
+        (json!({"ca": null}), unavailable()),
+        (json!({"ca": Authority::new().pem}), unavailable()),
+        (json!({"bearerToken": "wrong"}), unavailable()),
+        (json!({"bearerToken": null}), unavailable()),
         (json!({}), accepted("billing")),
     ] {
         store(&server, "other", merged(billing.clone(), &over)).await;
@@ -179,9 +179,32 @@ async fn the_pods_service_account_is_used_only_for_the_keys_of_its_own_api_serve
     for url in [format!("{}/api/v1/secrets", own.url), format!("{}{JWKS}?x", own.url), format!("{}{JWKS}", other.url)] {
         for ca in [Value::Null, json!(authority.pem)] {
             store(&server, "k8s", issuer(&own.url, &json!({"jwksUri": url, "ca": ca}))).await;
-            assert_eq!(client_of(&server, &token, &[]).await, rejected(), "{url}");
+            assert_eq!(client_of(&server, &token, &[]).await, unavailable(), "{url}");
         }
     }
     assert_eq!(own.requests(), ["/api/v1/secrets".to_owned(), format!("{JWKS}?x")]);
     assert_eq!(other.requests(), [JWKS]);
+}
+
+#[actix_web::test]
+async fn the_publisher_shortens_the_cache_time_and_its_outage_decides_nothing() {
+    for (hint, header) in [(json!(1), ""), (Value::Null, "Cache-Control: public, max-age=1\r\n")] {
+        let (server, authority, old, new) = (setup().await, Authority::new(), Key::new("old"), Key::new("new"));
+        let host = Host::start(&authority).await;
+        host.send_header(header);
+        let publish = |key: &Key| host.publish(JWKS, merged(key.set(), &json!({"spiffe_refresh_hint": hint})));
+        let fields =
+            json!({"jwksUri": format!("{}{JWKS}", host.url), "ca": authority.pem, "jwkStoreCacheMissCacheTime": 1000});
+        store(&server, "spire", issuer(CLUSTER, &fields)).await;
+        let result = async |key: &Key| client_of(&server, &key.sign(&pod(&server, CLUSTER, &json!({}))), &[]).await;
+        let pause = || tokio::time::sleep(std::time::Duration::from_millis(1100));
+        publish(&old);
+        assert_eq!(result(&old).await, accepted("orders"));
+        publish(&new);
+        pause().await;
+        assert_eq!((result(&old).await, result(&new).await), (rejected(), accepted("orders")));
+        host.require_token("that nobody has");
+        pause().await;
+        assert_eq!((result(&old).await, result(&new).await), (unavailable(), accepted("orders")));
+    }
 }

@@ -74,6 +74,8 @@ struct State {
     /// Documents by path. A string is the target of a redirect.
     documents: BTreeMap<String, Value>,
     required_token: Option<String>,
+    /// Further header of each response, with its line end.
+    header: &'static str,
     /// Path and bearer token of each request.
     requests: Vec<(String, Option<String>)>,
 }
@@ -107,6 +109,10 @@ impl Host {
     pub fn publish_keys(&self, path: &str, keys: Value) {
         self.publish(DISCOVERY, json!({"issuer": self.url, "jwks_uri": format!("{}{path}", self.url)}));
         self.publish(path, keys);
+    }
+
+    pub fn send_header(&self, line: &'static str) {
+        self.state.borrow_mut().header = line;
     }
 
     pub fn require_token(&self, token: &str) {
@@ -143,5 +149,5 @@ fn response(head: &str, state: &mut State) -> String {
         None => ("404 Not Found".into(), String::new()),
     };
     state.requests.push((path, token));
-    format!("HTTP/1.1 {status}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{body}", body.len())
+    format!("HTTP/1.1 {status}\r\n{}Content-Length: {}\r\nConnection: close\r\n\r\n{body}", state.header, body.len())
 }

@@ -1,6 +1,7 @@
 //! Credentials for a document whose server has a private CA or requires a bearer token.
 
 use bytes::Bytes;
+use hyper::Response;
 use quorate_outbound::{tls::roots, web_client::WebClient};
 use rustls::RootCertStore;
 use std::path::PathBuf;
@@ -25,7 +26,13 @@ impl Credentials {
     pub(super) const NONE: Self = Self::Configured { ca: None, bearer_token: None };
 
     /// Like [`WebClient::fetch`], with these credentials.
-    pub(super) async fn fetch(&self, client: &WebClient, url: &str, accept: &str, max: usize) -> Result<Bytes, String> {
+    pub(super) async fn fetch(
+        &self,
+        client: &WebClient,
+        url: &str,
+        accept: &str,
+        max: usize,
+    ) -> Result<Response<Bytes>, String> {
         let (ca, token) = match self {
             Self::Configured { ca, bearer_token } => (ca.clone(), bearer_token.clone()),
             Self::ServiceAccount(directory) => {
@@ -36,6 +43,8 @@ impl Credentials {
                 (Some(ca), Some(Zeroizing::new(token)))
             }
         };
+        // The operator has named the API server, so the rules for URLs of realms and clients do not apply.
+        let client = if matches!(self, Self::ServiceAccount(_)) { client.unrestricted() } else { client.clone() };
         let client = ca.map_or_else(|| client.clone(), |ca| client.trusting_only(ca));
         client.fetch_with_token(url, token.as_ref().map(|token| token.trim()), accept, max).await
     }

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::state::views::Object;
 use serde_json::Value;
-use std::sync::Arc;
+use std::{mem::discriminant, sync::Arc};
 
 /// Maximum number of claims in a binding.
 const MAX_CLAIMS: usize = 32;
@@ -62,14 +62,44 @@ impl Binding {
 
     /// Whether a token has all claims, each with the same type and value.
     pub(super) fn matches(&self, token: &Object) -> bool {
-        let matches = |claim: &ExpectedClaim| {
-            token.get(&claim.name).and_then(|value| value.pointer(&claim.below)) == Some(&claim.value)
-        };
-        self.claims.iter().all(matches)
+        self.claims.iter().all(|claim| claim.difference(token).is_none())
+    }
+
+    /// Returns how a token differs: the names of the claims, but no values.
+    pub(super) fn differences(&self, token: &Object) -> Vec<String> {
+        let describe = |claim: &ExpectedClaim| Some(format!("{} {}", claim.written(), claim.difference(token)?));
+        self.claims.iter().filter_map(describe).collect()
+    }
+
+    /// Returns the claims that probably never match, each with the reason.
+    pub(super) fn doubts(&self, has_text_claims: bool) -> impl Iterator<Item = (String, &'static str)> {
+        self.claims.iter().filter_map(move |claim| match &claim.value {
+            Value::String(text) if text.contains('*') => Some((
+                claim.written(),
+                "is compared as text, and * is no wildcard; bind another claim, such as the owner",
+            )),
+            Value::Number(_) | Value::Bool(_) if has_text_claims && claim.name != "runner_id" => {
+                Some((claim.written(), "never matches, because this platform sends it as a string; put it in quotes"))
+            }
+            _ => None,
+        })
     }
 }
 
 impl ExpectedClaim {
+    fn written(&self) -> String {
+        if self.below.is_empty() { self.name.clone() } else { format!("/{}{}", self.name, self.below) }
+    }
+
+    fn difference(&self, token: &Object) -> Option<&'static str> {
+        match token.get(&self.name).and_then(|value| value.pointer(&self.below)) {
+            Some(value) if *value == self.value => None,
+            Some(value) if discriminant(value) == discriminant(&self.value) => Some("has another value"),
+            Some(_) => Some("has another JSON type"),
+            None => Some("is missing"),
+        }
+    }
+
     fn parse(name: &str, value: &Value) -> Result<Self, String> {
         if name.is_empty() || name.len() > MAX_BYTES {
             return Err(format!("the name must have 1 to {MAX_BYTES} bytes"));

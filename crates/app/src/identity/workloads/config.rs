@@ -31,8 +31,30 @@ pub(super) const SPIFFE: &str = "spiffe://";
 const CACHE_TIMEOUT: &str = "jwksCacheTimeout";
 const CACHE_MISS_TIME: &str = "jwkStoreCacheMissCacheTime";
 
-const FIELDS: [&str; 9] =
-    ["description", "issuer", "clients", "jwksUri", "jwkSet", "ca", BEARER_TOKEN, CACHE_TIMEOUT, CACHE_MISS_TIME];
+/// Name of the field with an audience that is accepted in place of the realm's issuer.
+pub const AUDIENCE: &str = "audience";
+
+/// Name of the field with the maximum lifetime of a token.
+pub const MAX_LIFETIME: &str = "maxTokenLifetime";
+
+/// Its allowed values, in seconds.
+pub const LIFETIMES: RangeInclusive<u64> = 60..=7 * 24 * 3600;
+
+const DEFAULT_MAX_LIFETIME: u64 = 24 * 3600;
+
+const FIELDS: [&str; 11] = [
+    "description",
+    "issuer",
+    "clients",
+    AUDIENCE,
+    MAX_LIFETIME,
+    "jwksUri",
+    "jwkSet",
+    "ca",
+    BEARER_TOKEN,
+    CACHE_TIMEOUT,
+    CACHE_MISS_TIME,
+];
 
 /// Maximum number of bindings of an issuer.
 pub const MAX_BINDINGS: usize = 2000;
@@ -62,11 +84,37 @@ pub(super) enum KeySource {
     Discovery(Url),
 }
 
+/// What an issuer's tokens must meet, besides a binding.
+pub(super) struct TokenLimits {
+    /// `aud` of a platform that cannot address its tokens to the realm's issuer.
+    pub audience: Option<String>,
+    /// Maximum time from `iat` to `exp`, in seconds.
+    pub max_lifetime: u64,
+}
+
+impl TokenLimits {
+    fn parse(fields: &Fields<'_>) -> Result<Self, InvalidField> {
+        let audience = fields.text(AUDIENCE, MAX_TEXT_BYTES)?;
+        if audience.is_some_and(|audience| audience.is_empty() || audience.trim() != audience) {
+            return Err(fields.invalid(
+                AUDIENCE,
+                "must be the aud claim of the platform's tokens; leave it out to require the realm's issuer",
+            ));
+        }
+        let invalid =
+            || fields.invalid(MAX_LIFETIME, format!("must be {} to {} seconds", LIFETIMES.start(), LIFETIMES.end()));
+        let seconds = |value: &Value| value.as_u64().filter(|seconds| LIFETIMES.contains(seconds)).ok_or_else(invalid);
+        let max_lifetime = fields.get(MAX_LIFETIME).map_or(Ok(DEFAULT_MAX_LIFETIME), seconds)?;
+        Ok(Self { audience: audience.map(str::to_owned), max_lifetime })
+    }
+}
+
 /// Validated fields of a workload issuer.
 pub struct IssuerConfig {
     /// `iss` of the tokens, or a SPIFFE trust domain.
     pub issuer: String,
     pub(super) bindings: Vec<Binding>,
+    pub(super) limits: TokenLimits,
     pub(super) source: KeySource,
     /// CAs that replace those of the node.
     pub(super) ca: Option<RootCertStore>,
@@ -93,6 +141,7 @@ impl IssuerConfig {
         let ca = fields.text("ca", MAX_CA_BYTES)?.map(authorities).transpose();
         Ok(Self {
             issuer: issuer.to_owned(),
+            limits: TokenLimits::parse(&fields)?,
             source,
             ca: ca.map_err(|problem| fields.invalid("ca", problem))?,
             max_age: cache_time(&fields, CACHE_TIMEOUT)?.unwrap_or(Duration::from_secs(3600)),
@@ -114,6 +163,15 @@ impl IssuerConfig {
         let bindings = self.bindings.iter().enumerate();
         let open = bindings.filter(|(_, binding)| !binding.names_tenant(shared) && !known.contains(binding));
         open.map(|(index, _)| InvalidField::new(format!("clients[{index}].claims"), shared.problem())).collect()
+    }
+
+    /// Returns the claims of bindings that probably never match.
+    pub fn doubtful_claims(&self) -> impl Iterator<Item = InvalidField> {
+        let has_text_claims = SharedIssuer::find(&self.issuer).is_some_and(SharedIssuer::has_text_claims);
+        self.bindings.iter().enumerate().flat_map(move |(index, binding)| {
+            let doubts = binding.doubts(has_text_claims);
+            doubts.map(move |(name, problem)| InvalidField::new(format!("clients[{index}].claims[{name:?}]"), problem))
+        })
     }
 
     /// Returns the URL that is fetched first, with the name of the field that determines it.

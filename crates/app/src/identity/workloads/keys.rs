@@ -93,6 +93,21 @@ impl IssuerKeys {
         }
     }
 
+    /// Whether the last attempt to fetch the keys failed, so that the issuer may have some that this node does not know.
+    pub(super) fn is_failing(&self) -> bool {
+        match self {
+            Self::Stored(_) => false,
+            Self::AtUrl(keys) => keys.is_failing(),
+            Self::Discovered(discovery) => match &*discovery.locations.lock().unwrap_or_else(PoisonError::into_inner) {
+                Some((_, locations)) => {
+                    let used = locations.iter().find(|keys| keys.last_fetched().is_some());
+                    used.is_none_or(Published::is_failing)
+                }
+                None => discovery.metadata.is_failing(),
+            },
+        }
+    }
+
     /// Returns the keys; `None` if they cannot be fetched, or if they lack the key `kid` in spite of `refetch`.
     pub(super) async fn find(
         &self,
@@ -177,7 +192,7 @@ impl Fetcher {
                 bearer_token: self.bearer_token.clone().filter(|_| url.origin() == self.origin),
             },
         };
-        Published::new(url, format, self.max_age, self.pause).with_credentials(credentials)
+        Published::new(url, format, self.max_age, self.pause).with_credentials(credentials).monitored()
     }
 
     /// Returns the node's API server if `url` is fetched with the pod's service account.

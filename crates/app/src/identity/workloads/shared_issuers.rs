@@ -72,6 +72,11 @@ impl SharedIssuer {
         }
     }
 
+    /// Whether the platform sends ids and flags as strings.
+    pub fn has_text_claims(&self) -> bool {
+        ["token.actions.githubusercontent.com", "gitlab.com"].contains(&self.host)
+    }
+
     /// Returns what is wrong with a binding that names no customer.
     pub fn problem(&self) -> String {
         let claims = self.tenant_claims.replace(' ', ", ");
