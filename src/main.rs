@@ -74,6 +74,7 @@ fn run(command: Command) -> Exit {
         Command::Plan(plan) => quorate_migrate::plan::plan(&plan),
         Command::Apply(plan) => quorate_migrate::plan::apply(&plan),
         Command::Drift(directory) => quorate_migrate::plan::drift(&directory),
+        Command::Api(api) => quorate_migrate::api::run(&api),
         Command::Esv(esv) => quorate_migrate::esv::run(&esv),
         Command::Script(script) => cli::script::run(&script),
         Command::Completions(completions) => completions.run(),

@@ -30,7 +30,8 @@ pub enum FormatLevel {
     L3 = 3,
     /// Release 0.3, build 8f379fe: APIs, workload issuers, client quotas and digests of client secrets.
     L4 = 4,
-    /// Release 0.4: imported users whose second factor is required in any realm.
+    /// Release 0.4: imported users whose second factor is required in any realm, route templates and gateway settings
+    /// of APIs, and the expiry of unused clients.
     L5 = 5,
 }
 

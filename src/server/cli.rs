@@ -14,6 +14,7 @@
 //! | `quorate plan`           | [`Plan`]          | `plan::plan`            |
 //! | `quorate apply`          | [`Plan`]          | `plan::apply`           |
 //! | `quorate drift`          | [`Directory`]     | `plan::drift`           |
+//! | `quorate api …`          | [`ApiCommand`]    | `api::run`              |
 //! | `quorate esv …`          | [`Esv`]           | `esv::run`              |
 //! | `quorate script …`       | [`Script`]        | [`script::run`]         |
 //! | `quorate completions`    | [`Completions`]   | [`manual`]              |
@@ -33,6 +34,7 @@ pub mod script;
 pub use backups::Backups;
 pub use manual::{Completions, Manual};
 pub use quorate_migrate::{
+    api::ApiCommand,
     esv::Esv,
     export::Export,
     import::Import,
@@ -142,6 +144,9 @@ pub enum Command {
     /// Show how a running cluster differs from files, and who has changed what since `apply`
     #[command(after_long_help = "Exit status: 0 no drift, 3 drift, 1 the comparison failed, 2 wrong usage.")]
     Drift(Directory),
+    /// Write the file of an API from OpenAPI, and propose its access rules
+    #[command(subcommand)]
+    Api(ApiCommand),
     /// Set variables and secrets for scripts, which read them with `systemEnv`
     ///
     /// AM calls them environment secrets and variables (ESVs).

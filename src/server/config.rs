@@ -99,6 +99,10 @@ pub struct Config {
     pub http: SocketAddr,
     /// Address for `/metrics`; `None` means the `http` address.
     pub management: Option<SocketAddr>,
+    /// Port for Envoy's gRPC `ext_authz`.
+    pub ext_authz: Option<SocketAddr>,
+    /// Realm of the checks at that port which name none.
+    pub ext_authz_realm: String,
     /// Certificates of the `http` port; `None` for plain HTTP.
     pub tls: Option<HttpTls>,
     /// Whether TLS connections to the `http` port may use HTTP/2.
@@ -185,12 +189,16 @@ impl Config {
         let data_dir = reader.path("data_dir").flatten();
         let http = reader.address("http").flatten();
         let management = reader.address("management");
+        let (ext_authz, ext_authz_realm) = (
+            reader.address("ext_authz.listen"),
+            reader.required("ext_authz.realm", |realm| Ok::<_, std::convert::Infallible>(realm.to_owned())),
+        );
         let tls = HttpTls::read(reader);
         let has_http2 = reader.switch("tls.http2");
         let client_tls = ClientTls::read(reader);
         let http_workers = reader.number("http_workers", 0..=1024);
         let peers = Peers::read(reader, node_id);
-        listeners(reader, http, management.flatten(), peers.as_ref());
+        listeners(reader, http, [management.flatten(), ext_authz.flatten()], peers.as_ref());
         let auto_membership = members::read(reader, peers.as_ref());
         let upgrade_after = reader.seconds_or_never("upgrade.after_seconds");
         let preferred_leaders = bounds::preferred_leaders(reader);
@@ -233,6 +241,8 @@ impl Config {
             memory: memory?,
             http: http?,
             management: management?,
+            ext_authz: ext_authz?,
+            ext_authz_realm: ext_authz_realm?,
             tls: tls?,
             has_http2: has_http2?,
             client_tls: client_tls?,
@@ -267,9 +277,14 @@ impl Config {
 }
 
 /// Checks that the ports of this node differ.
-fn listeners(reader: &mut Reader<'_>, http: Option<SocketAddr>, management: Option<SocketAddr>, peers: Option<&Peers>) {
+fn listeners(
+    reader: &mut Reader<'_>,
+    http: Option<SocketAddr>,
+    [management, ext_authz]: [Option<SocketAddr>; 2],
+    peers: Option<&Peers>,
+) {
     let peer = peers.filter(|peers| peers.security != PeerSecurity::Closed).map(|peers| peers.listen);
-    let named = [("http", http), ("management", management), ("peer", peer)];
+    let named = [("http", http), ("management", management), ("ext_authz.listen", ext_authz), ("peer", peer)];
     for (index, (key, address)) in named.iter().enumerate() {
         for (other, taken) in &named[..index] {
             if let (Some(address), Some(taken)) = (address, taken)

@@ -117,9 +117,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         Ok(()) => shutdown::drain(config, raft, &app, node, &status, &servers, &connections).await,
         Err(error) => {
             tracing::error!(%error, "fatal error; shutting down");
-            for server in &servers {
-                server.stop(false).await;
-            }
+            servers.stop(false).await;
         }
     }
     tasks.stop(Stop::AfterDrain);

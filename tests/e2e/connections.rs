@@ -7,12 +7,14 @@
 //! | `slow`         | headers, bodies and handshakes that never end; responses that are not read |
 //! | `framing`      | requests whose end is ambiguous for two servers                            |
 //! | `protocols`    | HTTP/2, and the setting that turns it off                                  |
+//! | `ext_authz`    | the gRPC port for Envoy                                                    |
 //! | `sizes`        | request bodies over the limits                                             |
 //! | `passwords`    | more logins than the machine can check                                     |
 //! | `stopping`     | shutdown of a node while its load balancer sends requests                  |
 
 mod certificates;
 mod crowd;
+mod ext_authz;
 mod framing;
 mod node;
 mod passwords;

@@ -19,7 +19,7 @@ fn right_for_action(endpoint: Endpoint, name: &str) -> Option<Right> {
     Some(match (endpoint, name) {
         (Endpoint::Policies, "evaluate" | "evaluateTree") => Right::Evaluate,
         (Endpoint::Policies, "check" | "explain" | "explainExchange" | "whatif") => Right::Explain,
-        (Endpoint::Apis, "explain") => Right::Explain,
+        (Endpoint::Apis, "explain" | "test" | "proposeRules" | "inspectToken") => Right::Explain,
         (Endpoint::SessionProperties, "getProperty" | "getPropertyNames" | "setProperty" | "deleteProperty") => {
             Right::Modify
         }

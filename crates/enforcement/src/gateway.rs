@@ -1,47 +1,50 @@
 //! Endpoints at which gateways check each request to a declared API: `forward-auth`, `auth-url` and `ext-authz`.
 //!
-//! | step                                                      | implemented in                  |
-//! |-----------------------------------------------------------|---------------------------------|
-//! | find realm and API in the raw path                        | `address`                       |
-//! | pass the read barrier (G2), or respond with 503 (G7)      | `check`                         |
-//! | find the token, with the scopes that are still granted    | [`active::find`]                |
-//! | check the DPoP proof or the certificate of a bound token  | [`proof_of_possession::is_held`] |
-//! | read the request that the gateway received                | `original`, `path`              |
-//! | require the scopes of its route                           | `routes`                        |
+//! | step                                                       | implemented in     |
+//! |------------------------------------------------------------|--------------------|
+//! | pass the read barrier (G2), or respond with 503 (G7)       | `serve`            |
+//! | read the request that the gateway received                 | `original`         |
+//! | find the API by the URL of the check, or by host and path  | `address`          |
+//! | find the token, and check its proof of possession          | `caller`           |
+//! | find the routes of every reading of the path               | `routes`, `path`   |
+//! | decide, as [`explanation`] also does                       | `decision`         |
+//! | count and record the decision                              | `record`           |
+//! | respond with the caller's identity, or with a challenge    | `identity`, `denial` |
 //!
-//! The gateway's caller controls the query, `Host`, the body and the end of the path. None of them selects the realm or
-//! the API. Failures are not counted per address, because all checks come from the gateway's address.
+//! `metadata` serves the document to which a challenge points (RFC 9728).
+//!
+//! The gateway's caller controls the query, the body and the end of the path. None of them selects the realm, or an API
+//! that the gateway has named. Failures are not rate limited, because all checks come from the gateway's address.
 
 mod address;
+mod caller;
+mod decision;
 mod denial;
+pub mod explanation;
+mod identity;
+mod metadata;
 mod original;
 mod path;
+mod record;
 mod routes;
 
-use actix_web::{
-    HttpRequest, HttpResponse,
-    dev::HttpServiceFactory,
-    guard,
-    http::header::{self, HeaderName, HeaderValue},
-    web,
-};
-use address::Address;
-use denial::Denial;
-use metrics::{Counter, counter};
-use original::OriginalRequest;
-use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
-use quorate_app::{app::AppState, audit::context, request::single_header};
-use quorate_base::telemetry::{GATEWAY_CHECKS, label};
-use quorate_oauth2::{
-    bearer, scope,
-    settings::provider,
-    tokens::{active, active_token::ActiveToken, confirmation::Confirmation, proof_of_possession},
-};
-use std::borrow::Cow;
+pub use address::ext_authz_path;
+pub use identity::HEADERS as IDENTITY_HEADERS;
+pub use metadata::WELL_KNOWN as METADATA_PATH;
+pub use original::HEADERS as REQUEST_HEADERS;
 
-static SUBJECT: HeaderName = HeaderName::from_static("x-auth-subject");
-static CLIENT: HeaderName = HeaderName::from_static("x-auth-client");
-static SCOPE: HeaderName = HeaderName::from_static("x-auth-scope");
+use actix_web::{HttpRequest, HttpResponse, dev::HttpServiceFactory, guard, web};
+use address::{Address, Target};
+use caller::Caller;
+use denial::Denial;
+use original::OriginalRequest;
+use quorate_app::{
+    app::{AppState, consistent::Consistent},
+    audit::context,
+    state::views::DeclaredApi,
+};
+use quorate_raft::RealmPath;
+use record::Record;
 
 /// Returns the service of all endpoints. Mount it before all others and outside the CORS middleware: the end of an
 /// `ext-authz` path can look like any other route.
@@ -58,87 +61,57 @@ pub fn is_check(path: &str, context_path: &str) -> bool {
 }
 
 async fn serve(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
-    thread_local! {
-        static ALLOWED: Counter = counter!(GATEWAY_CHECKS, label::OUTCOME => "allowed");
-    }
     let Some(address) = Address::parse(http.path(), &app.site().context_path) else {
         return HttpResponse::NotFound().finish();
     };
-    match check(&app, &http, &address).await {
-        Ok(token) => {
-            ALLOWED.with(|allowed| allowed.increment(1));
-            allow(&token)
+    let endpoint = match address.target {
+        Target::Check(endpoint) => endpoint,
+        Target::Metadata(path) => return Box::pin(metadata::serve(&app, &http, &address, path)).await,
+    };
+    let original = OriginalRequest::of(&http, endpoint);
+    let denial = match app.read_barrier().await {
+        Err(unavailable) => Denial::Undecided(unavailable.into()),
+        Ok(state) => match address.find_api(&app, &original) {
+            Ok((realm, api)) => return check(state, &realm, &api, &original).await,
+            // An unknown realm or name is treated like any other API for which the token was not issued.
+            Err(Denial::OtherAudience) => Box::pin(Caller::rejection_without_api(state, &http)).await,
+            Err(denial) => denial,
+        },
+    };
+    record::without_api(&original, &denial);
+    denial.response(&http, address.api.unwrap_or_default(), None)
+}
+
+/// Decides on a request to an API, and records the decision.
+async fn check(
+    state: Consistent<'_>,
+    realm: &RealmPath,
+    api: &DeclaredApi,
+    original: &OriginalRequest<'_>,
+) -> HttpResponse {
+    let app = state.app();
+    context::in_realm(realm);
+    let caller = Caller::of(state, realm, api, original).await;
+    let reached = routes::reached(api, original);
+    let decided = decision::decide(&reached, caller.scopes()).and_then(|()| identity::allow(app, realm, api, &caller));
+    let record = Record { app, realm, api, original, caller: &caller, reached: reached.as_ref().ok() };
+    match decided {
+        Ok(response) => {
+            record.allowed();
+            response
+        }
+        Err(denial) if decision::is_only_reported(&api.api, original.path) => {
+            record.denied(&denial, true);
+            identity::allow(app, realm, api, &caller).unwrap_or_else(|_| identity::allow_anonymous())
         }
         Err(denial) => {
-            counter!(GATEWAY_CHECKS, label::OUTCOME => denial.outcome()).increment(1);
-            denial.response(&http, address.api)
-        }
-    }
-}
-
-/// Returns the token of a request that may pass.
-async fn check(app: &AppState, http: &HttpRequest, address: &Address<'_>) -> Result<ActiveToken, Denial> {
-    let state = app.read_barrier().await.map_err(|unavailable| Denial::Undecided(unavailable.into()))?;
-    let presented = bearer::from_header(http).ok_or(Denial::NoToken)?;
-    // The API might read another one of several headers.
-    single_header(http.headers(), &header::AUTHORIZATION).ok_or(Denial::InvalidToken)?;
-    let token = active::find(state, http, presented).await.map_err(Denial::Undecided)?.ok_or(Denial::InvalidToken)?;
-
-    // An unknown realm or API is treated like any other for which the token was not issued.
-    let metadata = token.metadata();
-    let realm = address.realm(app).filter(|realm| realm.as_str() == metadata.realm).ok_or(Denial::OtherAudience)?;
-    context::in_realm(&realm);
-    context::client(&realm, metadata.client);
-    provider::check(app.views(), &realm).map_err(|_| Denial::InvalidToken)?;
-    let is_for_api = token.api_record().is_some_and(|record| *record.claim.name == *address.api);
-    let declared = app.views().apis.named(&realm, address.api).filter(|_| is_for_api).ok_or(Denial::OtherAudience)?;
-
-    let original = OriginalRequest::of(http, address.endpoint)?;
-    if !proof_of_possession::is_held(app, http, &original, presented, &token).await.map_err(Denial::of_proof)? {
-        let needs_dpop = matches!(token.confirmation(), Some(Confirmation::KeyThumbprint(_)));
-        return Err(Denial::NotHeld { needs_dpop });
-    }
-    routes::check(&declared.api.routes, &original, metadata.scope)?;
-    Ok(token)
-}
-
-/// Returns the response that lets a request pass. It always has all three headers, so that a gateway that copies them
-/// replaces any that the caller sent.
-fn allow(token: &ActiveToken) -> HttpResponse {
-    let metadata = token.metadata();
-    let scope = scope::joined(metadata.scope).unwrap_or_default();
-    HttpResponse::Ok()
-        .insert_header((header::CACHE_CONTROL, HeaderValue::from_static("no-store")))
-        .insert_header((SUBJECT.clone(), &*encoded(metadata.owner)))
-        .insert_header((CLIENT.clone(), &*encoded(metadata.client)))
-        .insert_header((SCOPE.clone(), &*encoded(&scope)))
-        .finish()
-}
-
-/// Percent-encodes `%` and everything but printable ASCII, so that different texts have different header values. HTTP
-/// removes spaces at the ends of a value, so a text that has them gets its spaces encoded too.
-fn encoded(text: &str) -> Cow<'_, str> {
-    const USUAL: &AsciiSet = &CONTROLS.add(b'%');
-    const WITH_SPACE: &AsciiSet = &USUAL.add(b' ');
-    let escaped = if text.starts_with(' ') || text.ends_with(' ') { WITH_SPACE } else { USUAL };
-    utf8_percent_encode(text, escaped).into()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn header_values_are_unambiguous() {
-        for (text, value) in [
-            ("ada@example.com", "ada@example.com"),
-            ("read write", "read write"),
-            ("zoë", "zo%C3%AB"),
-            ("zo%C3%AB", "zo%25C3%25AB"),
-            ("ada ", "ada%20"),
-            ("a\r\nb\u{7f}", "a%0D%0Ab%7F"),
-        ] {
-            assert_eq!(encoded(text), value);
+            record.denied(&denial, false);
+            let metadata = metadata::url(&api.api, original);
+            let mut response = denial.response(original.check, &api.api.name, metadata.as_deref());
+            if api.api.gateway.allows_preflight {
+                denial::expose_to_pages(&mut response);
+            }
+            response
         }
     }
 }

@@ -6,11 +6,13 @@
 //! | step                                                        | where       |
 //! |-------------------------------------------------------------|-------------|
 //! | the objects of a realm are tried, removed ones are found    | `realm`     |
+//! | the `tests` of its APIs run on the result                   | `api_tests` |
 //! | the objects that a set of files has applied are remembered  | `record`    |
 //! | `--prune` deletes nothing unless all files are understood   | `prune`     |
 //! | two versions of an object become lines for a reviewer       | `diff`      |
 //! | results are printed, with the authors of changes by hand    | `report`    |
 
+mod api_tests;
 mod diff;
 mod prune;
 mod realm;

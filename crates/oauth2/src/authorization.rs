@@ -20,6 +20,7 @@ pub mod device_request;
 pub mod failure;
 pub mod fapi;
 pub mod jarm;
+pub mod last_use;
 pub mod login;
 pub mod login_template;
 pub mod own_parameters;

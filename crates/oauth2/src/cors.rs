@@ -6,20 +6,18 @@
 //! | origins must match exactly; unknown origins are never reflected    | `granted`              |
 //! | `*` is never combined with credentials                             | [`is_unsafe`], `Grant` |
 //! | `javascriptOrigins` of active clients of the realm, OAuth 2.0 only | `ClientOrigins`        |
+//! | where anyone may register, its endpoints are open to any origin    | `is_open_to_agents`    |
 //! | discovery documents and keys are readable from any origin          | `response::metadata`   |
 //! | RFC 9700 §2.6: no CORS at the authorization endpoint               | `ApiArea::of`          |
 //! | Fetch §3.3.3: a preflight names origin, method and headers         | `Grant::preflight`     |
 //! | Fetch §3.3.5: responses depend on the origin                       | `vary`                 |
 //!
-//! CORS is off until it is configured. Configurations are tried in the order of their names. The first one that accepts
+//! Otherwise, CORS is off until it is configured. Configurations are tried in the order of their names. The first one that accepts
 //! the origin is used; for a preflight, it must also accept method and headers. Requests from other origins are handled
 //! as usual: the browser hides the response from pages that may not read it. Preflights that are not granted go to the
 //! endpoint, which does not support `OPTIONS`.
 
-use crate::{
-    self as oauth2,
-    settings::{checks::origin, client::Client},
-};
+use crate::settings::provider::Provider;
 use actix_web::{
     Error, HttpRequest, HttpResponse,
     body::{EitherBody, MessageBody},
@@ -48,6 +46,13 @@ use std::{
     collections::{BTreeSet, HashMap},
     rc::Rc,
     sync::Arc,
+};
+use {
+    crate as oauth2,
+    crate::{
+        request::Endpoint,
+        settings::{checks::origin, client::Client},
+    },
 };
 
 /// Id of the global service.
@@ -142,7 +147,7 @@ enum ApiArea {
     /// Below `/json`.
     Json,
     /// OAuth 2.0 endpoint in a realm.
-    OAuth(InPath),
+    OAuth(Endpoint, InPath),
 }
 
 impl ApiArea {
@@ -154,7 +159,7 @@ impl ApiArea {
             return (rest.is_empty() || rest.starts_with('/')).then_some(Self::Json);
         }
         let (endpoint, realm) = oauth2::request::addressed(below.strip_prefix("/oauth2/")?)?;
-        (!endpoint.is_navigation_only()).then_some(Self::OAuth(realm))
+        (!endpoint.is_navigation_only()).then_some(Self::OAuth(endpoint, realm))
     }
 }
 
@@ -210,7 +215,7 @@ fn granted(app: &AppState, place: &ApiArea, request: &HttpRequest, asked: &CorsR
         let origin = HeaderValue::from_str(asked.origin).ok()?;
         return Some(Grant { configuration: configuration.clone(), origin });
     }
-    if let ApiArea::OAuth(in_path) = place
+    if let ApiArea::OAuth(_, in_path) = place
         && of_a_client(app, in_path, request, asked.origin)
     {
         let configuration = Arc::new(Configuration::of_clients());
@@ -218,8 +223,22 @@ fn granted(app: &AppState, place: &ApiArea, request: &HttpRequest, asked: &CorsR
             return Some(Grant { configuration, origin: HeaderValue::from_str(asked.origin).ok()? });
         }
     }
-    let any = all.iter().find(|configuration| configuration.any_origin && asked.suits(configuration))?;
-    Some(Grant { configuration: any.clone(), origin: HeaderValue::from_static("*") })
+    let any = all.iter().find(|configuration| configuration.any_origin && asked.suits(configuration)).cloned();
+    let for_agents = || {
+        let mut configuration = is_open_to_agents(app, place, request).then(Configuration::of_clients)?;
+        configuration.headers.push("mcp-protocol-version".to_owned());
+        asked.suits(&configuration).then(|| Arc::new(configuration))
+    };
+    Some(Grant { configuration: any.or_else(for_agents)?, origin: HeaderValue::from_static("*") })
+}
+
+/// Whether an agent in a browser needs the endpoint, in a realm where nobody registers its origin first. These endpoints
+/// read no cookies, so a page gains nothing over any other program (RFC 9700 §2.6).
+fn is_open_to_agents(app: &AppState, place: &ApiArea, request: &HttpRequest) -> bool {
+    let ApiArea::OAuth(Endpoint::Register | Endpoint::AccessToken | Endpoint::Revoke, in_path) = place else {
+        return false;
+    };
+    realm_of(app, in_path, request).is_some_and(|realm| Provider::of(app, &realm).registration.admits_anyone())
 }
 
 /// Origins of the active clients of a realm, with the lists of clients and groups from which they were computed.
@@ -261,10 +280,14 @@ impl ClientOrigins {
 
 /// Whether `origin` belongs to an active client of the realm that the request addresses.
 fn of_a_client(app: &AppState, in_path: &InPath, request: &HttpRequest, origin: &str) -> bool {
+    realm_of(app, in_path, request).is_some_and(|realm| ClientOrigins::of(app, &realm).contains(origin))
+}
+
+fn realm_of(app: &AppState, in_path: &InPath, request: &HttpRequest) -> Option<RealmPath> {
     let query = request.query_string();
     let params = quorate_crest::Params::parse(query).unwrap_or_default();
     let parameter = if *in_path == InPath::Nothing { params.get("realm") } else { None };
-    realms::find(app, request, in_path, parameter).is_ok_and(|realm| ClientOrigins::of(app, &realm).contains(origin))
+    realms::find(app, request, in_path, parameter).ok()
 }
 
 /// Returns method and headers that a preflight asks for; `None` if it is invalid or names too many headers.

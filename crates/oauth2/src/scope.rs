@@ -161,12 +161,17 @@ pub fn resolve(requested: Option<&str>, client: &Client, settings: &TokenSetting
         match client.scope(value) {
             Some(scope) => granted.push(scope.clone()),
             None if may_request(client, settings, value) => granted.push(value.into()),
-            // Tools add it by themselves. It is ignored where it is not offered (OpenID Connect Core §11).
-            None if value == OFFLINE_ACCESS && client.is_self_registered && requested != value => {}
             None => unknown.push(value),
         }
     }
+    unknown.retain(|value| granted.is_empty() || !is_left_out(client.is_self_registered, value));
     if unknown.is_empty() { Ok(granted) } else { Err(invalid_scope(&unknown)) }
+}
+
+/// Whether a scope that a client does not have is left out instead of failing its request (RFC 6749 §3.3). Agents
+/// request the scopes of OpenID Connect that discovery lists, whatever they have registered.
+pub fn is_left_out(is_self_registered: bool, scope: &str) -> bool {
+    is_self_registered && quorate_policy::api::IDENTITY_SCOPES.contains(&scope)
 }
 
 /// Returns the error for scope that cannot be granted.

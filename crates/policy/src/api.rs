@@ -3,14 +3,29 @@
 //! An API has no decision logic of its own. Each access rule becomes a policy of the policy set with the API's name
 //! ([`Api::policy`]), so rules and hand-written policies are evaluated together, and a denial wins.
 
+mod field;
+mod gateway;
+mod matcher;
 mod parse;
+mod pattern;
+mod route;
+mod test_case;
 #[cfg(test)]
 mod tests;
 mod void_routes;
 
-pub use parse::{
-    InvalidApi, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_NAME, MAX_RESOURCES, MAX_ROUTES, MAX_RULES, MAX_SCOPES,
+pub use field::{InvalidApi, MAX_NAME, MAX_SCOPES, MAX_TEXT};
+pub use gateway::{
+    Enforcement, ForwardedGroups, GatewaySettings, MAX_BASE_SEGMENTS, MAX_HOSTS, SenderConstraint, base_paths_overlap,
+    host_key,
 };
+pub use matcher::Matcher;
+pub use parse::{
+    FIELDS, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_RESOURCES, MAX_ROUTES, MAX_RULES, is_scope_name, scope_key,
+};
+pub use pattern::{Pattern, fold_case};
+pub use route::{MAX_ALTERNATIVES, Requirement, Route};
+pub use test_case::{Expectation, MAX_TESTS, TestCase};
 pub use void_routes::VoidRoute;
 
 use crate::{
@@ -18,11 +33,26 @@ use crate::{
     model::{Audit, Policy, built_in::OAUTH2_SCOPE},
     subject::{SubjectTree, UniversalId},
 };
+use field::texts;
 use serde_json::{Map, Value, json};
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 /// Scopes of OpenID Connect. An API cannot declare them, and they are the only other scopes in its tokens.
 pub const IDENTITY_SCOPES: [&str; 7] = ["openid", "profile", "email", "address", "phone", "groups", "offline_access"];
+
+/// Scopes that grant a privilege at this server in every realm. An API cannot declare them either.
+pub const PRIVILEGED_SCOPES: [&str; 7] = [
+    "am-introspect-all-tokens",
+    "am-introspect-all-tokens-any-realm",
+    "am-evaluate-policies",
+    "ssf.manage",
+    "ssf.read",
+    "uma_protection",
+    "dynamic_client_registration",
+];
+
+/// Maximum size of a declaration as JSON, in KiB. It fits into a request, and with one earlier version into a log entry.
+pub const MAX_KIB: usize = 900;
 
 /// Claim that policies see, with the value `true`, if the client has registered itself.
 pub const SELF_REGISTERED: &str = "self_registered";
@@ -49,6 +79,10 @@ pub struct Api {
     pub access: Vec<AccessRule>,
     /// What gateways require for a request. The first match decides.
     pub routes: Vec<Route>,
+    /// Further settings for gateways.
+    pub gateway: GatewaySettings,
+    /// Requests with their expected results.
+    pub tests: Vec<TestCase>,
     /// Clients that may introspect its tokens, besides the client with its name.
     pub introspectors: Vec<Arc<str>>,
 }
@@ -104,17 +138,6 @@ pub enum RuleSubject {
     User(Arc<str>),
     /// The members of a group, by its name.
     Group(Arc<str>),
-}
-
-/// Scopes that a gateway requires for some requests.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Route {
-    /// HTTP methods in upper case; empty for all.
-    pub methods: Vec<Box<str>>,
-    /// Absolute path. A `*` at its end matches the rest of a request's path.
-    pub path: Box<str>,
-    /// Required scopes, all of them.
-    pub scopes: Vec<Arc<str>>,
 }
 
 /// Splits `api://{name}/{scope}` at the first slash after the name. Names have no slashes, but scopes may.
@@ -200,7 +223,22 @@ impl Api {
             ("introspectors", texts(&self.introspectors)),
         ];
         json.extend(members.map(|(name, value)| (name.to_owned(), value)));
+        self.gateway.add_to(&mut json);
+        if !self.tests.is_empty() {
+            json.insert("tests".to_owned(), self.tests.iter().map(TestCase::to_json).collect());
+        }
         Value::Object(json)
+    }
+
+    /// Whether release 0.3 can read the declaration. Its nodes would ignore the whole API otherwise.
+    pub fn is_readable_by_release_0_3(&self) -> bool {
+        let is_old =
+            |route: &Route| matches!(route.requirement, Requirement::AllOf(_)) && !route.pattern.has_parameters();
+        self.routes.len() <= 500
+            && self.routes.iter().all(is_old)
+            && self.gateway == GatewaySettings::default()
+            && self.tests.is_empty()
+            && !self.scopes.keys().any(|scope| scope.contains("//"))
     }
 }
 
@@ -220,7 +258,8 @@ impl AccessRule {
         format!("{client}, acting for {subject}, may have: {}", self.scopes.join(", "))
     }
 
-    fn to_json(&self) -> Value {
+    /// Returns the rule as it is declared.
+    pub fn to_json(&self) -> Value {
         let client = match &self.client {
             RuleClient::Named(id) => ("client", json!(&**id)),
             RuleClient::SelfRegistered => ("selfRegistered", json!(true)),
@@ -234,31 +273,4 @@ impl AccessRule {
         let members = [Some(client), subject, Some(("scopes", texts(&self.scopes)))];
         members.into_iter().flatten().collect()
     }
-}
-
-impl Route {
-    /// Whether the route is for this method.
-    pub fn has_method(&self, method: &str) -> bool {
-        self.methods.is_empty() || self.methods.iter().any(|listed| listed.eq_ignore_ascii_case(method))
-    }
-
-    /// Returns the path without its wildcard; `None` if it has none.
-    pub fn prefix(&self) -> Option<&str> {
-        self.path.strip_suffix('*')
-    }
-
-    /// Whether the route matches a decoded path exactly as it is written.
-    pub fn has_path(&self, path: &str) -> bool {
-        self.prefix().map_or(*self.path == *path, |prefix| path.starts_with(prefix))
-    }
-
-    fn to_json(&self) -> Value {
-        let methods = (!self.methods.is_empty()).then(|| ("methods", texts(&self.methods)));
-        let members = [methods, Some(("path", json!(&*self.path))), Some(("scopes", texts(&self.scopes)))];
-        members.into_iter().flatten().collect()
-    }
-}
-
-fn texts(list: &[impl AsRef<str>]) -> Value {
-    list.iter().map(AsRef::as_ref).collect()
 }

@@ -1,12 +1,15 @@
-//! `{realm}/apis/{name}/usage` and `{realm}/api-usage`: when each client last got each scope of an API, and recent
-//! denials, for the whole cluster. AM has no such API.
+//! `{realm}/apis/{name}/usage` and `{realm}/api-usage`: when each client last got each scope of an API, its calls through
+//! gateways, and recent denials, for the whole cluster. AM has no such API.
 
 use quorate_app::{
     app::usage::{self, UsageReport},
     audit::topic::timestamp,
     state::{
         privileges::Endpoint,
-        usage::{Denial, Usage, UsedGrant},
+        usage::{
+            Denial, Usage, UsedGrant,
+            checks::{Calls, DeniedCheck},
+        },
     },
 };
 use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape};
@@ -92,11 +95,31 @@ fn shown(usage: &Usage) -> Object {
         }
         shown
     };
-    object([
+    let calls =
+        |it: &Calls| json!({"client": it.client, "route": it.route, "count": it.count, "lastCalled": time(it.last)});
+    let denied_check = |it: &DeniedCheck| {
+        json!({
+            "client": it.client, "user": it.user, "address": it.address, "method": it.method, "path": it.path,
+            "route": it.route, "outcome": it.outcome, "missingScopes": it.missing, "passed": it.passed,
+            "count": it.count, "lastDenied": time(it.last),
+        })
+    };
+    let mut shown = object([
         ("since", time(usage.since)),
         ("grants", usage.grants.iter().map(grant).collect()),
         ("denials", usage.denials.iter().map(denial).collect()),
-    ])
+    ]);
+    // An API without a gateway has neither list.
+    if !usage.checks.is_empty() {
+        shown.insert("calls".into(), usage.checks.calls.iter().map(calls).map(without_nulls).collect());
+        shown.insert("deniedChecks".into(), usage.checks.denials.iter().map(denied_check).map(without_nulls).collect());
+    }
+    shown
+}
+
+fn without_nulls(mut object: Value) -> Value {
+    object.as_object_mut().into_iter().for_each(|members| members.retain(|_, value| !value.is_null()));
+    object
 }
 
 fn time_schema() -> Value {
@@ -114,5 +137,14 @@ fn usage_schema() -> Value {
     let denials = list(json!({
         "client": text, "user": text, "scope": text, "count": {"type": "integer"}, "lastDenied": time_schema(),
     }));
-    json!({"type": "object", "properties": {"since": time_schema(), "grants": grants, "denials": denials}})
+    let count = json!({"type": "integer"});
+    let calls = list(json!({"client": text, "route": text, "count": count, "lastCalled": time_schema()}));
+    let denied_checks = list(json!({
+        "client": text, "user": text, "address": text, "method": text, "path": text, "route": text, "outcome": text,
+        "missingScopes": {"type": "array", "items": text}, "passed": {"type": "boolean"}, "count": count,
+        "lastDenied": time_schema(),
+    }));
+    json!({"type": "object", "properties": {
+        "since": time_schema(), "grants": grants, "denials": denials, "calls": calls, "deniedChecks": denied_checks,
+    }})
 }

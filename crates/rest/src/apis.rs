@@ -7,14 +7,22 @@
 //! | each route can decide; the last one is not removed           | `validation`                        |
 //! | a resource indicator belongs to one API of the realm         | `reservations`                      |
 //! | the policy set is created or adopted, and removed            | `authorization::api_sets`           |
+//! | no two APIs claim the same host and path                     | `hosts`                             |
 //! | `_action=explain`                                            | `explain`                           |
+//! | `_action=test`                                               | `test_run`                          |
+//! | `_action=proposeRules`                                       | `proposal`                          |
+//! | `_action=inspectToken`                                       | `inspection`                        |
 //! | OpenAPI                                                      | `schema`                            |
 //!
 //! Names are case-sensitive, as they are in tokens. Two APIs cannot differ only in case, because policy sets cannot.
 
 mod explain;
+mod hosts;
+mod inspection;
+mod proposal;
 mod reservations;
 mod schema;
+mod test_run;
 mod validation;
 
 use crate::authorization::{api_sets, object, policy_sets};
@@ -31,7 +39,7 @@ use quorate_crest::{
     patch, pointer::Names, scan::aside, unchanged,
 };
 use quorate_policy::{api::Api, error::excerpt};
-use quorate_raft::{Document, DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Rejection};
+use quorate_raft::{Document, DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection};
 use serde_json::Value;
 use std::sync::Arc;
 use validation::{invalid, too_large};
@@ -77,13 +85,10 @@ fn new_name<'c>(create: &Create<'c>) -> Result<&'c str, Error> {
 /// Checks and stores a declaration, with its policy set and reservations, in one log entry. Returns `None` if one of
 /// the documents that were read for it has changed meanwhile.
 async fn store(call: &Call<'_>, name: &str, content: &Object, former: Option<&Current>) -> Result<Option<Item>, Error> {
-    if call.app.format_level() < FormatLevel::L4 {
-        return Err(Unavailable::FormatLevel.into());
-    }
     let api =
         Api::parse(name, &Value::Object(content.clone())).map_err(|error| Error::bad_request(error.to_string()))?;
     let (body, former_api) = (api.to_json(), former.map(|former| &*former.api));
-    validation::check_size(&body)?;
+    validation::check_storable(call, &api, &body)?;
     validation::check_scopes(call, &api, former_api)?;
     let mut references = validation::references(call, &api)?;
     validation::check_routes(call, &api, former_api)?;
@@ -95,6 +100,7 @@ async fn store(call: &Call<'_>, name: &str, content: &Object, former: Option<&Cu
     writes.push(put(key(call.realm, name), when, &body, references, false));
     writes.extend(reservations::release(call.realm, former_api, Some(&api)));
     writes.extend(reservations::reserve(call, former_api, &api)?);
+    writes.extend(hosts::claim(call, name, former_api, Some(&api))?);
     match call.write_all(writes).await {
         Ok(revision) => Ok(Some(Item::new(name, Some(revision), object(body)))),
         Err(WriteError::Rejected(Rejection::Dangling(realm))) if realm.kind == Kind::Realm => {
@@ -168,6 +174,7 @@ impl Resource for Apis {
             let former = Current::named(call, id)?;
             let mut writes = vec![delete(key(call.realm, id), unchanged(when, id, former.revision)?)];
             writes.extend(reservations::release(call.realm, Some(&former.api), None));
+            writes.extend(hosts::claim(call, id, Some(&former.api), None)?);
             writes.extend(api_sets::detach(call, id).filter(|_| !is_set_in_use));
             match call.write_all(writes).await {
                 Ok(_) => return Ok(former.item()),
@@ -188,12 +195,14 @@ impl Resource for Apis {
     }
 
     async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
-        match (id, name) {
-            (Some(id), "explain") => {
-                let api = call.app.views().apis.named(call.realm, id).ok_or_else(|| unknown(id))?;
-                Ok(explain::explain(call, &api, content).await?.into())
-            }
+        let api = |id: &str| call.app.views().apis.named(call.realm, id).ok_or_else(|| unknown(id));
+        let result = match (id, name) {
+            (Some(id), "explain") => explain::explain(call, &*api(id)?, content).await,
+            (Some(id), "test") => test_run::run(call, &*api(id)?).await,
+            (Some(id), "proposeRules") => proposal::propose(call, &*api(id)?).await,
+            (None, "inspectToken") => inspection::inspect(call, content).await,
             _ => Err(Error::no_action(name)),
-        }
+        };
+        result.map(Into::into)
     }
 }

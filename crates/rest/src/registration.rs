@@ -8,6 +8,7 @@
 //! | RFC 7591 §2.3  | software statements, which go before the request's own members | [`statement`]              |
 //! | OIDC Core §8.1 | the sector's document lists the redirection URIs               | [`sector`]                 |
 //! | RFC 7591 §5    | limits for clients that register without a token               | [`rules`], [`quota`]       |
+//! | G8             | such clients are deleted when they are no longer used          | [`expiry`]                 |
 //! | RFC 7592 §2    | read, update and delete with the client's registration token   | `read`, `update`, `delete` |
 //! | RFC 7592 §3    | each update replaces the registration token                    | `update`                   |
 //! | IETF draft     | a client whose id is the URL of its metadata does not register | `document`                 |
@@ -19,6 +20,7 @@
 
 mod accepted;
 mod document;
+pub mod expiry;
 pub mod metadata;
 pub mod quota;
 pub mod rules;
@@ -155,8 +157,7 @@ async fn create(request: &Request<'_>, body: &Object) -> Result<HttpResponse> {
     let admit = || match by {
         Registrant::Anyone => {
             let address = origin::address(request.app, request.http);
-            quota::admit(request.app, &request.realm, Applicant::Address(address, &provider.registration))
-                .map(|write| vec![write])
+            quota::admit(request.app, &request.realm, Applicant::Address(address)).map(|write| vec![write])
         }
         Registrant::Authorized => Ok(Vec::new()),
     };

@@ -16,6 +16,7 @@ use quorate_authn::{
 };
 use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape};
 use quorate_oauth2::settings::{client::Client, grant_type::GrantType, provider::Provider};
+use quorate_policy::api::Enforcement;
 use quorate_raft::{Kind, RealmPath};
 use serde_json::json;
 
@@ -88,7 +89,8 @@ pub fn warn_of_mfa_bypass(call: &Call<'_>) {
     }
 }
 
-/// Returns a finding for each stored API and workload issuer that a write would be rejected for.
+/// Returns a finding for each stored API and workload issuer that a write would be rejected for, and for APIs that
+/// are not enforced.
 fn of_declarations(app: &AppState, realm: &RealmPath) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut add = |setting, risk: Option<String>, fix| {
@@ -99,6 +101,10 @@ fn of_declarations(app: &AppState, realm: &RealmPath) -> Vec<Finding> {
         let text = format!("Requests to the API {} can pass without the scopes of these routes", declared.api.name);
         let causes = void.map(|route| format!("{} ({})", route.cause.field, route.cause.problem));
         add("routes", naming(&text, causes), "Correct or remove the routes in the API's declaration.");
+        let is_reporting = declared.api.gateway.enforcement == Enforcement::Report;
+        let risk =
+            format!("Gateways let every request to the API {} pass, and only record denials.", declared.api.name);
+        add("enforcement", is_reporting.then_some(risk), "Review its denials, and then remove `enforcement: report`.");
     }
     for row in app.rows(realm, Kind::WorkloadIssuer).iter() {
         let Ok(config) = IssuerConfig::parse(&workloads::fields_in_force(&row.entry.document)) else { continue };

@@ -418,6 +418,14 @@ pub const SETTINGS: &[Setting] = &[
         "send scripts' requests to this server over the network, for proxies that must see them, instead of handling them in the process",
     ),
     setting(
+        "ext_authz.listen",
+        Text,
+        None,
+        None,
+        "IP:PORT for Envoy's gRPC ext_authz, with the TLS certificate of the `http` port; unset: no such port",
+    ),
+    setting("ext_authz.realm", Text, Some("/"), None, "realm of the APIs for gRPC checks that name none"),
+    setting(
         "kubernetes.api_server",
         Text,
         None,

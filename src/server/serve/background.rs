@@ -26,7 +26,7 @@ use quorate_cluster::Node;
 use quorate_enforcement::signals;
 use quorate_oauth2::endpoints::backchannel;
 use quorate_outbound::web_client::Options;
-use quorate_rest::stores;
+use quorate_rest::{registration, stores};
 use std::{rc::Rc, time::Duration};
 use tokio::time::sleep;
 
@@ -48,6 +48,7 @@ pub(super) fn start_workers(
     tasks.spawn("mail outbox", Stop::AfterDrain, outbox::run(app.clone(), leads.clone()));
     tasks.spawn("secret digests", Stop::AfterDrain, secret_digests::run(app.clone(), leads.clone()));
     tasks.spawn("invalidated sessions", Stop::AfterDrain, sessions::invalidated::run(app.clone(), leads.clone()));
+    tasks.spawn("unused clients", Stop::BeforeDrain, registration::expiry::run(app.clone(), leads.clone()));
     tasks.spawn("shared signals", Stop::AfterDrain, signals::push::run(app.clone(), leads.clone()));
 
     // Every node notices the end of a session; only the leader records a timeout.

@@ -1,4 +1,4 @@
-//! The HTTP port and the management port.
+//! The HTTP port, the management port, and the port for gRPC checks.
 
 use super::{
     cores,
@@ -6,6 +6,7 @@ use super::{
 };
 use crate::server::{
     config::{Config, tls::in_use::HttpCertificates},
+    ext_authz::{self, Defaults, Listener},
     http::{
         self,
         connections::{Bounds, Connections},
@@ -24,7 +25,7 @@ use quorate_app::{
 };
 use quorate_base::telemetry::{self, Metrics};
 use quorate_cluster::Node;
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 /// Default maximum number of HTTP connections. An idle one needs about 15 KB in cleartext, so all of them about 150 MB.
 const USUAL_CONNECTIONS: usize = 10_000;
@@ -86,6 +87,24 @@ pub(super) fn in_process_client(
     HttpClient::new(outgoing, home(service, config.http, config.limits))
 }
 
+/// The ports that serve requests.
+pub(super) struct Servers {
+    http: Vec<ServerHandle>,
+    ext_authz: Option<Listener>,
+}
+
+impl Servers {
+    /// Closes the ports. If `is_graceful`, requests in flight are completed first.
+    pub async fn stop(&self, is_graceful: bool) {
+        if let Some(listener) = &self.ext_authz {
+            listener.stop(if is_graceful { Duration::from_secs(1) } else { Duration::ZERO }).await;
+        }
+        for server in &self.http {
+            server.stop(is_graceful).await;
+        }
+    }
+}
+
 /// Binds the ports and starts to serve requests.
 pub(super) fn listen(
     config: &Config,
@@ -95,7 +114,7 @@ pub(super) fn listen(
     metrics: &Metrics,
     connections: &Connections,
     outgoing: Arc<Outgoing>,
-) -> Result<Vec<ServerHandle>, ServeError> {
+) -> Result<Servers, ServeError> {
     let workers = config.http_workers.map_or_else(|| if cores() >= 8 { cores() - 3 } else { cores() }, usize::from);
     let port = Port {
         address: config.http,
@@ -105,6 +124,15 @@ pub(super) fn listen(
         connections: connections.clone(),
         limits: config.limits,
     };
+    let ext_authz = config.ext_authz.map(|address| {
+        let defaults =
+            Defaults { context_path: config.site.context_path.clone(), realm: config.ext_authz_realm.clone() };
+        let tls = port.tls.as_ref().map(|tls| tls.usual.clone());
+        let (config, app, status, outgoing) = (config.clone(), app.clone(), status.clone(), outgoing.clone());
+        let client = move || in_process_client(&config, &app, &status, outgoing.clone());
+        Listener::start(ext_authz::Port { address, tls, workers, defaults }, client)
+    });
+    let ext_authz = ext_authz.transpose().during("binding the port of ext_authz.listen")?;
     let (app, status, metrics) = (app.clone(), status.clone(), metrics.clone());
     let served_metrics = config.management.is_none().then(|| metrics.clone());
     let server = listener::listen(port.clone(), {
@@ -129,5 +157,5 @@ pub(super) fn listen(
         });
         handles.push(server.during("binding the management port")?);
     }
-    Ok(handles)
+    Ok(Servers { http: handles, ext_authz })
 }

@@ -1,10 +1,10 @@
 //! Graceful shutdown.
 
+use super::ports::Servers;
 use crate::server::{
     config::Config,
     http::{self, connections::Connections},
 };
-use actix_server::ServerHandle;
 use quorate_app::{
     app::{
         AppState,
@@ -63,7 +63,7 @@ pub(super) async fn drain(
     app: &AppState,
     node: &Node<Actors>,
     status: &http::Status,
-    servers: &[ServerHandle],
+    servers: &Servers,
     connections: &Connections,
 ) {
     let deadline = tokio::time::Instant::now() + config.shutdown.mul_f32(0.9);
@@ -78,9 +78,7 @@ pub(super) async fn drain(
         drop(timeout(LAST_REQUESTS, last_requests(connections)).await);
         // Mails are sent on the threads of the servers.
         app.mailer().settle(LAST_REQUESTS).await;
-        for server in servers {
-            server.stop(true).await;
-        }
+        servers.stop(true).await;
         save_usage(app).await;
         // No more decisions are made; writes the recorded ones before the process ends.
         let audit = app.audit().clone();

@@ -8,7 +8,6 @@ use super::{
 };
 use quorate_app::app::client_documents::{MAX_BYTES, MIN_CACHE_SECS, PER_ADDRESS};
 use quorate_crypto::keys::Algorithm;
-use quorate_rest::registration::quota;
 use std::{
     cell::{Cell, RefCell},
     rc::Rc,
@@ -138,9 +137,9 @@ async fn a_user_adds_a_limited_number_of_clients_apart_from_registrations() {
     let (realm, host) = setup().await;
     let open = json!({ "clientDynamicRegistrationConfig": { "allowDynamicRegistration": true } });
     realm.configure(merged(allowing(true), &open)).await;
-    for n in 0..=quota::PER_ADDRESS {
+    for n in 0..=register::PER_HOUR {
         let status = realm.authorize(&host.publish(&format!("/{n}"), json!({})), &[]).await.status;
-        assert_eq!(status, if n < quota::PER_ADDRESS { 200 } else { 429 });
+        assert_eq!(status, if n < register::PER_HOUR { 200 } else { 429 });
     }
     assert_eq!(register::register(&realm.server, "", json!({ "redirect_uris": [CALLBACK] })).await.status, 201);
 }

@@ -1,6 +1,10 @@
 //! Tests of the endpoints for gateways. `tests/gateways` runs them behind the real programs.
 
+mod callers;
+mod hosts;
+mod records;
 mod routes;
+mod templates;
 
 use super::{
     certificates::{self, PROXY, self_signed, with_certificate},

@@ -4,6 +4,9 @@ use super::*;
 use quorate_crypto::keys::{Algorithm, Purpose};
 use quorate_rest::registration::quota;
 
+/// Default of `openRegistrationsPerHour`.
+pub(super) const PER_HOUR: u64 = 20;
+
 /// Lets anybody register clients in `/alpha`.
 async fn open(server: &TestServer) {
     let provider = json!({ "clientDynamicRegistrationConfig": { "allowDynamicRegistration": true },
@@ -206,7 +209,7 @@ async fn an_address_registers_only_so_many_clients() {
     // Registrations at the same time wait for each other.
     let both = futures_util::future::join(from("203.0.113.7"), from("203.0.113.7")).await;
     assert_eq!((both.0.status, both.1.status), (201, 201));
-    for n in 2..quota::PER_ADDRESS {
+    for n in 2..PER_HOUR {
         assert_eq!(from("203.0.113.7").await.status, 201, "{n}");
     }
     let refused = from("203.0.113.7").await;
@@ -214,7 +217,7 @@ async fn an_address_registers_only_so_many_clients() {
     assert!(refused.oauth2_error().2.contains("dynamic_client_registration"), "it says what to do: {}", refused.text);
     assert_eq!(from("203.0.113.8").await.status, 201);
     assert_eq!(register(&server, &registrar(&server).await, metadata()).await.status, 201);
-    server.advance_clock(quota::PERIOD.0 / 1000 / quota::PER_ADDRESS).await;
+    server.advance_clock(quota::PERIOD.0 / 1000 / PER_HOUR).await;
     assert_eq!((from("203.0.113.7").await.status, from("203.0.113.7").await.status), (201, 429));
 }
 

@@ -1,5 +1,7 @@
 //! Self-registered clients, such as those of MCP: what tools register, and how they get the scopes of an API.
 
+mod agents;
+
 use super::{
     assertions::{self, BEARER, jwk, signed},
     register::{register, registrar},

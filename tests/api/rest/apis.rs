@@ -190,7 +190,7 @@ async fn invalid_declarations_name_the_field_and_change_nothing() {
         let valid = json!({"client": "web", "scopes": ["read"]});
         minimal(json!({"access": [valid, merged(valid.clone(), &more)]}))
     };
-    let routes = vec![json!({"path": format!("/{}", "x".repeat(1020)), "scopes": ["read"]}); 500];
+    let routes = vec![json!({"path": format!("/{}", "x".repeat(1020)), "scopes": ["read"]}); 900];
     let mut cases = vec![
         ("access[1].client".to_owned(), rule(json!({"client": "Orders"}))),
         ("access[1].user".to_owned(), rule(json!({"user": "carol"}))),

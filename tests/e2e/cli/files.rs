@@ -1,5 +1,6 @@
 //! `quorate plan`, `apply` and `drift` with real nodes.
 
+mod api_commands;
 mod apis;
 
 use crate::{

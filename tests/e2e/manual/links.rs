@@ -80,3 +80,13 @@ fn common_terms_are_in_a_heading_of_their_page() {
         assert!(headings(&root().join("docs").join(page)).iter().any(|heading| word.is_match(heading)), "{term}");
     }
 }
+
+#[test]
+fn the_examples_for_kubernetes_use_the_port_of_the_shipped_service() {
+    let read = |path: &str| fs::read_to_string(root().join(path)).expect("the file");
+    assert!(read("deploy/kubernetes/services.yaml").contains("{ name: http, port: 80,"));
+    let address = Regex::new(r"quorate\.svc\.cluster\.local(?::|\s+port: )?(\d*)").expect("a pattern");
+    let guide = read("docs/guides/gateways.md");
+    let ports: Vec<String> = address.captures_iter(&guide).map(|found| found[1].to_owned()).collect();
+    assert_eq!(ports, ["", "80"], "ingress-nginx and Istio");
+}

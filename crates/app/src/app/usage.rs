@@ -8,7 +8,7 @@
 use super::{AppState, WriteError, delete, put};
 use crate::state::{
     apis,
-    usage::{Denial, Usage},
+    usage::Usage,
     views::{DeclaredApi, Views},
 };
 use quorate_raft::{Document, DocumentKey, Kind, LogPosition, Precondition, RealmPath, Write, documents::Change};
@@ -142,8 +142,8 @@ pub enum Changes {
 /// Write of a usage document.
 struct Update {
     write: Write,
-    /// The API, and the denials of this node that the write includes; `None` for a deletion.
-    includes: Option<(Arc<DeclaredApi>, Vec<Denial>)>,
+    /// The API, and the usage of this node that the write includes; `None` for a deletion.
+    includes: Option<(Arc<DeclaredApi>, Usage)>,
 }
 
 impl Update {
@@ -185,7 +185,7 @@ async fn write_all(app: &AppState, changes: Changes) -> Result<(), WriteError> {
             included.extend(update.includes);
         }
         app.write(writes).await?;
-        included.iter().for_each(|(declared, denials)| declared.usage.subtract(denials));
+        included.iter().for_each(|(declared, own)| declared.usage.subtract(own));
     }
     Ok(())
 }
@@ -199,16 +199,19 @@ fn updates(views: &Views, changes: Changes) -> impl Iterator<Item = Update> {
 fn update(views: &Views, realm: &RealmPath, declared: Arc<DeclaredApi>, tolerance: u64) -> Option<Update> {
     let (key, own) = (key(realm, &declared), declared.usage.snapshot());
     let entry = views.entry(&key);
-    let (stored, denials) = (entry.as_ref().and_then(|entry| read(&entry.document)), own.denials.clone());
-    let usage = merged(views, realm, &declared, stored.iter().cloned().chain([own]))?;
+    let stored = entry.as_ref().and_then(|entry| read(&entry.document));
+    let usage = merged(views, realm, &declared, stored.iter().cloned().chain([own.clone()]))?;
     if stored.is_some_and(|stored| !usage.is_ahead_of(&stored, tolerance)) {
         return None;
     }
     let clients = usage.grants.iter().map(|it| &it.client).chain(usage.denials.iter().map(|it| &it.client));
-    let clients: BTreeSet<_> = clients.map(|client| DocumentKey::new(realm, Kind::OAuth2Client, client)).collect();
+    let clients: BTreeSet<_> = clients
+        .chain(usage.checks.clients())
+        .map(|client| DocumentKey::new(realm, Kind::OAuth2Client, client))
+        .collect();
     let references = clients.into_iter().chain([apis::key(realm, &declared.api.name)]).collect();
     let when = entry.map_or(Precondition::Absent, |entry| Precondition::Revision(entry.document.revision));
-    Some(Update { write: put(key, when, &json!(usage), references, false), includes: Some((declared, denials)) })
+    Some(Update { write: put(key, when, &json!(usage), references, false), includes: Some((declared, own)) })
 }
 
 /// Returns the deletions of usage whose API no longer exists.

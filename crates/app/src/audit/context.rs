@@ -85,7 +85,7 @@ pub struct Context {
     user: OnceLock<User>,
     realm: OnceLock<RealmPath>,
     asked: OnceLock<Vec<(&'static str, String)>>,
-    exchange: Mutex<Vec<(&'static str, String)>>,
+    decision: Mutex<Vec<(&'static str, String)>>,
 }
 
 tokio::task_local! {
@@ -103,7 +103,7 @@ impl Context {
             user: OnceLock::new(),
             realm: OnceLock::new(),
             asked: OnceLock::new(),
-            exchange: Mutex::default(),
+            decision: Mutex::default(),
         }
     }
 
@@ -133,8 +133,8 @@ impl Context {
     }
 
     pub(super) fn detail(&self) -> Vec<(&'static str, String)> {
-        let exchange = self.exchange.lock().unwrap_or_else(PoisonError::into_inner);
-        self.asked.get().into_iter().flatten().chain(&*exchange).cloned().collect()
+        let decision = self.decision.lock().unwrap_or_else(PoisonError::into_inner);
+        self.asked.get().into_iter().flatten().chain(&*decision).cloned().collect()
     }
 }
 
@@ -181,12 +181,12 @@ pub fn in_realm(realm: &RealmPath) {
     tell(|context| _ = context.realm.get_or_init(|| realm.clone()));
 }
 
-/// Sets the record of a token exchange. The last call counts, because a request may be handled a second time.
-pub fn exchange<const N: usize>(record: impl FnOnce() -> [(&'static str, Option<String>); N]) {
+/// Sets the record of a token exchange or a gateway check. The last call counts, because a request may be handled a second time.
+pub fn decision<const N: usize>(record: impl FnOnce() -> [(&'static str, Option<String>); N]) {
     tell(|context| {
         if context.detailed {
             let told = record().into_iter().filter_map(|(name, text)| Some((name, super::redact::bounded(&text?))));
-            *context.exchange.lock().unwrap_or_else(PoisonError::into_inner) = told.collect();
+            *context.decision.lock().unwrap_or_else(PoisonError::into_inner) = told.collect();
         }
     });
 }

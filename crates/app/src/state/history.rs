@@ -13,6 +13,9 @@ const MAX_VERSIONS: usize = 10;
 /// Maximum size of all of them before compression, in bytes.
 const MAX_BYTES: usize = 512 << 10;
 
+/// Maximum size of a version of an API that is kept alone, in bytes. Every release reads that much.
+const MAX_SINGLE_BYTES: usize = 2 * MAX_BYTES;
+
 /// Content of an object before a change.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -39,7 +42,7 @@ pub fn is_history(key: &DocumentKey) -> bool {
 pub fn read(views: &Views, of: &DocumentKey) -> Vec<EarlierVersion> {
     let unpack = |body: &Value| -> Option<Vec<EarlierVersion>> {
         let packed = STANDARD.decode(body["deflated"].as_str()?).ok()?;
-        serde_json::from_slice(&decompress_to_vec_with_limit(&packed, 2 * MAX_BYTES).ok()?).ok()
+        serde_json::from_slice(&decompress_to_vec_with_limit(&packed, MAX_SINGLE_BYTES).ok()?).ok()
     };
     views.entry(&key(of)).and_then(|entry| entry.glance(unpack)).unwrap_or_default()
 }
@@ -52,7 +55,8 @@ pub fn extended(views: &Views, of: &DocumentKey, newest: EarlierVersion) -> Opti
     versions.truncate(MAX_VERSIONS);
     while !versions.is_empty() {
         let text = serde_json::to_vec(&versions).ok()?;
-        if text.len() <= MAX_BYTES {
+        let is_single_api = versions.len() == 1 && of.kind == Kind::Api;
+        if text.len() <= if is_single_api { MAX_SINGLE_BYTES } else { MAX_BYTES } {
             let deflated = STANDARD.encode(compress_to_vec(&text, 3));
             return Some(json!({"deflated": deflated}));
         }

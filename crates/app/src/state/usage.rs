@@ -1,10 +1,12 @@
-//! Usage of an API, for access reviews: when each client last got each scope, and recent denials.
+//! Usage of an API, for access reviews: when each client last got each scope, recent denials, and gateway [`checks`].
 //!
 //! Each node records in memory ([`recorder`]). The usage of the cluster is the [merge](Usage::merged) of what the nodes
 //! hold and of the API's stored usage, which [`crate::app::usage`] updates rarely. Times are milliseconds since 1970.
 
+pub mod checks;
 pub mod recorder;
 
+use checks::Checks;
 use serde::{Deserialize, Serialize};
 use std::{
     cmp::Reverse,
@@ -72,6 +74,9 @@ pub struct Usage {
     pub grants: Vec<UsedGrant>,
     /// Denials; after a merge, newest first.
     pub denials: Vec<Denial>,
+    /// Gateway checks. Release 0.3 neither sends nor stores them.
+    #[serde(default, skip_serializing_if = "Checks::is_empty")]
+    pub checks: Checks,
 }
 
 impl Usage {
@@ -82,7 +87,10 @@ impl Usage {
             self.since = self.since.min(other.since);
             self.grants.extend(other.grants);
             self.denials.extend(other.denials);
+            self.checks.calls.extend(other.checks.calls);
+            self.checks.denials.extend(other.checks.denials);
         }
+        self.checks.merge(now);
         self.merge_grants();
         self.merge_denials(now);
         self
@@ -125,6 +133,7 @@ impl Usage {
     pub fn retain_clients(&mut self, keep: impl Fn(&str) -> bool) {
         self.grants.retain(|grant| keep(&grant.client));
         self.denials.retain(|denial| keep(&denial.client));
+        self.checks.retain_clients(keep);
     }
 
     /// Whether it has other entries than `stored`, or one that is later by more than `tolerance` milliseconds.
@@ -133,6 +142,7 @@ impl Usage {
         let grants: HashMap<_, _> = stored.grants.iter().map(|it| ((&it.client, &it.scope), it.last)).collect();
         let denials: HashMap<_, _> = stored.denials.iter().map(|it| (it.key(), it.last)).collect();
         self.denials.len() != stored.denials.len()
+            || self.checks.is_ahead_of(&stored.checks, tolerance)
             || self.grants.iter().any(|it| is_ahead(it.last, grants.get(&(&it.client, &it.scope))))
             || self.denials.iter().any(|it| is_ahead(it.last, denials.get(&it.key())))
     }
@@ -159,7 +169,7 @@ mod tests {
     }
 
     fn usage(since: u64, grants: Vec<UsedGrant>, denials: Vec<Denial>) -> Usage {
-        Usage { since, grants, denials }
+        Usage { since, grants, denials, checks: Checks::default() }
     }
 
     #[test]

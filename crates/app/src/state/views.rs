@@ -407,6 +407,12 @@ impl Views {
         groups.iter().map(|document| group_id(document).into()).collect()
     }
 
+    /// Returns the names of the groups of the user with this name.
+    pub fn group_names(&self, realm: &RealmPath, user: &str) -> Vec<Arc<str>> {
+        let ids = self.groups_of(realm, &super::principal::user_key(self, realm, user).id);
+        ids.iter().filter_map(|id| Some(Arc::from(&*self.group(realm, id)?.name))).collect()
+    }
+
     /// Returns name and privileges of a group.
     pub fn group(&self, realm: &RealmPath, id: &str) -> Option<GroupSummary> {
         self.groups.pin().get(&DocumentKey::new(realm, Kind::Group, id)).cloned()

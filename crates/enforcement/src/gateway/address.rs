@@ -1,12 +1,16 @@
-//! The path of a check: `{issuer}/apis/{name}/`, and then `forward-auth`, `auth-url` or `ext-authz/{path}`.
+//! The path of a check: `{issuer}/apis/{name}/` for one API or `{issuer}/gateway/` for all, and then the endpoint.
 
+use super::{denial::Denial, metadata::WELL_KNOWN, original::OriginalRequest};
 use quorate_app::{
     app::AppState,
     identity::realms::{self, Addressed, InPath},
+    state::views::DeclaredApi,
 };
 use quorate_base::text::percent;
 use quorate_raft::RealmPath;
+use std::sync::Arc;
 
+const ALL_APIS: &str = "/gateway/";
 const APIS: &str = "/apis/";
 
 /// Endpoint that a gateway calls.
@@ -20,14 +24,44 @@ pub(super) enum Endpoint<'p> {
     ExtAuthz(&'p str),
 }
 
+/// What a request is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Target<'p> {
+    Check(Endpoint<'p>),
+    /// The metadata of the resource with this raw path.
+    Metadata(&'p str),
+}
+
+impl<'p> Target<'p> {
+    fn parse(text: &'p str) -> Option<Self> {
+        let after = |start: &str| text.strip_prefix(start).filter(|path| path.is_empty() || path.starts_with('/'));
+        match text {
+            "/forward-auth" => Some(Self::Check(Endpoint::ForwardAuth)),
+            "/auth-url" => Some(Self::Check(Endpoint::AuthUrl)),
+            _ => after("/ext-authz")
+                .map(Endpoint::ExtAuthz)
+                .map(Self::Check)
+                .or_else(|| after(WELL_KNOWN).map(Self::Metadata)),
+        }
+    }
+}
+
+/// Returns the path of `ext-authz` below the context path, for one API of a realm or for all.
+pub fn ext_authz_path(realm: &str, api: Option<&str>) -> String {
+    let levels = realm.split('/').filter(|level| !level.is_empty());
+    let realm: String = levels.map(|level| format!("/realms/{}", percent::encode(level))).collect();
+    let apis = api.map_or_else(|| ALL_APIS.to_owned(), |name| format!("{APIS}{}/", percent::encode(name)));
+    format!("/oauth2/realms/root{realm}{apis}ext-authz")
+}
+
 /// Parts of the path of a check.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Address<'p> {
     /// Part of the issuer's path that names the realm, not decoded.
     realm: &'p str,
-    /// Name of the API, which may not exist.
-    pub api: &'p str,
-    pub endpoint: Endpoint<'p>,
+    /// Name of the API, which may not exist; `None` if host and path select it.
+    pub api: Option<&'p str>,
+    pub target: Target<'p>,
 }
 
 impl<'p> Address<'p> {
@@ -37,15 +71,36 @@ impl<'p> Address<'p> {
         let below = path.strip_prefix(context_path)?.strip_prefix("/oauth2").filter(|below| below.starts_with('/'))?;
         below.match_indices('/').find_map(|(at, _)| {
             let (realm, rest) = below.split_at(at);
-            let (api, rest) = rest.strip_prefix(APIS)?.split_once('/')?;
-            let endpoint = match rest.strip_prefix("ext-authz") {
-                Some(path) if path.is_empty() || path.starts_with('/') => Endpoint::ExtAuthz(path),
-                _ if rest == "forward-auth" => Endpoint::ForwardAuth,
-                _ if rest == "auth-url" => Endpoint::AuthUrl,
-                _ => return None,
+            // In the long form of an issuer, this is the name of a realm.
+            if realm.starts_with("/realms/root/") && realm.matches('/').count() % 2 == 1 {
+                return None;
+            }
+            let (api, endpoint) = match rest.strip_prefix(APIS) {
+                Some(named) => named.find('/').map(|at| named.split_at(at)).map(|(api, rest)| (Some(api), rest))?,
+                None => (None, rest.get(ALL_APIS.len() - 1..).filter(|_| rest.starts_with(ALL_APIS))?),
             };
-            Some(Self { realm, api, endpoint })
+            Some(Self { realm, api, target: Target::parse(endpoint)? })
         })
+    }
+
+    /// Returns the API that a request is for.
+    ///
+    /// # Errors
+    /// [`Denial::OtherAudience`] if the address names one that does not exist.
+    pub fn find_api(
+        &self,
+        app: &AppState,
+        request: &OriginalRequest<'_>,
+    ) -> Result<(RealmPath, Arc<DeclaredApi>), Denial> {
+        let (apis, realm) = (&app.views().apis, self.realm(app));
+        if let Some(name) = self.api {
+            return realm
+                .and_then(|realm| apis.named(&realm, name).map(|api| (realm, api)))
+                .ok_or(Denial::OtherAudience);
+        }
+        request.check_headers()?;
+        let (path, host) = (request.path.ok_or(Denial::UnknownRequest)?, request.routed_host()?);
+        realm.and_then(|realm| apis.serving(&realm, &host, path).map(|api| (realm, api))).ok_or(Denial::UnknownApi)
     }
 
     /// Returns the realm, if it exists. Only the forms of issuers name one: hosts, aliases and `?realm=` do not.
@@ -75,7 +130,18 @@ mod tests {
             ("/am/oauth2/apis/stock/ext-authz/apis/hr/forward-auth", "", ExtAuthz("/apis/hr/forward-auth")),
             ("/am/oauth2/apis/stock/ext-authz/../../hr/ext-authz/%2F", "", ExtAuthz("/../../hr/ext-authz/%2F")),
         ] {
-            assert_eq!(Address::parse(path, "/am"), Some(Address { realm, api: "stock", endpoint }));
+            assert_eq!(
+                Address::parse(path, "/am"),
+                Some(Address { realm, api: Some("stock"), target: Target::Check(endpoint) })
+            );
+        }
+        for (path, realm, target) in [
+            ("/am/oauth2/gateway/forward-auth", "", Target::Check(ForwardAuth)),
+            ("/am/oauth2/gateway/ext-authz/apis/hr/forward-auth", "", Target::Check(ExtAuthz("/apis/hr/forward-auth"))),
+            ("/am/oauth2/realms/root/realms/apis/gateway/auth-url", "/realms/root/realms/apis", Target::Check(AuthUrl)),
+            ("/am/oauth2/a/gateway/.well-known/oauth-protected-resource/mcp", "/a", Target::Metadata("/mcp")),
+        ] {
+            assert_eq!(Address::parse(path, "/am"), Some(Address { realm, api: None, target }));
         }
     }
 

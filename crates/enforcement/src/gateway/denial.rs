@@ -15,10 +15,11 @@ use quorate_oauth2::{
     bearer,
     error::{Code, Error},
 };
+use quorate_policy::api::SenderConstraint;
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Reason why a request may not pass.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Denial {
     NoToken,
     InvalidToken,
@@ -29,9 +30,18 @@ pub(super) enum Denial {
         needs_dpop: bool,
     },
     InvalidProof(Error),
+    /// The token is not bound to a key of the kind that the API requires.
+    Unbound(SenderConstraint),
     /// Holds all scopes that the request needs.
     InsufficientScope(BTreeSet<Arc<str>>),
+    /// The user's groups do not fit into their header.
+    TooManyGroups,
     NoRoute,
+    OutsideBasePath,
+    /// No API has the host and the base path of the request.
+    UnknownApi,
+    /// The gateway did not report the host that selects the API. Holds the description.
+    UnknownHost(&'static str),
     /// The API might read the request differently. Holds the description.
     Ambiguous(&'static str),
     /// The API has routes, but the gateway did not report method and path.
@@ -67,20 +77,33 @@ impl Denial {
             Self::OtherAudience => "other_audience",
             Self::NotHeld { .. } | Self::InvalidProof(_) => "invalid_proof",
             Self::InsufficientScope(_) => "insufficient_scope",
-            Self::NoRoute => "no_route",
+            Self::Unbound(_) => "unbound_token",
+            Self::TooManyGroups => "too_many_groups",
+            Self::NoRoute | Self::OutsideBasePath => "no_route",
+            Self::UnknownApi => "unknown_api",
             Self::Ambiguous(_) => "ambiguous_request",
-            Self::UnknownRequest => "unknown_request",
+            Self::UnknownRequest | Self::UnknownHost(_) => "unknown_request",
             Self::Undecided(_) | Self::OverCapacity(_) => "unavailable",
         }
     }
 
-    /// Returns the response to a check for the API with this name.
-    pub fn response(&self, http: &HttpRequest, api: &str) -> HttpResponse {
+    /// Returns the status of the response.
+    pub fn status(&self) -> u16 {
+        self.error().0.as_u16()
+    }
+
+    /// Returns the description in the response.
+    pub fn description(&self) -> String {
+        self.error().1.description().to_owned()
+    }
+
+    /// Returns the response to a check for the API with this name. `metadata` is the URL of its resource metadata.
+    pub fn response(&self, http: &HttpRequest, api: &str, metadata: Option<&str>) -> HttpResponse {
         let (status, error) = self.error();
         let mut response = error.response(None);
         *response.status_mut() = status;
         if matches!(status, StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN)
-            && let Ok(challenge) = HeaderValue::try_from(self.challenge(http, api, &error))
+            && let Ok(challenge) = HeaderValue::try_from(self.challenge(http, api, &error, metadata))
         {
             response.headers_mut().insert(header::WWW_AUTHENTICATE, challenge);
         }
@@ -111,7 +134,21 @@ impl Denial {
                 (StatusCode::FORBIDDEN, Error::new(Code::InsufficientScope, description))
             }
             Self::NoRoute => forbidden("No route of the API matches the method and path."),
-            Self::Ambiguous(description) => forbidden(description),
+            Self::Unbound(SenderConstraint::Dpop) => {
+                unauthorized("The API requires a token that is bound to a DPoP key.")
+            }
+            Self::Unbound(SenderConstraint::Mtls) => {
+                unauthorized("The API requires a token that is bound to a client certificate.")
+            }
+            Self::Unbound(SenderConstraint::Any) => {
+                unauthorized("The API requires a token that is bound to a DPoP key or a client certificate.")
+            }
+            Self::TooManyGroups => forbidden(
+                "The user has too many groups for X-Auth-Groups. List those that the API needs in forwardGroups.",
+            ),
+            Self::OutsideBasePath => forbidden("The path does not begin with the basePath of the API."),
+            Self::UnknownApi => forbidden("No API has this host in hosts, and a basePath with which the path begins."),
+            Self::Ambiguous(description) | Self::UnknownHost(description) => forbidden(description),
             Self::UnknownRequest => forbidden(
                 "The gateway must send X-Forwarded-Method and X-Forwarded-Uri once each, or append the path to ext-authz. For ingress-nginx, use auth-url.",
             ),
@@ -120,9 +157,10 @@ impl Denial {
         }
     }
 
-    fn challenge(&self, http: &HttpRequest, api: &str, error: &Error) -> String {
+    fn challenge(&self, http: &HttpRequest, api: &str, error: &Error, metadata: Option<&str>) -> String {
         let is_dpop = match self {
             Self::NotHeld { needs_dpop } => *needs_dpop,
+            Self::Unbound(constraint) => *constraint != SenderConstraint::Mtls,
             _ => bearer::is_with_proof(http),
         };
         let scheme = if is_dpop { "DPoP" } else { "Bearer" };
@@ -136,8 +174,16 @@ impl Denial {
         if let Self::InsufficientScope(scopes) = self {
             add("scope", &joined(scopes));
         }
+        metadata.into_iter().for_each(|url| add("resource_metadata", url));
         challenge
     }
+}
+
+/// Lets pages of any origin read a denial. It tells them nothing that their own request does not.
+pub(super) fn expose_to_pages(response: &mut HttpResponse) {
+    let headers = response.headers_mut();
+    headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+    headers.insert(header::ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static("WWW-Authenticate, DPoP-Nonce"));
 }
 
 fn joined(scopes: &BTreeSet<Arc<str>>) -> String {

@@ -24,6 +24,8 @@ use quorate_base::text::{
     web::{Origin, is_token},
 };
 use quorate_oauth2::tokens::dpop::ProofTarget;
+use quorate_policy::api::host_key;
+use std::sync::Arc;
 use url::Url;
 
 static METHOD: HeaderName = HeaderName::from_static("x-forwarded-method");
@@ -43,9 +45,22 @@ static METHOD_OVERRIDES: [HeaderName; 3] = [
     HeaderName::from_static("x-method-override"),
 ];
 
+/// Headers of the original request that a check reads, besides those with method, host and path.
+pub const HEADERS: [&str; 7] = [
+    "authorization",
+    "dpop",
+    "origin",
+    "access-control-request-method",
+    "x-http-method-override",
+    "x-http-method",
+    "x-method-override",
+];
+
 /// The original request, as far as the check reveals it.
 pub(super) struct OriginalRequest<'r> {
-    check: &'r HttpRequest,
+    /// The gateway's request to this server.
+    pub check: &'r HttpRequest,
+    is_contradicted: bool,
     endpoint: Endpoint<'r>,
     pub method: Option<&'r str>,
     /// Raw path, without the query.
@@ -66,10 +81,7 @@ fn without_query(target: &str) -> &str {
 
 impl<'r> OriginalRequest<'r> {
     /// Reads the request from a check.
-    ///
-    /// # Errors
-    /// If the headers of different kinds of gateways contradict each other.
-    pub fn of(check: &'r HttpRequest, endpoint: Endpoint<'r>) -> Result<Self, Denial> {
+    pub fn of(check: &'r HttpRequest, endpoint: Endpoint<'r>) -> Self {
         let headers = check.headers();
         let method_in = |name: &HeaderName| single_header(headers, name).filter(|method| is_token(method));
         let url_in = |name: &HeaderName| single_header(headers, name).filter(|url| !url.contains([' ', '\t']));
@@ -84,13 +96,50 @@ impl<'r> OriginalRequest<'r> {
         };
         let (other_method, other_path) =
             if endpoint == Endpoint::AuthUrl { (&METHOD, &URI) } else { (&ORIGINAL_METHOD, &ORIGINAL_URL) };
-        if !matches!(endpoint, Endpoint::ExtAuthz(_))
+        let is_contradicted = !matches!(endpoint, Endpoint::ExtAuthz(_))
             && (differs(method, other_method, method_in(other_method))
-                || [other_path, &ORIGINAL_URI].into_iter().any(|name| differs(path, name, path_in(name))))
-        {
-            return Err(Denial::Ambiguous(CONTRADICTION));
+                || [other_path, &ORIGINAL_URI].into_iter().any(|name| differs(path, name, path_in(name))));
+        Self { check, is_contradicted, endpoint, method, path: path.filter(|path| !path.is_empty()) }
+    }
+
+    /// Checks that the headers of different kinds of gateways do not contradict each other.
+    pub const fn check_headers(&self) -> Result<(), Denial> {
+        if self.is_contradicted { Err(Denial::Ambiguous(CONTRADICTION)) } else { Ok(()) }
+    }
+
+    /// Whether it is a CORS preflight (Fetch §3.3.2), which an API cannot take for another method.
+    pub fn is_preflight(&self) -> bool {
+        let has = |name: HeaderName| self.check.headers().get(name).is_some_and(|value| !value.is_empty());
+        self.method == Some("OPTIONS")
+            && has(header::ORIGIN)
+            && has(header::ACCESS_CONTROL_REQUEST_METHOD)
+            && self.method_overrides().next().is_none()
+    }
+
+    /// Returns the host in the form in which hosts are compared.
+    pub fn host(&self) -> Option<String> {
+        host_key(self.authority()?)
+    }
+
+    /// Returns the host by which the gateway chooses the API.
+    pub fn routed_host(&self) -> Result<String, Denial> {
+        let host = self.host().ok_or(Denial::UnknownHost(
+            "The gateway must send a valid host once, as X-Forwarded-Host or, for ext-authz, as Host.",
+        ))?;
+        // `X-Original-URL` has the header `Host`, but nginx routes by the host in the request line if there is one.
+        let routed = || self.check.query_string().strip_prefix("host=").and_then(host_key);
+        match self.endpoint == Endpoint::AuthUrl && routed().as_ref() != Some(&host) {
+            true => Err(Denial::UnknownHost(
+                "The URL of the check must end with ?host=$host, and that must be the host in X-Original-URL.",
+            )),
+            false => Ok(host),
         }
-        Ok(Self { check, endpoint, method, path: path.filter(|path| !path.is_empty()) })
+    }
+
+    /// Returns the request as the target of DPoP proofs. If there are `hosts`, it must be for one of them: the caller
+    /// chooses `Host`, and could replay a proof that was made for another server.
+    pub const fn at_hosts<'t>(&'t self, hosts: &'t [Arc<str>]) -> impl ProofTarget + 't {
+        AtHosts { request: self, hosts }
     }
 
     /// Returns the methods in override headers. The API may use one of them in place of the request's method. An
@@ -122,24 +171,42 @@ impl<'r> OriginalRequest<'r> {
                 scheme => scheme,
             },
         };
-        let host = match (self.endpoint, self.check.uri().authority()) {
-            (Endpoint::ForwardAuth, _) => single_header(headers, header::X_FORWARDED_HOST)?,
-            (Endpoint::AuthUrl, _) => return split_url(single_header(headers, &ORIGINAL_URL)?).0.parse().ok(),
-            (Endpoint::ExtAuthz(_), Some(authority)) => authority.as_str(),
-            (Endpoint::ExtAuthz(_), None) => single_header(headers, header::HOST)?,
-        };
-        format!("{scheme}://{host}").parse().ok()
+        match self.endpoint {
+            Endpoint::AuthUrl => split_url(single_header(headers, &ORIGINAL_URL)?).0.parse().ok(),
+            _ => format!("{scheme}://{}", self.authority()?).parse().ok(),
+        }
+    }
+
+    /// Returns host and port as the caller sent them.
+    fn authority(&self) -> Option<&'r str> {
+        let headers = self.check.headers();
+        match (self.endpoint, self.check.uri().authority()) {
+            (Endpoint::ForwardAuth, _) => single_header(headers, header::X_FORWARDED_HOST),
+            (Endpoint::AuthUrl, _) => Some(split_url(single_header(headers, &ORIGINAL_URL)?).0.split_once("://")?.1),
+            (Endpoint::ExtAuthz(_), Some(authority)) => Some(authority.as_str()),
+            (Endpoint::ExtAuthz(_), None) => single_header(headers, header::HOST),
+        }
     }
 }
 
-impl ProofTarget for OriginalRequest<'_> {
+struct AtHosts<'t> {
+    request: &'t OriginalRequest<'t>,
+    hosts: &'t [Arc<str>],
+}
+
+impl ProofTarget for AtHosts<'_> {
     fn method(&self) -> Option<&str> {
-        self.method
+        self.request.method
     }
 
     /// Compares after normalization (RFC 9449 §4.3), because clients and gateways escape different characters.
     fn has_url(&self, htu: &Url) -> bool {
         let segments = |url: &Url| url.path().split('/').map(percent::decode_all).collect::<Vec<_>>();
-        self.url(htu.scheme()).is_some_and(|url| url.origin() == htu.origin() && segments(&url) == segments(htu))
+        let is_declared = |host: String| self.hosts.iter().any(|declared| **declared == *host);
+        (self.hosts.is_empty() || self.request.host().is_some_and(is_declared))
+            && self
+                .request
+                .url(htu.scheme())
+                .is_some_and(|url| url.origin() == htu.origin() && segments(&url) == segments(htu))
     }
 }

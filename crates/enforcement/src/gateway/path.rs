@@ -1,10 +1,11 @@
 //! The path of the original request, and the ways in which an API may read it.
 //!
 //! Servers disagree on how to normalize a path. A path whose segments depend on that is rejected. For other differences,
-//! such as letter case, [`LoosePath`] tells which routes a lenient server could take the path for.
+//! such as letter case, [`RequestPath::lenient`] is what a lenient server could take the path for.
 
 use super::denial::Denial;
 use quorate_base::text::percent;
+use quorate_policy::api::fold_case;
 use std::borrow::Cow;
 
 /// Path whose segments are the same for every server.
@@ -38,38 +39,46 @@ impl<'r> RequestPath<'r> {
         Err(Denial::Ambiguous(problem))
     }
 
-    /// Returns the path as the most lenient server reads it.
-    pub fn loose(&self) -> LoosePath {
-        let mut loose = String::from("/");
-        for name in loose_names(&self.fully_decoded) {
-            loose.extend(folded(name).chain(['/']));
-        }
-        LoosePath(loose)
+    /// Returns the path without a reference to the request.
+    pub fn into_owned(self) -> RequestPath<'static> {
+        RequestPath { decoded: self.decoded.into_owned().into(), fully_decoded: self.fully_decoded.into_owned().into() }
     }
 
-    /// Returns the path as a lenient server reads it, if that no longer begins with `prefix`: the prefix ends with
-    /// something that servers ignore, such as a slash, and they ignore all that follows it too.
-    pub fn shortened_below<'p>(&self, prefix: &'p str) -> Option<RequestPath<'p>> {
-        let shortened = Some(prefix.trim_end_matches(['/', '.', ' '])).filter(|path| !path.is_empty()).unwrap_or("/");
-        let rest = self.fully_decoded.strip_prefix(prefix).unwrap_or_default();
-        let is_shortened = shortened.len() < prefix.len() && loose_names(rest).next().is_none();
-        is_shortened.then(|| RequestPath { decoded: shortened.into(), fully_decoded: shortened.into() })
+    /// Returns the path without what some servers ignore: letter case, repeated encoding, `;` parameters, spaces around a
+    /// segment, dots after it, and anything after an encoded `?` or `#`. It always ends with a slash.
+    pub fn lenient(&self) -> String {
+        let mut lenient = String::with_capacity(self.fully_decoded.len() + 1);
+        lenient.push('/');
+        for name in loose_names(&self.fully_decoded) {
+            if name.is_ascii() {
+                lenient.push_str(name);
+            } else {
+                lenient.extend(fold_case(name));
+            }
+            lenient.push('/');
+        }
+        lenient.make_ascii_lowercase();
+        lenient
+    }
+
+    /// Like [`lenient`](Self::lenient), but with its letter case and without a final slash; `None` if that is this path.
+    pub fn shortened(&self) -> Option<RequestPath<'static>> {
+        let shortened = format!("/{}", loose_names(&self.fully_decoded).collect::<Vec<_>>().join("/"));
+        (shortened != self.decoded)
+            .then(|| RequestPath { decoded: shortened.clone().into(), fully_decoded: shortened.into() })
     }
 }
 
-/// Path without what some servers ignore: letter case, repeated encoding, `;` parameters, spaces around a segment, dots
-/// after it, and anything after an encoded `?` or `#`. It always ends with a slash.
-pub(super) struct LoosePath(String);
-
-impl LoosePath {
-    /// Whether the path of a route matches, with or without a trailing slash.
-    pub fn matches(&self, pattern: &str) -> bool {
-        let mut own = self.0.chars();
-        match pattern.strip_suffix('*') {
-            Some(prefix) => folded(prefix).all(|c| own.next() == Some(c)),
-            None => folded(pattern.trim_end_matches('/')).chain(['/']).eq(own),
-        }
+/// Returns two raw paths for one with `%2F`: with each of them as a character within its segment, and as a separator.
+pub(super) fn both_readings(raw: &str) -> Option<(String, String)> {
+    /// A character for private use. Only parameters and wildcards match it.
+    const WITHIN_SEGMENT: &str = "\u{e000}";
+    let raw = Some(raw.replace("%2f", "%2F")).filter(|raw| raw.contains("%2F"))?;
+    let mut split = raw.replace("%2F", "/");
+    while split.contains("//") {
+        split = split.replace("//", "/");
     }
+    Some((raw.replace("%2F", WITHIN_SEGMENT), split))
 }
 
 /// Rejects a path in which any server could find the segment `.` or `..`.
@@ -95,14 +104,10 @@ fn name(segment: &str) -> &str {
     segment.split([';', '?', '#', '\0']).next().unwrap_or_default().trim()
 }
 
-/// Removes letter case. The detour through upper case also covers letters such as `ſ`, whose upper case is `S`.
-fn folded(text: &str) -> impl Iterator<Item = char> {
-    text.chars().flat_map(char::to_uppercase).flat_map(char::to_lowercase)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use quorate_policy::api::{Matcher, Requirement, Route};
 
     #[test]
     fn ordinary_paths_are_decoded_once() {
@@ -135,7 +140,10 @@ mod tests {
 
     #[test]
     fn a_loose_path_matches_what_lenient_servers_match() {
-        let matches = |raw: &str, pattern| RequestPath::parse(raw).expect(raw).loose().matches(pattern);
+        let matches = |raw: &str, pattern: &str| {
+            let matcher = Matcher::new(&[Route::new(Vec::new(), pattern, Requirement::Public).expect(pattern)]);
+            matcher.lenient(&RequestPath::parse(raw).expect(raw).lenient()) == [0]
+        };
         for raw in ["/Users", "/users/", "/u%C5%BFers", "/%2575sers", "/users;x", "/;x/users", "/users.", "/users%3Fx"]
         {
             assert!(["/users", "/USERS/", "/users/*", "/us*"].iter().all(|pattern| matches(raw, pattern)), "{raw}");

@@ -1,64 +1,143 @@
-//! The scopes that an API's routes require for a request.
+//! The routes of an API that a request reaches.
 //!
 //! Servers read a request in different ways: many take `/Admin/` for `/admin`, and `HEAD` for `GET`. Each reading is
-//! decided against all routes, and the request needs the scopes of every route that one of them reaches.
+//! decided against all routes, and the request must meet the requirement of every route that one of them reaches.
 
 use super::{
     denial::Denial,
     original::OriginalRequest,
     path::{self, RequestPath},
 };
-use quorate_policy::api::Route;
-use std::{cell::LazyCell, iter, sync::Arc};
+use quorate_app::state::views::DeclaredApi;
+use quorate_policy::api::{Requirement, Route};
+use std::{collections::BTreeSet, iter, sync::Arc};
 
-/// Checks that a token with the scopes `granted` may make the request.
-pub(super) fn check(routes: &[Route], request: &OriginalRequest<'_>, granted: &[Arc<str>]) -> Result<(), Denial> {
-    if routes.is_empty() {
-        // Any path of the API is allowed, but dot segments can lead to another API behind the same gateway.
-        return request.path.map_or(Ok(()), path::reject_dot_segments);
-    }
-    let (method, path) = request.method.zip(request.path).ok_or(Denial::UnknownRequest)?;
-    let path = RequestPath::parse(path)?;
-    let mut reached = Vec::new();
-    for method in iter::once(Ok(method)).chain(request.method_overrides()) {
-        add_reached(routes, method?, &path, &mut reached)?;
-    }
-    let required = reached.iter().flat_map(|route| &route.scopes);
-    if required.clone().all(|scope| granted.contains(scope)) {
-        Ok(())
-    } else {
-        Err(Denial::InsufficientScope(required.cloned().collect()))
-    }
+/// The routes that decide on a request.
+pub(super) struct Reached<'a> {
+    api: &'a DeclaredApi,
+    /// Indexes of the routes. The first one matches the request as it is written. An API without routes has none.
+    indexes: Vec<usize>,
+    /// Whether the request is a preflight that the API lets pass.
+    is_preflight: bool,
 }
 
-/// Adds the routes that a request reaches in any reading.
-///
-/// # Errors
-/// If it reaches none as it is written, or none without its trailing slash.
-fn add_reached<'r>(
-    routes: &'r [Route],
-    method: &str,
-    path: &RequestPath<'_>,
-    reached: &mut Vec<&'r Route>,
-) -> Result<(), Denial> {
-    let of_method = || routes.iter().filter(|route| route.has_method(method));
-    let first = of_method().find(|route| route.has_path(&path.decoded)).ok_or(Denial::NoRoute)?;
-    reached.push(first);
+/// Returns the routes of the request that a gateway received.
+pub(super) fn reached<'a>(api: &'a DeclaredApi, request: &OriginalRequest<'_>) -> Result<Reached<'a>, Denial> {
+    request.check_headers()?;
+    if api.api.gateway.allows_preflight && request.is_preflight() {
+        // The page learns more from the denial of its actual request, so a preflight needs no route.
+        below_base(api, request.path)?;
+        return Ok(Reached { api, indexes: Vec::new(), is_preflight: true });
+    }
+    Reached::find(api, request.method, request.path, request.method_overrides())
+}
 
-    // A route that names exactly this path is an exception to all wildcards.
-    let loose = LazyCell::new(|| path.loose());
-    reached.extend(of_method().filter(|route| {
-        (first.prefix().is_some() || route.prefix().is_none())
-            && !route.has_path(&path.decoded)
-            && loose.matches(&route.path)
-    }));
-    // `/items/` matches `/items/*`, but a lenient server serves it as `/items`, which does not.
-    if let Some(collection) = first.prefix().and_then(|prefix| path.shortened_below(prefix)) {
-        add_reached(routes, method, &collection, reached)?;
+/// Returns the part of a raw path that routes describe.
+fn below_base<'p>(api: &DeclaredApi, path: Option<&'p str>) -> Result<&'p str, Denial> {
+    let path = path.ok_or(Denial::UnknownRequest)?;
+    // They can lead to another API behind the same gateway.
+    path::reject_dot_segments(path)?;
+    api.api.gateway.below_base(path).ok_or(Denial::OutsideBasePath)
+}
+
+impl<'a> Reached<'a> {
+    /// Finds the routes of a request with a raw path. The API may use one of `overrides` in place of `method`.
+    pub fn find<'r>(
+        api: &'a DeclaredApi,
+        method: Option<&'r str>,
+        path: Option<&str>,
+        overrides: impl Iterator<Item = Result<&'r str, Denial>>,
+    ) -> Result<Self, Denial> {
+        let (mut reached, settings) = (Self { api, indexes: Vec::new(), is_preflight: false }, &api.api.gateway);
+        if api.api.routes.is_empty() {
+            let needs_no_path = path.is_none() && settings.base_path.is_empty();
+            return if needs_no_path { Ok(reached) } else { below_base(api, path).map(|_| reached) };
+        }
+        let (method, raw) = (method.ok_or(Denial::UnknownRequest)?, below_base(api, path)?);
+        let (path, split) = match settings.allows_encoded_slashes.then(|| path::both_readings(raw)).flatten() {
+            Some((whole, split)) => (RequestPath::parse(&whole)?.into_owned(), Some(split)),
+            None => (RequestPath::parse(raw)?, None),
+        };
+        for method in iter::once(Ok(method)).chain(overrides) {
+            let method = method?;
+            reached.add(method, &path)?;
+            // The API has declared that it does not split there, so this reading needs no route. Any that it has counts.
+            if let Some(split) = &split {
+                let split = RequestPath::parse(split)?;
+                if reached.add(method, &split).is_err() {
+                    let lenient = api.matcher().lenient(&split.lenient());
+                    reached
+                        .indexes
+                        .extend(lenient.into_iter().filter(|index| api.api.routes[*index].has_method(method)));
+                }
+            }
+        }
+        Ok(reached)
     }
-    // A route for HEAD without GET shows that the API tells them apart.
-    if method.eq_ignore_ascii_case("HEAD") && first.has_method("GET") {
-        add_reached(routes, "GET", path, reached)?;
+
+    /// Adds the routes that a request reaches in any reading.
+    ///
+    /// # Errors
+    /// If it reaches none as it is written, or none without what lenient servers ignore.
+    fn add(&mut self, method: &str, path: &RequestPath<'_>) -> Result<(), Denial> {
+        let (routes, matcher) = (&self.api.api.routes, self.api.matcher());
+        let exact = matcher.exact(&path.decoded);
+        let index = *exact.iter().find(|index| routes[**index].has_method(method)).ok_or(Denial::NoRoute)?;
+        self.indexes.push(index);
+
+        let (first, lenient_path) = (&routes[index].pattern, path.lenient());
+        let lenient = matcher.lenient(&lenient_path);
+        // A route that names exactly this path is an exception to all wildcards. `/users/{id}` is one to `/users/{id}/*`.
+        let is_excepted = |other: &Route| {
+            !first.is_open() && other.pattern.is_open() && (!first.has_parameters() || other.pattern.is_below(first))
+        };
+        let counts = |other: &&usize| {
+            routes[**other].has_method(method) && exact.binary_search(other).is_err() && !is_excepted(&routes[**other])
+        };
+        self.indexes.extend(lenient.iter().filter(counts));
+
+        // `/items/` matches `/items/*` and `/items/;x` matches `/items/{id}`, but a lenient server serves both as `/items`.
+        let depth = lenient_path.matches('/').count() - 1;
+        let keeps_route = lenient.binary_search(&index).is_ok()
+            && (!first.is_open() || depth > first.depth() || !routes[index].path.ends_with("/*"));
+        if !keeps_route && let Some(shortened) = path.shortened() {
+            self.add(method, &shortened)?;
+        }
+        // A route for HEAD without GET shows that the API tells them apart.
+        if method.eq_ignore_ascii_case("HEAD") && routes[index].has_method("GET") {
+            self.add("GET", path)?;
+        }
+        Ok(())
     }
-    Ok(())
+
+    /// Returns the routes with their indexes, possibly with repetitions.
+    pub fn routes(&self) -> impl Iterator<Item = (usize, &'a Route)> {
+        self.indexes.iter().map(|index| (*index, &self.api.api.routes[*index]))
+    }
+
+    /// Returns the route that matches the request as it is written.
+    pub fn first(&self) -> Option<&'a Route> {
+        self.routes().next().map(|(_, route)| route)
+    }
+
+    /// Whether the request is a preflight that passes without a route.
+    pub const fn is_preflight(&self) -> bool {
+        self.is_preflight
+    }
+
+    /// Whether the request needs no token.
+    pub fn is_public(&self) -> bool {
+        let is_public = |(_, route): (usize, &Route)| route.requirement == Requirement::Public;
+        self.is_preflight || (!self.indexes.is_empty() && self.routes().all(is_public))
+    }
+
+    /// Returns scopes with which the request would pass. Among alternatives, these are the closest to `granted`.
+    pub fn required(&self, granted: &[Arc<str>]) -> BTreeSet<Arc<str>> {
+        self.routes().flat_map(|(_, route)| route.requirement.closest(granted)).cloned().collect()
+    }
+
+    /// Returns those of the [`required`](Self::required) scopes that are not granted.
+    pub fn missing(&self, granted: &[Arc<str>]) -> Vec<Arc<str>> {
+        self.required(granted).into_iter().filter(|scope| !granted.contains(scope)).collect()
+    }
 }

@@ -1,7 +1,7 @@
 //! Trial of one realm's files, and its commit.
 
 use super::{
-    Choices, Mode,
+    Choices, Mode, api_tests,
     diff::{self, Line},
     record::{Record, Removed, Scope},
     report::{Action, ObjectReport, RealmReport, RealmResult},
@@ -190,6 +190,8 @@ impl Run {
         }
         objects.extend(self.remove(files, gone, &mut record)?);
         self.revisit(files, &mut objects)?;
+        let tested = if mode == Mode::Drift { &[][..] } else { &files.items };
+        let passed_tests = api_tests::run(self.work.session(), tested, &mut objects)?;
         objects.extend(files.left.iter().map(Entry::from).map(ObjectReport::from));
 
         let is_new = last.is_none() || Record::of(last.as_ref()) != record || !edited.is_empty();
@@ -200,6 +202,7 @@ impl Run {
             content["forget"] = written.chain(edited.iter().map(|edits| &edits.document)).cloned().collect();
         }
         let mut report = RealmReport::new(files.realm.clone(), last, objects, edited);
+        report.passed_tests = passed_tests;
         report.remark = record.remark(&self.scope, is_whole).filter(|_| self.choices.removal == Removal::Prune);
         let has = |actions: &[Action]| report.objects.iter().any(|object| actions.contains(&object.action));
         let differs = has(&[Action::Create, Action::Update, Action::Delete]);

@@ -158,6 +158,8 @@ pub struct RealmReport {
     pub why: Option<String>,
     /// Advice that is printed after the result.
     pub remark: Option<String>,
+    /// Number of tests of APIs that passed.
+    pub passed_tests: usize,
 }
 
 fn time(secs: u64) -> String {
@@ -189,7 +191,7 @@ impl RealmReport {
         let others =
             edited.into_iter().map(|(name, edits)| ObjectReport { edits, ..ObjectReport::new(name, Action::Edited) });
         objects.extend(others);
-        Self { realm, last, objects, result: RealmResult::Matches, why: None, remark: None }
+        Self { realm, last, objects, result: RealmResult::Matches, why: None, remark: None, passed_tests: 0 }
     }
 
     /// Returns the report for people.
@@ -220,6 +222,7 @@ impl RealmReport {
             counts.iter().map(|(action, count)| format!("{} {count}", action.word(mode))).collect();
         let counts = if counts.is_empty() { "no objects".to_owned() } else { counts.join(", ") };
         lines.push(format!("realm {} {result}: {counts}", self.realm));
+        lines.extend((self.passed_tests > 0).then(|| format!("  tests passed: {}", self.passed_tests)));
         lines.extend(self.why.iter().chain(&self.remark).map(|why| format!("  {why}")));
         lines.iter().map(|line| printable(line) + "\n").collect()
     }
@@ -227,11 +230,15 @@ impl RealmReport {
     /// Returns the report for programs. Objects that match the files exactly are only counted.
     pub fn to_json(&self) -> Value {
         let told = self.objects.iter().filter(|object| object.is_told()).map(ObjectReport::to_json);
-        json!({
+        let mut json = json!({
             "realm": self.realm, "result": self.result, "why": self.why,
             "lastApply": self.last.as_ref().map(|last| json!({"at": time(last.at), "by": last.by})),
             "unchanged": self.objects.iter().filter(|object| object.action == Action::Nothing).count(),
             "objects": Value::from_iter(told),
-        })
+        });
+        if self.passed_tests > 0 {
+            json["passedTests"] = self.passed_tests.into();
+        }
+        json
     }
 }

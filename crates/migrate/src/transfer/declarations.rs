@@ -136,11 +136,12 @@ fn api(name: &str, mut body: Object) -> Result<Object, InvalidField> {
         }
     }
     to_number(&mut body, "tokenLifetime");
-    let rules = body.get_mut("access").and_then(Value::as_array_mut).into_iter().flatten();
-    for flag in rules.filter_map(|rule| rule.get_mut("selfRegistered")) {
-        if let Some(value) = boolean(flag) {
-            *flag = value.into();
-        }
+    ["allowPreflight", "allowEncodedSlashes", "forwardGroups"]
+        .iter()
+        .for_each(|field| to_boolean(body.get_mut(*field)));
+    for (list, field) in [("access", "selfRegistered"), ("routes", "public")] {
+        let entries = body.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
+        entries.for_each(|entry| to_boolean(entry.get_mut(field)));
     }
     match Api::parse(name, &Value::Object(body)) {
         Ok(api) => Ok(api.to_json().as_object().cloned().unwrap_or_default()),
@@ -152,6 +153,15 @@ fn api(name: &str, mut body: Object) -> Result<Object, InvalidField> {
 fn to_number(body: &mut Object, field: &str) {
     if let Some(number) = body.get(field).and_then(|value| value.as_str()?.parse::<u64>().ok()) {
         body.insert(field.to_owned(), number.into());
+    }
+}
+
+/// Converts a value to a boolean if it is the text of one.
+fn to_boolean(value: Option<&mut Value>) {
+    if let Some(value) = value
+        && let Some(flag) = boolean(value)
+    {
+        *value = flag.into();
     }
 }
 

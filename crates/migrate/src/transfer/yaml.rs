@@ -70,6 +70,15 @@ impl Node {
         }
     }
 
+    /// Returns the first line that has a member or an element of this value.
+    pub fn first_inner_line(&self) -> Option<usize> {
+        match &self.content {
+            Content::List(items) => items.first().map(|item| item.line),
+            Content::Mapping(members) => members.values().map(|member| member.line).min(),
+            _ => None,
+        }
+    }
+
     /// Whether this is an integer or a boolean without quotes and tag, which its author may have meant as text.
     pub fn is_ambiguous(&self) -> bool {
         matches!(&self.content, Content::Plain(text) if typed(text).is_some())
@@ -110,7 +119,17 @@ impl Node {
 /// # Errors
 /// The first syntax error, duplicate key or unsupported tag, or an exceeded limit.
 pub fn documents(text: &str) -> Result<Vec<Node>, InvalidYaml> {
-    let mut reader = Reader { text, parser: Parser::new_from_str(text), anchors: HashMap::new(), size: 0 };
+    documents_without(text, |_| false)
+}
+
+/// Like [`documents`], but leaves out each member for whose path of keys `is_skipped` returns true. Its value only has to
+/// be well-formed, and counts towards no limit.
+///
+/// # Errors
+/// As [`documents`].
+pub fn documents_without(text: &str, is_skipped: fn(&[String]) -> bool) -> Result<Vec<Node>, InvalidYaml> {
+    let parser = Parser::new_from_str(text);
+    let mut reader = Reader { text, parser, anchors: HashMap::new(), size: 0, keys: Vec::new(), is_skipped };
     let mut documents = Vec::new();
     loop {
         match reader.next()? {
@@ -129,6 +148,9 @@ struct Reader<'t> {
     anchors: HashMap<usize, Node>,
     /// Size of all nodes so far, including copies for anchors and aliases.
     size: usize,
+    /// Keys that lead to the current value.
+    keys: Vec<String>,
+    is_skipped: fn(&[String]) -> bool,
 }
 
 impl<'t> Reader<'t> {
@@ -229,8 +251,35 @@ impl<'t> Reader<'t> {
             if let Some(first) = members.get(&key) {
                 return invalid(line, format!("duplicate key `{key}`: it is also in line {}", first.line));
             }
-            let (event, at) = self.next()?;
-            members.insert(key, Node { line, ..self.node(event, at, depth)? });
+            self.keys.push(key.clone());
+            if (self.is_skipped)(&self.keys) {
+                self.skip(depth)?;
+            } else {
+                let (event, at) = self.next()?;
+                members.insert(key, Node { line, ..self.node(event, at, depth)? });
+            }
+            self.keys.pop();
+        }
+    }
+
+    /// Passes over a value. Only its anchors are read, because other values may refer to them.
+    fn skip(&mut self, depth: usize) -> Result<(), InvalidYaml> {
+        let mut open = 0_usize;
+        loop {
+            match self.next()? {
+                (
+                    event @ (Event::Scalar(_, _, 1.., _) | Event::SequenceStart(1.., _) | Event::MappingStart(1.., _)),
+                    line,
+                ) => {
+                    self.node(event, line, depth)?;
+                }
+                (Event::SequenceStart(..) | Event::MappingStart(..), _) => open += 1,
+                (Event::SequenceEnd | Event::MappingEnd, _) => open = open.saturating_sub(1),
+                _ => {}
+            }
+            if open == 0 {
+                return Ok(());
+            }
         }
     }
 

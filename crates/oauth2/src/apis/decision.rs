@@ -66,8 +66,27 @@ impl ApiQuestion<'_> {
     /// # Errors
     /// 503 if the decision cannot be recorded or scripts cannot run; `server_error` if it takes too much work.
     pub async fn decide(&self, http: &HttpRequest, scopes: &[&str]) -> Result<(Vec<Arc<str>>, ScriptResults)> {
+        self.decide_as(Purpose::Token, http, scopes).await
+    }
+
+    /// Returns all scopes that a token request would get. The decision is recorded as an explanation.
+    ///
+    /// # Errors
+    /// As [`decide`](Self::decide).
+    pub async fn would_get(&self, http: &HttpRequest) -> Result<Vec<Arc<str>>> {
+        let all: Vec<&str> = self.api.api.scopes.keys().map(|scope| &**scope).collect();
+        Ok(self.decide_as(Purpose::Explain, http, &all).await?.0)
+    }
+
+    async fn decide_as(
+        &self,
+        purpose: Purpose,
+        http: &HttpRequest,
+        scopes: &[&str],
+    ) -> Result<(Vec<Arc<str>>, ScriptResults)> {
         let (Self { app, realm, api, .. }, declared) = (*self, self.declared(scopes));
-        if !app.audit().wants(realm, &api.api.name)
+        if purpose == Purpose::Token
+            && !app.audit().wants(realm, &api.api.name)
             && let Some(allowed) = self.cached(&declared)
         {
             decisions::count_cached(allowed.len(), declared.len() - allowed.len());
@@ -77,7 +96,7 @@ impl ApiQuestion<'_> {
             return Ok(Default::default());
         }
         let ((who, environment), resources) = (self.input(), self.resources(&declared));
-        let (name, set, purpose) = (&*api.api.name, &*api.set, Purpose::Token);
+        let (name, set) = (&*api.api.name, &*api.set);
         let question = Question { app, http, realm, name, set, who: &who, environment: &environment, purpose };
         match Box::pin(question.decide_repeatably(&resources)).await {
             Ok((decisions, scripts)) => Ok((granted(declared, &decisions), scripts)),

@@ -97,7 +97,7 @@ impl<'r> Targets<'r> {
                 _ if !qualified.is_empty() => scope.extend(qualified),
                 Some(own) => scope.push(own.clone()),
                 // Many libraries add it by themselves; the client's grant types decide on refresh tokens.
-                None if value == "offline_access" => {}
+                None if value == "offline_access" || crate::scope::is_left_out(client.is_self_registered, value) => {}
                 None if IDENTITY_SCOPES.contains(&value) || value.starts_with("api://") => {
                     return Err(Error::new(Code::InvalidScope, not_in_profile(value)));
                 }

@@ -7,16 +7,37 @@
 use super::decision::ApiQuestion;
 use crate::{
     settings::client::Client,
-    tokens::{active_token::ActiveToken, token_subject::TokenSubject},
+    tokens::{
+        active_token::{ActiveToken, ApiRecord},
+        token_subject::TokenSubject,
+    },
 };
 use quorate_app::{app::AppState, decisions::tokens::Login};
 use quorate_policy::api::IDENTITY_SCOPES;
 use quorate_raft::RealmPath;
 use std::sync::Arc;
 
-/// Returns a token with the scopes that its API still grants; `None` if it grants none. Other tokens are unchanged.
-pub fn apply(app: &AppState, token: ActiveToken) -> Option<ActiveToken> {
-    let Some(record) = token.api_record() else { return Some(token) };
+/// Returns a token with the scopes that its API still grants. Other tokens are unchanged.
+///
+/// # Errors
+/// The token as it was issued, if its API grants none of them.
+pub fn apply(app: &AppState, token: ActiveToken) -> Result<ActiveToken, ActiveToken> {
+    let Some(record) = token.api_record() else { return Ok(token) };
+    let allowed = still_allowed(app, &token, &record).unwrap_or_default();
+    let scope = token.metadata().scope;
+    let stays = |scope: &&Arc<str>| allowed.contains(scope) || IDENTITY_SCOPES.contains(&&***scope);
+    if allowed.is_empty() {
+        Err(token)
+    } else if scope.iter().all(|scope| stays(&scope)) {
+        Ok(token)
+    } else {
+        let rest = scope.iter().filter(stays).cloned().collect();
+        Ok(token.with_scope(rest))
+    }
+}
+
+/// Repeats the decision of a token; `None` if its API, audience or client is gone.
+fn still_allowed(app: &AppState, token: &ActiveToken, record: &ApiRecord<'_>) -> Option<Vec<Arc<str>>> {
     let metadata = token.metadata();
     let realm = RealmPath::from(metadata.realm);
     let api = app.views().apis.named(&realm, &record.claim.name)?;
@@ -36,14 +57,5 @@ pub fn apply(app: &AppState, token: ActiveToken) -> Option<ActiveToken> {
     let question =
         ApiQuestion { app, realm: &realm, api: &api, client: metadata.client, is_self_registered, subject, address };
     let scopes: Vec<&str> = metadata.scope.iter().map(|scope| &**scope).collect();
-    let allowed = question.repeat(&scopes, &record.claim.scripts);
-    let stays = |scope: &&Arc<str>| allowed.contains(scope) || IDENTITY_SCOPES.contains(&&***scope);
-    if allowed.is_empty() {
-        None
-    } else if metadata.scope.iter().all(|scope| stays(&scope)) {
-        Some(token)
-    } else {
-        let rest = metadata.scope.iter().filter(stays).cloned().collect();
-        Some(token.with_scope(rest))
-    }
+    Some(question.repeat(&scopes, &record.claim.scripts))
 }

@@ -9,6 +9,7 @@
 //! | RFC 9207 §2        | `iss` in every response                                       | [`Artifacts::parameters`] |
 //! | AM                 | `client_id` if there is no ID token that names the client     | [`Artifacts::parameters`] |
 
+use super::last_use;
 use crate::{
     authorization::{authorize_request::AuthorizeRequest, failure::Failure, validation::ValidatedRequest},
     client_auth::authenticated::AuthenticatedClient,
@@ -30,6 +31,7 @@ use crate::{
     },
 };
 use quorate_app::{
+    app::WriteError,
     decisions::tokens::Login,
     identity::{caller::Caller, consents, origin},
 };
@@ -102,6 +104,10 @@ pub async fn issue(
         }
         None => Map::new(),
     };
+    let used = last_use::record(app, &asked.request.realm, &asked.provider, (asked.client_id, &asked.client)).await;
+    if let Err(WriteError::Unavailable(unavailable)) = used {
+        return Err(Error::from(unavailable).into());
+    }
     let mut artifacts = Artifacts::default();
     let mut issued = app.views().now();
     if checked.types.token {

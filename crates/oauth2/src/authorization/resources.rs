@@ -14,6 +14,7 @@ use crate::{
     settings::{client::Client, provider::TokenSettings},
     tokens::admission::TokenRequest,
 };
+use quorate_policy::api::audience_key;
 use std::sync::Arc;
 
 /// Parameter with which a client names the audiences of a token.
@@ -62,9 +63,17 @@ pub fn named(
     Ok(named)
 }
 
-/// Returns the values of `resource` that name declared APIs.
+/// Returns the values of `resource` that name declared APIs, as those spell them. An API compares `aud` as text, and
+/// URL libraries add a final slash.
 pub fn of_apis(request: &Request<'_>) -> Vec<Arc<str>> {
-    request.params.all(Parameter::Resource.name()).filter(|value| is_api(request, value)).map(Arc::from).collect()
+    let declared_form = |value: &str| {
+        let declared = request.app.views().apis.for_audience(&request.realm, value)?;
+        let key = audience_key(value);
+        Some(
+            declared.api.resources.iter().find(|own| audience_key(own) == key).cloned().unwrap_or_else(|| value.into()),
+        )
+    };
+    request.params.all(Parameter::Resource.name()).filter_map(declared_form).collect()
 }
 
 fn is_api(request: &Request<'_>, audience: &str) -> bool {

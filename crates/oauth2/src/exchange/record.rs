@@ -55,7 +55,7 @@ impl ExchangeRecord {
         if let Some(cause) = self.cause.get().filter(|_| request.reads.are_confirmed()) {
             client_auth::report(request.app, &request.realm, request.http, client, (FailureReason::LoginFailed, cause));
         }
-        context::exchange(|| {
+        context::decision(|| {
             let reason = error.map(|error| self.reason(error));
             let policies = Some(self.trail.names().join(", ")).filter(|names| !names.is_empty());
             let (subject, actor) = self.parties.into_inner().unzip();

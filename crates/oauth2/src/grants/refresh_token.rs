@@ -110,8 +110,8 @@ async fn scope_of(asked: &TokenRequest<'_>, authorized: &[Arc<str>]) -> Result<V
 }
 
 /// Returns the requested part of the authorized scope, or all of it. Scopes of a declared API that were not authorized
-/// are left out like denied ones, unless no scope of an API remains. So is `offline_access`, where the first request
-/// has ignored it.
+/// are left out like denied ones, unless no scope of an API remains. So are those that the first request has
+/// left out, such as `offline_access`.
 fn narrowed(request: &Request<'_>, authorized: &[Arc<str>], is_self_registered: bool) -> Result<Vec<Arc<str>>> {
     let Some(requested) = request.params.get("scope") else { return Ok(authorized.to_vec()) };
     let targets = Targets::of(request);
@@ -137,7 +137,7 @@ fn narrowed(request: &Request<'_>, authorized: &[Arc<str>], is_self_registered: 
         }
     }
     if is_for_api || (is_self_registered && !granted.is_empty()) {
-        unknown.retain(|value| *value != scope::OFFLINE_ACCESS);
+        unknown.retain(|value| *value != scope::OFFLINE_ACCESS && !scope::is_left_out(is_self_registered, value));
     }
     unknown.extend(unauthorized.into_iter().filter(|_| !is_for_api));
     if unknown.is_empty() { Ok(granted) } else { Err(scope::invalid_scope(&unknown)) }

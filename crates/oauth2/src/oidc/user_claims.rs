@@ -111,9 +111,7 @@ pub fn add_configured(
 
 /// Returns the names of a user's groups.
 fn groups(request: &Request<'_>, owner: &str) -> Value {
-    let (views, realm) = (request.app.views(), &request.realm);
-    let ids = views.groups_of(realm, &user_key(views, realm, owner).id);
-    ids.iter().filter_map(|id| Some(Value::from(&*views.group(realm, id)?.name))).collect()
+    request.app.views().group_names(&request.realm, owner).iter().map(|name| Value::from(&**name)).collect()
 }
 
 /// Returns the values of an attribute; of `mail`, only the verified ones.

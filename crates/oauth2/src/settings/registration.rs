@@ -2,7 +2,7 @@
 
 use super::{config::provider::ProviderConfig, texts::entry_name};
 use quorate_app::app::AppState;
-use quorate_raft::FormatLevel;
+use quorate_raft::{DurationMs, FormatLevel};
 use std::sync::Arc;
 
 pub use super::config::values::Registrant;
@@ -26,12 +26,23 @@ pub struct RegistrationSettings {
     pub script: Option<Box<str>>,
     /// Scopes of clients that name none.
     pub default_scopes: Vec<Box<str>>,
+    /// Maximum number of clients that nobody has vouched for: those without a metadata document, and as many with one.
+    pub max_clients: usize,
+    /// Number of such clients that one applicant can add in an hour.
+    pub per_hour: u64,
+    /// Time after which such a client is deleted if it is not used; `None` if it stays.
+    pub unused_lifetime: Option<DurationMs>,
 }
 
 impl RegistrationSettings {
     /// Whether client ID metadata documents are fetched. Nodes of earlier releases would not recognize their clients.
     pub fn accepts_documents(&self, app: &AppState) -> bool {
         self.allows_documents && app.format_level() >= FormatLevel::L4
+    }
+
+    /// Whether anyone can add a client.
+    pub const fn admits_anyone(&self) -> bool {
+        self.open || self.allows_documents
     }
 
     pub(super) fn compile(config: &ProviderConfig) -> Self {
@@ -45,6 +56,10 @@ impl RegistrationSettings {
             needs_statement: registration.dynamic_client_registration_software_statement_required,
             attested: registration.required_software_statement_attested_attributes.clone(),
             script: registration.dynamic_client_registration_script.clone(),
+            max_clients: usize::try_from(registration.max_open_clients).unwrap_or(usize::MAX),
+            per_hour: registration.open_registrations_per_hour.max(1),
+            unused_lifetime: Some(DurationMs(registration.unused_client_lifetime.saturating_mul(1000)))
+                .filter(|it| it.0 > 0),
             default_scopes: if scopes.is_empty() { vec!["openid".into()] } else { scopes },
         }
     }

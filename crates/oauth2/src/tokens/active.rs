@@ -42,6 +42,27 @@ pub async fn find(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Res
     find_in_views(state.app(), http, token).await
 }
 
+/// Result of [`examine`].
+pub enum Standing {
+    /// As from [`find`].
+    Active(ActiveToken),
+    /// The token is inactive only because its API grants none of its scopes any more. It must not be accepted.
+    Withdrawn(ActiveToken),
+    /// The token is unknown, expired or revoked.
+    Inactive,
+}
+
+/// Like [`find`], but also says whose access was withdrawn, for records and explanations.
+///
+/// # Errors
+/// As [`find`].
+pub async fn examine(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Result<Standing> {
+    Ok(match with_caveats(state.app(), http, token).await?.filter(|(token, _)| !token.is_of_uma()) {
+        Some((token, _)) => withdrawal::apply(state.app(), token).map_or_else(Standing::Withdrawn, Standing::Active),
+        None => Standing::Inactive,
+    })
+}
+
 /// Like [`find`], for a token that is exchanged. The request need not have passed the read barrier: the log entry of
 /// the new token confirms its reads, and the new token ends with this one (ADR 8).
 ///
@@ -68,9 +89,13 @@ async fn find_in_views(app: &AppState, http: &HttpRequest, token: &str) -> Resul
 }
 
 async fn narrowed(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
+    let found = with_caveats(app, http, token).await?;
+    Ok(found.and_then(|(token, caveats)| Some((withdrawal::apply(app, token).ok()?, caveats))))
+}
+
+async fn with_caveats(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
     let Some(Unwrapped { token, caveats, .. }) = macaroon::unwrap(app, http, token)? else { return Ok(None) };
-    let narrowed = as_issued(app, &token).await?.and_then(|token| caveats.narrow(token));
-    Ok(narrowed.and_then(|token| withdrawal::apply(app, token)).map(|token| (token, caveats)))
+    Ok(as_issued(app, &token).await?.and_then(|token| caveats.narrow(token)).map(|token| (token, caveats)))
 }
 
 /// Returns an opaque or client-based token if it is active.

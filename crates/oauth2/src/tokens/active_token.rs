@@ -166,6 +166,15 @@ impl ActiveToken {
         }
     }
 
+    /// Returns who acts for the owner (RFC 8693 §4.1).
+    pub fn actor(&self) -> Option<&str> {
+        let act = match self {
+            Self::Opaque(_, fields) => &fields.act,
+            Self::ClientBased(claims) => &claims.act,
+        };
+        act.as_ref()?.get("sub")?.as_str()
+    }
+
     /// Returns the key to which the token is bound; `None` for a bearer token.
     pub fn confirmation(&self) -> Option<Confirmation> {
         match self {

@@ -26,6 +26,31 @@ fn the_stored_form_has_all_defaults_and_reads_back() {
 }
 
 #[test]
+fn each_new_field_reads_back_and_is_unknown_to_release_0_3() {
+    assert!(Api::parse("stock", &stock()).unwrap().is_readable_by_release_0_3());
+    for (member, value) in [
+        ("routes", json!([{"path": "/a/{id}", "scopes": []}])),
+        ("routes", json!([{"path": "/a", "public": true}])),
+        ("routes", json!([{"path": "/a", "anyOf": [["read"], ["items:write"]]}])),
+        ("routes", json!(vec![json!({"path": "/a", "scopes": []}); 501])),
+        ("scopes", json!({"read": "", "items:write": "", "https://example.com/": ""})),
+        ("hosts", json!(["stock.example.com"])),
+        ("basePath", json!("/stock/v1")),
+        ("enforcement", json!("report")),
+        ("allowPreflight", json!(true)),
+        ("allowEncodedSlashes", json!(true)),
+        ("senderConstraint", json!("mtls")),
+        ("forwardGroups", json!(["staff"])),
+        ("tests", json!([{"client": "web", "user": "ada", "method": "GET", "path": "/a", "expect": 403}])),
+    ] {
+        let mut declaration = stock();
+        declaration[member] = value.clone();
+        let api = Api::parse("stock", &declaration).unwrap();
+        assert_eq!((&api.to_json()[member], api.is_readable_by_release_0_3()), (&value, false));
+    }
+}
+
+#[test]
 fn an_error_names_the_field() {
     let rule = |rule: Value| ("access", json!([rule]));
     let route = |path: &str| ("routes", json!([{"path": path, "scopes": []}]));
@@ -58,7 +83,29 @@ fn an_error_names_the_field() {
         (("routes", json!(null)), "routes"),
         (route("items"), "routes[0].path"),
         (route("/items/*/price"), "routes[0].path"),
-        (route("/items/{id}"), "routes[0].path"),
+        (route("/items/{id"), "routes[0].path"),
+        (route("/items/id}"), "routes[0].path"),
+        (route("/items/{}"), "routes[0].path"),
+        (route("/items/{id:[0-9]+}"), "routes[0].path"),
+        (route("/items/{rest...}"), "routes[0].path"),
+        (route("/items/{**}"), "routes[0].path"),
+        (route("/items/{a}{b}"), "routes[0].path"),
+        (("routes", json!([{"path": "/a", "public": "yes"}])), "routes[0].public"),
+        (("routes", json!([{"path": "/a", "public": false}])), "routes[0].scopes"),
+        (("routes", json!([{"path": "/a", "public": true, "scopes": ["read"]}])), "routes[0].public"),
+        (("routes", json!([{"path": "/a", "anyOf": []}])), "routes[0].anyOf"),
+        (("routes", json!([{"path": "/a", "anyOf": null, "scopes": []}])), "routes[0].anyOf"),
+        (("routes", json!([{"path": "/a", "anyOf": [["read"], []]}])), "routes[0].anyOf[1]"),
+        (("scopes", json!(["https://a/b", "https:/a/b"])), "scopes.https:/a/b"),
+        (("hosts", json!(["https://stock.example.com"])), "hosts[0]"),
+        (("hosts", json!(["stock.example.com:8443"])), "hosts[0]"),
+        (("basePath", json!("stock")), "basePath"),
+        (("basePath", json!("/a/../b")), "basePath"),
+        (("basePath", json!("/{tenant}")), "basePath"),
+        (("enforcement", json!("off")), "enforcement"),
+        (("senderConstraint", json!(null)), "senderConstraint"),
+        (("tests", json!([{"path": "/a"}])), "tests[0].expect"),
+        (("tests", json!([{"user": "ada", "path": "/a", "expect": "deny"}])), "tests[0].client"),
         (route("/items/../admin"), "routes[0].path"),
         (("introspectors", json!(vec!["a"; MAX_INTROSPECTORS + 1])), "introspectors"),
     ] {

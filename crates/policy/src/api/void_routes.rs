@@ -1,7 +1,7 @@
 //! Routes that never decide the requests that their author means. Those requests then pass by another route, which may
 //! require less.
 
-use super::{Api, InvalidApi, Route};
+use super::{Api, InvalidApi, Matcher, Route};
 
 /// The methods in IANA's registry, and others that common servers and frameworks have.
 const METHODS: &str = "ACL BAN BASELINE-CONTROL BIND CHECKIN CHECKOUT CONNECT COPY DELETE GET HEAD LABEL LINK LIST LOCK \
@@ -21,41 +21,48 @@ pub struct VoidRoute {
 impl Api {
     /// Returns the routes that never decide, in their order.
     pub fn void_routes(&self) -> Vec<VoidRoute> {
+        let matcher = Matcher::new(&self.routes);
         let void = |(index, route): (usize, &Route)| {
             let found = |member: &str, problem: String, is_unsafe| VoidRoute {
                 cause: InvalidApi { field: format!("routes[{index}].{member}"), problem },
                 is_unsafe,
             };
-            let earlier = self.routes.get(..index).unwrap_or_default();
-            (misspelled_path(route).map(|problem| found("path", problem.to_owned(), true)))
+            let earlier = || {
+                let matching = matcher.exact(&route.pattern.most_general_path()).into_iter();
+                let routes = matching.take_while(|other| *other < index).map(|other| (other, &self.routes[other]));
+                routes.filter(|(_, other)| other.pattern.is_open() || !route.pattern.is_open()).collect::<Vec<_>>()
+            };
+            (route.misspelling().map(|problem| found("path", problem.to_owned(), true)))
                 .or_else(|| unknown_method(route).map(|problem| found("methods", problem, true)))
-                .or_else(|| shadowed(route, earlier).map(|(problem, is_unsafe)| found("path", problem, is_unsafe)))
+                .or_else(|| shadowed(route, &earlier()).map(|(problem, is_unsafe)| found("path", problem, is_unsafe)))
         };
         self.routes.iter().enumerate().filter_map(void).collect()
     }
 }
 
-/// Finds the syntax of other routers, which would be compared as literal text.
-fn misspelled_path(route: &Route) -> Option<&'static str> {
-    let path = &*route.path;
-    let is_parameter = |segment: &str| {
-        segment.starts_with([':', '['])
-            || segment.contains(['<', '>'])
-            || [".:", "-:", "(:"].iter().any(|start| segment.contains(start))
-    };
-    let is_pattern = |segment: &str| {
-        segment.starts_with('(')
-            || segment.contains(['^', '|'])
-            || [".+", "]+"].iter().any(|repetition| segment.contains(repetition))
-    };
-    if path.split('/').any(is_parameter) {
-        Some("looks like a parameter, which routes do not have; end the path with `*` before the parameter")
-    } else if path.split('/').any(is_pattern) || path.ends_with("/.*") || path.ends_with('$') {
-        Some("looks like a regular expression; the only wildcard is `*` at the end of the path")
-    } else if path.split('/').any(|segment| segment.trim() != segment) {
-        Some("has a space at the start or end of a segment; remove it")
-    } else {
-        None
+impl Route {
+    /// Finds the syntax of other routers in its path, which would be compared as literal text.
+    pub fn misspelling(&self) -> Option<&'static str> {
+        let path = &*self.path;
+        let is_parameter = |segment: &str| {
+            segment.starts_with([':', '['])
+                || segment.contains(['<', '>'])
+                || [".:", "-:", "(:", "${"].iter().any(|start| segment.contains(start))
+        };
+        let is_pattern = |segment: &str| {
+            segment.starts_with('(')
+                || segment.contains(['^', '|'])
+                || [".+", "]+"].iter().any(|repetition| segment.contains(repetition))
+        };
+        if path.split('/').any(is_parameter) {
+            Some("looks like a parameter of another router; write it as `{name}`")
+        } else if path.split('/').any(is_pattern) || path.ends_with("/.*") || path.ends_with('$') {
+            Some("looks like a regular expression; write `{name}` for one segment, or `*` at the end for the rest")
+        } else if path.split('/').any(|segment| segment.trim() != segment) {
+            Some("has a space at the start or end of a segment; remove it")
+        } else {
+            None
+        }
     }
 }
 
@@ -64,15 +71,10 @@ fn unknown_method(route: &Route) -> Option<String> {
     Some(format!("`{unknown}` is not a known HTTP method; correct it, or leave out `methods` to match all"))
 }
 
-/// Finds a method of `route` for which an earlier route takes all its paths. Also returns whether that one requires less.
-fn shadowed(route: &Route, earlier: &[Route]) -> Option<(String, bool)> {
-    let takes_paths = |other: &Route| match route.prefix() {
-        Some(prefix) => other.prefix().is_some() && other.has_path(prefix),
-        None => other.has_path(&route.path),
-    };
-    let first = |has_method: &dyn Fn(&Route) -> bool| {
-        earlier.iter().enumerate().find(|(_, other)| has_method(other) && takes_paths(other))
-    };
+/// Finds a method of `route` that one of the `earlier` routes has, each of which takes all its paths. Also returns whether
+/// that one requires less.
+fn shadowed(route: &Route, earlier: &[(usize, &Route)]) -> Option<(String, bool)> {
+    let first = |has_method: &dyn Fn(&Route) -> bool| earlier.iter().copied().find(|(_, other)| has_method(other));
     let rivals: Vec<_> = match route.methods.is_empty() {
         true => vec![("any method", first(&|other| other.methods.is_empty()))],
         false => route.methods.iter().map(|method| (&**method, first(&|other| other.has_method(method)))).collect(),
@@ -80,7 +82,7 @@ fn shadowed(route: &Route, earlier: &[Route]) -> Option<(String, bool)> {
     let problem = |method: &str, index: usize| {
         format!("never decides for {method}, because routes[{index}] matches first; move it before that route")
     };
-    let is_weaker = |other: &Route| !route.scopes.iter().all(|scope| other.scopes.contains(scope));
+    let is_weaker = |other: &Route| other.requirement.is_weaker_than(&route.requirement);
     let mut taken = rivals.iter().filter_map(|(method, rival)| rival.map(|(index, other)| (*method, index, other)));
     match taken.clone().find(|(.., other)| is_weaker(other)) {
         Some((method, index, _)) => Some((problem(method, index), true)),
@@ -139,6 +141,16 @@ mod tests {
             (route(&[], "/a/*", "read"), route(&[], "/a", "admin"), None),
             (route(&[], "/a/", "read"), route(&[], "/a/*", "admin"), None),
             (route(&[], "/a/b", "admin"), route(&[], "/a/*", "read"), None),
+            (route(&[], "/a/{x}", "read"), route(&[], "/a/b", "admin"), Some(true)),
+            (route(&[], "/a/{x}", "read"), route(&[], "/a/{y}.json", "admin"), Some(true)),
+            (route(&[], "/{x}/*", "read"), route(&[], "/a/{y}/c", "admin"), Some(true)),
+            (route(&[], "/a/b", "read"), route(&[], "/a/{x}", "admin"), None),
+            (route(&[], "/a/{x}", "read"), route(&[], "/a/*", "admin"), None),
+            (route(&[], "/a/{x}.json", "read"), route(&[], "/a/{x}", "admin"), None),
+            (json!({"path": "/*", "public": true}), json!({"path": "/a", "scopes": []}), Some(true)),
+            (route(&[], "/*", "read"), json!({"path": "/a", "public": true}), Some(false)),
+            (json!({"path": "/*", "anyOf": [["admin"], ["read"]]}), route(&[], "/a", "admin"), Some(true)),
+            (route(&[], "/*", "admin"), json!({"path": "/a", "anyOf": [["admin"], ["read"]]}), Some(false)),
         ] {
             let expected = Vec::from_iter(is_unsafe.map(|is_unsafe| ("routes[1].path".to_owned(), is_unsafe)));
             assert_eq!(void(json!([first, second])), expected, "{first} {second}");

@@ -1,20 +1,30 @@
-//! `apis/{name}?_action=explain`: which scopes a client would get, and why. No token is issued.
+//! `apis/{name}?_action=explain`: which scopes a client would get, or what a gateway check would decide on a request,
+//! and why. No token is issued.
 
-use super::validation::{absent, invalid};
+use super::{
+    inspection,
+    validation::{absent, invalid},
+};
 use crate::authorization::{
     api_subjects::{self, TokenRequester},
     evaluate::count_dry_run,
 };
 use quorate_app::{audit::Purpose, decisions::Question, state::views::DeclaredApi};
 use quorate_crest::{Call, Error, Object, revision::at_least};
+use quorate_enforcement::gateway::explanation::{self, Credentials, Explanation};
 use quorate_oauth2::{apis::target::short_form, settings::client::Client};
-use quorate_policy::{api::MAX_SCOPES, audience::GRANT, error::excerpt, explain::MAX_SHOWN};
+use quorate_policy::{
+    api::{MAX_SCOPES, Route},
+    audience::GRANT,
+    error::excerpt,
+    explain::MAX_SHOWN,
+};
 use serde_json::{Value, json};
 use std::net::IpAddr;
 
-const FIELDS: [&str; 4] = ["client", "user", "scopes", "address"];
+const FIELDS: [&str; 7] = ["client", "user", "scopes", "address", "method", "path", "token"];
 
-/// Explains the decision on each scope.
+/// Explains the decision on a request if `content` has one, and otherwise that on each scope.
 ///
 /// # Errors
 /// 400 for an invalid request; otherwise as `policies?_action=explain`.
@@ -24,13 +34,67 @@ pub(super) async fn explain(call: &Call<'_>, api: &DeclaredApi, content: &Object
     if let Some(unknown) = content.keys().find(|name| !FIELDS.contains(&name.as_str())) {
         return Err(invalid(excerpt(unknown), format!("unknown field; use one of {}", FIELDS.join(", "))));
     }
-    let (who, environment) = requester(call, content)?.input(call, api);
+    if ["method", "path", "token"].iter().any(|field| content.get(*field).is_some_and(|value| !value.is_null())) {
+        return of_request(call, api, content).await;
+    }
+    of_scopes(call, api, &requester(call, content)?, scopes(api, content)?).await
+}
+
+/// Explains a gateway check of a request with a token, with the best token that a client can get, or without a token.
+async fn of_request(call: &Call<'_>, api: &DeclaredApi, content: &Object) -> Result<Value, Error> {
+    let path = text(content, "path")?.filter(|path| path.starts_with('/'));
+    let path = path.ok_or_else(|| invalid("path", "is required for a request, and must begin with `/`"))?;
+    let method = text(content, "method")?.unwrap_or("GET").to_ascii_uppercase();
+    let given =
+        |fields: &[&'static str]| fields.iter().copied().find(|it| content.get(*it).is_some_and(|it| !it.is_null()));
+    if given(&["scopes"]).is_some() {
+        return Err(invalid("scopes", "cannot be combined with `path`, whose route names the scopes"));
+    }
+    let check = |credentials| explanation::explain(call.app, call.realm, api, (&method, path), credentials);
+    let (checked, mut result) = match (text(content, "token")?, given(&["client", "user", "address"])) {
+        (Some(_), Some(field)) => return Err(invalid(field, "cannot be combined with `token`")),
+        (Some(token), None) => (check(Credentials::Token(inspection::examine(call, token).await?)), json!({})),
+        (None, None) => (check(Credentials::None), json!({})),
+        (None, Some(_)) => {
+            let requester = requester(call, content)?;
+            let granted = requester.scopes(call, api).await?;
+            let checked =
+                explanation::explain(call.app, call.realm, api, (&method, path), Credentials::Scopes(&granted));
+            let scopes =
+                of_scopes(call, api, &requester, checked.required.iter().map(|scope| &**scope).collect()).await?;
+            (checked, scopes)
+        }
+    };
+    result["check"] = check_json(&checked);
+    Ok(result)
+}
+
+/// Returns the JSON of an explained check.
+pub(super) fn check_json(checked: &Explanation<'_>) -> Value {
+    let Explanation { outcome, status, passes, message, routes, required, missing } = checked;
+    let route = |(index, route): &(usize, &Route)| {
+        let mut json = route.to_json();
+        json["index"] = (*index).into();
+        json
+    };
+    json!({
+        "outcome": outcome, "status": status, "passes": passes, "message": message,
+        "routes": routes.iter().map(route).collect::<Value>(), "requiredScopes": required, "missingScopes": missing,
+    })
+}
+
+async fn of_scopes(
+    call: &Call<'_>,
+    api: &DeclaredApi,
+    requester: &TokenRequester<'_>,
+    scopes: Vec<&str>,
+) -> Result<Value, Error> {
+    let (who, environment) = requester.input(call, api);
     let Call { app, realm, request: http, .. } = *call;
     let (name, set, purpose) = (&*api.api.name, &*api.set, Purpose::Explain);
     let question = Question { app, http, realm, name, set, who: &who, environment: &environment, purpose };
-    let scopes = scopes(api, content)?;
     // All rows together list a limited number of policies. Those that the decision evaluated come first.
-    let shown = MAX_SHOWN / scopes.len();
+    let shown = MAX_SHOWN / scopes.len().max(1);
     let (mut allowed, mut denied, mut rows) = (Vec::new(), Vec::new(), Vec::new());
     for scope in scopes {
         // One scope at a time: listing the rules for one must not use up the work limit of the next.
@@ -44,7 +108,7 @@ pub(super) async fn explain(call: &Call<'_>, api: &DeclaredApi, content: &Object
     Ok(json!({"allowed": allowed, "denied": denied, "explanations": rows}))
 }
 
-fn text<'c>(content: &'c Object, field: &str) -> Result<Option<&'c str>, Error> {
+pub(super) fn text<'c>(content: &'c Object, field: &str) -> Result<Option<&'c str>, Error> {
     let value = content.get(field).filter(|value| !value.is_null());
     value.map(|value| value.as_str().ok_or_else(|| invalid(field, "must be a string"))).transpose()
 }

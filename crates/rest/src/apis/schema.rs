@@ -2,7 +2,8 @@
 
 use quorate_crest::{ActionDescription, Description, Operation, Shape};
 use quorate_policy::api::{
-    DEFAULT_LIFETIME, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_RESOURCES, MAX_ROUTES, MAX_RULES, MAX_SCOPES,
+    DEFAULT_LIFETIME, MAX_ALTERNATIVES, MAX_HOSTS, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_RESOURCES, MAX_ROUTES,
+    MAX_RULES, MAX_SCOPES, MAX_TESTS,
 };
 use serde_json::{Value, json};
 
@@ -10,18 +11,38 @@ use serde_json::{Value, json};
 pub(super) fn description() -> Description {
     let mut written = api();
     written["required"] = json!(["scopes"]);
-    let explain = ActionDescription::new("explain", "Says which scopes a client would get, and why");
+    let explain =
+        ActionDescription::new("explain", "Says which scopes a client gets, or whether a request passes, and why");
+    let test = ActionDescription::new("test", "Runs the tests of the API");
+    let propose = ActionDescription::new("proposeRules", "Proposes access rules for the callers that were denied");
+    let inspect = ActionDescription::new("inspectToken", "Returns the type, owner and state of a token");
+    let token =
+        json!({"type": "object", "required": ["token"], "properties": {"token": text("Access, refresh or ID token")}});
+    let objects = json!({"type": "array", "items": {"type": "object"}});
+    let object = |properties: Value| json!({"type": "object", "properties": properties});
+    let inspected = object(json!({
+        "type": text("access_token, refresh_token, id_token or unknown"),
+        "state": text("active, withdrawn, revoked, replaced, expired or unknown"),
+        "reason": text("The state in words"),
+    }));
     Description::of(Shape::Collection)
         .titled("APIs", "APIs with their scopes, access rules and gateway routes")
         .written(written)
         .shown(api())
         .and(Operation::Patch)
         .action(explain.on_instance().takes(explain_request()).answers(explain_response()))
+        .action(test.on_instance().answers(object(json!({"tests": {"type": "integer"}, "failures": objects}))))
+        .action(propose.on_instance().answers(object(json!({"rules": objects, "remarks": texts("Other denials")}))))
+        .action(inspect.takes(token).answers(inspected))
         .error(429)
 }
 
 fn text(description: &str) -> Value {
     json!({"type": "string", "description": description})
+}
+
+fn flag(description: &str) -> Value {
+    json!({"type": "boolean", "description": description})
 }
 
 fn texts(description: &str) -> Value {
@@ -52,6 +73,21 @@ fn api() -> Value {
         "access": list("Who may call the API", &rule(), MAX_RULES),
         "routes": list("Scopes that gateways require; the first match decides", &route(), MAX_ROUTES),
         "introspectors": list("Further clients that may introspect the API's tokens", &string, MAX_INTROSPECTORS),
+        "hosts": list("Host names at which it is served, without ports", &string, MAX_HOSTS),
+        "basePath": text("Path in front of all routes"),
+        "enforcement": {
+            "type": "string", "enum": ["enforce", "report"], "description": "With report, denied requests pass and are recorded",
+        },
+        "allowPreflight": flag("Whether CORS preflights pass without a token"),
+        "allowEncodedSlashes": flag("Whether a path segment may contain %2F"),
+        "senderConstraint": {
+            "type": "string", "enum": ["dpop", "mtls", "any"], "description": "Key to which tokens must be bound at gateways",
+        },
+        "forwardGroups": {
+            "oneOf": [{"type": "boolean"}, {"type": "array", "items": string}],
+            "description": "Groups of the user that X-Auth-Groups has: all, or the listed ones",
+        },
+        "tests": list("Requests with their expected results", &test_case(), MAX_TESTS),
     }})
 }
 
@@ -68,15 +104,31 @@ fn rule() -> Value {
 }
 
 fn route() -> Value {
-    json!({"type": "object", "required": ["path", "scopes"], "properties": {
+    json!({"type": "object", "required": ["path"], "properties": {
         "methods": texts("HTTP methods; all if it is left out"),
-        "path": text("Absolute path; `*` at its end matches the rest"),
+        "path": text("Path below the base path; `{name}` matches within one segment, and `*` at its end the rest"),
         "scopes": texts("Required scopes, all of them"),
+        "anyOf": list("Instead of `scopes`: sets of which one is required", &texts("Scopes"), MAX_ALTERNATIVES),
+        "public": flag("Instead of `scopes`: requests pass without a token"),
+    }})
+}
+
+fn test_case() -> Value {
+    json!({"type": "object", "required": ["path", "expect"], "properties": {
+        "name": text("Text for reports"),
+        "client": text("Id of the client; without it, the request has no token"),
+        "user": text("User for whom the client acts"),
+        "method": text("HTTP method; GET if it is left out"),
+        "path": text("Path as the caller sends it"),
+        "expect": {"oneOf": [{"type": "string"}, {"type": "integer"}], "description": "allow, deny, 200, 401 or 403"},
     }})
 }
 
 fn explain_request() -> Value {
-    json!({"type": "object", "required": ["client"], "properties": {
+    json!({"type": "object", "properties": {
+        "method": text("Method of a request; GET if it is left out"),
+        "path": text("Path of a request, as the caller sends it"),
+        "token": text("Access token of the request, instead of `client`"),
         "client": text("Id of the client"),
         "user": text("User for whom the client acts; without it, the client acts for itself"),
         "scopes": texts("Scopes to decide; all of the API if it is left out"),
@@ -85,7 +137,8 @@ fn explain_request() -> Value {
 }
 
 fn explain_response() -> Value {
-    json!({"type": "object", "required": ["allowed", "denied", "explanations"], "properties": {
+    json!({"type": "object", "properties": {
+        "check": {"type": "object", "description": "For a request: outcome, status, message, routes and missing scopes"},
         "allowed": texts("Scopes that would be granted"),
         "denied": texts("Other scopes"),
         "explanations": {

@@ -2,25 +2,23 @@
 
 use crate::warnings;
 use quorate_app::state::{
+    consensus::Unavailable,
     groups::{EVERYBODY, group_id},
     principal::{user_id, user_key},
 };
 use quorate_crest::{Call, Error};
 use quorate_enforcement::microservices::settings::MicroserviceSettings;
-use quorate_oauth2::{
-    settings::{client::RESERVED, provider::Provider},
-    uma::pat,
-};
+use quorate_oauth2::settings::provider::Provider;
 use quorate_policy::{
-    api::{Api, InvalidApi, RuleClient, RuleSubject},
+    api::{Api, InvalidApi, MAX_KIB, PRIVILEGED_SCOPES, RuleClient, RuleSubject},
     error::excerpt,
 };
-use quorate_raft::{DocumentKey, Kind};
+use quorate_raft::{DocumentKey, FormatLevel, Kind};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Maximum size of a declaration as JSON, in KiB. One version fits into the history, and both into one log entry.
-const MAX_KIB: usize = 500;
+/// Maximum number of routes that the headers of a response warn of.
+const MAX_WARNINGS: usize = 10;
 
 /// Returns the 400 for a field.
 pub(super) fn invalid(field: impl Into<String>, problem: impl Into<String>) -> Error {
@@ -34,12 +32,16 @@ pub(super) fn absent(field: impl Into<String>, kind: &str, name: &str) -> Error 
 
 /// Returns the 400 for a declaration that cannot be stored in one log entry.
 pub(super) fn too_large() -> Error {
-    let advice = "shorten the descriptions in `scopes`, or use fewer entries in `access` and `routes`";
+    let advice = "shorten the descriptions in `scopes`, or use fewer entries in `access`, `routes` and `tests`";
     invalid("body", format!("an API has at most {MAX_KIB} KiB as JSON; {advice}"))
 }
 
-/// Checks the size of the JSON that would be stored.
-pub(super) fn check_size(body: &Value) -> Result<(), Error> {
+/// Checks the size of the JSON that would be stored, and that every node can read it.
+pub(super) fn check_storable(call: &Call<'_>, api: &Api, body: &Value) -> Result<(), Error> {
+    let needed = if api.is_readable_by_release_0_3() { FormatLevel::L4 } else { FormatLevel::L5 };
+    if call.app.format_level() < needed {
+        return Err(Unavailable::FormatLevel.into());
+    }
     if body.to_string().len() <= MAX_KIB << 10 { Ok(()) } else { Err(too_large()) }
 }
 
@@ -47,7 +49,7 @@ pub(super) fn check_size(body: &Value) -> Result<(), Error> {
 /// realm's settings reserve it later, so that access can always be withdrawn.
 pub(super) fn check_scopes(call: &Call<'_>, api: &Api, former: Option<&Api>) -> Result<(), Error> {
     let (provider, services) = (Provider::of(call.app, call.realm), MicroserviceSettings::of(call.app, call.realm));
-    let mut reserved = [&RESERVED[..], &[pat::SCOPE, &*provider.registration.scope]].concat();
+    let mut reserved = [&PRIVILEGED_SCOPES[..], &[&*provider.registration.scope]].concat();
     reserved.extend(services.iter().flat_map(|services| [&*services.introspect_scope, &*services.exchange_scope]));
     let is_new = |scope: &str| former.is_none_or(|former| !former.scopes.contains_key(scope));
     match reserved.into_iter().find(|scope| api.scopes.contains_key(*scope) && is_new(scope)) {
@@ -68,11 +70,15 @@ pub(super) fn check_routes(call: &Call<'_>, api: &Api, former: Option<&Api>) -> 
         let problem = format!("without routes, every path would be open; if you mean that, keep the route {route}");
         return Err(invalid("routes", problem));
     }
-    for void in api.void_routes() {
-        if void.is_unsafe && api.routes != stored {
-            return Err(Error::bad_request(void.cause.to_string()));
-        }
+    let void = api.void_routes();
+    if let Some(void) = void.iter().find(|void| void.is_unsafe && api.routes != stored) {
+        return Err(Error::bad_request(void.cause.to_string()));
+    }
+    for void in void.iter().take(MAX_WARNINGS) {
         warnings::warn(call.request, format!("{} {}", void.cause.field, void.cause.problem));
+    }
+    if void.len() > MAX_WARNINGS {
+        warnings::warn(call.request, format!("{} more routes never decide", void.len() - MAX_WARNINGS));
     }
     Ok(())
 }
@@ -111,4 +117,15 @@ pub(super) fn references(call: &Call<'_>, api: &Api) -> Result<Vec<DocumentKey>,
         add(format!("introspectors[{index}]"), "client", id, client(id))?;
     }
     Ok(keys.into_iter().collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::PRIVILEGED_SCOPES;
+    use quorate_oauth2::{settings::client::RESERVED, uma::pat};
+
+    #[test]
+    fn every_scope_with_a_privilege_is_reserved() {
+        assert!(RESERVED.iter().chain([&pat::SCOPE]).all(|scope| PRIVILEGED_SCOPES.contains(scope)));
+    }
 }

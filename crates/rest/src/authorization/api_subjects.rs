@@ -9,12 +9,12 @@ use quorate_app::{
         views::DeclaredApi,
     },
 };
-use quorate_crest::{Call, Object};
+use quorate_crest::{Call, Error, Object};
 use quorate_oauth2::{apis::decision::ApiQuestion, settings::client::Client, tokens::token_subject::TokenSubject};
 use quorate_policy::{circumstances::Environment, subject::Claims};
 use quorate_raft::Kind;
 use serde_json::Value;
-use std::net::IpAddr;
+use std::{net::IpAddr, sync::Arc};
 
 /// A client that would request a token.
 pub(crate) struct TokenRequester<'r> {
@@ -47,12 +47,25 @@ impl<'r> TokenRequester<'r> {
 
     /// Returns the subject and the environment that policies see. A user has just logged in, at level 0.
     pub fn input(&self, call: &Call<'_>, api: &DeclaredApi) -> (DecisionSubject, Environment) {
+        let (who, environment) = self.question(call, api).input();
+        (visible(call, who), environment)
+    }
+
+    /// Returns the scopes that a token request would get.
+    ///
+    /// # Errors
+    /// If the policies cannot be evaluated.
+    pub async fn scopes(&self, call: &Call<'_>, api: &DeclaredApi) -> Result<Vec<Arc<str>>, Error> {
+        let decided = self.question(call, api).would_get(call.request).await;
+        decided.map_err(|error| Error::new(error.status().as_u16(), error.description().to_owned()))
+    }
+
+    fn question<'q>(&'q self, call: &'q Call<'_>, api: &'q DeclaredApi) -> ApiQuestion<'q> {
         let (app, realm, client, address) = (call.app, call.realm, self.client, self.address);
         let is_self_registered = Client::find(app, realm, client).is_some_and(|(found, _)| found.is_self_registered);
         let login = Login { address, ..Login::new(0, now().cast_unsigned() / 1000) };
         let subject = self.user.as_deref().map_or(TokenSubject::Client(client), |name| TokenSubject::User(name, login));
-        let (who, environment) = ApiQuestion { app, realm, api, client, is_self_registered, subject, address }.input();
-        (visible(call, who), environment)
+        ApiQuestion { app, realm, api, client, is_self_registered, subject, address }
     }
 }
 

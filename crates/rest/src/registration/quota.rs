@@ -11,20 +11,14 @@ use quorate_authn::attempts::network;
 use quorate_crypto::secrets::sha256;
 use quorate_oauth2::{
     error::{Error, Result},
-    settings::{client::Client, registration::RegistrationSettings},
+    settings::{client::Client, provider::Provider},
 };
 use quorate_raft::{DocumentKey, DurationMs, Kind, Precondition, RealmPath, Write};
 use serde_json::{Map, Value, json};
 use std::net::IpAddr;
 
-/// Number of registrations from one address in a [`PERIOD`].
-pub const PER_ADDRESS: u64 = 20;
-
 /// Period in which the quota of an address is restored.
 pub const PERIOD: DurationMs = DurationMs::from_secs(3600);
-
-/// Largest number of clients of a realm that nobody has vouched for.
-pub const MAX_CLIENTS: usize = 1000;
 
 /// Largest number of addresses that are tracked. While it is reached, other addresses are refused.
 const MAX_ADDRESSES: usize = 1000;
@@ -32,8 +26,8 @@ const MAX_ADDRESSES: usize = 1000;
 /// Who adds a client to the realm.
 #[derive(Clone, Copy)]
 pub enum Applicant<'a> {
-    /// An anonymous caller of the registration endpoint, in a realm with these settings.
-    Address(Option<IpAddr>, &'a RegistrationSettings),
+    /// An anonymous caller of the registration endpoint.
+    Address(Option<IpAddr>),
     /// A user, by name, who is the first to use a client with a metadata document.
     User(&'a str),
 }
@@ -43,8 +37,10 @@ pub enum Applicant<'a> {
 /// # Errors
 /// 429 if the quota of the applicant or of the realm is used up.
 pub fn admit(app: &AppState, realm: &RealmPath, applicant: Applicant<'_>) -> Result<Write> {
+    let provider = Provider::of(app, realm);
+    let rules = &provider.registration;
     let (document, name, source, advice) = match applicant {
-        Applicant::Address(address, rules) => {
+        Applicant::Address(address) => {
             let advice = format!("for an access token with the scope {}", rules.scope);
             ("open-registrations", address.map(network).unwrap_or_default(), "address", advice)
         }
@@ -60,7 +56,7 @@ pub fn admit(app: &AppState, realm: &RealmPath, applicant: Applicant<'_>) -> Res
         |client: &Client| client.is_unknown && client.has_metadata_document == matches!(applicant, Applicant::User(_));
     let clients = app.rows(realm, Kind::OAuth2Client);
     let open = clients.iter().filter(|row| counts(&Client::of(app.views(), realm, &row.entry).0));
-    if open.take(MAX_CLIENTS).count() == MAX_CLIENTS {
+    if open.take(rules.max_clients).count() == rules.max_clients {
         return full(PERIOD.0 / 1000, "Too many clients have registered in this realm: try again later");
     }
     let key = DocumentKey::new(realm, Kind::Settings, document);
@@ -72,7 +68,7 @@ pub fn admit(app: &AppState, realm: &RealmPath, applicant: Applicant<'_>) -> Res
     let mut paid: Map<String, Value> = stored.into_iter().flatten().filter_map(due).collect();
     let address = sha256(name.as_bytes());
     let address = URL_SAFE_NO_PAD.encode(address.get(..12).unwrap_or_default());
-    let until = paid.get(&address).and_then(Value::as_u64).unwrap_or(now) + PERIOD.0 / PER_ADDRESS;
+    let until = paid.get(&address).and_then(Value::as_u64).unwrap_or(now) + (PERIOD.0 / rules.per_hour).max(1);
     if until > now + PERIOD.0 {
         let wait = (until - now - PERIOD.0).div_ceil(1000);
         return full(wait, &format!("Too many clients were registered from your {source}: try again later"));

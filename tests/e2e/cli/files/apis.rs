@@ -29,7 +29,7 @@ workload-issuers:
 "#;
 
 impl Described {
-    fn save(&self, name: &str, content: impl AsRef<[u8]>) -> PathBuf {
+    pub(super) fn save(&self, name: &str, content: impl AsRef<[u8]>) -> PathBuf {
         let path = self.directory.path().join(name);
         fs::create_dir_all(path.parent().expect("a directory")).expect("made");
         fs::write(&path, content).expect("written");
@@ -52,7 +52,7 @@ impl Described {
     }
 
     /// Returns the scopes that `orders` gets for `stock`, or the error.
-    async fn granted(&self) -> Value {
+    pub(super) async fn granted(&self) -> Value {
         let request = self.cluster.request(0, Method::POST, "/oauth2/access_token");
         let request = request.basic_auth("orders", Some(self.secret)).header("Connection", "close");
         let response = request.form(&[("grant_type", "client_credentials"), ("audience", "stock")]).send().await;
@@ -60,7 +60,7 @@ impl Described {
         body.get("scope").unwrap_or(&body["error"]).clone()
     }
 
-    fn is_clean(&self, path: &std::path::Path) {
+    pub(super) fn is_clean(&self, path: &std::path::Path) {
         has(&self.run_on(path, &["plan", "--strict"], 0), &["needs no change"]);
         has(&self.run_on(path, &["drift"], 0), &["has not drifted"]);
     }

@@ -9,7 +9,7 @@
 
 use super::forwarded;
 use crate::app::AppState;
-use actix_web::{HttpRequest, http::header::HeaderName};
+use actix_web::{HttpMessage, HttpRequest, http::header::HeaderName};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_base::text::percent;
 use quorate_crypto::thumbprint::Thumbprint;
@@ -94,6 +94,16 @@ fn from_pem(escaped: &str) -> Option<Certificate> {
     Certificate::new(&chain.ok()?)
 }
 
+/// Extension of a request that came by gRPC: the certificate that the proxy reported beside the headers.
+pub struct Reported(Certificate);
+
+impl Reported {
+    /// Parses percent-encoded PEM.
+    pub fn parse(escaped: &str) -> Option<Self> {
+        from_pem(escaped).map(Self)
+    }
+}
+
 /// Header in which trusted proxies pass on certificates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Forwarding {
@@ -107,6 +117,9 @@ pub struct Forwarding {
 pub fn of(app: &AppState, http: &HttpRequest, forwarding: Option<&Forwarding>) -> Option<Certificate> {
     if !app.login_limits().trusts(http.peer_addr()?.ip()) {
         return http.conn_data::<Certificate>().cloned();
+    }
+    if let Some(Reported(certificate)) = http.extensions().get() {
+        return Some(certificate.clone());
     }
     let Forwarding { header, format } = forwarding?;
     let mut lines = http.headers().get_all(header);

@@ -1,6 +1,6 @@
 //! Usage of one API that this node has seen, in memory.
 
-use super::{Denial, Usage, UsedGrant, has_room, is_at_client_limit};
+use super::{Denial, Usage, UsedGrant, checks::CheckRecorder, has_room, is_at_client_limit};
 use std::{
     collections::HashMap,
     sync::{
@@ -37,12 +37,14 @@ pub struct UsageRecorder {
     clients: RwLock<Clients>,
     /// Denials that are not stored yet, oldest first.
     denials: Mutex<Vec<Denial>>,
+    /// Gateway checks that are not stored yet.
+    pub checks: CheckRecorder,
 }
 
 impl UsageRecorder {
     /// Creates a recorder that begins at `since`.
     pub fn new(since: u64) -> Self {
-        Self { since, clients: RwLock::default(), denials: Mutex::default() }
+        Self { since, clients: RwLock::default(), denials: Mutex::default(), checks: CheckRecorder::default() }
     }
 
     fn clients(&self) -> RwLockReadGuard<'_, Clients> {
@@ -95,7 +97,7 @@ impl UsageRecorder {
         denials.push(Denial { client, user, scope, count: 1, last: now });
     }
 
-    /// Returns all issued scopes, and the denials that are not stored yet.
+    /// Returns all issued scopes, and the denials and checks that are not stored yet.
     pub fn snapshot(&self) -> Usage {
         let mut grants = Vec::new();
         for (client, ClientRecord { self_registered, scopes }) in self.clients().iter() {
@@ -106,13 +108,19 @@ impl UsageRecorder {
                 self_registered: *self_registered,
             }));
         }
-        Usage { since: self.since, grants, denials: self.denials().iter().rev().cloned().collect() }
+        Usage {
+            since: self.since,
+            grants,
+            denials: self.denials().iter().rev().cloned().collect(),
+            checks: self.checks.snapshot(),
+        }
     }
 
-    /// Subtracts the denials of a [`snapshot`](Self::snapshot) that has been stored.
-    pub fn subtract(&self, stored: &[Denial]) {
+    /// Subtracts the denials and checks of a [`snapshot`](Self::snapshot) that has been stored.
+    pub fn subtract(&self, stored: &Usage) {
+        self.checks.subtract(&stored.checks);
         self.denials().retain_mut(|denial| {
-            let same = stored.iter().find(|other| other.key() == denial.key());
+            let same = stored.denials.iter().find(|other| other.key() == denial.key());
             denial.count = denial.count.saturating_sub(same.map_or(0, |same| same.count));
             denial.count > 0
         });
@@ -125,6 +133,7 @@ impl UsageRecorder {
 
     /// Drops the usage of a deleted client.
     pub(crate) fn forget(&self, client: &str) {
+        self.checks.forget(client);
         self.clients_mut().remove(client);
         self.denials().retain(|denial| *denial.client != *client);
     }
@@ -154,7 +163,7 @@ mod tests {
         ["read", "write"].into_iter().for_each(|scope| recorder.denied("web", Some("ada"), scope, 1));
         let stored = recorder.snapshot();
         recorder.denied("web", Some("ada"), "read", 2);
-        recorder.subtract(&stored.denials);
+        recorder.subtract(&stored);
         let left: Vec<_> = recorder.snapshot().denials.into_iter().map(|it| (it.scope, it.count, it.last)).collect();
         assert_eq!(left, [(Arc::from("read"), 1, 2)]);
     }

@@ -1,13 +1,17 @@
 //! View of the declared APIs, each with its compiled policy set.
 
 use crate::state::usage::recorder::UsageRecorder;
+use metrics::Counter;
 use papaya::{HashMap, Operation};
 use quorate_policy::{
     PolicySetIndex,
-    api::{Api, RuleClient, audience_key},
+    api::{Api, MAX_BASE_SEGMENTS, Matcher, RuleClient, audience_key},
 };
 use quorate_raft::{LogPosition, RealmPath};
-use std::sync::Arc;
+use std::{
+    iter,
+    sync::{Arc, OnceLock},
+};
 
 /// Maximum number of clients per API whose scopes are cached (G8).
 const MAX_CACHED_CLIENTS: usize = 2048;
@@ -26,7 +30,10 @@ pub struct DeclaredApi {
     pub generation: LogPosition,
     /// Usage on this node, shared by all versions of the API.
     pub usage: Arc<UsageRecorder>,
+    /// The metric of its allowed gateway checks, once there was one. Looking it up is slower than a check.
+    pub allowed_checks: OnceLock<Counter>,
     own_scopes: HashMap<Box<str>, OwnScopes>,
+    matcher: OnceLock<Matcher>,
 }
 
 impl DeclaredApi {
@@ -36,7 +43,20 @@ impl DeclaredApi {
         generation: LogPosition,
         usage: Arc<UsageRecorder>,
     ) -> Self {
-        Self { api, set, generation, usage, own_scopes: HashMap::new() }
+        Self {
+            api,
+            set,
+            generation,
+            usage,
+            allowed_checks: OnceLock::new(),
+            own_scopes: HashMap::new(),
+            matcher: OnceLock::new(),
+        }
+    }
+
+    /// Returns the compiled routes. The first check compiles them, so that applying a log entry does not.
+    pub fn matcher(&self) -> &Matcher {
+        self.matcher.get_or_init(|| Matcher::new(&self.api.routes))
     }
 
     /// Returns the cached result of `decide`, which must depend only on the client's id and the policy set.
@@ -71,6 +91,8 @@ pub struct Apis {
     by_id: HashMap<Key, Arc<DeclaredApi>>,
     /// By name, and by each resource indicator. Only the latter have a colon.
     by_audience: HashMap<Key, Arc<DeclaredApi>>,
+    /// By each host, and then by base path.
+    by_host: HashMap<Key, imbl::HashMap<Box<str>, Arc<DeclaredApi>>>,
     /// Number of access rules that name each client.
     rules_by_client: HashMap<Key, usize>,
 }
@@ -89,6 +111,14 @@ impl Apis {
     /// Returns the API with this name or resource indicator.
     pub fn for_audience(&self, realm: &RealmPath, audience: &str) -> Option<Arc<DeclaredApi>> {
         self.get(realm, &audience_key(audience))
+    }
+
+    /// Returns the API that serves a raw path at a [host](quorate_policy::api::host_key). Base paths do not overlap.
+    pub fn serving(&self, realm: &RealmPath, host: &str, path: &str) -> Option<Arc<DeclaredApi>> {
+        let by_host = self.by_host.pin();
+        let by_base = by_host.get(&(realm.clone(), Arc::from(host)))?;
+        let ends = path.match_indices('/').map(|(at, _)| at).chain(iter::once(path.len()));
+        ends.take(MAX_BASE_SEGMENTS + 1).find_map(|end| by_base.get(path.get(..end)?)).cloned()
     }
 
     /// Whether an access rule of any API names the client.
@@ -120,6 +150,25 @@ impl Apis {
         self.by_audience.pin().get(&(realm.clone(), Arc::from(key))).cloned()
     }
 
+    /// Calls `change` with the APIs at each host of `api`, and with its base path. Only the actor writes the view.
+    fn change_hosts(
+        &self,
+        realm: &RealmPath,
+        api: &DeclaredApi,
+        change: impl Fn(&mut imbl::HashMap<Box<str>, Arc<DeclaredApi>>, &str),
+    ) {
+        let (by_host, gateway) = (self.by_host.pin(), &api.api.gateway);
+        for key in gateway.hosts.iter().map(|host| (realm.clone(), host.clone())) {
+            let mut by_base = by_host.get(&key).cloned().unwrap_or_default();
+            change(&mut by_base, &gateway.base_path);
+            if by_base.is_empty() {
+                by_host.remove(&key);
+            } else {
+                by_host.insert(key, by_base);
+            }
+        }
+    }
+
     /// Replaces or removes the API with the document id `id`. Readers find what both versions have at all times.
     pub(crate) fn publish(&self, realm: &RealmPath, id: &Arc<str>, current: Option<Arc<DeclaredApi>>) {
         let key = |name: Arc<str>| (realm.clone(), name);
@@ -129,6 +178,7 @@ impl Apis {
                 for audience in current.audiences() {
                     by_audience.insert(key(audience), current.clone());
                 }
+                self.change_hosts(realm, &current, |by_base, base| drop(by_base.insert(base.into(), current.clone())));
                 for client in current.clients() {
                     rules.update_or_insert(key(client.clone()), |count| count + 1, 1);
                 }
@@ -143,6 +193,11 @@ impl Apis {
                 by_audience.remove(&audience);
             }
         }
+        self.change_hosts(realm, former, |by_base, base| {
+            if by_base.get(base).is_some_and(|found| Arc::ptr_eq(found, former)) {
+                by_base.remove(base);
+            }
+        });
         for client in former.clients() {
             rules.compute(key(client.clone()), |entry| match entry {
                 Some((_, count)) if *count > 1 => Operation::Insert(count - 1),

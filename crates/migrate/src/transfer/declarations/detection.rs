@@ -6,25 +6,12 @@
 use super::{SECTIONS, clients};
 use crate::transfer::{Kind, amster};
 use quorate_crest::Object;
+use quorate_policy::api;
 use serde_json::Value;
 
-/// Fields of APIs and workload issuers.
-const FIELDS: [&str; 14] = [
-    "access",
-    "bearerToken",
-    "ca",
-    "clients",
-    "description",
-    "introspectors",
-    "issuer",
-    "jwkSet",
-    "jwksUri",
-    "resources",
-    "routes",
-    "scopes",
-    "tokenFormat",
-    "tokenLifetime",
-];
+/// Fields of workload issuers.
+const ISSUER_FIELDS: [&str; 8] =
+    ["audience", "bearerToken", "ca", "clients", "issuer", "jwkSet", "jwksUri", "maxTokenLifetime"];
 
 /// Sets of fields that unrelated files are unlikely to have without others.
 const TYPICAL: [&[&str]; 5] = [&["scopes"], &["issuer", "clients"], &["secret"], &["grantTypes"], &["redirectUris"]];
@@ -58,7 +45,9 @@ fn is_section(key: &str) -> bool {
 
 /// Whether these are the fields of an API, a workload issuer or a short client.
 fn is_object(fields: &Object) -> bool {
-    let is_known = |name: &String| FIELDS.contains(&name.as_str()) || clients::FIELDS.contains(&name.as_str());
+    let is_known = |name: &String| {
+        [&api::FIELDS[..], &ISSUER_FIELDS, &clients::FIELDS].iter().any(|known| known.contains(&name.as_str()))
+    };
     fields.keys().all(is_known) && TYPICAL.iter().any(|names| names.iter().all(|name| fields.contains_key(*name)))
 }
 

@@ -12,6 +12,7 @@ use serde_json::Value;
 /// If the type of a claim is ambiguous. Claims match only with their type, and platforms differ: GitHub sends ids and
 /// flags as strings.
 pub(super) fn convert(body: &mut Object, node: Option<&Node>) -> Result<(), InvalidField> {
+    to_number(body, "maxTokenLifetime");
     to_number(body, "jwksCacheTimeout");
     to_number(body, "jwkStoreCacheMissCacheTime");
     for (index, binding) in body.get("clients").and_then(Value::as_array).into_iter().flatten().enumerate() {

@@ -301,6 +301,15 @@ settings_group! {
         /// stops those clients and their tokens.
         allow_client_id_metadata_documents: bool = false
             => "allowClientIdMetadataDocuments", "Allow Client ID Metadata Documents";
+        /// Maximum number of clients that registered without a token, and of clients with a metadata document.
+        max_open_clients: u64 = 1000
+            => "maxOpenClients", "Maximum Number of Open Registrations", min(1);
+        /// Number of such clients that one address, or for metadata documents one user, can add in an hour.
+        open_registrations_per_hour: u64 = 20
+            => "openRegistrationsPerHour", "Open Registrations per Hour", min(1);
+        /// Time after its last authorization at which such a client is deleted, unless it has a live grant; 0 means never.
+        unused_client_lifetime: u64 = 7_776_000
+            => "unusedClientLifetime", "Unused Client Lifetime (seconds)";
     }
 }
 

@@ -1,0 +1,126 @@
+//! The sender of the original request, as far as its token proves it.
+
+use super::{denial::Denial, original::OriginalRequest};
+use actix_web::{HttpRequest, http::header};
+use quorate_app::{
+    app::{AppState, consistent::Consistent},
+    audit::context,
+    request::single_header,
+    state::views::DeclaredApi,
+};
+use quorate_oauth2::{
+    bearer,
+    settings::provider,
+    tokens::{
+        active::{self, Standing},
+        active_token::ActiveToken,
+        confirmation::Confirmation,
+        proof_of_possession,
+    },
+};
+use quorate_policy::api::{Api, SenderConstraint};
+use quorate_raft::RealmPath;
+use std::sync::Arc;
+
+/// The sender of a request.
+pub(super) enum Caller {
+    /// It may use this token at the API.
+    Accepted(ActiveToken),
+    /// It has no token that counts at the API. If it sent one of the API's realm, that says who it is, for records only.
+    Rejected(Denial, Option<ActiveToken>),
+}
+
+impl Caller {
+    /// Authenticates the sender of a request to `api`.
+    pub async fn of(
+        state: Consistent<'_>,
+        realm: &RealmPath,
+        api: &DeclaredApi,
+        original: &OriginalRequest<'_>,
+    ) -> Self {
+        let (app, http) = (state.app(), original.check);
+        let (presented, standing) = match examine(state, http).await {
+            Ok(found) => found,
+            Err(denial) => return Self::Rejected(denial, None),
+        };
+        let token = match Self::with_token(app, realm, &api.api, standing) {
+            Self::Accepted(token) => token,
+            rejected => return rejected,
+        };
+        context::client(realm, token.metadata().client);
+        if let Err(contradiction) = original.check_headers() {
+            return Self::Rejected(contradiction, Some(token));
+        }
+        let target = original.at_hosts(&api.api.gateway.hosts);
+        match proof_of_possession::is_held(app, http, &target, presented, &token).await {
+            Ok(true) => Self::Accepted(token),
+            Ok(false) => {
+                let needs_dpop = matches!(token.confirmation(), Some(Confirmation::KeyThumbprint(_)));
+                Self::Rejected(Denial::NotHeld { needs_dpop }, Some(token))
+            }
+            Err(error) => Self::Rejected(Denial::of_proof(error), Some(token)),
+        }
+    }
+
+    /// Returns a caller with this token, who is assumed to hold its key.
+    pub fn with_token(app: &AppState, realm: &RealmPath, api: &Api, standing: Standing) -> Self {
+        let is_of_realm = |token: &ActiveToken| token.metadata().realm == realm.as_str();
+        let token = match standing {
+            Standing::Active(token) if is_of_realm(&token) => token,
+            Standing::Active(_) => return Self::Rejected(Denial::OtherAudience, None),
+            Standing::Withdrawn(token) => return Self::Rejected(Denial::InvalidToken, Some(token).filter(is_of_realm)),
+            Standing::Inactive => return Self::Rejected(Denial::InvalidToken, None),
+        };
+        let denial = if provider::check(app.views(), realm).is_err() {
+            Denial::InvalidToken
+        } else if token.api_record().is_none_or(|record| record.claim.name != api.name) {
+            Denial::OtherAudience
+        } else if let Some(constraint) = api.gateway.sender_constraint.filter(|it| !is_bound(&token, *it)) {
+            Denial::Unbound(constraint)
+        } else {
+            return Self::Accepted(token);
+        };
+        Self::Rejected(denial, Some(token))
+    }
+
+    /// Returns the denial of a request to an API that does not exist.
+    pub async fn rejection_without_api(state: Consistent<'_>, http: &HttpRequest) -> Denial {
+        match examine(state, http).await {
+            Ok((_, Standing::Active(_))) => Denial::OtherAudience,
+            Ok(_) => Denial::InvalidToken,
+            Err(denial) => denial,
+        }
+    }
+
+    /// Returns the scopes that it has at the API, or why it has no token there.
+    pub fn scopes(&self) -> Result<&[Arc<str>], &Denial> {
+        match self {
+            Self::Accepted(token) => Ok(token.metadata().scope),
+            Self::Rejected(denial, _) => Err(denial),
+        }
+    }
+
+    /// Returns the token that says who it is, whether or not that counts at the API.
+    pub const fn named_by(&self) -> Option<&ActiveToken> {
+        match self {
+            Self::Accepted(token) => Some(token),
+            Self::Rejected(_, token) => token.as_ref(),
+        }
+    }
+}
+
+/// Returns the text of a request's token, and what it is.
+async fn examine<'h>(state: Consistent<'_>, http: &'h HttpRequest) -> Result<(&'h str, Standing), Denial> {
+    let presented = bearer::from_header(http).ok_or(Denial::NoToken)?;
+    // The API might read another one of several headers.
+    single_header(http.headers(), &header::AUTHORIZATION).ok_or(Denial::InvalidToken)?;
+    Ok((presented, active::examine(state, http, presented).await.map_err(Denial::Undecided)?))
+}
+
+fn is_bound(token: &ActiveToken, constraint: SenderConstraint) -> bool {
+    match token.confirmation() {
+        Some(Confirmation::KeyThumbprint(_)) => constraint != SenderConstraint::Mtls,
+        Some(Confirmation::Certificate(_)) => constraint != SenderConstraint::Dpop,
+        _ => false,
+    }
+}

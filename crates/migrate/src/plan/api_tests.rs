@@ -1,0 +1,58 @@
+//! Runs the `tests` of the APIs in the files, in the trial that already has all their changes.
+
+use super::report::{Action, ObjectReport};
+use crate::{
+    admin::{Session, Unreachable},
+    transfer::Item,
+};
+use serde::Deserialize;
+use serde_json::json;
+
+/// Maximum number of failures that are printed for an API.
+const MAX_SHOWN: usize = 20;
+
+#[derive(Deserialize)]
+struct Results {
+    tests: usize,
+    failures: Vec<Failure>,
+}
+
+#[derive(Deserialize)]
+struct Failure {
+    index: usize,
+    message: String,
+}
+
+/// Fails the report of each API with a failing test. `reports` begins with those of `items`. Returns the number of tests
+/// that passed.
+///
+/// # Errors
+/// If the server does not respond.
+pub(super) fn run(session: &mut Session, items: &[Item], reports: &mut [ObjectReport]) -> Result<usize, Unreachable> {
+    let mut passed = 0;
+    // Tests would also fail for lack of an object that has its own error.
+    if reports.iter().any(|report| report.action == Action::Failed) {
+        return Ok(passed);
+    }
+    let has_tests = |item: &Item| item.kind.member == "apis" && item.body.contains_key("tests");
+    for (item, report) in items.iter().zip(reports).filter(|(item, _)| has_tests(item)) {
+        let reply =
+            session.send("POST", &format!("{}?_action=test", item.path()), item.kind.version, Some(&json!({})))?;
+        let Some(Results { tests, failures }) = Results::deserialize(&reply.json).ok().filter(|_| reply.is_ok()) else {
+            report.action = Action::Failed;
+            report.notes.push(format!("its tests cannot be run: {}", reply.message()));
+            continue;
+        };
+        passed += tests.saturating_sub(failures.len());
+        if !failures.is_empty() {
+            report.action = Action::Failed;
+            report.notes.push(format!("{} of {tests} tests failed", failures.len()));
+        }
+        report.notes.extend(failures.iter().take(MAX_SHOWN).map(|Failure { index, message }| {
+            let field = format!("tests[{index}]");
+            let place = item.origin.as_ref().map(|origin| format!("{}: ", origin.of(&field))).unwrap_or_default();
+            format!("{place}{field}: {message}")
+        }));
+    }
+    Ok(passed)
+}

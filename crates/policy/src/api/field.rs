@@ -1,0 +1,156 @@
+//! Reads the values of a declaration, and names the field in each error.
+
+use crate::error::excerpt;
+use serde_json::{Map, Value};
+use std::{
+    collections::{BTreeMap, HashSet},
+    sync::Arc,
+};
+
+/// Maximum number of scopes of an API.
+pub const MAX_SCOPES: usize = 200;
+/// Maximum length of the name of an API or a scope, in bytes.
+pub const MAX_NAME: usize = 128;
+/// Maximum length of a description, path or resource indicator, in bytes.
+pub const MAX_TEXT: usize = 1024;
+
+/// Invalid field of a declaration.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("Invalid {field}: {problem}.")]
+pub struct InvalidApi {
+    /// Path of the field, such as `access[2].scopes`.
+    pub field: String,
+    /// What is wrong with it.
+    pub problem: String,
+}
+
+pub(super) type Result<T> = std::result::Result<T, InvalidApi>;
+pub(super) type Scopes = BTreeMap<Arc<str>, String>;
+
+/// A value of the declaration, with its path.
+pub(super) struct Field<'v> {
+    path: String,
+    pub value: &'v Value,
+}
+
+impl<'v> Field<'v> {
+    /// Returns the declaration itself.
+    pub const fn root(value: &'v Value) -> Self {
+        Self { path: String::new(), value }
+    }
+
+    pub fn invalid<T>(&self, problem: impl Into<String>) -> Result<T> {
+        let field = if self.path.is_empty() { "body".to_owned() } else { self.path.clone() };
+        Err(InvalidApi { field, problem: problem.into() })
+    }
+
+    /// Returns a member; a missing one is `null`.
+    pub fn member(&self, name: &str) -> Self {
+        let separator = if self.path.is_empty() { "" } else { "." };
+        Self { path: format!("{}{separator}{}", self.path, excerpt(name)), value: &self.value[name] }
+    }
+
+    pub fn optional(self) -> Option<Self> {
+        Some(self).filter(|field| !field.value.is_null())
+    }
+
+    /// Returns a member whose absence means "all". A key without a value, as YAML reads one whose entries are commented
+    /// out, must not mean that.
+    pub fn restriction(&self, name: &str, without: &str) -> Result<Self> {
+        let member = self.member(name);
+        match self.value.get(name) {
+            Some(Value::Null) => {
+                member.invalid(format!("has no value; add an entry, or leave out the key to {without}"))
+            }
+            _ => Ok(member),
+        }
+    }
+
+    /// Checks that this is an object with no other members than `known` and `ignored`.
+    pub fn object(&self, known: &[&str], ignored: &[&str]) -> Result<&'v Map<String, Value>> {
+        let Some(members) = self.value.as_object() else { return self.invalid("must be an object") };
+        match members.keys().find(|name| !known.contains(&name.as_str()) && !ignored.contains(&name.as_str())) {
+            Some(name) => self.member(name).invalid(format!("unknown field; use one of {}", known.join(", "))),
+            None => Ok(members),
+        }
+    }
+
+    pub fn text(&self) -> Result<&'v str> {
+        match self.value.as_str() {
+            Some(text) if text.len() <= MAX_TEXT => Ok(text),
+            Some(_) => self.invalid(format!("must have at most {MAX_TEXT} bytes")),
+            None if self.value.is_null() => self.invalid("is required"),
+            None => self.invalid("must be a string"),
+        }
+    }
+
+    pub fn name(&self) -> Result<Arc<str>> {
+        let text = self.text()?;
+        if text.is_empty() { self.invalid("must not be empty") } else { Ok(text.into()) }
+    }
+
+    /// Parses each element of a list; `null` is an empty list.
+    pub fn list<T>(&self, most: usize, parse: impl Fn(&Self) -> Result<T>) -> Result<Vec<T>> {
+        let elements = match self.value {
+            Value::Null => return Ok(Vec::new()),
+            Value::Array(elements) if elements.len() <= most => elements,
+            Value::Array(_) => return self.invalid(format!("must have at most {most} elements")),
+            _ => return self.invalid("must be a list"),
+        };
+        let element = |(index, value)| parse(&Self { path: format!("{}[{index}]", self.path), value });
+        elements.iter().enumerate().map(element).collect()
+    }
+
+    /// Parses a boolean whose default is false.
+    pub fn flag(&self) -> Result<bool> {
+        match self.value {
+            Value::Null => Ok(false),
+            Value::Bool(flag) => Ok(*flag),
+            _ => self.invalid("must be true or false"),
+        }
+    }
+
+    /// Parses one of some words, in any letter case.
+    pub fn choice<T: Copy>(&self, choices: &[(&str, T)]) -> Result<Option<T>> {
+        let is_named = |name: &str| self.value.as_str().is_some_and(|text| text.eq_ignore_ascii_case(name));
+        match choices.iter().find(|(name, _)| is_named(name)) {
+            None if !self.value.is_null() => {
+                let names: Vec<String> = choices.iter().map(|(name, _)| format!("`{name}`")).collect();
+                self.invalid(format!("must be {}", names.join(" or ")))
+            }
+            found => Ok(found.map(|(_, choice)| *choice)),
+        }
+    }
+
+    /// Parses a list of the API's scopes.
+    pub fn scopes(&self, scopes: &Scopes) -> Result<Vec<Arc<str>>> {
+        if self.value.is_null() {
+            return self.invalid("is required");
+        }
+        let scope = |field: &Field<'_>| {
+            let name = field.text()?;
+            match scopes.get_key_value(name) {
+                Some((name, _)) => Ok(name.clone()),
+                None => field.invalid(format!("the API has no scope `{}`; add it to `scopes`", excerpt(name))),
+            }
+        };
+        self.list(MAX_SCOPES, scope).map(distinct)
+    }
+}
+
+/// Whether `text` can be part of a resource in policies: it has no wildcard, and nothing that URLs normalize.
+pub(super) fn is_name(text: &str, punctuation: &str) -> bool {
+    text.len() <= MAX_NAME
+        && text.split('/').all(|segment| segment.starts_with(|c: char| c.is_ascii_alphanumeric()))
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || punctuation.contains(c))
+}
+
+pub(super) fn distinct<T: Clone + Eq + std::hash::Hash>(mut list: Vec<T>) -> Vec<T> {
+    let mut seen = HashSet::new();
+    list.retain(|element| seen.insert(element.clone()));
+    list
+}
+
+pub(super) fn texts(list: &[impl AsRef<str>]) -> Value {
+    list.iter().map(AsRef::as_ref).collect()
+}

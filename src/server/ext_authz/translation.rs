@@ -1,0 +1,143 @@
+//! Translates between the messages of Envoy's `Check`, and requests and responses of the HTTP endpoint `ext-authz`.
+
+use actix_http::{
+    Method, Request, Response,
+    header::{self, HeaderName, HeaderValue},
+};
+use actix_web::HttpMessage;
+use envoy_types::pb::{
+    envoy::{
+        config::core::v3::{self as core, address::Address, header_value_option::HeaderAppendAction},
+        service::auth::v3::{
+            CheckRequest, CheckResponse, DeniedHttpResponse, OkHttpResponse, attribute_context::HttpRequest,
+            check_response::HttpResponse,
+        },
+        r#type::v3::HttpStatus,
+    },
+    google::rpc,
+};
+use quorate_app::identity::origin::certificate::Reported;
+use quorate_base::text::percent;
+use quorate_enforcement::gateway::{IDENTITY_HEADERS, METADATA_PATH, REQUEST_HEADERS, ext_authz_path};
+use tonic::{Code, Status};
+
+/// What a check means that does not say it.
+pub struct Defaults {
+    /// Context path of this server.
+    pub context_path: String,
+    /// Realm of the APIs.
+    pub realm: String,
+}
+
+fn original(check: &CheckRequest) -> Option<&HttpRequest> {
+    check.attributes.as_ref()?.request.as_ref()?.http.as_ref()
+}
+
+/// Returns the headers of the original request. Envoy sends them in one of two forms.
+fn headers(original: &HttpRequest) -> impl Iterator<Item = (&str, &[u8])> {
+    let raw = original.header_map.iter().flat_map(|map| &map.headers);
+    let raw =
+        raw.map(|it| (it.key.as_str(), if it.raw_value.is_empty() { it.value.as_bytes() } else { &*it.raw_value }));
+    original.headers.iter().map(|(name, value)| (name.as_str(), value.as_bytes())).chain(raw)
+}
+
+/// Whether the original request is for resource metadata. Envoy can respond to it with the body of a denial.
+fn is_for_metadata(original: &HttpRequest) -> bool {
+    original.path.strip_prefix(METADATA_PATH).is_some_and(|rest| rest.is_empty() || rest.starts_with(['/', '?']))
+}
+
+/// Returns the HTTP request for a check; `None` if the original request is missing or is not valid HTTP.
+pub(super) fn request(check: &tonic::Request<CheckRequest>, defaults: &Defaults) -> Option<Request> {
+    let (attributes, original) = (check.get_ref().attributes.as_ref()?, original(check.get_ref())?);
+    // Both come from Envoy's configuration. The caller's headers are inside the message.
+    let setting =
+        |name: &str, header: &str| match (attributes.context_extensions.get(name), check.metadata().get(header)) {
+            (Some(value), _) => Some(value.as_str()),
+            (None, value) => value.map(|value| value.to_str().unwrap_or("?")),
+        };
+    let realm = setting("realm", "x-quorate-realm").unwrap_or(&defaults.realm);
+    let endpoint = ext_authz_path(realm, setting("api", "x-quorate-api"));
+    let endpoint = if is_for_metadata(original) { endpoint.strip_suffix("/ext-authz")? } else { &endpoint };
+    let path = original.path.split('?').next().filter(|path| path.starts_with('/') && !path.contains('#'))?;
+
+    let mut request = Request::new();
+    let head = request.head_mut();
+    head.method = Method::from_bytes(original.method.as_bytes()).ok()?;
+    head.uri = format!("{}{endpoint}{}", defaults.context_path, percent::encode_non_ascii(path)).parse().ok()?;
+    for (name, value) in headers(original) {
+        if let Some(name) = REQUEST_HEADERS.into_iter().find(|known| name.eq_ignore_ascii_case(known)) {
+            head.headers.append(HeaderName::from_static(name), HeaderValue::from_bytes(value).ok()?);
+        }
+    }
+    let source = attributes.source.as_ref();
+    let address = match source.and_then(|source| source.address.as_ref()?.address.as_ref()) {
+        Some(Address::SocketAddress(socket)) => socket.address.as_str(),
+        _ => "",
+    };
+    let described = [
+        (header::HOST, &*original.host),
+        (header::X_FORWARDED_PROTO, &original.scheme),
+        (header::X_FORWARDED_FOR, address),
+    ];
+    for (name, value) in described.into_iter().filter(|(_, value)| !value.is_empty()) {
+        head.headers.insert(name, HeaderValue::from_str(value).ok()?);
+    }
+    if let Some(certificate) = source.and_then(|source| Reported::parse(&source.certificate)) {
+        request.extensions_mut().insert(certificate);
+    }
+    Some(request)
+}
+
+/// Returns the result of a check from the response to its HTTP request.
+///
+/// # Errors
+/// If this node cannot decide, so that Envoy tries another one.
+pub(super) fn response(check: &CheckRequest, head: &Response<()>, body: &[u8]) -> Result<CheckResponse, Status> {
+    let status = head.status().as_u16();
+    if status >= 500 {
+        return Err(Status::unavailable("this node cannot decide now"));
+    }
+    if status != 200 || original(check).is_none_or(is_for_metadata) {
+        let headers = head.headers().iter().map(|(name, value)| overwriting(name, value)).collect();
+        return Ok(denied(status, headers, String::from_utf8_lossy(body).into_owned()));
+    }
+    let mut allowed = OkHttpResponse::default();
+    for name in &IDENTITY_HEADERS {
+        match head.headers().get(name).filter(|value| !value.is_empty()) {
+            Some(value) => allowed.headers.push(overwriting(name, value)),
+            None => allowed.headers_to_remove.push(name.to_string()),
+        }
+    }
+    Ok(checked(Code::Ok, HttpResponse::OkResponse(allowed)))
+}
+
+/// Returns the denial of a check that does not describe an HTTP request.
+pub(super) fn unreadable() -> CheckResponse {
+    denied(403, Vec::new(), "The request has an invalid method, path or header.".to_owned())
+}
+
+fn denied(status: u16, headers: Vec<core::HeaderValueOption>, body: String) -> CheckResponse {
+    let code = if status == 401 { Code::Unauthenticated } else { Code::PermissionDenied };
+    checked(
+        code,
+        HttpResponse::DeniedResponse(DeniedHttpResponse {
+            status: Some(HttpStatus { code: status.into() }),
+            headers,
+            body,
+        }),
+    )
+}
+
+fn checked(code: Code, response: HttpResponse) -> CheckResponse {
+    let status = rpc::Status { code: code as i32, ..rpc::Status::default() };
+    CheckResponse { status: Some(status), http_response: Some(response), ..CheckResponse::default() }
+}
+
+fn overwriting(name: &HeaderName, value: &HeaderValue) -> core::HeaderValueOption {
+    let value = String::from_utf8_lossy(value.as_bytes()).into_owned();
+    core::HeaderValueOption {
+        header: Some(core::HeaderValue { key: name.to_string(), value, ..core::HeaderValue::default() }),
+        append_action: HeaderAppendAction::OverwriteIfExistsOrAdd.into(),
+        ..core::HeaderValueOption::default()
+    }
+}

@@ -1,0 +1,123 @@
+//! The port for Envoy's gRPC `ext_authz`: TLS, and the certificate that Envoy reports for its caller.
+
+use crate::{connections::node::Node, harness::free_port};
+use bytes::Bytes;
+use envoy_types::pb::envoy::service::auth::v3::{
+    AttributeContext, CheckRequest, CheckResponse,
+    attribute_context::{self, HttpRequest, Peer},
+    check_response::HttpResponse,
+};
+use http_body_util::{BodyExt, Full};
+use hyper::client::conn::http2;
+use hyper_util::rt::{TokioExecutor, TokioIo};
+use rustls::{ClientConfig, RootCertStore};
+use serde_json::{Value, json};
+use std::{fs, sync::Arc};
+use tokio::{
+    io::{AsyncRead, AsyncWrite},
+    net::TcpStream,
+};
+use tokio_rustls::TlsConnector;
+use tonic_prost::prost::Message;
+
+const CERTIFICATE_HEADER: &str = "x-client-crt";
+
+/// Sends a check of `GET /items` for the API `stock`, and returns the status that the caller would get.
+async fn check(
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    headers: &[(&str, &str)],
+    certificate: &str,
+) -> i32 {
+    let http = HttpRequest {
+        method: "GET".to_owned(),
+        path: "/items".to_owned(),
+        headers: headers.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())).collect(),
+        ..HttpRequest::default()
+    };
+    let attributes = AttributeContext {
+        source: Some(Peer { certificate: certificate.to_owned(), ..Peer::default() }),
+        request: Some(attribute_context::Request { http: Some(http), time: None }),
+        context_extensions: [("api".to_owned(), "stock".to_owned())].into(),
+        ..AttributeContext::default()
+    };
+    let message = CheckRequest { attributes: Some(attributes) }.encode_to_vec();
+    let frame = [&[0][..], &u32::try_from(message.len()).expect("a short message").to_be_bytes(), &message].concat();
+    let request = hyper::Request::post("http://localhost/envoy.service.auth.v3.Authorization/Check")
+        .header("content-type", "application/grpc")
+        .body(Full::new(Bytes::from(frame)));
+    let (mut sender, connection) = http2::handshake(TokioExecutor::new(), TokioIo::new(stream)).await.expect("HTTP/2");
+    tokio::spawn(connection);
+    let response = sender.send_request(request.expect("a request")).await.expect("a response");
+    let body = response.into_body().collect().await.expect("a body").to_bytes();
+    match CheckResponse::decode(&body[5..]).expect("a message").http_response {
+        Some(HttpResponse::OkResponse(_)) => 200,
+        Some(HttpResponse::DeniedResponse(denied)) => denied.status.expect("a status").code,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[tokio::test]
+async fn the_port_uses_the_certificate_of_the_http_port() {
+    let server = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("signs");
+    let dir = tempfile::tempdir().expect("a directory");
+    let (cert, key) = (dir.path().join("cert.pem"), dir.path().join("key.pem"));
+    fs::write(&cert, server.cert.pem()).expect("written");
+    fs::write(&key, server.signing_key.serialize_pem()).expect("written");
+    let [management, port] = [(); 2].map(|()| format!("127.0.0.1:{}", free_port()));
+    let _node = Node::with(&[
+        ("TLS_CERT", cert.to_str().expect("a path")),
+        ("TLS_KEY", key.to_str().expect("a path")),
+        ("MANAGEMENT", &management),
+        ("EXT_AUTHZ_LISTEN", &port),
+    ])
+    .await;
+
+    let mut trusted = RootCertStore::empty();
+    trusted.add(server.cert.der().clone()).expect("a certificate");
+    let client = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
+    let client = client.with_safe_default_protocol_versions().expect("versions");
+    let mut client = client.with_root_certificates(trusted).with_no_client_auth();
+    client.alpn_protocols = vec![b"h2".to_vec()];
+    let tcp = TcpStream::connect(&port).await.expect("connects");
+    let stream = TlsConnector::from(Arc::new(client)).connect("localhost".try_into().expect("a name"), tcp).await;
+    assert_eq!(check(stream.expect("a handshake"), &[], "").await, 403, "no such API exists");
+}
+
+#[tokio::test]
+async fn a_bound_token_passes_only_with_the_certificate_that_envoy_saw() {
+    let port = format!("127.0.0.1:{}", free_port());
+    let node = Node::with(&[("EXT_AUTHZ_LISTEN", &port), ("TRUSTED_PROXIES", "127.0.0.1")]).await;
+    let (http, admin) = (reqwest::Client::new(), node.admin().await);
+    let client = json!({
+        "coreOAuth2ClientConfig": {"userpassword": "correct horse battery"},
+        "advancedOAuth2ClientConfig": {"grantTypes": ["client_credentials"]},
+        "signEncOAuth2ClientConfig": {"mTLSCertificateBoundAccessTokens": true},
+    });
+    let provider = json!({"advancedOAuth2Config": {"tlsClientCertificateTrustedHeader": CERTIFICATE_HEADER}});
+    let api = json!({"scopes": ["read"], "access": [{"client": "orders", "scopes": ["read"]}]});
+    for (path, body) in [
+        ("realm-config/services/oauth-oidc", provider),
+        ("realm-config/agents/OAuth2Client/orders", client),
+        ("apis/stock", api),
+    ] {
+        let request = http.put(format!("http://{}/am/json/{path}", node.http)).header("iPlanetDirectoryPro", &admin);
+        let response = request.header("X-Requested-With", "test").json(&body).send().await.expect("a response");
+        assert!(response.status().is_success(), "{path}: {:?}", response.text().await);
+    }
+    let [own, other] = [(); 2].map(|()| {
+        let pem = rcgen::generate_simple_self_signed(["orders".to_owned()]).expect("signs").cert.pem();
+        form_urlencoded::byte_serialize(pem.as_bytes()).collect::<String>().replace('+', "%20")
+    });
+    let request = http.post(format!("http://{}/am/oauth2/access_token", node.http)).header(CERTIFICATE_HEADER, &own);
+    let request = request.basic_auth("orders", Some("correct horse battery"));
+    let response = request.form(&[("grant_type", "client_credentials"), ("scope", "api://stock/read")]).send().await;
+    let issued: Value = response.expect("a response").json().await.expect("JSON");
+    let bearer = format!("Bearer {}", issued["access_token"].as_str().unwrap_or_else(|| panic!("{issued}")));
+
+    // The caller sends the right certificate in the trusted header, which must have no effect.
+    let headers = [("authorization", bearer.as_str()), (CERTIFICATE_HEADER, &own)];
+    for (reported, expected) in [(own.as_str(), 200), (&other, 401), ("", 401)] {
+        let stream = TcpStream::connect(&port).await.expect("connects");
+        assert_eq!(check(stream, &headers, reported).await, expected, "{reported}");
+    }
+}
