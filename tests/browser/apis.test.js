@@ -114,6 +114,49 @@ test('a policy that denies is listed, explained, and not overridden by a new rul
   await region('Why?').getByText('By freeze.').waitFor();
 });
 
+test('a request that a gateway denied is listed and explained, and so is its token', async () => {
+  const routes = [
+    { path: '/docs/*', public: true },
+    { methods: ['GET'], path: '/items/{id}', anyOf: [['read'], ['write']] },
+    { methods: ['DELETE'], path: '/items/{id}', scopes: ['write'] },
+  ];
+  const api = { scopes: ['read', 'write'], routes, enforcement: 'report', hosts: ['shop.example.com'] };
+  await am.put('/apis/shop', { ...api, access: [{ client: 'orders', scopes: ['read'] }] });
+  const { access_token: accessToken } = await token('orders', 'api://shop/read');
+  const headers = { authorization: `Bearer ${accessToken}` };
+  for (const method of ['GET', 'DELETE']) await fetch(`${am.base}/am/oauth2/apis/shop/ext-authz/items/7`, { method, headers });
+  await open('/apis');
+  await page.getByRole('row', { name: /^shop .*Report only/ }).waitFor();
+  await open('/apis/shop');
+  await says(page, 'Report mode');
+  await region('Calls through gateways').getByRole('row', { name: 'orders GET /items/{id} 1' }).waitFor();
+  await region('Denied at gateways').getByText('lacks write').waitFor();
+  await press('Why? DELETE /items/7');
+  await says(page, 'The caller lacks the scope write. Its route is routes[2], DELETE /items/{id}');
+  await says(page, 'No rule gives orders the scope write. Its rules have: read for itself.');
+  await assertAccessible(page);
+
+  await open('/apis/shop/edit');
+  await page.getByLabel('Denied requests').selectOption('');
+  await row('Route 1').getByLabel('Path').fill('/help/*');
+  await press('Save');
+  await says(page, 'shop is saved.');
+  const saved = await read('/apis/shop');
+  assert.deepEqual([saved.enforcement, saved.hosts], [undefined, api.hosts]);
+  assert.deepEqual(saved.routes, [{ path: '/help/*', public: true }, ...routes.slice(1)]);
+
+  await am.put('/apis/shop', api);
+  await open('/ask?set=shop');
+  await region('Why?').getByLabel('Or a token').fill(accessToken);
+  await region('Why?').getByLabel('Or a request').fill('/items/7');
+  await region('Why?').getByRole('button', { name: 'Explain' }).click();
+  await says(page, 'The access of this token was withdrawn.');
+  await open('/token');
+  await page.getByLabel('Token').fill(accessToken);
+  await press('Explain it');
+  await says(page, 'An access token, which is withdrawn');
+});
+
 test('a save does not bring back a rule that was removed meanwhile', async () => {
   const scopes = { read: '' };
   await am.put('/apis/billing', { scopes, access: [{ client: 'orders', user: '*', scopes: ['read'] }] });

@@ -24,6 +24,7 @@ const FILES: &[(&str, &str)] = files![
     "address.js",
     "api.js",
     "apis/apis.js",
+    "apis/checks.js",
     "apis/denials.js",
     "apis/drawing.js",
     "apis/form.js",
@@ -156,21 +157,37 @@ fn without_jsdoc(mut source: &str) -> String {
 }
 
 /// Removes indentation, comment lines, and spaces around punctuation. Line numbers stay the same. A file with a template
-/// literal of several lines is left as it is, and so is a line of JavaScript that may have a string or a pattern.
+/// literal of several lines is left as it is, and so are strings.
 fn compact(name: &str, source: &str) -> String {
     if source.lines().any(|line| line.matches('`').count() % 2 == 1) {
         return source.to_owned();
     }
-    let compact_line = |line: &str| {
-        let marks: &[&str] = match line {
-            _ if line.starts_with("//") => return "\n".to_owned(),
-            _ if name.ends_with(".css") => &[" { ", "; ", ": ", ", "],
-            _ if name.ends_with(".js") && !line.contains(['\'', '"', '`', '/']) => &[", ", " = ", " => "],
-            _ => &[],
-        };
-        marks.iter().fold(line.to_owned(), |line, mark| line.replace(mark, mark.trim())) + "\n"
+    let compact_line = |line: &str| match line {
+        _ if line.starts_with("//") => "\n".to_owned(),
+        _ if name.ends_with(".css") => without_spaces(line, &[" { ", "; ", ": ", ", "]) + "\n",
+        _ if name.ends_with(".js") => compact_javascript(line) + "\n",
+        _ => format!("{line}\n"),
     };
     source.lines().map(str::trim_start).map(compact_line).collect()
+}
+
+fn without_spaces(code: &str, marks: &[&str]) -> String {
+    marks.iter().fold(code.to_owned(), |code, mark| code.replace(mark, mark.trim()))
+}
+
+/// Compacts the code between the plain strings of a line. It stops where a template, pattern or comment may begin.
+fn compact_javascript(mut line: &str) -> String {
+    const MARKS: [&str; 13] =
+        [", ", " = ", " => ", " === ", " !== ", " && ", " || ", " ?? ", " ? ", " : ", ": ", "{ ", " }"];
+    let mut compacted = String::with_capacity(line.len());
+    loop {
+        let (code, rest) = line.split_at(line.find(['\'', '"', '`', '/']).unwrap_or(line.len()));
+        compacted.push_str(&without_spaces(code, &MARKS));
+        let string = rest.strip_prefix('\'').and_then(|opened| opened.split_once('\''));
+        let Some((text, after)) = string.filter(|(text, _)| !text.contains('\\')) else { return compacted + rest };
+        compacted.extend(["'", text, "'"]);
+        line = after;
+    }
 }
 
 /// Returns the page of all screens.
@@ -238,6 +255,17 @@ mod tests {
     fn the_console_is_small() {
         let bytes: usize = files().map(|(_, content)| content.len()).sum();
         assert!(bytes + INDEX.len() < 250_000, "{bytes}");
+    }
+
+    #[test]
+    fn strings_and_patterns_are_not_compacted() {
+        for (line, compacted) in [
+            ("const a = f('b, c', { d: 'e: f' });", "const a=f('b, c',{d:'e: f'});"),
+            (r"f(a, 'it\'s, b', c)", r"f(a,'it\'s, b', c)"),
+            ("f(a, /', b/, `c, d`)", "f(a,/', b/, `c, d`)"),
+        ] {
+            assert_eq!(compact_javascript(line), compacted);
+        }
     }
 
     #[test]

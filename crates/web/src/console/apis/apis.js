@@ -26,6 +26,7 @@ export async function apis(name, action) {
       { title: 'Scopes', cell: (api) => tags(Object.keys(api.scopes)) },
       { title: 'Access rules', cell: (api) => api.access.length },
       { title: 'Routes', cell: (api) => api.routes.length },
+      { title: 'Gateways', cell: (api) => (api.enforcement ? h('span.mark.warn', 'Report only') : 'Enforce') },
     ],
   });
   return {

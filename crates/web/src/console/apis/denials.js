@@ -52,6 +52,6 @@ export function denials({ name, scopes, access }, all, showWhy) {
       { title: 'Actions', cell: actions },
     ],
   });
-  rows.element.prepend(h('h2.title', 'Recent denials'), said);
+  rows.element.prepend(h('div.title', h('h2', 'Recent denials'), h('span.hint', 'Of token requests')), said);
   return rows.element;
 }

@@ -5,7 +5,7 @@ import { SELF_REGISTERED } from './rules.js';
 
 /**
  * A grant on the map. `knownSince` is set if the usage of its API is known for less than the chosen time.
- * @typedef {import('./grants.js').Grant & { isUnused: boolean, knownSince?: string }} Marked
+ * @typedef {import('./grants.js').Grant & { isUnused: boolean, knownSince?: string, calls?: number }} Marked
  */
 
 /** Boxes on each side. The table below the drawing has all grants. */

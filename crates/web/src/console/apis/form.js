@@ -11,6 +11,9 @@ import { idInput, members, pairs, part, picker, rows, text } from '../fields.js'
 /** @typedef {import('../fields.js').Part} Part */
 /** @typedef {(chosen?: string[]) => Part} ScopeChoice */
 
+/** Maximum number of routes that the form shows. */
+const MAX_ROUTES = 500;
+
 /**
  * Returns a factory of checkboxes that follow the scopes as they are typed. A ticked scope that is no longer declared
  * stays, and the server rejects it: dropping it silently would open a route to every token.
@@ -68,12 +71,28 @@ function ruleRow(scopeChoice, rule) {
 /** @param {ScopeChoice} scopeChoice @param {import('./rules.js').Route} [route] */
 function routeRow(scopeChoice, route) {
   const methods = idInput(route?.methods?.join(', '), { placeholder: 'all' });
-  return members('div.cells', {
+  const alternatives = idInput(route?.anyOf?.map((all) => all.join(' ')).join(', '), { placeholder: 'read write, admin' });
+  const kind = select(route?.public ? 'public' : route?.anyOf ? 'anyOf' : '',
+    [['', 'All ticked scopes'], ['anyOf', 'One of several sets'], ['public', 'No token']]);
+  const scopes = scopeChoice(route?.scopes);
+  const anyOf = part(field('Sets', alternatives), () => alternatives.value.split(',').map((all) => all.match(/\S+/g) ?? []));
+  const row = members('div.cells', {
     methods: part(field('Methods', methods), () => methods.value.match(/[^\s,]+/g) ?? undefined),
-    path: text('Path', idInput(route?.path, { placeholder: '/items/*' })),
-    scopes: scopeChoice(route?.scopes),
+    path: text('Path', idInput(route?.path, { placeholder: '/items/{id}' })),
+    public: part(field('Requires', kind), () => kind.value === 'public' || undefined),
+    scopes,
+    anyOf,
   });
+  const update = () => {
+    [scopes.element.hidden, anyOf.element.hidden] = [kind.value !== '', kind.value !== 'anyOf'];
+  };
+  update();
+  kind.addEventListener('change', update);
+  return row;
 }
+
+/** A choice whose empty value leaves the member out. @param {string} label @param {HTMLSelectElement} choice */
+const optional = (label, choice) => part(field(label, choice), () => choice.value || undefined);
 
 /** @param {Api | null} api `null` for a new one */
 function form(api) {
@@ -85,15 +104,28 @@ function form(api) {
   // The server explains what is wrong with a text that is not a number.
   const seconds = (/** @type {string} */ typed) => (/^\d+$/.test(typed) ? Number(typed) : typed || undefined);
   const format = select(api?.tokenFormat ?? 'jwt', [['jwt', 'JWT (RFC 9068)'], ['opaque', 'Opaque']]);
+  const [hosts, basePath] = [idInput(api?.hosts?.join(', ')), idInput(api?.basePath, { placeholder: '/v1' })];
+  const preflight = h('input', { type: 'checkbox', checked: api?.allowPreflight });
   return editor('apis', api, 'The audience of its tokens, such as stock. It cannot be changed later.', {
     description: text('Description', h('textarea', { rows: 1, value: api?.description ?? '' })),
     scopes,
     access: rows({ title: 'Access rules', noun: 'Rule', hint: 'Which clients get which scopes, and for whom.' },
       api?.access ?? [], (rule) => ruleRow(scopeChoice, rule)),
-    routes: rows({ title: 'Routes', noun: 'Route', isOrdered: true,
-      hint: 'For gateways. The first match decides, and all its scopes are required. A * at the end matches the '
-        + 'rest of the path. Without routes, any token for this API passes.' },
-    api?.routes ?? [], (route) => routeRow(scopeChoice, route)),
+    // A form with more would be unusable. They stay as they are.
+    ...(api?.routes.length ?? 0) <= MAX_ROUTES && {
+      routes: rows({ title: 'Routes', noun: 'Route', isOrdered: true,
+        hint: 'For gateways. The first match decides. {name} matches one segment, and a * at the end the rest of the '
+          + 'path. Without routes, any token for this API passes.' },
+      api?.routes ?? [], (route) => routeRow(scopeChoice, route)),
+    },
+    hosts: part(field('Hosts', hosts, 'Optional. With the base path, they let one gateway serve many APIs.'),
+      () => hosts.value.match(/[^\s,]+/g) ?? []),
+    basePath: part(field('Base path', basePath), () => basePath.value.trim() || undefined),
+    enforcement: optional('Denied requests',
+      select(api?.enforcement ?? '', [['', 'Are rejected'], ['report', 'Pass, and are only reported']])),
+    senderConstraint: optional('Tokens must be bound to', select(api?.senderConstraint ?? '',
+      [['', 'Nothing'], ['dpop', 'A DPoP key'], ['mtls', 'A client certificate'], ['any', 'Either']])),
+    allowPreflight: part(tick('CORS preflights pass without a token', preflight), () => preflight.checked),
     introspectors: rows({ title: 'Introspectors', noun: 'Introspector',
       hint: 'Clients that may introspect its tokens, besides the client with the name of the API.' },
     api?.introspectors ?? [], (id) => text('Client', picker(CLIENTS, id))),
@@ -110,5 +142,6 @@ export const newApi = () => ({ title: 'Declare an API', hint: link('APIs', to(['
 /** @param {string} name @returns {Promise<import('../main.js').Screen>} */
 export async function editApi(name) {
   const { data } = await ask(path('apis', name));
-  return { title: `Edit ${data.name}`, hint: link(data.name, to(['apis', data.name])), content: [form(data)] };
+  const note = data.routes.length > MAX_ROUTES && h('p.hint', `Change its ${data.routes.length} routes with quorate apply.`);
+  return { title: `Edit ${data.name}`, hint: link(data.name, to(['apis', data.name])), content: [note, form(data)] };
 }

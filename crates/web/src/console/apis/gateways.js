@@ -44,7 +44,7 @@ function adapt(file, name, base) {
   return header + named
     .replace(' 127.0.0.1:8081 127.0.0.1:8082', '')
     .replace(/^.*(127\.0\.0\.1:|port_value: )808[12]\b.*\n/gm, '')
-    .replace('127.0.0.1:8080', () => `${base.hostname}:${port}`)
+    .replaceAll('127.0.0.1:8080', () => `${base.hostname}:${port}`)
     .replace('127.0.0.1, port_value: 8080', () => `"${base.hostname.replace(/[[\]]/g, '')}", port_value: ${port}`);
 }
 

@@ -34,8 +34,11 @@ function servicesOf({ apis, usage }, cutoff) {
     named(api.name).isApi = true;
     const own = usage.apis?.[api.name];
     const knownSince = Date.parse(own?.since) > cutoff ? own.since : undefined;
+    const callsByClient = new Map();
+    for (const { client = '', count } of own?.calls ?? []) callsByClient.set(client, count + (callsByClient.get(client) ?? 0));
     for (const grant of grantsOf(api, own?.grants)) {
-      const marked = { ...grant, knownSince, isUnused: grant.lastIssued !== null && grant.lastIssued < cutoff };
+      const calls = callsByClient.get(grant.caller.client);
+      const marked = { ...grant, knownSince, calls, isUnused: grant.lastIssued !== null && grant.lastIssued < cutoff };
       // Without a rule, only recent use shows that the client may call the API.
       if (marked.isUnused && !marked.hasRule) continue;
       named(api.name).callers.push(marked);
@@ -65,6 +68,7 @@ function grantTable(grants, remove) {
       { title: 'Scope', cell: ({ scope }) => h('span.id', scope) },
       { title: 'Last issued to the client', cell: (grant) => [lastUse(grant),
         grant.isUnused && grant.knownSince && h('span.hint', ` since ${moment(grant.knownSince)}`)] },
+      { title: 'Its gateway calls', cell: ({ calls }) => calls },
       { title: 'State', cell: (grant) => state(grant) || (grant.lastIssued ? 'In use' : '') },
     ],
   }).element;
@@ -126,6 +130,7 @@ export async function serviceMap() {
     focus.ariaLabel = `Map of ${label(shown)}`;
     fill(focus,
       h('div.head', h('h2', label(shown)), h('div.end.hint',
+        loaded.apis.some((api) => api.name === shown && api.enforcement) && h('span.mark.warn', 'Report only'),
         service?.isApi && link('Open the API', to(['apis', shown])),
         shown && Boolean(service?.callees.length) && link('Open the client', to(['clients', shown])))),
       drawing(shown, own, choose),

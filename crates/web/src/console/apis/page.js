@@ -5,9 +5,10 @@ import { ask, noneIf, path, query, quoted } from '../api.js';
 import { historyLink } from '../audit/history.js';
 import { endpoints } from '../clients/snippets.js';
 import { deleting } from '../delete.js';
-import { attempt, button, facts, fill, h, link, message, moment, span, table, tags } from '../dom.js';
+import { attempt, button, facts, fill, h, link, message, moment, span, tags } from '../dom.js';
 import { list, pageOf } from '../list.js';
 import { sampleTabs } from '../tabs.js';
+import { calls, deniedChecks } from './checks.js';
 import { denials } from './denials.js';
 import { clientLink, grantsOf, lastUse, readUsage, subjectOf, usageWarning } from './grants.js';
 import { snippets } from './snippets.js';
@@ -15,19 +16,38 @@ import { why } from './why.js';
 
 /** @typedef {import('./rules.js').Api} Api */
 
+/** @param {import('./rules.js').Route} route */
+function requirement({ scopes = [], anyOf = [scopes], public: isPublic }) {
+  if (isPublic) return h('span.mark.warn', 'Public');
+  return anyOf.flat().length ? h('span.id', anyOf.map((all) => all.join(' ')).join(', or ')) : 'any token for this API';
+}
+
 /** @param {Api} api */
-function declaration({ description, resources, scopes, tokenFormat, tokenLifetime, routes, introspectors }) {
-  const routeRows = routes.map((route) => [
-    h('span.id', `${route.methods?.join(', ') ?? 'Any method:'} ${route.path}`),
-    route.scopes.length ? h('span.id', route.scopes.join(' ')) : 'any token for this API',
-  ]);
+function routeList({ routes }) {
+  const { element } = list({
+    title: 'Routes',
+    hint: routes.length > 10 ? 'Filter by path' : undefined,
+    load: async (text, from) => pageOf(routes.filter((route) => route.path.includes(text.trim())), from, 10),
+    columns: [
+      { title: 'Route', cell: (route) => h('span.id', `${route.methods?.join(', ') ?? 'Any method:'} ${route.path}`) },
+      { title: 'Requires', cell: requirement },
+    ],
+  });
+  element.prepend(h('h2.title', 'Routes'));
+  return element;
+}
+
+/** @param {Api} api */
+function declaration({ description, resources, scopes, tokenFormat, tokenLifetime, routes, introspectors, ...api }) {
   return h('div.two',
     h('section.sheet.detail', h('h2', 'Scopes'),
-      facts(Object.entries(scopes).map(([scope, text]) => [scope, text || h('span.hint', 'no description')])),
-      routes.length > 0 && Object.assign(table(['Route', 'Requires'], routeRows), { tabIndex: 0 })),
+      facts(Object.entries(scopes).map(([scope, text]) => [scope, text || h('span.hint', 'no description')]))),
     h('section.sheet.detail', h('h2', 'Settings'), facts([
       ['Description', description],
       ['Resources', resources.map((uri) => h('div.id', uri))],
+      ['Served at', (api.hosts ?? ['']).map((host) => host + (api.basePath ?? '')).join(', ')],
+      ['Bound tokens', api.senderConstraint],
+      ['CORS preflights', api.allowPreflight && 'Pass without a token'],
       ['Tokens', `${tokenFormat === 'jwt' ? 'JWT' : 'Opaque'}, valid for ${span(tokenLifetime)}`],
       ['Introspectors', introspectors.flatMap((id) => [clientLink(id), ' '])],
       ['Routes', !routes.length && 'None: gateways accept any token for this API'],
@@ -113,11 +133,15 @@ export async function apiPage(id) {
     ],
     content: [
       around,
+      api.enforcement && message('warn', 'Report mode: gateways let every request pass, and only record denials.'),
       declaration(api),
+      api.routes.length > 0 && routeList(api),
       usageWarning(usage),
       callers(api, usage),
       ownPolicies,
       usage.denials && denials(api, usage.denials, explanation.show),
+      usage.calls?.length > 0 && calls(usage.calls),
+      usage.deniedChecks?.length > 0 && deniedChecks(usage.deniedChecks, explanation.show),
       explanation.element,
       h('section.sheet.detail', h('h2', 'Call it, and protect it'), samples),
     ],

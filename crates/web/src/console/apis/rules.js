@@ -4,7 +4,7 @@ import { ask, path, Refused } from '../api.js';
 
 /** @typedef {{ client?: string, selfRegistered?: boolean, user?: string, group?: string }} Caller */
 /** @typedef {Caller & { scopes: string[] }} Rule */
-/** @typedef {{ methods?: string[], path: string, scopes: string[] }} Route */
+/** @typedef {{ methods?: string[], path: string, scopes?: string[], anyOf?: string[][], public?: boolean }} Route */
 /**
  * @typedef {object} Api
  * @property {string} name
@@ -16,6 +16,12 @@ import { ask, path, Refused } from '../api.js';
  * @property {Rule[]} access
  * @property {Route[]} routes
  * @property {string[]} introspectors
+ * @property {string[]} [hosts]
+ * @property {string} [basePath]
+ * @property {string} [enforcement]
+ * @property {boolean} [allowPreflight]
+ * @property {string} [senderConstraint]
+ * @property {object[]} [tests]
  */
 
 export const SELF_REGISTERED = 'Self-registered clients';

@@ -23,17 +23,25 @@ function flow(value) {
 /** @param {[string, unknown]} entry */
 const member = ([name, value]) => `${flow(name)}: ${flow(value)}`;
 
+/** The server omits these fields while they have their default values. */
+const GATEWAY_FIELDS = [
+  'hosts', 'basePath', 'enforcement', 'allowPreflight', 'allowEncodedSlashes', 'senderConstraint', 'forwardGroups',
+];
+
 /** @param {Api} api */
-function yaml({ name, description, resources, scopes, tokenFormat, tokenLifetime, access, routes, introspectors }) {
+function yaml(api) {
+  const { name, description, resources, scopes, tokenFormat, tokenLifetime, access, routes, introspectors } = api;
+  const gateway = Object.entries(api).filter(([field]) => GATEWAY_FIELDS.includes(field));
   const set = (/** @type {object} */ object) =>
     Object.entries(object).filter(([, value]) => value && value.length !== 0).map(member);
   const block = (/** @type {string} */ title, /** @type {string[]} */ lines) =>
     (lines.length ? [`${title}:`, ...lines.map((line) => `  ${line}`)] : []);
   const lines = [
-    ...set({ description, resources, tokenFormat, tokenLifetime, introspectors }),
+    ...set({ description, resources, tokenFormat, tokenLifetime, introspectors, ...Object.fromEntries(gateway) }),
     ...block('scopes', Object.entries(scopes).map(member)),
     ...block('access', access.map((rule) => `- ${flow(rule)}`)),
     ...block('routes', routes.map((route) => `- ${flow(route)}`)),
+    ...block('tests', (api.tests ?? []).map((test) => `- ${flow(test)}`)),
   ];
   return [`# ${name}.yaml, for quorate apply`, ...block('apis', block(flow(name), lines))].join('\n');
 }

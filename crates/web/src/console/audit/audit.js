@@ -28,5 +28,6 @@ export function audit() {
     field('Until', input('to', 'datetime-local')),
     h('button.main', 'Search'));
   const conditions = { topics: [topic.value], object: text('object'), person: text('person'), from: time('from'), to: time('to') };
-  return { title: 'Audit log', content: [form, events('Newest first', conditions, 'No such event is recorded.')] };
+  const off = topic.value === 'access' ? ' Requests are not recorded unless the setting audit.topics has access.' : '';
+  return { title: 'Audit log', content: [form, events('Newest first', conditions, `No such event is recorded.${off}`)] };
 }

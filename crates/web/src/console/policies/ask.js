@@ -1,6 +1,7 @@
 // @ts-check
 // Who may do this, why, and what would a change do? The question is part of the address, so it can be kept and sent.
 import { keep, parameter, to } from '../address.js';
+import { why } from '../apis/why.js';
 import { act, query } from '../api.js';
 import { attempt, button, field, fill, h, link, select, submitted } from '../dom.js';
 import { explained, isAllowed } from './answer.js';
@@ -13,9 +14,10 @@ const SHIPPED = ['iPlanetAMWebAgentService', 'oauth2Scopes', 'sunAMDelegationSer
 
 /** @returns {Promise<import('../main.js').Screen>} */
 export async function ask() {
-  const [{ result: sets }, { result: types }] = await Promise.all([
+  const [{ result: sets }, { result: types }, { result: apis }] = await Promise.all([
     query('applications', { size: 500 }),
     query('resourcetypes', { size: 500 }).catch(() => ({ result: [] })),
+    query('apis', { fields: 'name,scopes,access' }).catch(() => ({ result: [] })),
   ]);
   const names = sets.map(({ name }) => name);
   const first = names.find((name) => !SHIPPED.includes(name)) ?? names[0] ?? '';
@@ -31,7 +33,7 @@ export async function ask() {
   const now = h('section.sheet', { 'aria-label': 'As it is now', 'aria-live': 'polite' });
   const then = h('section.sheet', { 'aria-label': 'With your change', 'aria-live': 'polite' });
   const both = h('div.two', { hidden: true }, now, then);
-  const saved = h('div');
+  const [saved, ofApi] = [h('div'), h('div')];
   const check = attempt(saved, () => showSaved(saved, set.value));
   set.addEventListener('change', check);
 
@@ -44,6 +46,9 @@ export async function ask() {
     fill(action, actions.map((name) => h('option', { value: name, selected: name === chosen }, name)));
     what.placeholder = own[0]?.patterns[0] ?? '';
     who.hidden = asker.value === 'me';
+    // An API's rules name a client and a user together, which the form for policies cannot.
+    const api = apis.find(({ name }) => name === set.value);
+    fill(ofApi, api && why(api).element);
   }
 
   const answer = attempt(now, async () => {
@@ -88,6 +93,6 @@ export async function ask() {
     title: 'Why is this allowed, or refused?',
     hint: 'The address holds your question: keep it, or send it to somebody.',
     actions: [link('All policies', to(['list', 'policies']), 'button')],
-    content: [form, both, saved],
+    content: [form, both, ofApi, saved],
   };
 }

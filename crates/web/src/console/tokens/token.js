@@ -5,7 +5,7 @@ import { act, ask, noneIf, path } from '../api.js';
 import { decoded } from '../base64.js';
 import { screenOf } from '../catalogue.js';
 import { CLIENTS } from '../clients/settings.js';
-import { attempt, button, facts, field, fill, h, json, link, message, moment, span, submitted } from '../dom.js';
+import { attempt, button, facts, field, fill, h, json, link, message, moment, submitted } from '../dom.js';
 import { takePasted } from '../search.js';
 
 /** Content of a JWT; its signature is not checked here. @param {string} token */
@@ -39,39 +39,39 @@ async function session(token) {
   ]), end];
 }
 
-/** @param {string} token */
-async function access(token) {
-  const answer = await ask('/oauth2/tokeninfo', { headers: { Authorization: `Bearer ${token}` } }).catch(noneIf(400, 401));
-  if (!answer) return null;
-  const { data } = answer;
-  const owner = data.sub ?? data.user_id;
-  return [h('h2', 'An access token, which is valid'), facts([
-    ['Of the client', link(data.client_id, screenOf(CLIENTS, data.client_id), 'id')],
-    ['For', owner && owner !== data.client_id ? String(owner) : ''],
-    ['Realm', data.realm],
-    ['May', [data.scope].flat().map((scope) => h('div.id', scope))],
-    ['At', [data.aud ?? ''].flat().join(', ')],
-    ['Got by', data.grant_type],
-    ['Ends in', span(data.expires_in)],
-  ])];
+/** @type {Record<string, string>} */
+const TYPES = { access_token: 'An access token', refresh_token: 'A refresh token', id_token: 'An ID token' };
+
+/** Asks the server what a token is. Without the privilege for that, only a valid access token is known. @param {string} token */
+async function inspect(token) {
+  const inspected = await act('apis', 'inspectToken', { token }).catch(noneIf(403));
+  if (inspected) return inspected;
+  const info = await ask('/oauth2/tokeninfo', { headers: { Authorization: `Bearer ${token}` } }).catch(noneIf(400, 401));
+  const { realm, client_id: client, scope: scopes, grant_type: grantType } = info?.data ?? {};
+  return info && { type: 'access_token', state: 'active', realm, client, scopes, grantType };
 }
 
-/** What can be said of a token that the server does not accept. @param {any} said */
-function refused(said) {
-  if (!said?.exp) {
-    const why = 'It expired, was revoked, or is none of ours. Refresh tokens and codes work for their client only.';
-    return [h('h2', 'Not valid here'), h('p', why)];
-  }
-  const isOver = said.exp * 1000 < Date.now();
-  const why = isOver ? 'It ended' : 'ID tokens are for their client, so the server does not accept them here. It ends';
-  return [h('h2', isOver ? 'Expired' : 'Not accepted here'), h('p', `${why} ${moment(said.exp * 1000)}.`)];
+/** @param {any} found */
+function described(found) {
+  if (!TYPES[found?.type]) return [h('h2', 'Not valid here'), h('p', 'It expired, was revoked, or is none of ours.')];
+  const { type, state, reason, realm, client, user, api, scopes, grantType, expires } = found;
+  const status = state === 'unknown' ? '' : `, which is ${state === 'active' ? 'valid' : state}`;
+  return [h('h2', TYPES[type] + status), state !== 'active' && h('p', reason), facts([
+    ['Of the client', client && link(client, screenOf(CLIENTS, client), 'id')],
+    ['For', user && person(realm, user, user)],
+    ['Realm', realm],
+    ['API', api && link(api, to(['apis', api], { realm }), 'id')],
+    ['Scopes', scopes?.map((/** @type {string} */ scope) => h('div.id', scope))],
+    ['Grant type', grantType],
+    ['Expires', expires && moment(expires)],
+  ])];
 }
 
 /** @param {string} text */
 async function examine(text) {
   const token = text.trim().replace(/^Bearer /i, '');
   const said = claims(token);
-  const answer = (await session(token)) ?? (await access(token)) ?? refused(said);
+  const answer = (await session(token)) ?? described(await inspect(token));
   if (!said) return answer;
   const note = h('p.hint', 'Read from the token itself; its signature is not checked here.');
   return [...answer, h('h2', 'What it says'), note, json('Claims', said)];
