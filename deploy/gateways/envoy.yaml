@@ -17,6 +17,11 @@ static_resources:
                 use_remote_address: true
                 # Room for the largest token, and for X-Auth-Scope with all scopes of an API.
                 max_request_headers_kb: 96
+                # A stream may be silent for an hour.
+                stream_idle_timeout: 3600s
+                # An offer of any other upgrade, such as Java's h2c, is ignored.
+                http_protocol_options:
+                  ignore_http_11_upgrade: [{safe_regex: {regex: "(?i)h2.*|tls/.*"}}]
                 upgrade_configs:
                   - upgrade_type: websocket
                 route_config:
@@ -24,8 +29,18 @@ static_resources:
                     - name: stock
                       domains: ["*"]
                       routes:
+                        # The API's metadata (RFC 9728), from which agents learn where to get a token.
+                        - match: {path_separated_prefix: /.well-known/oauth-protected-resource}
+                          route: {cluster: quorate, prefix_rewrite: /am/oauth2/apis/stock/.well-known/oauth-protected-resource}
+                          typed_per_filter_config:
+                            envoy.filters.http.ext_authz:
+                              "@type": type.googleapis.com/envoy.config.route.v3.FilterConfig
+                              disabled: true
+                        # The default timeout of 15 seconds would end large uploads and long streams.
+                        - match: {prefix: /, grpc: {}}
+                          route: {cluster: stock-grpc, timeout: 0s}
                         - match: {prefix: /}
-                          route: {cluster: stock}
+                          route: {cluster: stock, timeout: 0s}
                       request_headers_to_add:
                         - header: {key: x-forwarded-for, value: "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%"}
                           append_action: OVERWRITE_IF_EXISTS_OR_ADD
@@ -50,7 +65,7 @@ static_resources:
                           - remove_on_match:
                               key_matcher: {safe_regex: {regex: ".*[^a-z0-9:-].*"}}
                           - remove_on_match:
-                              key_matcher: {prefix: x-auth-}
+                              key_matcher: {safe_regex: {regex: "x-auth-(subject|subject-type|client|scope|actor|groups)"}}
                           - remove: x-forwarded-method
                           - remove: x-forwarded-uri
                           - remove: x-forwarded-port
@@ -71,21 +86,26 @@ static_resources:
                       allowed_headers:
                         patterns:
                           - exact: dpop
+                          - exact: origin
+                          - exact: access-control-request-method
                           - exact: x-forwarded-proto
                           - exact: x-http-method-override
                           - exact: x-http-method
                           - exact: x-method-override
                       http_service:
-                        server_uri: {uri: quorate, cluster: quorate, timeout: 5s}
+                        server_uri: {uri: quorate, cluster: quorate, timeout: 7s}
                         # No slash at the end: Envoy appends the path.
                         path_prefix: /am/oauth2/apis/stock/ext-authz
                         retry_policy: {retry_on: "connect-failure,reset,gateway-error", num_retries: 3}
+                        authorization_request:
+                          headers_to_add:
+                            - {key: x-forwarded-for, value: "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%"}
+                            # A node that hangs delays a request by 2 seconds.
+                            - {key: x-envoy-upstream-rq-per-try-timeout-ms, value: "2000"}
                         authorization_response:
                           allowed_upstream_headers:
                             patterns:
-                              - exact: x-auth-subject
-                              - exact: x-auth-client
-                              - exact: x-auth-scope
+                              - prefix: x-auth-
                   - name: envoy.filters.http.router
                     typed_config:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
@@ -95,6 +115,17 @@ static_resources:
       type: STRICT_DNS
       load_assignment:
         cluster_name: stock
+        endpoints:
+          - lb_endpoints:
+              - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 9000}}}
+    - name: stock-grpc
+      type: STRICT_DNS
+      typed_extension_protocol_options:
+        envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
+          "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
+          explicit_http_config: {http2_protocol_options: {}}
+      load_assignment:
+        cluster_name: stock-grpc
         endpoints:
           - lb_endpoints:
               - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 9000}}}
@@ -108,6 +139,8 @@ static_resources:
               - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 8080}}}
               - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 8081}}}
               - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 8082}}}
+      # Without a healthy node, requests get 503 at once.
+      common_lb_config: {healthy_panic_threshold: {value: 0}}
       # When a node dies, all checks that it had are retried at once. The default allows only three.
       circuit_breakers:
         thresholds:

@@ -13,6 +13,10 @@ if ! command -v node > /dev/null || ! command -v npm > /dev/null; then
     echo "run.sh: Node.js or npm is missing. Install them (apt-get install -y nodejs npm)." >&2
     exit 1
 fi
+if ! command -v nginx > /dev/null; then
+    echo "run.sh: nginx is missing. Install it (apt-get install -y nginx)." >&2
+    exit 1
+fi
 [ -d node_modules/@forgerock ] || npm install --no-audit --no-fund --silent
 node node_modules/typescript/bin/tsc -p . # types of the console
 QUORATE="$binary" CHROMIUM="$chromium" exec node --test --test-concurrency=1 ./*.test.js

@@ -16,8 +16,8 @@ from pathlib import Path
 
 from tests.harness.node import CheckFailedError, environment, free_ports, require, run
 
-from .check import wait_until
 from .cluster import Cluster
+from .expectations import wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 # Exit status of `plan` and `drift` if the server differs from the files.

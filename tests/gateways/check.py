@@ -2,20 +2,18 @@
 
 Usage: python3 -m tests.gateways.check BINARY GATEWAY...
 
-A GATEWAY is nginx, caddy, traefik or envoy, from the PATH, or NAME=PROGRAM.
+A GATEWAY is nginx, caddy, traefik, envoy or envoy-grpc, from the PATH, or NAME=PROGRAM.
 """
 
 import argparse
 import hashlib
 import secrets
-import shutil
 import sys
 import tempfile
 import threading
 import time
 from base64 import urlsafe_b64encode
-from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Sequence
 from contextlib import ExitStack, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -30,41 +28,14 @@ from jwcrypto.jwt import JWT
 from tests.harness.node import CheckFailedError, require
 
 from .cluster import CERTIFICATE_HEADER, MOST_SCOPES, Cluster
-from .gateway import KINDS, Gateway, Headers, Response
+from .expectations import IDENTITY, READ, WRITE, bearer, expect, wait_for_service
+from .failures import check_failover, check_hanging_node, check_lost_quorum
+from .gateway import Gateway, Headers, Response, installed_gateway
 from .sample_api import SampleApi
+from .traffic import check_clients, check_streams, check_without_token
 
-READ, WRITE = "api://stock/read", "api://stock/write"
-IDENTITY = {"x-auth-subject": "orders", "x-auth-client": "orders", "x-auth-scope": "read"}
-WAIT_SECONDS = 60
 # All characters that RFC 9110 allows in a header name, except letters, digits and the hyphen.
 PUNCTUATION = "!#$%&'*+.^_`|~"
-
-
-def bearer(token: str) -> Headers:
-    return [("Authorization", f"Bearer {token}")]
-
-
-def expect(response: Response, status: int, what: str, challenge: str | None = None) -> Response:
-    has_challenge = challenge is None or challenge in response.headers.get("WWW-Authenticate", "")
-    require(response.status == status and has_challenge, f"{what}: expected {status} {challenge or ''}, got {response}")
-    return response
-
-
-def wait_until(what: str, condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + WAIT_SECONDS
-    while not condition():
-        require(time.monotonic() < deadline, f"timeout while waiting until {what}")
-        time.sleep(0.05)
-
-
-def wait_for_service(gateway: Gateway, token: str) -> None:
-    def passes() -> bool:
-        require(gateway.process.poll() is None, f"{gateway.name} has exited")
-        with suppress(ConnectionError):
-            return all(gateway.send("GET", "/items/1", bearer(token)).status == 200 for _ in range(6))
-        return False
-
-    wait_until(f"requests pass {gateway.name}", passes)
 
 
 def check_tokens(gateway: Gateway, cluster: Cluster) -> None:
@@ -79,7 +50,7 @@ def check_tokens(gateway: Gateway, cluster: Cluster) -> None:
     upgrade = [*bearer(token), ("Connection", "keep-alive, Upgrade")]
     expect(gateway.send("GET", "/items/1", [*upgrade, ("Upgrade", "websocket")]), 101, "WebSocket handshake")
     tunnel = gateway.send("GET", "/items/1", [*upgrade, ("Upgrade", "h2c")])
-    require(tunnel.status in (200, 404), f"upgrade to HTTP/2: {tunnel}")
+    require(tunnel.status == 200, f"upgrade to HTTP/2: {tunnel}")
 
     expect(gateway.send("GET", "/items/1"), 401, "no token", 'Bearer realm="stock"')
     expect(gateway.send("GET", "/items/1", bearer(cluster.token("api://hr/read"))), 401, "other API", "invalid_token")
@@ -229,66 +200,10 @@ def check_withdrawal(gateway: Gateway, cluster: Cluster) -> None:
     cluster.declare("stock")
 
 
-def check_failover(gateways: Sequence[Gateway], cluster: Cluster) -> None:
-    """Kills the leader under load. No request that starts after an acknowledgement may pass."""
-    tokens = {"kept": cluster.token(READ), "revoked": cluster.token(READ), "withdrawn": cluster.token(READ, "billing")}
-    # For each gateway and token: the start time and status of each request.
-    history: dict[tuple[Gateway, str], list[tuple[float, int]]] = {(g, use): [] for g in gateways for use in tokens}
-    done = threading.Event()
-
-    def load(gateway: Gateway, use: str) -> None:
-        while not done.is_set():
-            start = time.monotonic()
-            history[gateway, use].append((start, gateway.send("GET", "/items/1", bearer(tokens[use])).status))
-
-    def wait_for_requests() -> None:
-        now = time.monotonic()
-
-        def has_enough(requests: list[tuple[float, int]]) -> bool:
-            return sum(start > now and status in (200, 401) for start, status in requests) >= 20
-
-        wait_until("all gateways have handled requests", lambda: all(map(has_enough, history.values())))
-
-    with ThreadPoolExecutor(len(history)) as pool:
-        loads = [pool.submit(load, gateway, use) for gateway, use in history]
-        try:
-            wait_for_requests()
-            cluster.revoke(tokens["revoked"])
-            acknowledged = {"revoked": time.monotonic()}
-            cluster.kill_leader()
-            cluster.declare("stock", ("orders",))
-            acknowledged["withdrawn"] = time.monotonic()
-            wait_for_requests()
-        finally:
-            done.set()
-        for finished in loads:
-            finished.result()
-    for (gateway, use), requests in history.items():
-        statuses = {status for start, status in requests if start > acknowledged.get(use, 0)}
-        allowed = {200 if use == "kept" else 401, 503}
-        require(requests[0][1] == 200 and statuses <= allowed, f"{gateway.name}, {use} token: got {statuses}")
-        if use == "kept":
-            unavailable = sum(status == 503 for _, status in requests)
-            print(f"{gateway.name}: {unavailable} of {len(requests)} requests got 503 while the leader was killed")
-
-
-def check_lost_quorum(gateways: Sequence[Gateway], cluster: Cluster) -> None:
-    token = cluster.token(READ)
-    while len(cluster.nodes) > 1:
-        cluster.kill_any_node()
-    with ThreadPoolExecutor(len(gateways)) as pool:
-        responses = pool.map(lambda gateway: gateway.send("GET", "/items/1", bearer(token)), gateways)
-    for gateway, response in zip(gateways, responses, strict=True):
-        expect(response, 503, f"{gateway.name} without a quorum")
-        # Traefik cannot add a header to its own 503.
-        require("Retry-After" in response.headers or gateway.name == "traefik", f"no Retry-After: {response}")
-    cluster.start_missing_nodes()
-    for gateway in gateways:
-        wait_for_service(gateway, token)
-
-
 CHECKS = (
     check_tokens,
+    check_clients,
+    check_without_token,
     check_forged_headers,
     check_header_names,
     check_paths,
@@ -306,18 +221,10 @@ def check_all(gateways: Sequence[Gateway], cluster: Cluster) -> None:
         wait_for_service(gateway, cluster.token(READ))
         for check in CHECKS:
             check(gateway, cluster)
+    check_streams(gateways, cluster)
+    check_hanging_node(gateways, cluster)
     check_failover(gateways, cluster)
     check_lost_quorum(gateways, cluster)
-
-
-def installed_gateway(argument: str) -> tuple[str, str]:
-    name, _, program = argument.partition("=")
-    if name not in KINDS:
-        raise argparse.ArgumentTypeError(f"{name} is not one of {', '.join(KINDS)}")
-    found = shutil.which(program or name)
-    if found is None:
-        raise argparse.ArgumentTypeError(f"{program or name} is not installed")
-    return name, str(Path(found).absolute())
 
 
 def main() -> int:
@@ -336,7 +243,8 @@ def main() -> int:
         try:
             cluster.start()
             for index, (name, program) in enumerate(given.gateways):
-                gateways.append(Gateway(name, program, directory / f"gateway{index}", cluster.ports, api.server_port))
+                ports = cluster.ports_behind_gateway(api.server_port)
+                gateways.append(Gateway(name, program, directory / f"gateway{index}", ports))
                 stack.callback(gateways[-1].stop)
             check_all(gateways, cluster)
         except CheckFailedError as error:

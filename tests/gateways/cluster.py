@@ -25,8 +25,8 @@ class Cluster:
 
     def __init__(self, binary: Path, directory: Path):
         self.binary, self.directory = binary, directory
-        ports = free_ports(6)
-        self.ports, self.peer_ports = ports[:3], ports[3:]
+        ports = free_ports(9)
+        self.ports, self.peer_ports, self.grpc_ports = ports[:3], ports[3:6], ports[6:]
         self.password = secrets.token_hex(16)
         self.master_key = b64encode(secrets.token_bytes(32)).decode()
         self.nodes: dict[int, Node] = {}
@@ -56,6 +56,7 @@ class Cluster:
             settings = {
                 "QUORATE_NODE_ID": str(index + 1),
                 "QUORATE_CLUSTER": members,
+                "QUORATE_EXT_AUTHZ_LISTEN": f"127.0.0.1:{self.grpc_ports[index]}",
                 "QUORATE_DEV": "true",
                 "QUORATE_TRUSTED_PROXIES": "127.0.0.1",
                 "QUORATE_BASE_URL": f"http://127.0.0.1:{self.ports[0]}",
@@ -75,10 +76,13 @@ class Cluster:
     def kill_any_node(self) -> None:
         self.nodes.popitem()[1].kill()
 
-    def kill_leader(self) -> None:
+    def leader(self) -> int:
         node = self.any_node()
         node.wait_until("it is ready", node.is_ready)
-        self.nodes.pop(node.request("GET", "/readyz")[1]["leader"] - 1).kill()
+        return int(node.request("GET", "/readyz")[1]["leader"]) - 1
+
+    def kill_leader(self) -> None:
+        self.nodes.pop(self.leader()).kill()
 
     def any_node(self) -> Node:
         return secrets.choice(list(self.nodes.values()))
@@ -87,9 +91,19 @@ class Cluster:
         status, response = self.any_node().request("PUT", f"/am/json/{path}", self.admin, body)
         require(status in (200, 201), f"PUT {path}: {status} {response}")
 
-    def declare(self, api: str, clients: tuple[str, ...] = CLIENTS) -> None:
+    def ports_behind_gateway(self, api_port: int) -> list[int]:
+        return [api_port, *self.ports, *self.grpc_ports]
+
+    def get(self, path: str) -> Any:
+        status, response = self.any_node().request("GET", f"/am/json/{path}", self.admin)
+        require(status == 200, f"GET {path}: {status} {response}")
+        return response
+
+    def declare(self, api: str, clients: tuple[str, ...] = CLIENTS, more: Mapping[str, object] | None = None) -> None:
         access = [{"client": client, "scopes": ["read", "write"]} for client in clients]
-        self.put(f"apis/{api}", {"scopes": {"read": "", "write": ""}, "access": access, "routes": ROUTES})
+        self.put(
+            f"apis/{api}", {"scopes": {"read": "", "write": ""}, "access": access, "routes": ROUTES, **(more or {})}
+        )
 
     def declare_most_scopes(self) -> None:
         """Replaces `stock`: every route requires all scopes, `orders` has them, and `billing` has one."""

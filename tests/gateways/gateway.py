@@ -1,10 +1,12 @@
-"""Runs a gateway with its files from deploy/gateways, in which only the ports are replaced."""
+"""Runs a gateway with its files from deploy/gateways, in which only the ports are replaced, or what the guide says."""
 
+import argparse
 import json
 import os
 import re
+import shutil
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPMessage
@@ -14,6 +16,8 @@ from typing import Any
 from tests.harness.node import free_ports
 
 SHIPPED = Path(__file__).resolve().parents[2] / "deploy/gateways"
+# The address from which requests come. The gateways have 127.0.0.1.
+CALLER = "127.0.0.77"
 Headers = Sequence[tuple[str, str]]
 
 
@@ -25,12 +29,40 @@ class Kind:
 
 
 NGINX_GLOBALS = "daemon off; master_process off;" + (" user root root;" if os.geteuid() == 0 else "")
+ENVOY = ["--concurrency", "1", "--disable-hot-restart", "-c"]
 KINDS = {
     "nginx": Kind(["nginx.conf"], ["-e", "stderr", "-p", ".", "-c", "nginx.conf", "-g", NGINX_GLOBALS], "-v"),
     "caddy": Kind(["Caddyfile"], ["run", "--config", "Caddyfile"], "version"),
     "traefik": Kind(["traefik/traefik.yml", "traefik/routes.yml"], ["--configFile=traefik.yml"], "version"),
-    "envoy": Kind(["envoy.yaml"], ["--concurrency", "1", "--disable-hot-restart", "-c", "envoy.yaml"], "--version"),
+    "envoy": Kind(["envoy.yaml"], [*ENVOY, "envoy.yaml"], "--version"),
+    "envoy-grpc": Kind(["envoy-grpc.yaml"], [*ENVOY, "envoy-grpc.yaml"], "--version"),
 }
+
+
+def installed_gateway(argument: str) -> tuple[str, str]:
+    """Parses NAME or NAME=PROGRAM on a command line."""
+    name, _, program = argument.partition("=")
+    if name not in KINDS:
+        raise argparse.ArgumentTypeError(f"{name} is not one of {', '.join(KINDS)}")
+    found = shutil.which(program or name.removesuffix("-grpc"))
+    if found is None:
+        raise argparse.ArgumentTypeError(f"{program or name} is not installed")
+    return name, str(Path(found).absolute())
+
+
+def for_all_apis(text: str) -> str:
+    """Changes a file as the guide says for the endpoint that finds the API by its host."""
+    return re.sub(r".*x-quorate-api.*\n", "", text.replace("/apis/stock", "/gateway"))
+
+
+def for_grpc(text: str) -> str:
+    """Changes a file as the guide says for a gRPC API in cleartext."""
+    text = text.replace("admin off", "admin off\nservers {\nprotocols h1 h2c\n}")
+    text = text.replace("listen 127.0.0.1:8000", "listen 127.0.0.1:8000 http2")
+    location = re.search(r"proxy_pass http://api;.*?\n        }", text, re.DOTALL)
+    if location is None:
+        return text
+    return text.replace(location[0], location[0].replace("proxy_", "grpc_").replace("http://", "grpc://"))
 
 
 @dataclass(frozen=True)
@@ -50,15 +82,17 @@ class Response:
 class Gateway:
     """A running gateway. Call `stop` in any case."""
 
-    def __init__(self, name: str, program: str, directory: Path, node_ports: Sequence[int], api_port: int):
+    def __init__(
+        self, name: str, program: str, directory: Path, ports_behind: Sequence[int], change: Callable[[str], str] = str
+    ):
+        """`ports_behind` are those of the API, of three nodes, and of their gRPC listeners."""
         self.name, kind = name, KINDS[name]
         self.port, internal_port = free_ports()
-        ports = dict(
-            zip((8000, 8001, 9000, 8080, 8081, 8082), (self.port, internal_port, api_port, *node_ports), strict=True)
-        )
+        shipped = (8000, 8001, 9000, 8080, 8081, 8082, 9001, 9002, 9003)
+        ports = dict(zip(shipped, (self.port, internal_port, *ports_behind), strict=True))
         directory.mkdir()
         for file in kind.files:
-            text = (SHIPPED / file).read_text(encoding="utf-8")
+            text = change((SHIPPED / file).read_text(encoding="utf-8"))
             text = re.sub(r"\b[89]0\d\d\b", lambda found: str(ports[int(found[0])]), text)
             (directory / Path(file).name).write_text(text, encoding="utf-8")
         version = subprocess.check_output([program, kind.version_argument], stderr=subprocess.STDOUT, text=True)
@@ -76,8 +110,9 @@ class Gateway:
 
     def send(self, method: str, target: str, headers: Headers = (), body: bytes | None = None) -> Response:
         """Sends target and headers as they are, without normalization."""
-        with closing(HTTPConnection("127.0.0.1", self.port, timeout=30)) as connection:
-            connection.putrequest(method, target, skip_accept_encoding=True)
+        with closing(HTTPConnection("127.0.0.1", self.port, timeout=30, source_address=(CALLER, 0))) as connection:
+            has_host = any(name == "Host" for name, _ in headers)
+            connection.putrequest(method, target, skip_host=has_host, skip_accept_encoding=True)
             for name, value in [*headers, *([("Content-Length", str(len(body)))] if body else [])]:
                 connection.putheader(name, value)
             connection.endheaders(body)

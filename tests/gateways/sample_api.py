@@ -1,8 +1,14 @@
-"""An API that checks nothing, and responds with the request that it received. It accepts any upgrade."""
+"""An API that checks nothing, and responds with the request that it received. It accepts any upgrade.
+
+At /items/stream it sends one event, and a second one when `release` is set.
+"""
 
 import json
 import re
+import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+release = threading.Event()
 
 
 class Echo(BaseHTTPRequestHandler):
@@ -17,6 +23,9 @@ class Echo(BaseHTTPRequestHandler):
             self.end_headers()
             self.close_connection = True
             return
+        if self.path == "/items/stream":
+            self.stream()
+            return
         body = self.rfile.read(int(self.headers.get("Content-Length", "0"))).decode()
         # As CGI servers may, this treats all punctuation in a name as a hyphen and joins repeated headers.
         headers: dict[str, str] = {}
@@ -29,6 +38,15 @@ class Echo(BaseHTTPRequestHandler):
         self.send_header("Content-Length", str(len(content)))
         self.end_headers()
         self.wfile.write(content)
+
+    def stream(self) -> None:
+        self.send_response(200)
+        self.send_header("Content-Type", "text/event-stream")
+        self.send_header("Connection", "close")
+        self.end_headers()
+        self.wfile.write(b"data: first\n")
+        release.wait(120)
+        self.wfile.write(b"data: last\n")
 
     do_GET = do_POST = do_DELETE = do_OPTIONS = respond  # noqa: N815
 

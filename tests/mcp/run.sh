@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the official MCP SDKs against a cluster of three nodes: tests/mcp/run.sh target/debug/quorate
-# Needs Node.js, npm, Python and openssl. The first run installs the SDKs, which takes too long for .ci/run.
+# Needs Node.js, npm, Python, nginx and openssl. The first run installs the SDKs, which takes too long for .ci/run.
 set -euo pipefail
 binary=$(realpath "${1:?usage: tests/mcp/run.sh BINARY}")
 cd "$(dirname "$0")"

@@ -12,6 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { UnauthorizedError } from '@modelcontextprotocol/sdk/client/auth.js';
 import { Client } from '@modelcontextprotocol/sdk/client/index.js';
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/sdk/client/streamableHttp.js';
+import { startNginx } from '../browser/nginx.js';
 import { freePort, startNodes, until } from '../browser/nodes.js';
 import { signInAndAllow } from './user.js';
 
@@ -27,14 +28,19 @@ const METADATA = {
   token_endpoint_auth_method: 'none',
 };
 
-const [port, documentPort, notesPort, tasksPort] = await Promise.all(Array.from({ length: 4 }, freePort));
+const [port, documentPort, notesPort, tasksPort, filesPort, gatewayPort] =
+  await Promise.all(Array.from({ length: 6 }, freePort));
 const origin = `http://127.0.0.1:${port}`;
 const issuer = `${origin}/am/oauth2/${REALM}`;
-const servers = { notes: `http://127.0.0.1:${notesPort}/mcp`, tasks: `http://127.0.0.1:${tasksPort}/mcp` };
+const servers = {
+  notes: `http://127.0.0.1:${notesPort}/mcp`,
+  tasks: `http://127.0.0.1:${tasksPort}/mcp`,
+  files: `http://127.0.0.1:${gatewayPort}/mcp`,
+};
 const documentUrl = (name) => `https://localhost:${documentPort}/${name}.json`;
 const directory = mkdtempSync(join(tmpdir(), 'quorate-mcp-'));
 const children = [];
-let cluster, documents, session;
+let cluster, documents, session, stopNginx;
 
 function start(program, ...args) {
   const child = spawn(program, args.map(String), { cwd: import.meta.dirname, stdio: ['pipe', 'pipe', 'inherit'] });
@@ -98,12 +104,18 @@ before(async () => {
   await declare('tasks', { tokenFormat: 'opaque' });
   start(process.execPath, 'server.js', issuer, notesPort);
   start(process.env.PYTHON, 'server.py', issuer, tasksPort, 'tasks', PASSWORD);
+  await declare('files', { routes: [{ path: '/mcp', scopes: ['read'] }] });
+  start(process.execPath, 'plain-server.js', filesPort);
+  await until('files responds', () => fetch(`http://127.0.0.1:${filesPort}`).catch(() => null));
+  const nodes = cluster.nodes.map((node) => node.port);
+  stopNginx = await startNginx({ port: gatewayPort, api: filesPort, nodes, check: `/am/oauth2/${REALM}/apis/files` });
   for (const url of Object.values(servers)) await until(`${url} responds`, () => fetch(url).catch(() => null));
 });
 
 after(async () => {
   children.forEach((child) => child.kill('SIGKILL'));
   documents?.close().closeAllConnections();
+  await stopNginx?.();
   await cluster?.stop();
   rmSync(directory, { recursive: true });
 });
@@ -158,7 +170,7 @@ const clients = {
   OAuthClientProvider: callWithPython('OAuthClientProvider'),
 };
 
-// Each client meets both servers, and each server both kinds of client.
+// Each client meets each server, and each server both kinds of client. `files` is behind the shipped nginx file.
 for (const [client, api, hasDocument] of [
   ['TypeScript', 'notes', false],
   ['TypeScript', 'tasks', true],
@@ -166,6 +178,9 @@ for (const [client, api, hasDocument] of [
   ['BrowserAuth', 'notes', true],
   ['OAuthClientProvider', 'notes', false],
   ['OAuthClientProvider', 'tasks', true],
+  ['TypeScript', 'files', false],
+  ['BrowserAuth', 'files', false],
+  ['OAuthClientProvider', 'files', true],
 ]) {
   const way = hasDocument ? 'a metadata document' : 'registration';
   test(`${client} with ${way} signs in, calls a tool of ${api}, and refreshes`, { timeout: 120_000 }, async () => {

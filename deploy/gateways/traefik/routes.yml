@@ -4,10 +4,26 @@ http:
   routers:
     stock:
       entryPoints: [web]
-      # After an upgrade to HTTP/2, requests would reach the API unchecked.
-      rule: PathPrefix(`/`) && !HeaderRegexp(`Upgrade`, `(?i)h2`)
+      rule: PathPrefix(`/`)
+      middlewares: [remove-overrides, no-upgrade, check-stock]
+      service: stock
+    # Only WebSockets may upgrade. After an upgrade to HTTP/2, requests would reach the API unchecked.
+    stock-websocket:
+      entryPoints: [web]
+      rule: HeaderRegexp(`Upgrade`, `(?i)^websocket$`) && !HeaderRegexp(`Upgrade`, `(?i)h2`)
       middlewares: [remove-overrides, check-stock]
       service: stock
+    stock-grpc:
+      entryPoints: [web]
+      rule: HeaderRegexp(`Content-Type`, `^application/grpc($|[+;])`)
+      middlewares: [remove-overrides, no-upgrade, check-stock]
+      service: stock-grpc
+    # The API's metadata (RFC 9728), from which agents learn where to get a token.
+    stock-metadata:
+      entryPoints: [web]
+      rule: PathRegexp(`^/\.well-known/oauth-protected-resource(/|$)`)
+      middlewares: [no-upgrade, metadata-stock, next-node]
+      service: quorate
     quorate:
       entryPoints: [quorate]
       rule: PathPrefix(`/am/oauth2/`)
@@ -23,28 +39,41 @@ http:
           X-Original-URI: ""
           X-Original-URL: ""
           X-Rewrite-URL: ""
+    no-upgrade:
+      headers:
+        customRequestHeaders:
+          Upgrade: ""
+          HTTP2-Settings: ""
+    metadata-stock:
+      addPrefix:
+        prefix: /am/oauth2/apis/stock
     check-stock:
       forwardAuth:
         address: http://127.0.0.1:8001/am/oauth2/apis/stock/forward-auth
         trustForwardHeader: false
         maxResponseBodySize: 65536
         # Quorate gets only these headers, so a caller cannot forge others, such as that of a certificate.
-        authRequestHeaders: [Authorization, DPoP, X-HTTP-Method-Override, X-HTTP-Method, X-Method-Override]
+        authRequestHeaders:
+          [Authorization, DPoP, Origin, Access-Control-Request-Method, X-HTTP-Method-Override, X-HTTP-Method, X-Method-Override]
         # Removes the caller's headers that match, and then copies those of the check. A header name may have only
         # letters, digits and hyphens, because frameworks read X_Auth_Subject or X.Auth.Subject as X-Auth-Subject.
-        authResponseHeadersRegex: (?i)^X-Auth-|[^a-z0-9-]
+        authResponseHeadersRegex: (?i)^X-Auth-(Subject|Subject-Type|Client|Scope|Actor|Groups)$|[^a-z0-9-]
     next-node:
       retry:
         attempts: 4
         # Also when a node fails during a check. These two options need Traefik 3.7.
         status: ["502-504"]
-        timeout: 5s
+        timeout: 7s
 
   services:
     stock:
       loadBalancer:
         servers:
           - url: http://127.0.0.1:9000
+    stock-grpc:
+      loadBalancer:
+        servers:
+          - url: h2c://127.0.0.1:9000
     quorate:
       loadBalancer:
         servers:
@@ -61,4 +90,5 @@ http:
     quorate:
       forwardingTimeouts:
         dialTimeout: 1s
-        responseHeaderTimeout: 4s
+        # A node that hangs delays a request by 2 seconds.
+        responseHeaderTimeout: 2s

@@ -1,0 +1,138 @@
+# Envoy in front of the API `stock`. Quorate checks every request by gRPC: see docs/guides/gateways.md.
+#
+# The nodes need the setting `ext_authz.listen`. Change the addresses, the realm and the API, then run:
+# envoy -c envoy-grpc.yaml
+
+static_resources:
+  listeners:
+    - name: stock
+      address:
+        socket_address: {address: 127.0.0.1, port_value: 8000}
+      filter_chains:
+        - filters:
+            - name: envoy.filters.network.http_connection_manager
+              typed_config:
+                "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
+                stat_prefix: stock
+                # Envoy is the first proxy, so it replaces the caller's X-Forwarded-Proto.
+                use_remote_address: true
+                # Room for the largest token, and for X-Auth-Scope with all scopes of an API.
+                max_request_headers_kb: 96
+                # A stream may be silent for an hour.
+                stream_idle_timeout: 3600s
+                # An offer of any other upgrade, such as Java's h2c, is ignored.
+                http_protocol_options:
+                  ignore_http_11_upgrade: [{safe_regex: {regex: "(?i)h2.*|tls/.*"}}]
+                upgrade_configs:
+                  - upgrade_type: websocket
+                route_config:
+                  virtual_hosts:
+                    - name: stock
+                      domains: ["*"]
+                      routes:
+                        # The default timeout of 15 seconds would end large uploads and long streams.
+                        - match: {prefix: /, grpc: {}}
+                          route: {cluster: stock-grpc, timeout: 0s}
+                        - match: {prefix: /}
+                          route: {cluster: stock, timeout: 0s}
+                      request_headers_to_add:
+                        - header: {key: x-forwarded-for, value: "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%"}
+                          append_action: OVERWRITE_IF_EXISTS_OR_ADD
+                        - header: {key: x-forwarded-host, value: "%REQ(:AUTHORITY)%"}
+                          append_action: OVERWRITE_IF_EXISTS_OR_ADD
+                local_reply_config:
+                  mappers:
+                    - filter:
+                        status_code_filter:
+                          comparison: {op: EQ, value: {default_value: 503, runtime_key: quorate.unavailable}}
+                      headers_to_add:
+                        - header: {key: retry-after, value: "1"}
+                          append_action: ADD_IF_ABSENT
+                http_filters:
+                  - name: envoy.filters.http.header_mutation
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
+                      mutations:
+                        request_mutations:
+                          # A header name may have only letters, digits and hyphens, because frameworks read
+                          # X_Auth_Subject or X.Auth.Subject as X-Auth-Subject. A colon starts a pseudo-header.
+                          - remove_on_match:
+                              key_matcher: {safe_regex: {regex: ".*[^a-z0-9:-].*"}}
+                          - remove_on_match:
+                              key_matcher: {safe_regex: {regex: "x-auth-(subject|subject-type|client|scope|actor|groups)"}}
+                          - remove: x-forwarded-method
+                          - remove: x-forwarded-uri
+                          - remove: x-forwarded-port
+                          - remove: x-forwarded-prefix
+                          - remove: forwarded
+                          - remove: x-real-ip
+                          - remove: x-original-method
+                          - remove: x-original-uri
+                          - remove: x-original-url
+                          - remove: x-rewrite-url
+                  - name: envoy.filters.http.ext_authz
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.filters.http.ext_authz.v3.ExtAuthz
+                      failure_mode_allow: false
+                      status_on_error: {code: ServiceUnavailable}
+                      include_peer_certificate: true
+                      grpc_service:
+                        envoy_grpc: {cluster_name: quorate}
+                        timeout: 7s
+                        initial_metadata:
+                          - {key: x-quorate-realm, value: /}
+                          # Without this line, the host and the path of each request select the API.
+                          - {key: x-quorate-api, value: stock}
+                          # A node that hangs delays a request by 2 seconds.
+                          - {key: x-envoy-upstream-rq-per-try-timeout-ms, value: "2000"}
+                        retry_policy: {retry_on: "connect-failure,reset,gateway-error,unavailable", num_retries: 3}
+                  - name: envoy.filters.http.router
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
+
+  clusters:
+    - name: stock
+      type: STRICT_DNS
+      load_assignment:
+        cluster_name: stock
+        endpoints:
+          - lb_endpoints:
+              - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 9000}}}
+    - name: stock-grpc
+      type: STRICT_DNS
+      typed_extension_protocol_options:
+        envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
+          "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
+          explicit_http_config: {http2_protocol_options: {}}
+      load_assignment:
+        cluster_name: stock-grpc
+        endpoints:
+          - lb_endpoints:
+              - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 9000}}}
+    - name: quorate
+      type: STRICT_DNS
+      connect_timeout: 1s
+      typed_extension_protocol_options:
+        envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
+          "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
+          explicit_http_config: {http2_protocol_options: {}}
+      load_assignment:
+        cluster_name: quorate
+        endpoints:
+          - lb_endpoints:
+              - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 9001}}}
+              - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 9002}}}
+              - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 9003}}}
+      # Without a healthy node, requests get 503 at once.
+      common_lb_config: {healthy_panic_threshold: {value: 0}}
+      # When a node dies, all checks that it had are retried at once. The default allows only three.
+      circuit_breakers:
+        thresholds:
+          - max_retries: 1024
+      health_checks:
+        - http_health_check: {path: /readyz, codec_client_type: HTTP2}
+          interval: 1s
+          no_traffic_interval: 1s
+          timeout: 1s
+          healthy_threshold: 1
+          unhealthy_threshold: 1
