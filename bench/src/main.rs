@@ -27,6 +27,7 @@ mod policy;
 mod process;
 mod quorate;
 mod report;
+mod routes;
 mod services;
 mod settings;
 mod state;
@@ -111,6 +112,7 @@ async fn suites(settings: &Settings) -> Result<()> {
         let done = match suite {
             Suite::Services => services::run(settings, &mut report).await,
             Suite::Gateway => gateway::run(settings, &mut report).await,
+            Suite::Routes => routes::run(settings, &mut report).await,
             Suite::Apis => apis::run(settings, &mut report).await,
             Suite::State => state::run(settings, &mut report).await,
             Suite::Overload => overload::run(settings, &mut report).await,

@@ -19,7 +19,7 @@ pub struct Args {
     /// The Quorate binary.
     #[arg(long, value_name = "PATH", default_value = "../target/release/quorate")]
     quorate: PathBuf,
-    /// Another build of Quorate, with which the suites `apis` and `services` compare. `services` then omits its long phase.
+    /// Another build of Quorate, with which the suites `apis`, `routes` and `services` compare. `services` then omits its long phase.
     #[arg(long, value_name = "PATH")]
     baseline: Option<PathBuf>,
     /// Duration of the long phase of `services`, `state` and `overload` [default: 10; quick: 0.2].
@@ -135,6 +135,8 @@ pub enum Suite {
     Gateway,
     /// Tokens decided by policy or changed by a script, compared with plain ones; one build compared with another.
     Apis,
+    /// Checks of APIs with 5 000 routes that are found by their host, compared with those of small ones.
+    Routes,
     /// Millions of users and refresh grants: memory, disk, restart, churn.
     State,
     /// One client floods the cluster; all clients return after a restart.
