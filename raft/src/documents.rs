@@ -91,6 +91,10 @@ pub enum Kind {
     ApiUsage,
     /// Keyed digest of a client secret. Id: the salt of the secret's hash. Stored in realm `/`.
     SecretDigest,
+    /// A team: its members, and the names and hosts that they may use.
+    Team,
+    /// A request for access to an API.
+    AccessRequest,
 }
 
 impl Kind {
@@ -145,11 +149,18 @@ pub struct Document {
     pub references: Vec<DocumentKey>,
 }
 
-/// Whether the deletion of `target` removes its reference from `referrer`, instead of being rejected. APIs and workload
-/// issuers grant something to what they reference, and usage describes it. Neither may pass to a later document with
-/// the same id.
+/// Whether the deletion of `target` removes its reference from `referrer`, instead of being rejected. APIs, teams and
+/// workload issuers grant something to what they reference, as clients do to their owners; usage and access requests
+/// describe it. None of that may pass to a later document with the same id.
 pub fn is_weak_reference(referrer: &DocumentKey, target: &DocumentKey) -> bool {
-    matches!(referrer.kind, Kind::Api | Kind::WorkloadIssuer | Kind::ApiUsage) && target.kind != Kind::PolicySet
+    match referrer.kind {
+        Kind::Api | Kind::WorkloadIssuer | Kind::ApiUsage | Kind::Team | Kind::AccessRequest => {
+            target.kind != Kind::PolicySet
+        }
+        // No client has such a reference below format level 5.
+        Kind::OAuth2Client => matches!(target.kind, Kind::Team | Kind::Group | Kind::OAuth2Client),
+        _ => false,
+    }
 }
 
 /// Condition for a write, about the stored document.

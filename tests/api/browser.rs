@@ -13,6 +13,7 @@ use std::{collections::BTreeSet, sync::atomic::Ordering};
 
 mod account;
 mod console;
+mod invitations;
 mod journeys;
 mod returning;
 mod self_service;

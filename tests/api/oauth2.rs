@@ -54,6 +54,7 @@ mod security_profile;
 mod self_registered;
 mod signals;
 mod stored_restrictions;
+mod teams;
 mod token;
 mod token_administration;
 mod tokeninfo;

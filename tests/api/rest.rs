@@ -12,6 +12,7 @@ pub(crate) mod dashboard;
 pub(crate) mod environment;
 mod framework;
 pub(crate) mod groups;
+mod help_desk;
 mod login_names;
 pub(crate) mod macaroons;
 mod new_names;

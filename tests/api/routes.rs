@@ -1,8 +1,9 @@
 //! Walks every route that the server mounts, and checks that it is closed unless it is listed as an exception.
 //!
 //! `inventory` derives the requests from actix's resource map and from the endpoint tables behind it. The exceptions
-//! are in `routes/anonymous.txt` and `routes/unprivileged.txt`; an entry that no response matches fails the test, too.
+//! are in `routes/*.txt`, one list for each kind of caller; an entry that no response matches fails the test, too.
 
+mod delegates;
 mod exceptions;
 mod inventory;
 mod resource_map;

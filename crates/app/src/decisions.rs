@@ -30,7 +30,6 @@ use self::{
 use crate::{
     app::{AppState, consistent::Consistent},
     audit::{DecisionEvent as Event, Full, Principal, Purpose, context},
-    clock,
     identity::caller::Caller,
     state::{
         consensus::Unavailable,
@@ -205,9 +204,9 @@ fn profile(user: &Value) -> Profile {
         .collect()
 }
 
-/// Returns the current time in epoch milliseconds.
-fn now() -> i64 {
-    i64::try_from(clock::now().0).unwrap_or(i64::MAX)
+/// Returns the current time in epoch milliseconds, by the clock that also ends tokens.
+fn now(app: &AppState) -> i64 {
+    app.views().now().unix_millis().cast_signed()
 }
 
 /// Reason why there is no decision.
@@ -267,7 +266,7 @@ pub struct Question<'q> {
 
 impl Question<'_> {
     fn circumstances<'a>(&'a self, asked: &'a RequestServices<'_>) -> Circumstances<'a> {
-        let told = Circumstances::new(self.realm.as_str(), self.environment, now());
+        let told = Circumstances::new(self.realm.as_str(), self.environment, now(self.app));
         Circumstances { services: asked, ..told }
     }
 
@@ -489,7 +488,7 @@ impl Question<'_> {
             policies.truncate(MAX_NAMED);
         }
         self.app.audit().record(Event {
-            at: now(),
+            at: now(self.app),
             purpose: self.purpose,
             realm: self.realm.clone(),
             set: self.name.to_owned(),

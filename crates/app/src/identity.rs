@@ -1,6 +1,7 @@
 //! Identity of callers and requests: sessions, realms, base URLs, client addresses, and transactions that users
 //! confirm.
 
+pub mod access_token;
 pub mod agent_secret;
 pub mod agents;
 pub mod base_url;

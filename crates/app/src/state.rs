@@ -14,6 +14,7 @@ pub mod history;
 pub mod inheritance;
 pub mod layers;
 pub mod login_names;
+pub mod owners;
 pub mod principal;
 pub mod privileges;
 pub mod settings;

@@ -21,6 +21,7 @@ pub mod attempts;
 pub mod directory;
 pub mod email;
 pub mod events;
+pub mod invitation;
 pub mod journey;
 pub mod lockout;
 pub mod mail;

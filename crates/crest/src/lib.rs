@@ -137,7 +137,10 @@ use actix_web::HttpRequest;
 use quorate_app::{
     app::{AppState, WriteError, consistent::Consistent},
     identity::caller::{Caller, Role},
-    state::{consensus::Unavailable, privileges::Endpoint},
+    state::{
+        consensus::Unavailable,
+        privileges::{Endpoint, Right},
+    },
 };
 use quorate_base::text::spelling::composed;
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
@@ -268,7 +271,12 @@ impl<'c> Call<'c> {
         }
     }
 
-    /// Checks that the caller has a session.
+    /// Whether the caller has this right in the realm by a privilege.
+    pub fn may(&self, endpoint: Endpoint, right: Right) -> bool {
+        self.caller.is_some_and(|caller| caller.may(endpoint, right, self.realm))
+    }
+
+    /// Checks that the caller has a session, or an administrative access token.
     ///
     /// # Errors
     /// 401 without a session.
@@ -276,11 +284,14 @@ impl<'c> Call<'c> {
         self.caller.ok_or_else(Error::unauthenticated)
     }
 
-    /// Whether the caller is the user `id` of this realm. Names are normalized before the comparison.
+    /// Whether the caller has a session of the user `id` of this realm. Names are normalized before the comparison.
     pub fn is_user(&self, id: &str) -> bool {
         self.caller.is_some_and(|caller| {
             let subject = &caller.session.data.subject;
-            caller.role != Role::Agent && subject.realm == *self.realm && composed(&subject.id) == composed(id)
+            caller.role != Role::Agent
+                && caller.token.is_none()
+                && subject.realm == *self.realm
+                && composed(&subject.id) == composed(id)
         })
     }
 }
@@ -331,6 +342,11 @@ pub trait Resource: 'static {
     /// barrier.
     fn is_public(&self) -> bool {
         false
+    }
+
+    /// Whether administrative access tokens count here. A resource that is about the caller's own session says no.
+    fn accepts_access_tokens(&self) -> bool {
+        true
     }
 
     /// Describes the resource for API descriptors. The default is any content, and the usual operations of the shape.

@@ -2,7 +2,7 @@
 
 use crate::{Call, error::Error, request::Verb};
 use quorate_app::{
-    identity::caller::Role,
+    identity::{access_token::TokenRights, caller::Role},
     state::privileges::{Endpoint, Right},
 };
 
@@ -23,14 +23,17 @@ fn right_for_action(endpoint: Endpoint, name: &str) -> Option<Right> {
         (Endpoint::SessionProperties, "getProperty" | "getPropertyNames" | "setProperty" | "deleteProperty") => {
             Right::Modify
         }
-        (
-            Endpoint::Users,
-            "setGroups" | "updateMemberships" | "changePassword" | "unassignServices" | "reset" | "unlock",
-        ) => Right::Modify,
+        (Endpoint::Apis, "approve" | "reject") => Right::Modify,
+        (Endpoint::Apis, "listApis") => Right::Read,
+        (Endpoint::Users, "setGroups" | "updateMemberships" | "changePassword" | "unassignServices" | "reset") => {
+            Right::Modify
+        }
+        (Endpoint::Users, "unlock" | "invite") => Right::Support,
         (Endpoint::Configuration, "setDescription" | "setShared" | "changestatus" | "restart" | "rotate" | "test") => {
             Right::Modify
         }
-        (Endpoint::Configuration, "rotations" | "check") | (Endpoint::Users, "lockout") => Right::Read,
+        (Endpoint::Configuration, "rotations" | "check" | "search")
+        | (Endpoint::Users, "lockout" | "idFromSession") => Right::Read,
         // `groups` is a part of the configuration.
         (Endpoint::Users | Endpoint::Configuration, "import") => Right::Modify,
         (_, "copy" | "move" | "clone") => Right::Modify,
@@ -44,6 +47,17 @@ fn right_for_action(endpoint: Endpoint, name: &str) -> Option<Right> {
 }
 
 impl Call<'_> {
+    /// Checks that the scope of the caller's access token, if it has one, allows `verb`.
+    pub(crate) fn token_permits(&self, endpoint: Endpoint, verb: &Verb) -> Result<(), Error> {
+        let is_reading = matches!(required_right(endpoint, verb), Some(Right::Read | Right::Explain));
+        match self.caller.and_then(|caller| caller.token) {
+            Some(TokenRights::Read) if !is_reading => {
+                Err(Error::new(403, "This access token can only read. Request one with the scope quorate:write."))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Checks that the caller may use `verb` at `endpoint` in the realm of the request.
     ///
     /// # Errors

@@ -17,7 +17,10 @@ use actix_web::{HttpRequest, HttpResponse};
 use quorate_app::{
     app::AppState,
     audit::context,
-    identity::{base_url::BaseUrl, caller::Accept},
+    identity::{
+        base_url::BaseUrl,
+        caller::{Accept, Caller},
+    },
     state::views::Object,
 };
 use quorate_base::text::percent;
@@ -55,11 +58,13 @@ pub struct Routed<'r> {
     pub body: &'r [u8],
     /// Realm; it exists.
     pub realm: &'r RealmPath,
+    /// Caller that an administrative access token has proved.
+    pub bearer: Option<Caller>,
 }
 
 /// Handles a routed request. Checks version, session and privilege, in this order, and then runs the operation.
 pub async fn serve(app: &AppState, request: &HttpRequest, routed: Routed<'_>) -> HttpResponse {
-    let Routed { resource, place, head, body, realm } = routed;
+    let Routed { resource, place, head, body, realm, bearer } = routed;
     context::in_realm(realm);
     let rough = ResponseFormat { pretty: head.pretty, protocol: head.accepted.protocol, ..ResponseFormat::default() };
     let manner = match resource.manner(head) {
@@ -73,7 +78,8 @@ pub async fn serve(app: &AppState, request: &HttpRequest, routed: Routed<'_>) ->
         })?;
         let consistent =
             if resource.is_public() { None } else { Some(app.read_barrier().await?.with_caller(request).await) };
-        let caller = consistent.and_then(|state| state.authenticate(request, Accept::Session));
+        let bearer = bearer.filter(|_| resource.accepts_access_tokens());
+        let caller = consistent.and_then(|state| bearer.or_else(|| state.authenticate(request, Accept::Session)));
         // The first CSRF check may have used stale settings. The read barrier has passed now, except for public resources,
         // so the check is repeated.
         if request::is_unproven(request) && RestSettings::of(app).csrf {
@@ -141,6 +147,7 @@ async fn run(
         let current = resource.read(call, id).await?.whole();
         return Ok(ResourceResponse::Result(history::list(call, &key, current).await.into()));
     }
+    call.token_permits(resource.endpoint(), asked.verb)?;
     resource.permit(call, at.id, asked.verb)?;
     placed(resource.shape(), at, asked.verb, asked.put)?;
     let shown = |item: Item| ResourceResponse::Item(call.fields.apply(item));

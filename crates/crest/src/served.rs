@@ -13,7 +13,7 @@ use crate::{
     version::Version,
 };
 use futures_util::future::LocalBoxFuture;
-use quorate_app::state::views::Object;
+use quorate_app::state::{privileges::Endpoint, views::Object};
 use quorate_raft::{DocumentKey, RealmPath};
 
 /// Operation of a resource that is under way.
@@ -26,6 +26,12 @@ pub trait Served: 'static {
 
     /// See [`Resource::is_public`].
     fn is_public(&self) -> bool;
+
+    /// See [`Resource::endpoint`].
+    fn endpoint(&self) -> Endpoint;
+
+    /// See [`Resource::accepts_access_tokens`].
+    fn accepts_access_tokens(&self) -> bool;
 
     /// See [`Resource::describe`].
     fn describe(&self) -> Description;
@@ -90,6 +96,14 @@ impl<R: Resource> Served for R {
 
     fn is_public(&self) -> bool {
         Resource::is_public(self)
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Resource::endpoint(self)
+    }
+
+    fn accepts_access_tokens(&self) -> bool {
+        Resource::accepts_access_tokens(self)
     }
 
     fn describe(&self) -> Description {

@@ -43,6 +43,7 @@
 //! - Listeners, the command line and the configuration file.
 //! - Replication and storage. It reads views and proposes commands through [`quorate_app::app::AppState`].
 
+pub mod administration;
 pub mod apis;
 pub mod authorization;
 pub mod bearer;

@@ -225,6 +225,8 @@ texts! {
     Privacy "privacy"
     Terms "terms"
     Trouble "trouble"
+    ForgotPassword "forgot-password"
+    CreateAccount "create-account"
     Language "language"
     ChangeLanguage "change-language"
     ErrorTitle "error-title"

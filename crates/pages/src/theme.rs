@@ -7,6 +7,7 @@
 //! | `logo`                                            | SVG or PNG as `data:` URL up to 20 KB; served by this server |
 //! | `colour`, `darkColour`                            | `#rrggbb`, readable on light or dark pages (WCAG 1.4.3)      |
 //! | `helpLink`, `privacyLink`, `termsLink`, `troubleLink` | web addresses                                            |
+//! | `passwordResetJourney`, `registrationJourney`         | names of journeys                                        |
 //! | `texts`                                           | `sign-in\|de\|Anmelden` or, for all languages, `sign-in\|Hello` |
 //! | `clients`                                         | `shop\|colour\|#1d4f91`, also `darkColour` and `logo`          |
 
@@ -198,6 +199,8 @@ pub struct PageTheme {
     pub links: Vec<(Text, Href)>,
     /// Address for people who cannot sign in.
     pub trouble: Option<Href>,
+    /// Journeys that the login page offers, with the texts of their links.
+    pub journeys: Vec<(Text, String)>,
 }
 
 impl PageTheme {
@@ -208,6 +211,7 @@ impl PageTheme {
         let own = |name: &str| client.and_then(|client| of_client(&service, client, name)).or_else(|| text(name));
         let colour = |name: &str| own(name).and_then(Colour::parse).map(|colour| (colour, colour.ink()));
         let logo = own("logo").map(|logo| secrets::sha256(logo.as_bytes()));
+        let journeys = [(Text::ForgotPassword, "passwordResetJourney"), (Text::CreateAccount, "registrationJourney")];
         let links = [(Text::Help, "helpLink"), (Text::Privacy, "privacyLink"), (Text::Terms, "termsLink")];
         Self {
             name: text("name").map(str::to_owned),
@@ -216,6 +220,7 @@ impl PageTheme {
             dark: colour("darkColour"),
             links: links.into_iter().filter_map(|(name, link)| Some((name, Href::new(text(link)?)))).collect(),
             trouble: text("troubleLink").map(Href::new),
+            journeys: journeys.into_iter().filter_map(|(link, name)| Some((link, text(name)?.to_owned()))).collect(),
         }
     }
 }

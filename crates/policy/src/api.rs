@@ -6,6 +6,7 @@
 mod field;
 mod gateway;
 mod matcher;
+mod owner;
 mod parse;
 mod pattern;
 mod route;
@@ -20,6 +21,7 @@ pub use gateway::{
     host_key,
 };
 pub use matcher::Matcher;
+pub use owner::{MAX_OWNERS, Owner, Team, TeamHost};
 pub use parse::{
     FIELDS, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_RESOURCES, MAX_ROUTES, MAX_RULES, is_scope_name, scope_key,
 };
@@ -30,18 +32,28 @@ pub use void_routes::VoidRoute;
 
 use crate::{
     audience::GRANT,
+    condition::{Condition, Leaf, time::Expiry},
     model::{Audit, Policy, built_in::OAUTH2_SCOPE},
     subject::{SubjectTree, UniversalId},
 };
 use field::texts;
+use jiff::Timestamp;
 use serde_json::{Map, Value, json};
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 /// Scopes of OpenID Connect. An API cannot declare them, and they are the only other scopes in its tokens.
 pub const IDENTITY_SCOPES: [&str; 7] = ["openid", "profile", "email", "address", "phone", "groups", "offline_access"];
 
+/// Scope with which an access token may read at the administrative API.
+pub const READ_SCOPE: &str = "quorate:read";
+
+/// Scope with which an access token may read and write at the administrative API.
+pub const WRITE_SCOPE: &str = "quorate:write";
+
 /// Scopes that grant a privilege at this server in every realm. An API cannot declare them either.
-pub const PRIVILEGED_SCOPES: [&str; 7] = [
+pub const PRIVILEGED_SCOPES: [&str; 9] = [
+    READ_SCOPE,
+    WRITE_SCOPE,
     "am-introspect-all-tokens",
     "am-introspect-all-tokens-any-realm",
     "am-evaluate-policies",
@@ -85,6 +97,8 @@ pub struct Api {
     pub tests: Vec<TestCase>,
     /// Clients that may introspect its tokens, besides the client with its name.
     pub introspectors: Vec<Arc<str>>,
+    /// Who may manage it, besides administrators. A write with `None` keeps the current owners.
+    pub owners: Option<Vec<Owner>>,
 }
 
 /// Format of an API's access tokens.
@@ -116,6 +130,10 @@ pub struct AccessRule {
     pub subject: RuleSubject,
     /// Granted scopes; never empty.
     pub scopes: Vec<Arc<str>>,
+    /// Time from which it grants nothing.
+    pub expires: Option<Timestamp>,
+    /// Why it was granted.
+    pub reason: Option<Arc<str>>,
 }
 
 /// Client of an access rule.
@@ -202,7 +220,7 @@ impl Api {
             resources: rule.scopes.iter().map(|scope| self.qualified(scope)).collect(),
             action_values: [(GRANT.to_owned(), true)].into(),
             subject: SubjectTree::And(subject),
-            condition: None,
+            condition: rule.expires.map(|end| Condition::Leaf(Leaf::Expiry(Expiry(end)))),
             resource_attributes: None,
             audit,
         }
@@ -227,6 +245,7 @@ impl Api {
         if !self.tests.is_empty() {
             json.insert("tests".to_owned(), self.tests.iter().map(TestCase::to_json).collect());
         }
+        json.extend(self.owners.as_ref().map(|owners| ("owners".to_owned(), Owner::list_to_json(owners))));
         Value::Object(json)
     }
 
@@ -238,6 +257,8 @@ impl Api {
             && self.routes.iter().all(is_old)
             && self.gateway == GatewaySettings::default()
             && self.tests.is_empty()
+            && self.owners.is_none()
+            && self.access.iter().all(|rule| rule.expires.is_none() && rule.reason.is_none())
             && !self.scopes.keys().any(|scope| scope.contains("//"))
     }
 }
@@ -255,7 +276,8 @@ impl AccessRule {
             RuleSubject::User(name) => format!("user {name}"),
             RuleSubject::Group(name) => format!("members of group {name}"),
         };
-        format!("{client}, acting for {subject}, may have: {}", self.scopes.join(", "))
+        let until = self.expires.map(|end| format!(" until {end}")).unwrap_or_default();
+        format!("{client}, acting for {subject}, may have{until}: {}", self.scopes.join(", "))
     }
 
     /// Returns the rule as it is declared.
@@ -270,7 +292,9 @@ impl AccessRule {
             RuleSubject::User(name) => Some(("user", json!(&**name))),
             RuleSubject::Group(name) => Some(("group", json!(&**name))),
         };
-        let members = [Some(client), subject, Some(("scopes", texts(&self.scopes)))];
+        let expires = self.expires.map(|end| ("expires", json!(end.to_string())));
+        let reason = self.reason.as_deref().map(|reason| ("reason", json!(reason)));
+        let members = [Some(client), subject, Some(("scopes", texts(&self.scopes))), expires, reason];
         members.into_iter().flatten().collect()
     }
 }

@@ -43,7 +43,7 @@ use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
 };
-use time::SimpleTime;
+use time::{Expiry, SimpleTime};
 
 pub mod address;
 pub mod authentication;
@@ -179,6 +179,8 @@ pub enum Leaf {
     Share(ShareLimit),
     SimpleTime(Box<SimpleTime>),
     Transaction(Transaction),
+    /// The end of an access rule. Stored policies cannot have it.
+    Expiry(Expiry),
 }
 
 /// Runs the same expression for every leaf type.
@@ -202,6 +204,7 @@ macro_rules! each {
             Leaf::Share($it) => $what,
             Leaf::SimpleTime($it) => $what,
             Leaf::Transaction($it) => $what,
+            Leaf::Expiry($it) => $what,
         }
     };
 }
@@ -370,6 +373,7 @@ impl Leaf {
             | Self::OAuth2Scope(_)
             | Self::SessionProperty(_)
             | Self::Share(_)
+            | Self::Expiry(_)
             | Self::SimpleTime(_) => false,
         }
     }

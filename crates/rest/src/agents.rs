@@ -44,6 +44,7 @@ use quorate_app::{
     identity::agents::TYPE,
     state::{
         inheritance,
+        owners::{self, OWNERS},
         principal::is_name,
         settings::SettingsGroup,
         views::{Entry, Row, Views},
@@ -55,6 +56,7 @@ use quorate_crest::{
 };
 use quorate_crypto::secrets::sha256;
 use quorate_oauth2::{scripts::selection::client_warnings, settings::config::client::OverrideConfig};
+use quorate_policy::api::Owner;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, sync::Arc};
@@ -140,6 +142,12 @@ pub(crate) fn fits(when: &Match, id: &str, tag: &str) -> Result<(), Error> {
         Match::Revision(wanted) if wanted != tag => Err(Error::stale(id)),
         Match::Any | Match::Revision(_) => Ok(()),
     }
+}
+
+/// Adds the owners of a client, if it has any.
+fn with_owners(mut item: Item, owners: &[Owner]) -> Item {
+    item.content.extend((!owners.is_empty()).then(|| (OWNERS.to_owned(), Owner::list_to_json(owners))));
+    item
 }
 
 impl AgentType {
@@ -236,6 +244,7 @@ impl AgentType {
         match member {
             "_rev" => Some(tag(&document.body, group().as_ref().map(|group| &*group.document.body)).into()),
             "_type" => Some(self.marker()),
+            OWNERS => Some(Owner::list_to_json(&owners::of(&row.entry))),
             "userpassword" if self.shows_password => Some(Value::Null),
             _ => {
                 let group = group();
@@ -254,6 +263,9 @@ impl AgentType {
         let document = &row.entry.document;
         let group = inheritance::group_key(document).and_then(|key| views.entry(key));
         let tag = tag(&document.body, group.as_ref().map(|group| &*group.document.body));
-        self.plain(&row.id, tag, row.entry.json(), group.as_deref().map(Entry::json))
+        with_owners(
+            self.plain(&row.id, tag, row.entry.json(), group.as_deref().map(Entry::json)),
+            &owners::of(&row.entry),
+        )
     }
 }

@@ -1,18 +1,19 @@
 //! `{realm}/apis/{name}/usage` and `{realm}/api-usage`: when each client last got each scope of an API, its calls through
 //! gateways, and recent denials, for the whole cluster. AM has no such API.
 
+use crate::ownership::{Manager, Ownable};
 use quorate_app::{
     app::usage::{self, UsageReport},
     audit::topic::timestamp,
     state::{
-        privileges::Endpoint,
+        privileges::{Endpoint, Right},
         usage::{
             Denial, Usage, UsedGrant,
             checks::{Calls, DeniedCheck},
         },
     },
 };
-use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape};
+use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape, Verb};
 use serde_json::{Value, json};
 
 /// Usage of the API with this name.
@@ -37,6 +38,10 @@ impl Resource for ApiUsage {
             .titled("Usage of an API", "When each client last got each scope, and recent denials, on all nodes")
             .can([Operation::Read])
             .shown(schema)
+    }
+
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        Manager::permit(call, Ownable::Api, Some(&self.0), verb)
     }
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
@@ -65,8 +70,14 @@ impl Resource for RealmUsage {
             .shown(json!({"type": "object", "properties": properties}))
     }
 
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        Manager::permit(call, Ownable::Api, None, verb)
+    }
+
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
-        let UsageReport { apis, unreachable_nodes } = usage::report(call.app, call.realm, None).await;
+        let UsageReport { mut apis, unreachable_nodes } = usage::report(call.app, call.realm, None).await;
+        let manager = Manager::of(call, Ownable::Api, Right::Read);
+        apis.retain(|name, _| manager.manages_named(name));
         let since = apis.values().map(|usage| usage.since).min();
         let apis: Object = apis.iter().map(|(name, usage)| (name.to_string(), shown(usage).into())).collect();
         let content = [

@@ -8,6 +8,7 @@
 //! | a resource indicator belongs to one API of the realm         | `reservations`                      |
 //! | the policy set is created or adopted, and removed            | `authorization::api_sets`           |
 //! | no two APIs claim the same host and path                     | `hosts`                             |
+//! | owners, and what they may write                              | `crate::ownership`                  |
 //! | `_action=explain`                                            | `explain`                           |
 //! | `_action=test`                                               | `test_run`                          |
 //! | `_action=proposeRules`                                       | `proposal`                          |
@@ -25,21 +26,25 @@ mod schema;
 mod test_run;
 mod validation;
 
-use crate::authorization::{api_sets, object, policy_sets};
+use crate::{
+    authorization::{api_sets, object, policy_sets},
+    ownership::{Manager, Ownable},
+};
 use quorate_app::{
     app::{WriteError, delete, put},
     state::{
         apis::{StoredApi, key},
         consensus::Unavailable,
-        privileges::Endpoint,
+        privileges::{Endpoint, Right},
+        views::Entry,
     },
 };
 use quorate_crest::{
     Call, Create, Description, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape, Totals,
-    patch, pointer::Names, scan::aside, unchanged,
+    Verb, patch, pointer::Names, scan::aside, unchanged,
 };
 use quorate_policy::{api::Api, error::excerpt};
-use quorate_raft::{Document, DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use serde_json::Value;
 use std::sync::Arc;
 use validation::{invalid, too_large};
@@ -51,16 +56,21 @@ pub struct Apis;
 struct Current {
     api: Arc<Api>,
     revision: LogPosition,
+    entry: Arc<Entry>,
 }
 
 impl Current {
-    fn of(document: &Document) -> Option<Self> {
-        Some(Self { api: StoredApi::read(document).ok()?.api, revision: document.revision })
+    fn of(entry: &Arc<Entry>) -> Option<Self> {
+        Some(Self {
+            api: StoredApi::read(&entry.document).ok()?.api,
+            revision: entry.document.revision,
+            entry: entry.clone(),
+        })
     }
 
     /// Returns the API that has this name in any letter case.
     fn in_any_case(call: &Call<'_>, name: &str) -> Option<Self> {
-        Self::of(&call.app.views().entry(&key(call.realm, name))?.document)
+        Self::of(&call.app.views().entry(&key(call.realm, name))?)
     }
 
     fn named(call: &Call<'_>, name: &str) -> Result<Self, Error> {
@@ -82,21 +92,44 @@ fn new_name<'c>(create: &Create<'c>) -> Result<&'c str, Error> {
     create.id.or_else(in_body).ok_or_else(|| invalid("name", "is required, as a string"))
 }
 
-/// Checks and stores a declaration, with its policy set and reservations, in one log entry. Returns `None` if one of
-/// the documents that were read for it has changed meanwhile.
-async fn store(call: &Call<'_>, name: &str, content: &Object, former: Option<&Current>) -> Result<Option<Item>, Error> {
-    let api =
-        Api::parse(name, &Value::Object(content.clone())).map_err(|error| Error::bad_request(error.to_string()))?;
-    let (body, former_api) = (api.to_json(), former.map(|former| &*former.api));
+/// Adds an access rule to an API, together with the write `beside`. It replaces a rule for the same caller and scopes.
+///
+/// # Errors
+/// As an update; 412 if something has changed meanwhile.
+pub(crate) async fn add_rule(call: &Call<'_>, name: &str, rule: &Value, beside: Write) -> Result<(), Error> {
+    let former = Current::named(call, name)?;
+    let (mut api, rule) = (Api::clone(&former.api), former.api.parse_rule(rule).map_err(crate::ownership::invalid)?);
+    api.access.retain(|own| (&own.client, &own.subject, &own.scopes) != (&rule.client, &rule.subject, &rule.scopes));
+    api.access.push(rule);
+    let stored = store(call, name, &object(api.to_json()), Some(&former), vec![beside]).await?;
+    stored.map(drop).ok_or_else(|| Error::stale(name))
+}
+
+/// Checks and stores a declaration, with its policy set, its reservations and `writes`, in one log entry. Returns `None` if
+/// one of the documents that were read for it has changed meanwhile.
+async fn store(
+    call: &Call<'_>,
+    name: &str,
+    content: &Object,
+    former: Option<&Current>,
+    mut writes: Vec<Write>,
+) -> Result<Option<Item>, Error> {
+    let mut api = Api::parse(name, &Value::Object(content.clone())).map_err(crate::ownership::invalid)?;
+    let (manager, former_api) = (Manager::of(call, Ownable::Api, Right::Modify), former.map(|former| &*former.api));
+    let (owners, of_owners) = manager.next_owners(name, api.owners.take(), former.map(|former| &*former.entry))?;
+    manager.check_api(&api, former_api)?;
+    api.owners = Some(owners).filter(|owners| !owners.is_empty());
+    let body = api.to_json();
     validation::check_storable(call, &api, &body)?;
     validation::check_scopes(call, &api, former_api)?;
-    let mut references = validation::references(call, &api)?;
+    let mut references = validation::references(call, &api, of_owners)?;
+    validation::warn_of_expired(call, &api);
     validation::check_routes(call, &api, former_api)?;
     references.push(policy_sets::key_in(call.realm, name));
-    let (mut writes, when) = match former {
-        Some(former) => (Vec::new(), Precondition::Revision(former.revision)),
-        None => (vec![api_sets::attach(call, name)?], Precondition::Absent),
-    };
+    if former.is_none() {
+        writes.push(api_sets::attach(call, name)?);
+    }
+    let when = former.map_or(Precondition::Absent, |former| Precondition::Revision(former.revision));
     writes.push(put(key(call.realm, name), when, &body, references, false));
     writes.extend(reservations::release(call.realm, former_api, Some(&api)));
     writes.extend(reservations::reserve(call, former_api, &api)?);
@@ -124,6 +157,10 @@ impl Resource for Apis {
         Endpoint::Apis
     }
 
+    fn permit(&self, call: &Call<'_>, id: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        Manager::permit(call, Ownable::Api, id, verb)
+    }
+
     fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
         Some(key(realm, id))
     }
@@ -145,7 +182,7 @@ impl Resource for Apis {
                     }
                 });
             }
-            if let Some(item) = store(call, name, create.content, None).await? {
+            if let Some(item) = store(call, name, create.content, None, Vec::new()).await? {
                 return Ok(item);
             }
         }
@@ -159,7 +196,7 @@ impl Resource for Apis {
         let former = Current::named(call, id)?;
         unchanged(when, id, former.revision)?;
         // After a 412, the framework repeats the update if the caller named no revision.
-        store(call, id, content, Some(&former)).await?.ok_or_else(|| Error::stale(id))
+        store(call, id, content, Some(&former), Vec::new()).await?.ok_or_else(|| Error::stale(id))
     }
 
     async fn patch(&self, call: &Call<'_>, id: &str, patch: &Patch, when: &Match) -> Result<Item, Error> {
@@ -172,6 +209,7 @@ impl Resource for Apis {
         loop {
             retries.next().await?;
             let former = Current::named(call, id)?;
+            Manager::of(call, Ownable::Api, Right::Modify).check_owner(id, &former.entry)?;
             let mut writes = vec![delete(key(call.realm, id), unchanged(when, id, former.revision)?)];
             writes.extend(reservations::release(call.realm, Some(&former.api), None));
             writes.extend(hosts::claim(call, id, Some(&former.api), None)?);
@@ -187,8 +225,10 @@ impl Resource for Apis {
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         let (rows, query) = (call.app.rows(call.realm, Kind::Api), query.clone());
+        let limit = Manager::of(call, Ownable::Api, Right::Read).into_limit();
         aside(move || {
-            let items = rows.iter().filter_map(|row| Some(Current::of(&row.entry.document)?.item()));
+            let visible = rows.iter().filter(|row| limit.as_ref().is_none_or(|limit| limit.own(&row.entry)));
+            let items = visible.filter_map(|row| Some(Current::of(&row.entry)?.item()));
             query.answer(items, Names::Exact, Totals::Exact)
         })
         .await?

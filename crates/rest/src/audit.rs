@@ -38,6 +38,10 @@ impl Events {
 }
 
 impl Resource for Events {
+    fn accepts_access_tokens(&self) -> bool {
+        false
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }

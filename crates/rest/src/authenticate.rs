@@ -88,7 +88,7 @@ pub fn count(reply: &Result<Reply, Failure>) {
 }
 
 async fn attempt(call: &PlainCall) -> Result<Reply, Failure> {
-    let PlainCall { app, realm, request, body, rest } = call;
+    let PlainCall { app, realm, request, body, rest, .. } = call;
     if let Some(below) = rest.first() {
         return Err(Error::no_route(below).into());
     }

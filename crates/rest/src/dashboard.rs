@@ -46,6 +46,10 @@ fn own(call: &Call<'_>) -> Result<Vec<String>, Error> {
 }
 
 impl Resource for Dashboard {
+    fn accepts_access_tokens(&self) -> bool {
+        false
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }

@@ -18,6 +18,7 @@ pub(crate) mod roster;
 
 use crate::users::{not_found, of_its_version, success};
 use content::{Changes, Listed, Stored, refused, shown};
+use quorate_app::state::{consensus::Unavailable, privileges::Privilege};
 use quorate_app::{
     app::{WriteError, put},
     state::{
@@ -31,7 +32,7 @@ use quorate_crest::{
     Call, Create, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape, Totals, Version,
     unchanged,
 };
-use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use roster::Roster;
 use serde_json::json;
 use std::sync::Arc;
@@ -92,6 +93,10 @@ async fn store(
 /// removing them.
 fn beyond(call: &Call<'_>, privileges: Privileges) -> Result<(), Error> {
     let own = call.signed_in()?.privileges_in(call.realm);
+    let has_extension = Privilege::ALL.into_iter().any(|it| it.is_extension() && privileges.has(it));
+    if has_extension && call.app.format_level() < FormatLevel::L5 {
+        return Err(Unavailable::FormatLevel.into());
+    }
     match privileges.implied().without(own).is_empty() {
         true => Ok(()),
         false => Err(Error::new(403, "User does not have enough privileges.")),

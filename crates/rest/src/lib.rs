@@ -27,6 +27,8 @@
 //! | `{realm}/realm-config/environment/…`                            | variables and secrets for scripts                   | [`environment`]    |
 //! | `{realm}/realm-config/saml2`, `global-config/servers`, …        | AM features that do not exist here: always empty    | [`absent`]         |
 //! | `{realm}/workload-issuers`                                      | platforms whose tokens authenticate clients         | [`workload_issuers`] |
+//! | `{realm}/teams`                                                 | who creates APIs and clients, and where             | [`teams`]          |
+//! | `{realm}/access-requests`                                       | requests for access rules, and their approval       | [`access_requests`] |
 //! | `{realm}/token/macaroon`                                        | inspects and restricts macaroons                    | [`macaroons`]      |
 //! | `{realm}/things/*`                                              | what things do once they have signed in             | [`things`]         |
 //! | `{realm}/policies`, `applications`, `resourcetypes`, …          | policy service, added by [`authorization::routes`]  | [`authorization`]  |
@@ -51,6 +53,7 @@
 //! ```
 
 pub mod absent;
+pub mod access_requests;
 pub mod agents;
 pub mod api_usage;
 pub mod apis;
@@ -68,6 +71,7 @@ pub mod groups;
 pub mod identity;
 pub mod macaroons;
 pub mod node_types;
+mod ownership;
 pub mod realms;
 pub mod registration;
 pub mod routes;
@@ -77,6 +81,7 @@ pub mod serverinfo;
 pub mod services;
 pub mod sessions;
 pub mod stores;
+pub mod teams;
 pub mod things;
 pub mod tokens;
 pub mod trail;
@@ -135,6 +140,8 @@ pub fn routes() -> Routes {
         .resource(Scope::Realm, "realm-audit/trail", trail::AuditTrail)
         .below(Scope::Realm, "applications/{set}/questions", |ids| authorization::SavedQuestions(ids.concat()))
         .resource(Scope::Realm, "workload-issuers", workload_issuers::WorkloadIssuers)
+        .resource(Scope::Realm, "teams", teams::Teams)
+        .resource(Scope::Realm, "access-requests", access_requests::AccessRequests)
         .resource(Scope::Realm, "dashboard", dashboard::Dashboard)
         .below(Scope::Realm, "apis/{name}/usage", |ids| api_usage::ApiUsage(ids.concat()))
         .resource(Scope::Realm, "realm-config/authentication/templates", authentication::templates::JourneyTemplates)
@@ -225,6 +232,8 @@ async fn answer(
     agent: &mut &str,
 ) -> Result<HttpResponse, Error> {
     let path = below_json(app, request);
+    // A trial has no tokens, so the cluster's state verifies them.
+    let cluster = app;
     let copy;
     let (app, path, trial) = match trials::asked(path) {
         None => (app, path, None),
@@ -257,7 +266,8 @@ async fn answer(
             let body = body::read(payload).await?;
             let realm = realm.resolve(app, request, &params).await?;
             context::in_realm(&realm);
-            let call = PlainCall { app: app.clone(), realm, request: request.clone(), body, rest };
+            let bearer = routes::bearer(cluster, request).await?;
+            let call = PlainCall { app: app.clone(), realm, request: request.clone(), body, rest, bearer };
             Ok(handler(call).await)
         }
         Target::Below(_) => Err(Error::no_route(&endpoint)),
@@ -266,7 +276,8 @@ async fn answer(
             let body = body::read(payload).await?;
             let realm = realm.resolve(app, request, &head.params).await?;
             let place = ResourcePath { path: &endpoint, id: rest.first().map(String::as_str) };
-            let routed = Routed { resource: &*resource, place, head: &head, body: &body, realm: &realm };
+            let bearer = if resource.is_public() { None } else { routes::bearer(cluster, request).await? };
+            let routed = Routed { resource: &*resource, place, head: &head, body: &body, realm: &realm, bearer };
             let mut response = serve::serve(app, request, routed).await;
             cookies::amend(request, &mut response);
             warnings::amend(request, &mut response);

@@ -47,6 +47,7 @@ const MAX_PATH_BYTES: usize = 512;
 /// First path elements of endpoints below `/json` and `/oauth2`. A realm with such a name could not be addressed by the
 /// short forms.
 const RESERVED: &[&str] = &[
+    "access-requests",
     "access_token",
     "agents",
     "api-usage",
@@ -90,6 +91,7 @@ const RESERVED: &[&str] = &[
     "stateless",
     "subjectattributes",
     "subjecttypes",
+    "teams",
     "token",
     "tokeninfo",
     "tokens",

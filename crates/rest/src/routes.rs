@@ -15,6 +15,7 @@ use quorate_crest::{
     describe::Exchange,
     openapi::{Endpoint, EndpointKind, Part},
 };
+use quorate_oauth2::{administration, bearer};
 use quorate_raft::RealmPath;
 use std::{cell::RefCell, collections::HashMap, future::Future, rc::Rc};
 
@@ -51,6 +52,8 @@ pub struct PlainCall {
     pub body: Bytes,
     /// Decoded path elements below the endpoint.
     pub rest: Vec<String>,
+    /// Caller that an administrative access token has proved.
+    pub bearer: Option<Caller>,
 }
 
 /// Authenticates the caller of a handler that is not a resource. A request without a token costs no read barrier.
@@ -66,6 +69,31 @@ pub(crate) async fn require_session<'a>(
     }
     let state = app.read_barrier().await?.with_caller(request).await;
     Ok((state, state.authenticate(request, Accept::Session).ok_or_else(Error::unauthenticated)?))
+}
+
+/// Returns the caller of a request that has an administrative access token, and no session token.
+///
+/// # Errors
+/// 503 without quorum.
+pub(crate) async fn bearer(app: &AppState, request: &HttpRequest) -> Result<Option<Caller>, Error> {
+    if bearer::from_header(request).is_none() || caller::has_token(app, request) {
+        return Ok(None);
+    }
+    Box::pin(administration::authenticate(app.read_barrier().await?, request)).await.map_err(|_| Error::plain(503))
+}
+
+/// Like [`require_session`], but also accepts an administrative access token.
+///
+/// # Errors
+/// As [`require_session`].
+pub(crate) async fn require_caller<'a>(
+    app: &'a AppState,
+    request: &HttpRequest,
+) -> Result<(Consistent<'a>, Caller), Error> {
+    match bearer(app, request).await? {
+        Some(caller) => Ok((app.read_barrier().await?, caller)),
+        None => require_session(app, request).await,
+    }
 }
 
 type Handler = Rc<dyn Fn(PlainCall) -> LocalBoxFuture<'static, HttpResponse>>;

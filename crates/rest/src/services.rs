@@ -24,6 +24,7 @@ mod lists;
 mod realm;
 mod secret;
 pub mod table;
+mod test_mail;
 
 pub use global::GlobalService;
 pub use instances::{INSTANCES, Instances};

@@ -215,6 +215,10 @@ async fn change(
 }
 
 impl Resource for Sessions {
+    fn accepts_access_tokens(&self) -> bool {
+        false
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }

@@ -77,7 +77,7 @@ pub async fn session(request: HttpRequest, payload: Payload, app: Data<AppState>
     let answer = async {
         let body = body::read(payload).await?;
         let (app, realm) = (AppState::clone(&app), RealmPath::root());
-        let call = PlainCall { app, realm, request, body, rest: Vec::new() };
+        let call = PlainCall { app, realm, request, body, rest: Vec::new(), bearer: None };
         let thing = Thing::of(&call).await?;
         thing.authenticate(&call).await?;
         let (app, caller) = (&call.app, &thing.caller);

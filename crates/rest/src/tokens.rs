@@ -112,6 +112,10 @@ async fn revocable(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
 }
 
 impl Resource for Tokens {
+    fn accepts_access_tokens(&self) -> bool {
+        false
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }

@@ -3,6 +3,7 @@
 
 use futures_util::future::join;
 use jiff::Timestamp;
+use quorate_app::state::privileges::Endpoint;
 use quorate_app::{
     audit::{
         Topic,
@@ -57,7 +58,7 @@ impl Resource for AuditTrail {
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, _: &Verb) -> Result<(), Error> {
-        call.administrator()
+        call.permits(Endpoint::Configuration, &Verb::Read(None))
     }
 
     async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {

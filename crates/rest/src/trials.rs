@@ -14,7 +14,8 @@
 //! | `POST …/trials/{id}?_action=changes` | the `documents` that the latest write in the trial has changed |
 //! | `POST …/trials/{id}?_action=commit`  | 200 if the cluster has made all changes; 409 if it made none   |
 //!
-//! It shows whether a secret is the stored one, so only administrators of the top-level realm may start it.
+//! It shows whether a secret is the stored one. So only administrators of the top-level realm may use it for everything;
+//! owners, and the administrators of other realms, are limited to what API files declare.
 //!
 //! Callers with any administrative privilege in the top-level realm may start a dry run. Within a trial they have the same
 //! privileges as outside. Only the session that started a trial can use it, through any node
@@ -22,15 +23,18 @@
 
 pub mod forwarding;
 
-use crate::routes::require_session;
+use crate::routes::require_caller;
 use actix_web::{HttpRequest, HttpResponse, http::Method};
 use quorate_app::{
     app::{
         AppState, WriteError,
         staged::MAX_STAGED_BYTES,
-        staging_copy::{ENDED, NotBegun, PATH, Purpose, StagingState},
+        staging_copy::{Authority, ENDED, NotBegun, PATH, Purpose, StagingState},
     },
-    identity::caller::{Caller, SessionStorage},
+    identity::{
+        access_token::TokenRights,
+        caller::{Caller, SessionStorage},
+    },
     request::answered_as,
     state::{applied, consensus::Unavailable},
 };
@@ -40,7 +44,7 @@ use quorate_raft::{RealmPath, Rejection};
 use serde_json::{Value, json};
 
 /// First path elements of the resources that a trial supports. Logins and policy decisions are not supported.
-const CONFIGURED: [&str; 11] = [
+const CONFIGURED: [&str; 12] = [
     "apis",
     "applications",
     "global-config",
@@ -50,9 +54,13 @@ const CONFIGURED: [&str; 11] = [
     "realm-config",
     "resourcetypes",
     "scripts",
+    "teams",
     "users",
     "workload-issuers",
 ];
+
+/// Endpoints of the objects that API files declare, and of their record.
+const DECLARED: [&str; 5] = ["apis", "realm-config/agents/OAuth2Client", applied::PATH, "teams", "workload-issuers"];
 
 /// Supported actions: those that create or describe something.
 const ACTIONS: [&str; 7] =
@@ -88,8 +96,8 @@ pub fn asked(path: &str) -> Option<StagingRequest<'_>> {
 /// # Errors
 /// 401 without a session, 404 for a trial that has ended or belongs to another session.
 pub async fn find(app: &AppState, request: &HttpRequest, id: &str) -> Result<StagingState, Error> {
-    let (_, owner) = require_session(app, request).await?;
-    app.staging_copies().find(id, &owner.hash).ok_or_else(|| Error::new(404, ENDED))
+    let (_, owner) = require_caller(app, request).await?;
+    app.staging_copies().find(id, &authority(app, &owner)).ok_or_else(|| Error::new(404, ENDED))
 }
 
 /// Starts or ends a trial, or acts on it.
@@ -97,24 +105,24 @@ pub async fn find(app: &AppState, request: &HttpRequest, id: &str) -> Result<Sta
 /// # Errors
 /// 401, 403, 404; 503 if too many trials are running.
 pub async fn manage(app: &AppState, request: &HttpRequest, asked: &StagingRequest<'_>) -> Result<HttpResponse, Error> {
-    let (state, caller) = require_session(app, request).await?;
+    let (state, caller) = require_caller(app, request).await?;
     let action = Params::parse(request.query_string())?;
     match asked {
         StagingRequest::Begin if *request.method() == Method::POST && action.get("_action") == Some("create") => {
             let named = action.get("purpose").unwrap_or(Purpose::DryRun.name());
             let purpose = [Purpose::DryRun, Purpose::Plan, Purpose::Apply].into_iter().find(|it| it.name() == named);
             let purpose = purpose.ok_or_else(|| Error::bad_request("The purpose is dryRun, plan or apply"))?;
-            permit(&caller, purpose)?;
+            permit(app, &caller, purpose)?;
             let session = (caller.kept == SessionStorage::ByCluster).then(|| caller.session.data.clone());
-            match app.staging_copies().begin(state, caller.hash, session, purpose).await {
+            match app.staging_copies().begin(state, authority(app, &caller), session, purpose).await {
                 Ok(id) => Ok(HttpResponse::Created().json(json!({"_id": id}))),
                 Err(NotBegun::Unavailable(unavailable)) => Err(unavailable.into()),
                 Err(error) => Err(Error::new(503, error.to_string())),
             }
         }
         StagingRequest::One(id) if *request.method() == Method::POST => {
-            let StagingState { app: copy, purpose, writes } = find(app, request, id).await?;
-            permit(&caller, purpose)?;
+            let StagingState { app: copy, purpose, writes, .. } = find(app, request, id).await?;
+            permit(app, &caller, purpose)?;
             match (action.get("_action"), writes) {
                 (Some("changes"), Some(writes)) => {
                     let changed = writes.of_latest(&copy).into_iter();
@@ -143,11 +151,24 @@ pub async fn manage(app: &AppState, request: &HttpRequest, asked: &StagingReques
     }
 }
 
-fn permit(caller: &Caller, purpose: Purpose) -> Result<(), Error> {
-    let may = match purpose {
-        Purpose::DryRun => !caller.privileges_in(caller.realm()).is_empty(),
-        Purpose::Plan | Purpose::Apply => caller.administers(&RealmPath::root()),
-    };
+fn authority(app: &AppState, caller: &Caller) -> Authority {
+    let is_delegate = !caller.administers(caller.realm());
+    Authority {
+        key: caller.hash,
+        subject: caller.session.data.subject.clone(),
+        privileges: caller.privileges,
+        memberships: if is_delegate { caller.memberships(app.views(), caller.realm()) } else { Default::default() },
+        is_global: caller.administers(&RealmPath::root()),
+    }
+}
+
+fn permit(app: &AppState, caller: &Caller, purpose: Purpose) -> Result<(), Error> {
+    let is_owner = || caller.memberships(app.views(), caller.realm()).manage_anything(app.views());
+    let may = caller.token != Some(TokenRights::Read)
+        && match purpose {
+            Purpose::DryRun => caller.has_duties(app.views()),
+            Purpose::Plan | Purpose::Apply => caller.administers(caller.realm()) || is_owner(),
+        };
     if may { Ok(()) } else { Err(Error::insufficient_privileges()) }
 }
 
@@ -175,13 +196,14 @@ fn not_committed(error: WriteError) -> Error {
 /// Lets a request into a trial, if the trial supports it. `endpoint` is its path without the realm.
 ///
 /// # Errors
-/// 501 if it does not.
+/// 501 if it does not; 403 if only other callers may use it there.
 pub fn admit(trial: &StagingState, endpoint: &str, request: &HttpRequest) -> Result<(), Error> {
     let params = Params::parse(request.query_string())?;
     let first = endpoint.split('/').next().unwrap_or_default();
     let method = answered_as(request);
     let may = match *method {
         Method::GET | Method::PUT => true,
+        Method::POST if first == "apis" && params.get("_action") == Some("test") => true,
         Method::POST => params.get("_action").is_none_or(|action| ACTIONS.contains(&action)),
         Method::DELETE => trial.purpose != Purpose::DryRun && !first.eq_ignore_ascii_case("global-config"),
         _ => false,
@@ -189,6 +211,13 @@ pub fn admit(trial: &StagingState, endpoint: &str, request: &HttpRequest) -> Res
     let is_configured = CONFIGURED.iter().any(|known| known.eq_ignore_ascii_case(first));
     if !may || !is_configured {
         return Err(Error::unsupported());
+    }
+    let is_below =
+        |known: &&str| endpoint.strip_prefix(known).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+    if trial.is_limited && !DECLARED.iter().any(is_below) {
+        let message = "Only RealmAdmin of the top-level realm plans and applies other objects than APIs, clients, teams and \
+                       workload issuers. Use `quorate import` for them.";
+        return Err(Error::new(403, message));
     }
     let may_write = method != Method::GET && params.get("_action").is_none_or(|action| action == "create");
     if let Some(writes) = trial.writes.as_ref().filter(|_| may_write) {

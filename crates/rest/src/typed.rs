@@ -37,7 +37,7 @@ pub async fn serve(
     endpoint: &str,
     find: impl Fn(&[String]) -> Result<Pointed, Error>,
 ) -> HttpResponse {
-    let PlainCall { app, realm, request, body, rest } = call;
+    let PlainCall { app, realm, request, body, rest, bearer } = call;
     let found = Head::parse(&request).and_then(|head| Ok((head, find(&rest)?)));
     let (head, Pointed { resource, id }) = match found {
         Ok(found) => found,
@@ -47,7 +47,7 @@ pub async fn serve(
     };
     let path = std::iter::once(endpoint).chain(rest.iter().map(String::as_str)).collect::<Vec<_>>().join("/");
     let place = ResourcePath { path: &path, id: id.as_deref() };
-    let routed = Routed { resource: &*resource, place, head: &head, body: &body, realm: &realm };
+    let routed = Routed { resource: &*resource, place, head: &head, body: &body, realm: &realm, bearer };
     let mut response = serve::serve(&app, &request, routed).await;
     cookies::amend(&request, &mut response);
     warnings::amend(&request, &mut response);

@@ -48,7 +48,7 @@ use quorate_app::{
         credentials,
         email::Source,
         principal::{user_id, user_key},
-        privileges::Endpoint,
+        privileges::{Endpoint, Right},
         user_profile::{self, Status},
     },
 };
@@ -125,13 +125,19 @@ pub(super) fn of_its_version(query: &Query, version: Version) -> Result<(), Erro
     }
 }
 
-/// Allows access to subresources of the user `id` for this user and for administrators of the realm.
+/// Allows access to subresources of the user `id` for this user, and for those who may read or support users.
 ///
 /// # Errors
 /// 401, or 403 with AM's error text.
-pub(super) fn owner_or_administrator(call: &Call<'_>, id: &str) -> Result<(), Error> {
+pub(super) fn owner_or_administrator(call: &Call<'_>, id: &str, verb: &Verb) -> Result<(), Error> {
     let caller = call.signed_in()?;
-    if call.is_user(&user_id(id)) || caller.administers(call.realm) {
+    let right = match verb {
+        Verb::Read(_) | Verb::Query(_) => Right::Read,
+        Verb::Delete(_) => Right::Support,
+        Verb::Action(name, _) if name == "reset" => Right::Support,
+        _ => Right::Modify,
+    };
+    if call.is_user(&user_id(id)) || call.may(Endpoint::Users, right) {
         return Ok(());
     }
     Err(Error::new(403, format!("User, {}, not authorized.", caller.name())))
@@ -200,6 +206,11 @@ impl Users {
         }
         if caller.administers(call.realm) {
             return outranked(call, &stored.key);
+        }
+        if !call.is_user(&stored.key.id) {
+            // The help desk sets passwords and the status. A new address would let it take over an account unnoticed.
+            let is_support = changes.is_limited_to(&[user_profile::STATUS.name, user_profile::PASSWORD_RESET.name]);
+            return if is_support { outranked(call, &stored.key) } else { Err(not_enough()) };
         }
         if let Some(beyond) = changes.beyond_own() {
             tracing::debug!(attribute = beyond, "attribute is not writable by users");
@@ -281,6 +292,7 @@ impl Resource for Users {
             .action(ActionDescription::new("schema", "The JSON schema of a user"))
             .action(ActionDescription::new("lockout", "Until when failed logins keep the user out").on_instance())
             .action(ActionDescription::new("unlock", "Ends a temporary lockout").on_instance())
+            .action(ActionDescription::new("invite", "Mails the user a link for setting a password").on_instance())
             .action(ActionDescription::new("changePassword", "Changes the caller's own password").on_instance().takes(
                 json!({"type": "object", "required": ["currentpassword", PASSWORD], "properties": {
                     "currentpassword": {"type": "string"}, (PASSWORD): {"type": "string"},
@@ -300,6 +312,7 @@ impl Resource for Users {
         match verb {
             Verb::Read(_) | Verb::Put(_) | Verb::Update(..) if own => Ok(()),
             Verb::Action(name, _) if own && name == "changePassword" => Ok(()),
+            Verb::Put(_) | Verb::Update(..) if call.may(Endpoint::Users, Right::Support) => Ok(()),
             Verb::Patch(..) => patch::may_patch(call),
             Verb::Action(name, _) if id.is_none() && actions::SIGNED_IN.contains(&name.as_str()) => {
                 call.signed_in().map(drop)

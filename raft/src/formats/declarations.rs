@@ -104,6 +104,7 @@ impl Leveled for Kind {
             | Self::SecretMapping
             | Self::GlobalService => L1,
             Self::Api | Self::WorkloadIssuer | Self::ApiUsage | Self::SecretDigest => L4,
+            Self::Team | Self::AccessRequest => FormatLevel::L5,
         }
     }
 }

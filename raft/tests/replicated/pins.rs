@@ -218,6 +218,8 @@ fn tags_are_where_they_were() {
             Kind::WorkloadIssuer => 22,
             Kind::ApiUsage => 23,
             Kind::SecretDigest => 24,
+            Kind::Team => 25,
+            Kind::AccessRequest => 26,
         };
         tagged(&kind, tag, place);
     }
@@ -672,6 +674,8 @@ fn kinds() -> Vec<Kind> {
         Kind::WorkloadIssuer,
         Kind::ApiUsage,
         Kind::SecretDigest,
+        Kind::Team,
+        Kind::AccessRequest,
     ]
 }
 

@@ -362,12 +362,12 @@ async fn links_in_mails_lead_on_but_only_by_their_button() {
     let link = link_in(&letter);
     // Scanners of mails open links, too.
     for _ in 0..3 {
-        Browser::new(&server).open(&link).await.assert_says("<h1>Go on here?</h1>");
+        Browser::new(&server).open(&link).await.assert_says("<h1>Continue in this browser?</h1>");
     }
     // A form of another site has no proof.
     let stranger = Browser::new(&server);
     let page = stranger.fill(&stranger.open(&link).await, &[("csrf", "x")]).await;
-    page.assert_says("<h1>Go on here?</h1>");
+    page.assert_says("<h1>Continue in this browser?</h1>");
     // The link may be opened in another browser.
     let phone = Browser::new(&server);
     let page = phone.fill(&phone.open(&link).await, &[]).await;

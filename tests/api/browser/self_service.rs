@@ -34,7 +34,7 @@ async fn followed<'a>(server: &'a TestServer, smtp: &MockSmtpServer, n: usize) -
     let link = link_in(&letter);
     let browser = Browser::new(server);
     let page = browser.open(&link).await;
-    page.assert_says("<h1>Go on here?</h1>");
+    page.assert_says("<h1>Continue in this browser?</h1>");
     let page = browser.fill(&page, &[]).await;
     (browser, page)
 }

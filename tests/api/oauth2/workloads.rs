@@ -382,3 +382,32 @@ async fn a_binding_that_cannot_match_gets_a_warning() {
         assert!(found.contains(warning) && found.is_empty() == warning.is_empty(), "{found}");
     }
 }
+
+#[actix_web::test]
+async fn an_administrative_token_names_its_workload_and_ends_with_the_binding() {
+    let server = TestServer::capturing_audit(TopicSettings::default()).await;
+    server.create_realm("alpha").await;
+    server.client("/alpha", "orders", json!({"coreOAuth2ClientConfig": {"scopes": ["quorate:write"]}})).await;
+    let team = json!({"prefix": "shop-", "members": [{"client": "orders"}]});
+    assert_eq!(server.admin_send("PUT", "/alpha/teams/shop", team).await.status, 201);
+    let key = cluster(&server).await;
+    let assertion = key.sign(&pod(&server, CLUSTER, &json!({})));
+    let form = [
+        ("grant_type", "client_credentials"),
+        ("scope", "quorate:write"),
+        ("client_assertion_type", TYPE),
+        ("client_assertion", &assertion),
+    ];
+    let token = server.post_endpoint("access_token", &form).await.field("access_token");
+    let declare =
+        || server.rest("PUT", "/alpha/apis/shop-stock").bearer(&token).json(json!({"scopes": ["read"]})).send();
+    server.audit_events();
+    assert_eq!(declare().await.status, 201);
+    let events = server.audit_events();
+    let change = events.iter().find(|event| event["operation"] == "CREATE").expect("an event");
+    assert_eq!(change["trackingIds"], json!([format!("workload:k8s:{ORDERS}")]), "{change}");
+
+    let other = json!([{"client": "orders", "claims": {"sub": "system:serviceaccount:shop:other"}}]);
+    store(&server, "k8s", issuer(CLUSTER, &json!({"jwkSet": key.set(), "clients": other}))).await;
+    assert_eq!(declare().await.status, 401);
+}

@@ -32,8 +32,10 @@ async fn a_group_lives_and_dies() {
     let create =
         server.admin("PUT", &format!("{GROUPS}/Ops")).header("If-None-Match", "*").json(json!({})).send().await;
     assert_eq!(create.status, 201, "{}", create.text);
-    let none: Object =
-        quorate_app::state::privileges::Privilege::ALL.iter().map(|p| (p.name().to_owned(), false.into())).collect();
+    let none: Object = quorate_app::state::privileges::Privilege::ALL[..22]
+        .iter()
+        .map(|p| (p.name().to_owned(), false.into()))
+        .collect();
     let expected = json!({
         "_id": "Ops", "_rev": create.json["_rev"], "username": "Ops", "realm": "/alpha",
         "universalid": ["id=ops,ou=group,o=alpha,ou=services,ou=am-config"], "members": {"uniqueMember": []},

@@ -107,10 +107,15 @@ async fn trials_are_few_and_their_owners_own() {
     assert_eq!(hers.status, 201, "administrators of other realms have trials, too: {}", hers.text);
     let path = format!("/global-config/trials/{}", hers.json["_id"].as_str().expect("an id"));
     assert_eq!(server.rest("DELETE", &path).session(&cleo).send().await.status, 200);
-    for session in [&ann, &cleo] {
-        let of_files = server.rest("POST", "/global-config/trials?_action=create&purpose=plan").session(session);
-        assert_eq!(of_files.json(json!({})).send().await.status, 403, "it would compare secrets");
-    }
+    let of_files = |session| {
+        server.rest("POST", "/global-config/trials?_action=create&purpose=plan").session(session).json(json!({})).send()
+    };
+    assert_eq!(of_files(&ann).await.status, 403, "it would compare secrets");
+    let path = format!("/global-config/trials/{}", of_files(&cleo).await.field("_id"));
+    let own_user = server.rest("PUT", &format!("{path}/realms/root/realms/alpha/users/cleo")).session(&cleo);
+    let compared = own_user.json(json!({"userpassword": "a guess at it"})).send().await;
+    assert_eq!(compared.status, 403, "she may apply only what API files declare");
+    assert_eq!(server.rest("DELETE", &path).session(&cleo).send().await.status, 200);
     let begun = create(ann.clone()).await;
     assert_eq!(begun.status, 201, "{}", begun.text);
     let trial = format!("/global-config/trials/{}", begun.json["_id"].as_str().expect("an id"));

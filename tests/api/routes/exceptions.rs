@@ -16,6 +16,7 @@ struct Entry {
     is_used: bool,
 }
 
+#[derive(Default)]
 pub(super) struct Exceptions(Vec<Entry>);
 
 /// Returns the URL of a redirect, or else the body.

@@ -9,6 +9,7 @@ use crate::{
     },
     harness::{Cluster, Node, plain_command},
 };
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_cluster::{Peer, Security, Settings};
 use quorate_raft::{
     Committed, DurationMs, LogPosition, ProposalId, Timestamp, TokenHash, blacklist::BlacklistJti, state::PlainActors,
@@ -162,6 +163,32 @@ fn every_alert_has_an_evening_here() {
     for alert in RULES.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")) {
         assert!(include_str!("alerts.rs").contains(&format!("\"{alert}\"")), "{alert}");
     }
+}
+
+#[actix_web::test]
+#[ignore = "needs promtool"]
+async fn the_keys_of_a_platform_cannot_be_fetched() {
+    let mut cluster = Cluster::with(1, &[("QUORATE_COMPAT_BACKCHANNEL_TO_LOOPBACK", Path::new("true"))]).await;
+    let mut evening = Evening::begin(&mut cluster).await;
+    let platform = format!("http://{}", stand_in::serve(|_| answer(503, "")));
+    let admin = cluster.admin(0).await;
+    let issuer = json!({"issuer": platform, "clients": [{"client": "job", "claims": {"sub": "job"}}]});
+    for (path, body) in [("realm-config/agents/OAuth2Client/job", json!({})), ("workload-issuers/ci", issuer)] {
+        let request = cluster.request(0, Method::PUT, &format!("/json/{path}")).header("iPlanetDirectoryPro", &admin);
+        let response = request.header("X-Requested-With", "test").json(&body).send().await.expect("a response");
+        assert_eq!(response.status(), 201, "{path}");
+    }
+    let parts = [json!({"alg": "RS256"}), json!({"iss": platform, "sub": "job"}), json!("signature")];
+    let token = parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
+    let form = [
+        ("grant_type", "client_credentials"),
+        ("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"),
+        ("client_assertion", &token),
+    ];
+    let response = cluster.request(0, Method::POST, "/oauth2/access_token").form(&form).send().await;
+    assert_eq!(response.expect("a response").status(), 503);
+    evening.look(&mut cluster).await;
+    evening.fires(&["QuorateWorkloadKeysUnavailable"]);
 }
 
 #[actix_web::test]

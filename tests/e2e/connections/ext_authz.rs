@@ -80,7 +80,7 @@ async fn the_port_uses_the_certificate_of_the_http_port() {
     client.alpn_protocols = vec![b"h2".to_vec()];
     let tcp = TcpStream::connect(&port).await.expect("connects");
     let stream = TlsConnector::from(Arc::new(client)).connect("localhost".try_into().expect("a name"), tcp).await;
-    assert_eq!(check(stream.expect("a handshake"), &[], "").await, 403, "no such API exists");
+    assert_eq!(check(stream.expect("a handshake"), &[], "").await, 401, "the request has no token");
 }
 
 #[tokio::test]

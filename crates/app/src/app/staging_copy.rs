@@ -17,6 +17,8 @@ use crate::{
     state::{
         actors::Actors,
         consensus::{Consensus, Solo, Unavailable},
+        owners::Memberships,
+        privileges::Privileges,
         views::Views,
     },
 };
@@ -26,7 +28,7 @@ use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
 use quorate_crypto::passwords::NewSecrets;
 use quorate_raft::{
-    ActorSet, ActorState, Command, Outcome, SessionData, State, TokenHash, actor_set::Clock, codec,
+    ActorSet, ActorState, Command, DocumentKey, Outcome, SessionData, State, TokenHash, actor_set::Clock, codec,
     limits::MAX_PROPOSAL_BYTES, sessions::CreateSession,
 };
 use std::{
@@ -41,6 +43,9 @@ use writes::StagingWrites;
 /// Maximum number of concurrent trials on a node. Each indexes the documents that stay in memory, and shares all content.
 pub const MOST: usize = 2;
 
+/// Maximum number of concurrent plans and applies of teams on a node. Each caller has at most [`MOST`] of them.
+const MOST_OF_TEAMS: usize = 4;
+
 /// Time after the last request at which a trial ends.
 const IDLE: Duration = Duration::from_secs(120);
 
@@ -52,6 +57,8 @@ struct Shared {
     running: Mutex<HashMap<String, StagingCopy>>,
     /// Slots for plans and applies, which administrators of other realms cannot occupy.
     file_slots: Arc<Semaphore>,
+    /// Slots for the plans and applies of all others.
+    team_slots: Arc<Semaphore>,
     dry_run_slots: Arc<Semaphore>,
 }
 
@@ -86,14 +93,31 @@ pub struct StagingState {
     pub purpose: Purpose,
     /// Writes so far; a dry run keeps none.
     pub writes: Option<Arc<StagingWrites>>,
+    /// Whether it is a trial of files whose caller does not administer the top-level realm.
+    pub is_limited: bool,
 }
 
 struct StagingCopy {
     state: StagingState,
-    /// Session that began the trial.
-    owner: TokenHash,
+    /// Who began the trial.
+    authority: Authority,
     used: Instant,
     _slot: OwnedSemaphorePermit,
+}
+
+/// A caller, and what it may do. The copy does not see that this changes, so a trial ends if it does.
+#[derive(PartialEq)]
+pub struct Authority {
+    /// Key of its session, or of the grant of its access token.
+    pub key: TokenHash,
+    /// Its user or client.
+    pub subject: DocumentKey,
+    /// Its privileges.
+    pub privileges: Privileges,
+    /// Its teams and groups, unless it administers its realm.
+    pub memberships: Memberships,
+    /// Whether it administers the top-level realm.
+    pub is_global: bool,
 }
 
 /// Reason why no trial was started.
@@ -113,7 +137,8 @@ pub enum NotBegun {
 impl Default for StagingCopies {
     fn default() -> Self {
         let slots = || Arc::new(Semaphore::new(MOST));
-        Self(Arc::new(Shared { running: Mutex::default(), file_slots: slots(), dry_run_slots: slots() }))
+        let team_slots = Arc::new(Semaphore::new(MOST_OF_TEAMS));
+        Self(Arc::new(Shared { running: Mutex::default(), file_slots: slots(), team_slots, dry_run_slots: slots() }))
     }
 }
 
@@ -122,34 +147,43 @@ impl StagingCopies {
         self.0.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Begins a trial on the current state of `app`, for `owner`. Returns its id. `session` is the owner's session,
-    /// unless it is client-based.
+    /// Begins a trial on the current state of `app`, and returns its id. `session` is the caller's session, if the
+    /// cluster stores it.
     ///
     /// # Errors
     /// See [`NotBegun`].
     pub async fn begin(
         &self,
         app: Consistent<'_>,
-        owner: TokenHash,
+        authority: Authority,
         session: Option<Arc<SessionData>>,
         purpose: Purpose,
     ) -> Result<String, NotBegun> {
+        let (owner, is_limited) = (authority.key, purpose != Purpose::DryRun && !authority.is_global);
         let slots = match purpose {
-            Purpose::Plan | Purpose::Apply => &self.0.file_slots,
+            Purpose::Plan | Purpose::Apply if !is_limited => &self.0.file_slots,
+            Purpose::Plan | Purpose::Apply => {
+                if self.running().values().filter(|trial| trial.authority.subject == authority.subject).count() >= MOST
+                {
+                    return Err(NotBegun::Full);
+                }
+                &self.0.team_slots
+            }
             Purpose::DryRun => {
                 // A session holds one dry run.
-                self.running().retain(|_, trial| trial.owner != owner || trial.state.purpose != Purpose::DryRun);
+                self.running()
+                    .retain(|_, trial| trial.authority.key != owner || trial.state.purpose != Purpose::DryRun);
                 &self.0.dry_run_slots
             }
         };
         let slot = slots.clone().try_acquire_owned().map_err(|_| NotBegun::Full)?;
-        let state = copy(&app, purpose).await?;
+        let state = StagingState { is_limited, ..copy(&app, purpose).await? };
         if let Some(data) = session {
             state.app.propose(Command::CreateSession(CreateSession { hash: owner, data })).await?;
         }
         let random = format!("{:032x}", host::random_id());
         let id = app.node_id().map_or_else(|| random.clone(), |node| format!("{node}-{random}"));
-        self.running().insert(id.clone(), StagingCopy { state, owner, used: Instant::now(), _slot: slot });
+        self.running().insert(id.clone(), StagingCopy { state, authority, used: Instant::now(), _slot: slot });
         let trials = self.clone();
         rt::spawn(async move {
             while trials.has_some() {
@@ -159,10 +193,14 @@ impl StagingCopies {
         Ok(id)
     }
 
-    /// Returns the state of a trial that `owner` began.
-    pub fn find(&self, id: &str, owner: &TokenHash) -> Option<StagingState> {
+    /// Returns the state of a trial that `caller` began, unless its privileges or memberships have changed since.
+    pub fn find(&self, id: &str, caller: &Authority) -> Option<StagingState> {
         let mut running = self.running();
-        let trial = running.get_mut(id).filter(|trial| trial.owner == *owner)?;
+        let trial = running.get_mut(id).filter(|trial| trial.authority.key == caller.key)?;
+        if trial.authority != *caller {
+            running.remove(id);
+            return None;
+        }
         trial.used = Instant::now();
         Some(trial.state.clone())
     }
@@ -170,7 +208,7 @@ impl StagingCopies {
     /// Ends a trial that `owner` began; returns whether it existed.
     pub fn end(&self, id: &str, owner: &TokenHash) -> bool {
         let mut running = self.running();
-        let is_there = running.get(id).is_some_and(|trial| trial.owner == *owner);
+        let is_there = running.get(id).is_some_and(|trial| trial.authority.key == *owner);
         is_there && running.remove(id).is_some()
     }
 
@@ -205,7 +243,7 @@ async fn copy(app: &AppState, purpose: Purpose) -> Result<StagingState, NotBegun
     let actors = Arc::new(actors);
     actors.install(State { documents, ..State::default() }).await;
     let log = Log { solo: Solo::new(actors.clone(), last, clock), arbiter, writes: writes.clone() };
-    Ok(StagingState { app: app.over(Arc::new(log), actors, views, passwords)?, purpose, writes })
+    Ok(StagingState { app: app.over(Arc::new(log), actors, views, passwords)?, purpose, writes, is_limited: false })
 }
 
 /// Log of a trial. When it is dropped, the thread of the actors ends.

@@ -62,7 +62,7 @@ impl Repetition<'_> {
     /// # Errors
     /// As [`decide::decide`].
     pub fn decide<'s>(&self, set: &'s PolicySetIndex, resources: &[String]) -> Result<Vec<Decided<'s>>, Error> {
-        let circumstances = Circumstances::new(self.realm.as_str(), self.environment, now());
+        let circumstances = Circumstances::new(self.realm.as_str(), self.environment, now(self.app));
         let circumstances = Circumstances { services: self, ..circumstances };
         decide::decide_and_tell(set, &Request { resources, subject: &self.who.subject, circumstances })
     }

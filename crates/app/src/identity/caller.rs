@@ -14,11 +14,13 @@ use crate::{
     app::{AppState, consistent::Consistent},
     audit::context,
     identity::{
+        access_token::TokenRights,
         realms,
         sessions::{self, client_based, settings::touch_after, token},
     },
     state::{
         inheritance::{self, AccountState},
+        owners::Memberships,
         principal::{ADMINISTRATOR_ID, is_administrator},
         privileges::{self, Endpoint, Privileges, Right, of_user},
         user_profile::{self, Status},
@@ -59,7 +61,8 @@ pub enum SessionStorage {
     ByClient,
 }
 
-/// Proof that a valid session's token was presented. Only [`Consistent`] creates one, and nothing can change it.
+/// Proof that a valid session's token, or an [administrative access token](super::access_token), was presented.
+/// Only [`Consistent`] creates one, and nothing can change it.
 #[derive(Clone, Debug)]
 pub struct Caller(CallerData);
 
@@ -84,6 +87,8 @@ pub struct CallerData {
     pub role: Role,
     /// Privileges from the caller's groups, for the realm of the login and realms below it; see [`Caller::may`].
     pub privileges: Privileges,
+    /// Limits of the caller's access token; `None` for a session. With a token, `session` only describes its subject.
+    pub token: Option<TokenRights>,
     /// Value of `compat.cross_realm_rights`.
     crosses_realms: bool,
 }
@@ -121,6 +126,8 @@ impl Caller {
     /// Whether the caller has this right in `realm`.
     pub fn may(&self, endpoint: Endpoint, right: Right, realm: &RealmPath) -> bool {
         match self.role {
+            // A decision is about the caller's session by default.
+            _ if self.token.is_some() && right == Right::Evaluate => false,
             Role::Administrator => true,
             Role::Agent if endpoint == Endpoint::Policies && right == Right::Evaluate => {
                 self.crosses_realms || realm.is_within(self.realm())
@@ -129,8 +136,24 @@ impl Caller {
         }
     }
 
+    /// Returns the groups, client and teams as which the caller owns objects of `realm`.
+    pub fn memberships(&self, views: &Views, realm: &RealmPath) -> Memberships {
+        let subject = &self.session.data.subject;
+        // A client that has logged in as an agent has a session, which is no administrative token.
+        let counts = self.role != Role::Agent || self.token.is_some();
+        match counts && subject.realm == *realm && self.realm() == realm {
+            true => Memberships::of(views, subject),
+            false => Memberships::default(),
+        }
+    }
+
+    /// Whether the caller has a privilege, is in a team, or owns something.
+    pub fn has_duties(&self, views: &Views) -> bool {
+        !self.privileges_in(self.realm()).is_empty() || self.memberships(views, self.realm()).manage_anything(views)
+    }
+
     /// Whether the caller may modify a user who has privileges: the caller needs at least the same ones. Only `amAdmin`
-    /// may modify `amAdmin`.
+    /// may modify `amAdmin`, and only administrators of the realm may modify an owner.
     pub fn outranks(&self, views: &Views, user: &DocumentKey) -> bool {
         if self.role == Role::Administrator {
             return true;
@@ -139,7 +162,10 @@ impl Caller {
             return false;
         }
         let theirs = of_user(views, &user.realm, &user.id).implied();
-        theirs.without(self.privileges_in(&user.realm)).is_empty()
+        let is_help_desk = self.may(Endpoint::Users, Right::Support, &user.realm) && !self.administers(&user.realm);
+        let is_other_owner =
+            || *user != self.session.data.subject && Memberships::of(views, user).manage_anything(views);
+        theirs.without(self.privileges_in(&user.realm)).is_empty() && !(is_help_desk && is_other_owner())
     }
 
     /// Records a use of the session, without delaying the request. Not every use causes a write: the realm configures
@@ -273,7 +299,19 @@ impl Consistent<'_> {
     /// Like [`lookup_session`](Self::lookup_session), even if the session is bound to a key. Use it to find the key
     /// that must have signed the request, then authenticate with [`Accept::SignedSession`].
     pub fn lookup_bound_session(self, token: &str) -> Option<Caller> {
-        let (app, (hash, session, kept)) = (self.app(), self.open_session(token)?);
+        let (hash, session, kept) = self.open_session(token)?;
+        self.caller(hash, session, kept, None)
+    }
+
+    /// Returns the caller with this session, if its subject is unchanged and active.
+    pub(super) fn caller(
+        self,
+        hash: TokenHash,
+        session: Arc<Session>,
+        kept: SessionStorage,
+        token: Option<TokenRights>,
+    ) -> Option<Caller> {
+        let app = self.app();
         let data = &session.data;
         let entry = app.views().entry(&data.subject)?;
         if account_state(app.views(), &data.subject, &entry)
@@ -297,6 +335,7 @@ impl Consistent<'_> {
             kept,
             role,
             privileges,
+            token,
             crosses_realms: app.site().compat.cross_realm_rights,
         }))
     }

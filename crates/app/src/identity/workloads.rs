@@ -18,10 +18,12 @@ mod binding;
 pub mod config;
 mod fields;
 mod keys;
+mod record;
 mod shared_issuers;
 
 pub use fields::InvalidField;
 use quorate_base::telemetry::log::LogLimiter;
+pub use record::Workload;
 use std::{
     collections::{BTreeMap, HashSet},
     sync::{Arc, LazyLock},
@@ -191,7 +193,7 @@ impl Candidate {
     }
 }
 
-/// Verifies a workload token. Returns the id and the document of the client to which it is bound, which may be inactive.
+/// Verifies a workload token. Returns the workload, and id and document of its client, which may be inactive.
 /// `wanted` is the request's `client_id`.
 ///
 /// # Errors
@@ -202,7 +204,7 @@ pub async fn identify(
     token: &UnverifiedJwt<'_>,
     wanted: Option<&str>,
     is_own_issuer: impl Fn(&str) -> bool,
-) -> Result<(Arc<str>, Arc<Entry>), WorkloadRejection> {
+) -> Result<(Workload, Arc<str>, Arc<Entry>), WorkloadRejection> {
     if token.algorithm.asymmetric().is_none() {
         return Err(WorkloadRejection::Algorithm);
     }
@@ -213,8 +215,8 @@ pub async fn identify(
     let signers = signers(app, token, &candidates).await?;
     let bound = signers.iter().flat_map(|signer| signer.clients.iter().map(|client| (client, &*signer.issuer)));
     let mut bound: BTreeMap<&Arc<str>, &WorkloadIssuer> = bound.collect();
-    let (id, WorkloadIssuer { key: issuer, limits, .. }) =
-        bound.pop_first().filter(|_| bound.is_empty()).ok_or(WorkloadRejection::Ambiguous)?;
+    let (id, signer) = bound.pop_first().filter(|_| bound.is_empty()).ok_or(WorkloadRejection::Ambiguous)?;
+    let WorkloadIssuer { key: issuer, limits, .. } = signer;
     let claims = token.registered_claims();
     check_times(&claims, app.views().now().unix_secs(), limits.max_lifetime)?;
     // Any other audience could replay the token here.
@@ -226,7 +228,8 @@ pub async fn identify(
     let key = DocumentKey::new(realm, Kind::OAuth2Client, id);
     let client = app.views().entry(&key);
     let is_referenced = app.views().entry(issuer).is_some_and(|issuer| issuer.document.references.contains(&key));
-    Ok((key.id, client.filter(|_| is_referenced).ok_or(WorkloadRejection::NoBinding)?))
+    let workload = Workload::of(signer, id, token).ok_or(WorkloadRejection::NoBinding)?;
+    Ok((workload, key.id, client.filter(|_| is_referenced).ok_or(WorkloadRejection::NoBinding)?))
 }
 
 /// Returns the issuers that have a matching binding; at least one. Only their keys are ever fetched.

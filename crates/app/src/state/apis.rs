@@ -4,7 +4,10 @@
 //! and group that it names. The log removes such a reference when its target is deleted, and a rule counts only while it
 //! has its references. So a client that is created again under the same id does not inherit rules.
 
-use super::principal::{universal_id, user_id};
+use super::{
+    owners,
+    principal::{universal_id, user_id},
+};
 use quorate_policy::{
     api::{AccessRule, Api, InvalidApi, RuleClient, RuleSubject},
     model::{Audit, Policy},
@@ -41,6 +44,8 @@ impl StoredApi {
         let references = References::of(document);
         api.access.retain(|rule| references.cover(rule));
         api.introspectors.retain(|id| references.find(Kind::OAuth2Client, id).is_some());
+        api.owners.iter_mut().for_each(|listed| owners::retain_existing(listed, document));
+        api.owners.take_if(|listed| listed.is_empty());
         // The date makes the version of the policy set change with each revision.
         let audit = Audit::created("", document.revision.0.cast_signed());
         let policy = |(index, rule)| {

@@ -41,6 +41,15 @@ pub struct LastApply {
     pub sources: BTreeMap<String, ObjectIds>,
 }
 
+impl LastApply {
+    /// Returns the source that has applied an object; an empty name for the files that describe the whole realm.
+    pub fn source_of(&self, kind: &str, id: &str) -> Option<&str> {
+        let sources = self.sources.iter().map(|(name, objects)| (name.as_str(), objects));
+        let mut all = sources.chain([("", &self.objects)]);
+        all.find(|(_, objects)| objects.get(kind).is_some_and(|ids| ids.contains(id))).map(|(name, _)| name)
+    }
+}
+
 /// Effect of an edit on its document.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -105,7 +114,7 @@ pub fn edits_key(views: &Views, of: &DocumentKey) -> Option<DocumentKey> {
     let realm = if of.kind == Kind::Realm { RealmPath(of.id.clone()) } else { of.realm.clone() };
     let last = last(views, &realm)?;
     let is_kept = match of.kind {
-        Kind::Keys => false,
+        Kind::Keys | Kind::AccessRequest => false,
         Kind::Settings => WRITTEN_SETTINGS.iter().any(|start| of.id.starts_with(start)),
         Kind::User => last.objects.get("user").is_some_and(|users| users.contains(&*of.id)),
         _ => true,

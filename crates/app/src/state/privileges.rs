@@ -3,7 +3,7 @@
 //! | topic                                                | here                                 |
 //! |------------------------------------------------------|--------------------------------------|
 //! | `amAdmin` has all rights in all realms               | [`crate::identity::caller`]          |
-//! | 22 privileges, held by groups of a realm             | [`Privilege`], [`Privileges`]        |
+//! | privileges, held by groups of a realm                | [`Privilege`], [`Privileges`]        |
 //! | privileges of all authenticated users                | [`held`]                             |
 //! | effective in the realm of the login and below it     | [`crate::identity::caller`]          |
 //! | rights granted by each privilege                     | `GRANTS`                             |
@@ -29,8 +29,8 @@ macro_rules! privileges {
         }
 
         impl Privilege {
-            /// All privileges, in AM's order.
-            pub const ALL: [Self; 22] = [$(Self::$name),+];
+            /// All privileges: those of AM in its order, and then the extensions.
+            pub const ALL: [Self; 24] = [$(Self::$name),+];
 
             /// Returns the name used in REST.
             pub const fn name(self) -> &'static str {
@@ -87,9 +87,18 @@ privileges! {
     SessionPropertyModifyAccess,
     /// Managing caches. There are none here, so it grants nothing.
     CacheAdmin,
+    /// Reading what `RealmAdmin` reads, and explaining decisions. An extension.
+    ReadOnlyAdmin,
+    /// Reading users, and helping those without privileges: locks, passwords, devices and sessions. An extension.
+    HelpDesk,
 }
 
 impl Privilege {
+    /// Whether AM lacks it. Such a privilege needs format level 5, and is shown only in groups that have it.
+    pub const fn is_extension(self) -> bool {
+        matches!(self, Self::ReadOnlyAdmin | Self::HelpDesk)
+    }
+
     /// Parses the name of a privilege; case-sensitive.
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|privilege| privilege.name() == name)
@@ -226,12 +235,14 @@ pub enum Right {
     /// Explaining decisions, or evaluating for other subjects. An extension of this server. It reveals the content of
     /// policies, so the right to evaluate does not include it.
     Explain,
+    /// Locking and unlocking users, and resetting their passwords, devices and sessions. An extension.
+    Support,
 }
 
 const READ: &[Right] = &[Right::Read];
 const WRITE: &[Right] = &[Right::Read, Right::Modify];
 
-/// Rights granted by each privilege. `RealmAdmin` is missing, because it grants everything.
+/// Rights granted by each privilege. `RealmAdmin` and `ReadOnlyAdmin` are missing, because they apply everywhere.
 const GRANTS: &[(Privilege, Endpoint, &[Right])] = &[
     (Privilege::PolicyAdmin, Endpoint::Apis, &[Right::Read, Right::Modify, Right::Explain]),
     (Privilege::PolicyAdmin, Endpoint::Policies, &[Right::Read, Right::Modify, Right::Explain]),
@@ -249,6 +260,7 @@ const GRANTS: &[(Privilege, Endpoint, &[Right])] = &[
     (Privilege::ResourceTypeReadAccess, Endpoint::ResourceTypes, READ),
     (Privilege::ResourceTypeModifyAccess, Endpoint::ResourceTypes, WRITE),
     (Privilege::SessionPropertyModifyAccess, Endpoint::SessionProperties, WRITE),
+    (Privilege::HelpDesk, Endpoint::Users, &[Right::Read, Right::Support]),
 ];
 
 /// Privileges of the policy service. Each of them allows reading the catalogues.
@@ -271,7 +283,8 @@ const POLICY_PRIVILEGES: [Privilege; 13] = [
 impl Privileges {
     /// Whether the privileges grant `right` at `endpoint`.
     pub fn grant(self, endpoint: Endpoint, right: Right) -> bool {
-        if self.has(Privilege::RealmAdmin) {
+        let is_reading = matches!(right, Right::Read | Right::Explain);
+        if self.has(Privilege::RealmAdmin) || (is_reading && self.has(Privilege::ReadOnlyAdmin)) {
             return true;
         }
         if endpoint.is_catalogue() && right == Right::Read {
@@ -311,7 +324,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn there_are_the_22_of_the_reference() {
+    fn there_are_the_22_of_am_and_two_extensions() {
         let names: Vec<&str> = Privilege::ALL.into_iter().map(Privilege::name).collect();
         assert_eq!(
             names.join(" "),
@@ -319,7 +332,7 @@ mod tests {
              EntitlementRestAccess PrivilegeRestReadAccess PrivilegeRestAccess ApplicationReadAccess \
              ApplicationModifyAccess ResourceTypeReadAccess ResourceTypeModifyAccess ApplicationTypesReadAccess \
              ConditionTypesReadAccess SubjectTypesReadAccess DecisionCombinersReadAccess SubjectAttributesReadAccess \
-             SessionPropertyModifyAccess CacheAdmin"
+             SessionPropertyModifyAccess CacheAdmin ReadOnlyAdmin HelpDesk"
         );
         for privilege in Privilege::ALL {
             assert_eq!(Privilege::parse(privilege.name()), Some(privilege));
@@ -362,6 +375,8 @@ mod tests {
             (Privilege::SubjectAttributesReadAccess, "+"),
             (Privilege::SessionPropertyModifyAccess, "SessionProperties:rm"),
             (Privilege::CacheAdmin, ""),
+            (Privilege::ReadOnlyAdmin, "*:rx"),
+            (Privilege::HelpDesk, "Users:rs"),
         ];
         assert_eq!(rows.map(|(privilege, _)| privilege), Privilege::ALL);
         for (privilege, row) in rows {
@@ -369,19 +384,25 @@ mod tests {
             let held = Privileges::from_iter([privilege]);
             for endpoint in Endpoint::ALL {
                 let of_row = row.split(' ').find_map(|cell| cell.strip_prefix(&format!("{endpoint:?}:")));
-                for (right, letter) in
-                    [(Right::Read, 'r'), (Right::Modify, 'm'), (Right::Evaluate, 'e'), (Right::Explain, 'x')]
-                {
+                let of_row = of_row.or(row.strip_prefix("*:"));
+                for (right, letter) in [
+                    (Right::Read, 'r'),
+                    (Right::Modify, 'm'),
+                    (Right::Evaluate, 'e'),
+                    (Right::Explain, 'x'),
+                    (Right::Support, 's'),
+                ] {
                     let expected = row == "*" || of_row.is_some_and(|rights| rights.contains(letter));
                     assert_eq!(held.grant(endpoint, right), expected, "{privilege:?} {endpoint:?} {right:?}");
                     assert!(!Privileges::NONE.grant(endpoint, right));
                 }
             }
         }
-        // Endpoints that cannot be delegated.
+        // Endpoints that AM's privileges cannot delegate, and that no other privilege can modify.
         for endpoint in [Configuration, Users] {
             let all_others = Privileges::ALL.without(Privileges::from_iter([Privilege::RealmAdmin]));
-            assert!(!all_others.grant(endpoint, Right::Read) && !all_others.grant(endpoint, Right::Modify));
+            let of_am = all_others.without(Privilege::ALL.into_iter().filter(|it| it.is_extension()).collect());
+            assert!(!of_am.grant(endpoint, Right::Read) && !all_others.grant(endpoint, Right::Modify));
         }
     }
 }

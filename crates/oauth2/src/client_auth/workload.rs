@@ -6,6 +6,7 @@ use crate::{
     external_jwt::is_own_issuer,
     settings::{client::Client, provider::Provider, security_profile::Profile},
 };
+use actix_web::{HttpMessage, HttpRequest};
 use quorate_app::{
     app::AppState,
     identity::workloads::{self, WorkloadRejection},
@@ -13,10 +14,12 @@ use quorate_app::{
 use quorate_crypto::jose::UnverifiedJwt;
 use quorate_raft::{ClientId, RealmPath};
 
-/// Returns the active client to which `token` is bound. `wanted` is the request's `client_id`.
+/// Returns the active client to which `token` is bound. `wanted` is the request's `client_id`. The request
+/// keeps the workload, for [administrative tokens](crate::administration).
 pub(super) async fn verify(
     app: &AppState,
     realm: &RealmPath,
+    http: &HttpRequest,
     token: &UnverifiedJwt<'_>,
     wanted: Option<&str>,
 ) -> Result<ClientData, RejectionReason> {
@@ -26,7 +29,7 @@ pub(super) async fn verify(
     }
     let identified =
         workloads::identify(app, realm, token, wanted, |audience| is_own_issuer(app, realm, audience)).await;
-    let (id, entry) = identified.map_err(RejectionReason::Workload)?;
+    let (workload, id, entry) = identified.map_err(RejectionReason::Workload)?;
     let (client, generation) = Client::of(app.views(), realm, &entry);
     if !client.active {
         return Err(RejectionReason::Inactive);
@@ -34,5 +37,6 @@ pub(super) async fn verify(
     if Profile::of(&provider, &client).is_some() {
         return Err(RejectionReason::Workload(WorkloadRejection::SecurityProfile));
     }
+    http.extensions_mut().insert(workload);
     Ok(ClientData { id: ClientId(id), client, generation })
 }

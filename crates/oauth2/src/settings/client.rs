@@ -41,6 +41,7 @@ use quorate_app::{
 };
 use quorate_base::text::{locales::Locales, uri::redirect_uri};
 use quorate_crypto::jose::{SignatureAlgorithm, UnverifiedJwt, jwe::Encryption};
+use quorate_policy::api::{READ_SCOPE, WRITE_SCOPE};
 use quorate_raft::{Kind, LogPosition, RealmPath};
 use serde_json::{Map, Value};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
@@ -58,8 +59,16 @@ pub const MANAGE_STREAMS: &str = "ssf.manage";
 /// Scope that allows a client to read its streams, and to change nothing.
 pub const READ_STREAMS: &str = "ssf.read";
 /// Scopes that grant a privilege. Only the client's profile can grant them.
-pub const RESERVED: [&str; 6] =
-    [INTROSPECT_ALL, INTROSPECT_ANY_REALM, REGISTRATION_SCOPE, EVALUATE, MANAGE_STREAMS, READ_STREAMS];
+pub const RESERVED: [&str; 8] = [
+    READ_SCOPE,
+    WRITE_SCOPE,
+    INTROSPECT_ALL,
+    INTROSPECT_ANY_REALM,
+    REGISTRATION_SCOPE,
+    EVALUATE,
+    MANAGE_STREAMS,
+    READ_STREAMS,
+];
 
 /// A registered client. It proves nothing about the caller: the caller may not be authenticated.
 #[derive(Clone, Debug)]

@@ -76,7 +76,7 @@ pub(super) fn entry_name(entry: &str) -> &str {
 }
 
 /// Extracts the names from entries of the form `name|locale|text`, without duplicates.
-pub(super) fn scope_names(entries: &[Box<str>]) -> Vec<Arc<str>> {
+pub(crate) fn scope_names(entries: &[Box<str>]) -> Vec<Arc<str>> {
     let mut names: Vec<Arc<str>> = Vec::new();
     for name in entries.iter().map(|entry| entry_name(entry)) {
         if !name.is_empty() && !names.iter().any(|known| **known == *name) {

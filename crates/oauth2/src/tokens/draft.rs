@@ -14,6 +14,7 @@ use super::{
     token_subject::TokenSubject,
 };
 use crate::{
+    administration,
     apis::{consent, issuance::AccessRequest, target},
     error::{Code, Error, Result},
     exchange::may_act,
@@ -61,6 +62,9 @@ impl AccessTokenDraft<'_> {
     /// # Errors
     /// `invalid_scope` if an API grants nothing; `server_error` if a script fails, or the client is configured with a plugin that is not supported.
     pub async fn modify(self) -> Result<Content> {
+        if self.scope.iter().any(|scope| administration::is_scope(scope)) {
+            return administration::content(&self);
+        }
         let Self { request, client, settings, subject, grant_type, .. } = self;
         let mut content = match target::only_api(request.app, &request.realm, &self.scope)? {
             Some(api) => self.for_api(api).await?,

@@ -76,7 +76,7 @@ preview-refused = Only administrators can see a preview. Sign in to the console,
 
 suspended-title = Check your mail
 suspended = If what you typed is right, we have sent you a mail. Follow the link in it to go on. You can close this page.
-link-title = Go on here?
+link-title = Continue in this browser?
 link-advice = You followed a link from one of our mails. If you did not ask for it, close this page.
 link-over-title = This link does not work any more
 link-over = It was used already, or it is too old. Please start again.
@@ -85,6 +85,8 @@ help = Help
 privacy = Privacy
 terms = Terms
 trouble = I can’t sign in
+forgot-password = Forgot your password?
+create-account = Create an account
 language = Language
 change-language = Change
 error-title = Error:

@@ -78,7 +78,7 @@ impl GatewaySettings {
             base_path: api
                 .member("basePath")
                 .optional()
-                .map(|field| base_path(&field))
+                .map(|field| parse_base_path(&field))
                 .transpose()?
                 .unwrap_or_default(),
             enforcement: api.member("enforcement").choice(&ENFORCEMENTS)?.unwrap_or_default(),
@@ -150,8 +150,8 @@ fn host(field: &Field<'_>) -> Result<Arc<str>> {
     }
 }
 
-fn base_path(field: &Field<'_>) -> Result<Box<str>> {
-    let text = field.text()?;
+/// Returns a base path without its final slash; `None` if it is not valid.
+pub(super) fn base_path(text: &str) -> Option<&str> {
     let path = text.strip_suffix('/').unwrap_or(text);
     let is_segment = |segment: &str| {
         !segment.is_empty()
@@ -159,9 +159,13 @@ fn base_path(field: &Field<'_>) -> Result<Box<str>> {
             && segment.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte))
     };
     let segments = || path.split('/').skip(1);
-    match text.starts_with('/') && segments().all(is_segment) && segments().count() <= MAX_BASE_SEGMENTS {
-        true => Ok(path.into()),
-        false => field.invalid(format!(
+    (text.starts_with('/') && segments().all(is_segment) && segments().count() <= MAX_BASE_SEGMENTS).then_some(path)
+}
+
+fn parse_base_path(field: &Field<'_>) -> Result<Box<str>> {
+    match base_path(field.text()?) {
+        Some(path) => Ok(path.into()),
+        None => field.invalid(format!(
             "must be a path such as /stock/v1, of up to {MAX_BASE_SEGMENTS} segments with letters, digits and `-._~`"
         )),
     }

@@ -1,11 +1,12 @@
 //! Validation of an API's declaration. Unknown fields are errors, because a misspelled field could widen access.
 
 use super::{
-    AccessRule, Api, DEFAULT_LIFETIME, GatewaySettings, IDENTITY_SCOPES, Route, RuleClient, RuleSubject, TestCase,
-    TokenFormat, audience_key,
+    AccessRule, Api, DEFAULT_LIFETIME, GatewaySettings, IDENTITY_SCOPES, Owner, Route, RuleClient, RuleSubject,
+    TestCase, TokenFormat, audience_key,
     field::{Field, MAX_NAME, MAX_SCOPES, Result, Scopes, distinct, is_name},
     test_case::MAX_TESTS,
 };
+use jiff::{Timestamp, civil::Date, tz::TimeZone};
 use serde_json::Value;
 use std::{collections::HashSet, sync::Arc};
 
@@ -21,7 +22,7 @@ pub const MAX_INTROSPECTORS: usize = 100;
 pub const MAX_LIFETIME: u64 = 86_400;
 
 /// Fields of a declaration.
-pub const FIELDS: [&str; 17] = [
+pub const FIELDS: [&str; 18] = [
     "name",
     "description",
     "resources",
@@ -39,6 +40,7 @@ pub const FIELDS: [&str; 17] = [
     "senderConstraint",
     "forwardGroups",
     "tests",
+    "owners",
 ];
 
 impl Api {
@@ -73,8 +75,17 @@ impl Api {
             gateway: GatewaySettings::parse(&api)?,
             tests: api.member("tests").list(MAX_TESTS, TestCase::parse)?,
             introspectors: distinct(api.member("introspectors").list(MAX_INTROSPECTORS, Field::name)?),
+            owners: Owner::list_in(declaration)?,
             scopes,
         })
+    }
+
+    /// Parses one access rule for this API.
+    ///
+    /// # Errors
+    /// The first invalid field.
+    pub fn parse_rule(&self, declaration: &Value) -> Result<AccessRule> {
+        rule(&Field::root(declaration), &self.scopes)
     }
 }
 
@@ -152,7 +163,7 @@ fn token_lifetime(field: &Field<'_>) -> Result<u64> {
 }
 
 fn rule(field: &Field<'_>, scopes: &Scopes) -> Result<AccessRule> {
-    let members = field.object(&["client", "selfRegistered", "user", "group", "scopes"], &[])?;
+    let members = field.object(&["client", "selfRegistered", "user", "group", "scopes", "expires", "reason"], &[])?;
     // An empty `user:` or `group:` in a file must not turn the rule into one for the client itself.
     let name = |member: &str| members.contains_key(member).then(|| field.member(member).name()).transpose();
     let self_registered = field.member("selfRegistered");
@@ -180,5 +191,26 @@ fn rule(field: &Field<'_>, scopes: &Scopes) -> Result<AccessRule> {
     if scopes.is_empty() {
         return granted.invalid("must name at least one scope");
     }
-    Ok(AccessRule { client, subject, scopes })
+    let expires = field.restriction("expires", "grant access without an end")?.optional();
+    let reason = field.member("reason").optional().map(|field| field.text()).transpose()?;
+    Ok(AccessRule {
+        client,
+        subject,
+        scopes,
+        expires: expires.as_ref().map(instant).transpose()?,
+        reason: reason.map(Arc::from),
+    })
+}
+
+/// Parses a time with its offset, or a date, which stands for its start in UTC.
+fn instant(field: &Field<'_>) -> Result<Timestamp> {
+    let text = field.value.as_str().unwrap_or_default();
+    let start_of_day =
+        || Date::strptime("%Y-%m-%d", text).ok().filter(|_| text.len() == 10)?.to_zoned(TimeZone::UTC).ok();
+    match text.parse().ok().or_else(|| Some(start_of_day()?.timestamp())) {
+        Some(instant) => Ok(instant),
+        None => {
+            field.invalid("must be a date such as 2027-03-31, or a time with its offset such as 2027-03-31T18:00:00Z")
+        }
+    }
 }

@@ -29,6 +29,26 @@ const MINUTES_PER_DAY: i16 = 24 * 60;
 /// Maximum length of a time zone id, in bytes.
 const MAX_ZONE: usize = 64;
 
+/// Satisfied before an instant, by the server's time. Unlike [`SimpleTime`], it ignores the request's `requestTime`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Expiry(pub jiff::Timestamp);
+
+impl Expiry {
+    pub(super) const fn kind(&self) -> &'static str {
+        "Expiry"
+    }
+
+    pub(super) fn members(&self) -> Value {
+        json!({"expires": self.0.to_string()})
+    }
+
+    pub(super) fn evaluate(&self, input: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+        let (now, end) = (input.circumstances.now, self.0.as_millisecond());
+        observer.compared(|| Comparison::new("now", json!({"to": end}), now));
+        Ok(Outcome { ttl: if now < end { end } else { TTL_MAX }, ..Outcome::plain(now < end) })
+    }
+}
+
 /// `SimpleTime`: satisfied inside all given windows of time, weekday and date.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SimpleTime {

@@ -1,7 +1,10 @@
 //! Resource for the agents of one type.
 
-use super::{AgentType, EXISTS, fits, inherited_scripts::InheritedScripts, overrides, secret, tag};
-use crate::identity::{self, NotCreated, is_taken};
+use super::{AgentType, EXISTS, fits, inherited_scripts::InheritedScripts, overrides, secret, tag, with_owners};
+use crate::{
+    identity::{self, NotCreated, is_taken},
+    ownership::{self, Manager, Ownable},
+};
 use quorate_app::{
     app::{WriteError, delete, put},
     identity::{
@@ -10,13 +13,14 @@ use quorate_app::{
     },
     state::{
         inheritance::{self, INHERITED},
+        owners::{self, Memberships, OWNERS},
         principal::is_name,
-        privileges::Endpoint,
+        privileges::{Endpoint, Right},
         views::{Entry, Row, Views},
     },
 };
 use quorate_crest::{
-    Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
+    Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Verb,
     scan::Rows,
     schema::{AttributePath, InheritingContent, Read, Schema},
 };
@@ -24,7 +28,8 @@ use quorate_oauth2::{
     settings::{config::values::REGISTRATION, overrides::set_am_defaults},
     uma::removal,
 };
-use quorate_raft::{DocumentKey, FormatLevel, Precondition, RealmPath, Rejection, Write, documents::Change};
+use quorate_policy::api::Owner;
+use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Rejection, Write, documents::Change};
 use serde_json::{Map, Value, json};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
@@ -38,11 +43,14 @@ pub(super) struct OfType {
     agent_type: &'static AgentType,
     views: Arc<Views>,
     scripts: InheritedScripts,
+    /// Limits the clients to those of an owner.
+    limit: Option<Memberships>,
 }
 
 impl OfType {
     pub(super) fn new(call: &Call<'_>, agent_type: &'static AgentType) -> Self {
-        Self { agent_type, views: call.app.views().clone(), scripts: InheritedScripts::if_versioned(call, agent_type) }
+        let (views, scripts) = (call.app.views().clone(), InheritedScripts::if_versioned(call, agent_type));
+        Self { agent_type, views, scripts, limit: Manager::of(call, Ownable::Client, Right::Read).into_limit() }
     }
 }
 
@@ -52,7 +60,7 @@ impl Rows for OfType {
     }
 
     fn has(&self, row: &Row) -> bool {
-        self.agent_type.lists(row)
+        self.agent_type.lists(row) && self.limit.as_ref().is_none_or(|limit| limit.own(&row.entry))
     }
 
     fn member<'r>(&self, row: &'r Row, member: &str) -> Option<Cow<'r, Value>> {
@@ -103,6 +111,8 @@ struct Next {
     body: Value,
     group: Option<(DocumentKey, Arc<Entry>)>,
     secret: Option<String>,
+    /// Owners of a client, and their documents.
+    owners: (Vec<Owner>, Vec<DocumentKey>),
 }
 
 impl Next {
@@ -111,7 +121,7 @@ impl Next {
     }
 
     fn references(&self) -> Vec<DocumentKey> {
-        self.group.iter().map(|(key, _)| key.clone()).collect()
+        self.group.iter().map(|(key, _)| key).chain(&self.owners.1).cloned().collect()
     }
 
     fn status_from(&self) -> Option<&DocumentKey> {
@@ -138,7 +148,8 @@ impl Next {
     /// Formats the agent for a single GET.
     fn item(&self, agent_type: &AgentType, id: &str) -> Item {
         let group = self.group.as_ref().map(|(_, entry)| &*entry.document.body);
-        agent_type.wrapped(id, tag(self.body.to_string().as_bytes(), group), &self.body, self.group())
+        let item = agent_type.wrapped(id, tag(self.body.to_string().as_bytes(), group), &self.body, self.group());
+        with_owners(item, &self.owners.0)
     }
 }
 
@@ -168,11 +179,36 @@ impl Agents {
     }
 
     fn shown(&self, call: &Call<'_>, id: &str, stored: &Stored) -> Item {
-        InheritedScripts::of(call, self.0).filled(self.0.wrapped(id, stored.tag(), stored.entry.json(), stored.group()))
+        let item = self.0.wrapped(id, stored.tag(), stored.entry.json(), stored.group());
+        InheritedScripts::of(call, self.0).filled(with_owners(item, &owners::of(&stored.entry)))
     }
 
-    /// Computes the new state of the agent from `content`.
-    fn next(&self, call: &Call<'_>, content: &Object, former: Option<&Stored>) -> Result<Next, Error> {
+    /// Computes the new state of the agent from `content`, and checks that the caller may write it.
+    fn next(&self, call: &Call<'_>, id: &str, content: &Object, former: Option<&Stored>) -> Result<Next, Error> {
+        if self.0.kind != Kind::OAuth2Client {
+            return self.settings(call, content, former);
+        }
+        let mut content = content.clone();
+        let given = Value::from_iter(content.remove(OWNERS).map(|owners| (OWNERS, owners)));
+        let given = Owner::list_in(&given).map_err(ownership::invalid)?;
+        let mut next = self.settings(call, &content, former)?;
+        ownership::check_administrative(call, &next.body, former.map(|former| former.entry.json()))?;
+        // Dynamic registration has no caller, and its own rules.
+        let manager = call
+            .caller
+            .map_or(Manager::unlimited(call, Ownable::Client), |_| Manager::of(call, Ownable::Client, Right::Modify));
+        next.owners = manager.next_owners(id, given, former.map(|former| &*former.entry))?;
+        let before =
+            former.map_or(Cow::Owned(Value::Null), |former| inheritance::merged(former.entry.json(), former.group()));
+        manager.check_client(&inheritance::merged(&next.body, next.group()), &before)?;
+        if !next.owners.0.is_empty() {
+            next.body[OWNERS] = Owner::list_to_json(&next.owners.0);
+        }
+        Ok(next)
+    }
+
+    /// Computes the new settings of the agent from `content`.
+    fn settings(&self, call: &Call<'_>, content: &Object, former: Option<&Stored>) -> Result<Next, Error> {
         let InheritingContent { own: Read { mut stored, secret }, mut inherited } = self.0.schema.read_heir(content)?;
         self.0.check(call, content, &stored)?;
         if let Some(former) = former {
@@ -198,13 +234,13 @@ impl Agents {
                 None
             }
         };
-        if self.0.kind == quorate_raft::Kind::Agent {
+        if self.0.kind == Kind::Agent {
             stored.insert(TYPE.to_owned(), self.0.id.into());
         }
-        if self.0.kind == quorate_raft::Kind::OAuth2Client && call.app.format_level() < FormatLevel::L4 {
+        if self.0.kind == Kind::OAuth2Client && call.app.format_level() < FormatLevel::L4 {
             set_am_defaults(&mut stored);
         }
-        Ok(Next { body: Value::Object(stored), group, secret })
+        Ok(Next { body: Value::Object(stored), group, secret, owners: Default::default() })
     }
 
     /// Keeps values that the agent inherited from its former group as its own, unless the client sends others.
@@ -247,7 +283,7 @@ impl Agents {
         if is_taken(call, id, wanted) || call.app.document(call.realm, self.0.kind, id).is_some() {
             return Err(in_use());
         }
-        let next = self.next(call, create.content, None)?;
+        let next = self.next(call, id, create.content, None)?;
         let (next, _) = next.with_hidden(call, &Value::Null, beside.registration).await?;
         let key = DocumentKey::new(call.realm, self.0.kind, id);
         // The deletion of a former client of this name may have been interrupted.
@@ -278,7 +314,7 @@ impl Agents {
     ) -> Result<Item, Error> {
         let former = self.find(call, id)?;
         fits(when, id, &former.tag())?;
-        let next = self.next(call, content, Some(&former))?;
+        let next = self.next(call, id, content, Some(&former))?;
         overrides::warn_of_activated(call, former.entry.json(), &next.body);
         let registration = registration.or_else(|| former.entry.json().get(REGISTRATION).cloned());
         let (next, renewed) = next.with_hidden(call, former.entry.json(), registration).await?;
@@ -326,7 +362,7 @@ impl Agents {
                 Err(Error::invalid_value(unique.label))
             }
             (WriteError::Rejected(Rejection::Dangling(key) | Rejection::Missing(key)), _)
-                if key.kind == quorate_raft::Kind::AgentGroup =>
+                if key.kind == Kind::AgentGroup =>
             {
                 Err(Error::invalid_value("Group"))
             }
@@ -374,6 +410,13 @@ impl Resource for Agents {
         Endpoint::Agents
     }
 
+    fn permit(&self, call: &Call<'_>, id: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        match self.0.kind {
+            Kind::OAuth2Client => Manager::permit(call, Ownable::Client, id, verb),
+            _ => call.permits(Endpoint::Agents, verb),
+        }
+    }
+
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
         self.create_with(call, create, ServerAdditions::default()).await
     }
@@ -390,6 +433,9 @@ impl Resource for Agents {
     async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
         let stored = self.find(call, id)?;
         fits(when, id, &stored.tag())?;
+        if call.caller.is_some() {
+            Manager::of(call, Ownable::Client, Right::Modify).check_owner(id, &stored.entry)?;
+        }
         let revision = Precondition::Revision(stored.entry.document.revision);
         let mut writes = vec![delete(stored.key.clone(), revision)];
         writes.extend(self.markers(call, id, Some(stored.entry.json()), None));

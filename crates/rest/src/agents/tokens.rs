@@ -5,11 +5,12 @@
 //! generation (G3).
 
 use super::client::OAUTH2_CLIENT;
+use crate::ownership::{Manager, Ownable};
 use quorate_app::{
     app::{AppState, WriteError, put},
     state::{consensus::Unavailable, privileges::Endpoint},
 };
-use quorate_crest::{Call, Description, Error, Item, Match, Object, Operation, Resource, Shape};
+use quorate_crest::{Call, Description, Error, Item, Match, Object, Operation, Resource, Shape, Verb};
 use quorate_oauth2::tokens::{active::authorized, principals::are_current};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection};
 use serde_json::Value;
@@ -47,6 +48,10 @@ impl Resource for ClientTokens {
 
     fn endpoint(&self) -> Endpoint {
         Endpoint::Agents
+    }
+
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        Manager::permit(call, Ownable::Client, Some(&self.0), verb)
     }
 
     fn describe(&self) -> Description {

@@ -2,6 +2,7 @@
 //! describes a token that is not active, and says why.
 
 use super::{explain::text, validation::invalid};
+use crate::ownership::{Manager, Ownable};
 use quorate_app::{
     app::AppState,
     audit::topic::timestamp,
@@ -41,7 +42,7 @@ pub(super) async fn examine(call: &Call<'_>, token: &str) -> Result<Standing, Er
     active::examine(call.app.read_barrier().await?, call.request, bare(token)).await.map_err(failed)
 }
 
-/// Describes the token in `content`. One of a realm whose APIs the caller may not read is unknown.
+/// Describes the token in `content`. It is unknown unless the caller may read its realm's APIs, or owns its API or client.
 ///
 /// # Errors
 /// 400 without a token.
@@ -58,7 +59,12 @@ pub(super) async fn inspect(call: &Call<'_>, content: &Object) -> Result<Value, 
     let is_visible = |found: &Value| {
         let may_read =
             |realm: &str| call.caller.is_some_and(|it| it.may(Endpoint::Apis, Right::Explain, &RealmPath::from(realm)));
-        found["realm"].as_str().is_none_or(may_read)
+        let owns = |(kind, field): (Ownable, &str)| {
+            found[field].as_str().is_some_and(|name| Manager::of(call, kind, Right::Explain).manages_named(name))
+        };
+        let is_own = found["realm"] == call.realm.as_str()
+            && [(Ownable::Api, "api"), (Ownable::Client, "client")].into_iter().any(owns);
+        found["realm"].as_str().is_none_or(may_read) || is_own
     };
     let reason = "It is not a token of this realm, or it is an opaque one that has expired or was revoked.";
     Ok(found.filter(is_visible).unwrap_or_else(|| json!({"type": "unknown", "state": "unknown", "reason": reason})))

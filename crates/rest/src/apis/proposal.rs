@@ -53,7 +53,10 @@ pub(super) async fn propose(call: &Call<'_>, api: &DeclaredApi) -> Result<Value,
             ));
         } else {
             let subject = user.map_or(RuleSubject::Client, |name| RuleSubject::User(name.clone()));
-            rules.push(AccessRule { client: RuleClient::Named(client.clone()), subject, scopes }.to_json());
+            rules.push(
+                AccessRule { expires: None, reason: None, client: RuleClient::Named(client.clone()), subject, scopes }
+                    .to_json(),
+            );
         }
     }
     Ok(json!({"rules": rules, "remarks": remarks, "unreachableNodes": unreachable_nodes}))

@@ -2,8 +2,8 @@
 
 use quorate_crest::{ActionDescription, Description, Operation, Shape};
 use quorate_policy::api::{
-    DEFAULT_LIFETIME, MAX_ALTERNATIVES, MAX_HOSTS, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_RESOURCES, MAX_ROUTES,
-    MAX_RULES, MAX_SCOPES, MAX_TESTS,
+    DEFAULT_LIFETIME, MAX_ALTERNATIVES, MAX_HOSTS, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_OWNERS, MAX_RESOURCES,
+    MAX_ROUTES, MAX_RULES, MAX_SCOPES, MAX_TESTS,
 };
 use serde_json::{Value, json};
 
@@ -88,6 +88,7 @@ fn api() -> Value {
             "description": "Groups of the user that X-Auth-Groups has: all, or the listed ones",
         },
         "tests": list("Requests with their expected results", &test_case(), MAX_TESTS),
+        "owners": list("Who may manage it; a write without them keeps the current ones", &owner(), MAX_OWNERS),
     }})
 }
 
@@ -100,7 +101,15 @@ fn rule() -> Value {
         "user": text("User for whom the client may act, or `*` for all users"),
         "group": text("Group for whose members the client may act"),
         "scopes": texts("Granted scopes"),
+        "expires": text("Date or time from which the rule grants nothing"),
+        "reason": text("Why it was granted"),
     }})
+}
+
+fn owner() -> Value {
+    let properties =
+        json!({"team": text("Name of a team"), "group": text("Name of a group"), "client": text("Id of a client")});
+    json!({"type": "object", "properties": properties, "minProperties": 1, "maxProperties": 1})
 }
 
 fn route() -> Value {

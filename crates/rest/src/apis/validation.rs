@@ -83,12 +83,22 @@ pub(super) fn check_routes(call: &Call<'_>, api: &Api, former: Option<&Api>) -> 
     Ok(())
 }
 
-/// Returns the keys of the clients, users and groups that an API names, sorted.
+/// Warns of rules that have expired. They stay valid, so that a file with one can still be applied.
+pub(super) fn warn_of_expired(call: &Call<'_>, api: &Api) {
+    let now = call.app.views().now().unix_millis().cast_signed();
+    for (index, rule) in api.access.iter().enumerate() {
+        if let Some(end) = rule.expires.filter(|end| end.as_millisecond() <= now) {
+            warnings::warn(call.request, format!("access[{index}] expired at {end}: remove it, or change `expires`"));
+        }
+    }
+}
+
+/// Returns the keys of the clients, users and groups that an API names, with those of its `owners`, sorted.
 ///
 /// # Errors
 /// 400 for the first one that does not exist.
-pub(super) fn references(call: &Call<'_>, api: &Api) -> Result<Vec<DocumentKey>, Error> {
-    let (views, mut keys) = (call.app.views(), BTreeSet::new());
+pub(super) fn references(call: &Call<'_>, api: &Api, owners: Vec<DocumentKey>) -> Result<Vec<DocumentKey>, Error> {
+    let (views, mut keys) = (call.app.views(), BTreeSet::from_iter(owners));
     let mut add = |field: String, kind: &str, name: &str, key: DocumentKey| {
         views.entry(&key).ok_or_else(|| absent(field, kind, name))?;
         keys.insert(key);

@@ -3,7 +3,8 @@
 use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape};
 use serde_json::Value;
 
-const FILES: [&str; 2] = [
+const FILES: [&str; 3] = [
+    include_str!("../../../../deploy/journeys/identity-providers.json"),
     include_str!("../../../../deploy/journeys/mfa.json"),
     include_str!("../../../../deploy/journeys/self-service.json"),
 ];

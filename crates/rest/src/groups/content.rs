@@ -40,10 +40,14 @@ pub struct Stored {
     pub body: Object,
 }
 
-/// Returns all privileges, each with `true` if it is granted.
+/// Returns all of AM's privileges, each with `true` if it is granted, and the granted extensions.
 pub fn privileges(given: Privileges) -> Value {
     let flag = |privilege: Privilege| (privilege.name().to_owned(), Value::Bool(given.has(privilege)));
-    Privilege::ALL.into_iter().map(flag).collect()
+    Privilege::ALL
+        .into_iter()
+        .filter(|privilege| !privilege.is_extension() || given.has(*privilege))
+        .map(flag)
+        .collect()
 }
 
 /// Returns the names of the granted privileges in the stored form.

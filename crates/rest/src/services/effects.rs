@@ -55,6 +55,8 @@ const LOOK: &[&str] = &[
     "privacyLink",
     "termsLink",
     "troubleLink",
+    "passwordResetJourney",
+    "registrationJourney",
     "texts",
     "clients",
 ];

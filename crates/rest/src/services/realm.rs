@@ -4,10 +4,11 @@ use super::{
     PROVIDER, Service, effects,
     instances::{INSTANCES, InstanceType, Instances},
     secret::with_secret,
+    test_mail,
 };
 use crate::routes::Scope;
 use quorate_app::app::{delete, put};
-use quorate_authn::providers::settings as providers;
+use quorate_authn::{mail::settings as mail, providers::settings as providers};
 use quorate_crest::{
     ActionDescription, Call, Create, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape,
     Version,
@@ -86,14 +87,20 @@ impl Resource for RealmService {
     }
 
     fn describe(&self) -> Description {
-        Description::of(self.shape())
+        let description = Description::of(self.shape())
             .titled(self.service.name, "A service of a realm")
             .written(self.schema.json_schema())
             .can([Operation::Create, Operation::Read, Operation::Update, Operation::Delete])
             .action(ActionDescription::new("getAllTypes", "Types of which the service has several objects"))
             .action(ActionDescription::new("getCreatableTypes", "The same"))
             .action(ActionDescription::new("nextdescendents", "These objects with their attributes"))
-            .configuration()
+            .configuration();
+        match self.service.id {
+            mail::SERVICE => {
+                description.action(ActionDescription::new("test", "Sends a test message to the address `to`"))
+            }
+            _ => description,
+        }
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
@@ -140,8 +147,11 @@ impl Resource for RealmService {
         Ok(self.shown(Some(revision), &stored))
     }
 
-    async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
+    async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
         match name {
+            "test" if self.service.id == mail::SERVICE => {
+                Box::pin(test_mail::send(call, content)).await.map(Into::into)
+            }
             "template" => Ok(Value::Object(self.schema.service(&self.defaults(call))).into()),
             "schema" => Ok(self.schema.explained(|place| effects::only_kept(self.service.id, place)).into()),
             "getType" => Ok(self.service.marker().into()),

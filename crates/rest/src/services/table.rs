@@ -319,6 +319,8 @@ const PAGES: &[A] = &[
     A::checked("privacyLink", "Link to the privacy statement", web_url),
     A::checked("termsLink", "Link to the terms of use", web_url),
     A::checked("troubleLink", "Link for people who cannot sign in", web_url),
+    A::text("passwordResetJourney", "Journey that the login page offers for a forgotten password"),
+    A::text("registrationJourney", "Journey that the login page offers for creating an account"),
     A::list_of("texts", "Texts: name|language|text or name|text", theme::is_text, &[]),
     A::list_of(
         "clients",

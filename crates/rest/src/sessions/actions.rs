@@ -11,7 +11,10 @@ use quorate_app::{
         caller::Caller,
         sessions::{self, cookies, properties, settings::SessionSettings},
     },
-    state::{principal::user_id, privileges::Endpoint},
+    state::{
+        principal::user_id,
+        privileges::{Endpoint, Right},
+    },
 };
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::{DocumentKey, Kind};
@@ -129,13 +132,16 @@ async fn logout_by_handle(call: &Call<'_>, content: &Object) -> Result<Value, Er
         return Err(Error::bad_request(format!("At most {MAX_HANDLES} sessionHandles at once")));
     }
     // Callers without administrative privileges learn nothing about existing sessions.
-    if !asking.administers(call.realm) {
+    if !call.may(Endpoint::Users, Right::Support) {
         return Err(Error::insufficient_privileges());
     }
     let ending = handles.into_iter().map(|handle| async move {
         let place = by_handle(handle).filter(|hash| {
             let session = call.app.views().session(hash);
-            session.is_some_and(|session| may_act(call, asking, Endpoint::Configuration, &session.data.subject))
+            let may_end = |user: &DocumentKey| {
+                asking.may(Endpoint::Users, Right::Support, &user.realm) && asking.outranks(call.app.views(), user)
+            };
+            session.is_some_and(|session| may_end(&session.data.subject))
         });
         let ended = match place {
             Some(hash) => sessions::end_by_key(call.app, hash).await?,

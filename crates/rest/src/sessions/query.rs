@@ -13,6 +13,7 @@
 //! Sessions are indexed by user and by realm, so a query never scans all sessions.
 
 use super::{handle, idle_end, instant_with_milliseconds, life_end};
+use quorate_app::state::privileges::{Endpoint, Right};
 use quorate_app::{
     identity::{
         caller::SessionStorage,
@@ -72,9 +73,9 @@ impl SessionFilter {
     }
 }
 
-/// Fails with 403 if the caller does not administer `realm`.
+/// Fails with 403 if the caller may not read the users of `realm`.
 pub(super) fn administered(call: &Call<'_>, realm: &RealmPath) -> Result<(), Error> {
-    match call.signed_in()?.administers(realm) {
+    match call.signed_in()?.may(Endpoint::Users, Right::Read, realm) {
         true => Ok(()),
         false => Err(Error::insufficient_privileges()),
     }

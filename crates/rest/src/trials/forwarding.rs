@@ -2,7 +2,7 @@
 //! names its node, and the others forward requests there over the peer port (ADR 36).
 
 use super::{StagingRequest, asked, permit};
-use crate::{below_json, check_origin, routes::require_session};
+use crate::{below_json, check_origin, routes::require_caller};
 use actix_web::{
     HttpRequest, HttpResponse,
     http::{
@@ -121,7 +121,7 @@ pub(crate) async fn forward(
     payload: Payload,
 ) -> Result<HttpResponse, Error> {
     check_origin(app, request).await?;
-    permit(&require_session(app, request).await?.1, Purpose::DryRun)?;
+    permit(app, &require_caller(app, request).await?.1, Purpose::DryRun)?;
     let body = body::read(payload).await?;
     if body.len() > MAX_BODY_BYTES {
         return Err(too_large());

@@ -8,6 +8,7 @@
 //! | `forgotPassword` and other self-service | anyone         | `self_service`     |
 //! | `setGroups`                             | administrators | `memberships::set` |
 //! | `lockout`, `unlock`                     | administrators | [`lockout`]        |
+//! | `invite`                                | administrators | `invite`           |
 //! | `template`, `schema`, from version 4    | administrators | `schema`           |
 
 use super::{Stored, check_password, find, lockout, memberships, not_found, outranked};
@@ -24,6 +25,7 @@ use quorate_app::{
 };
 use quorate_authn::{
     attempts::{self, Attempt},
+    invitation::{Invitation, NotSent},
     journey::goto,
     password_policy::ChosenBy,
 };
@@ -51,6 +53,7 @@ pub(super) async fn run(call: &Call<'_>, id: Option<&str>, name: &str, content: 
         }
         (Some(id), "lockout") => lockout::read(call, id, content).await,
         (Some(id), "unlock") => lockout::unlock(call, id).await,
+        (Some(id), "invite") => Box::pin(invite(call, id)).await,
         (None, "import") => Box::pin(super::import::run(call, content)).await,
         (None, "idFromSession") => id_from_session(call),
         (None, "validateGoto") => validate_goto(call, content),
@@ -85,6 +88,18 @@ async fn change_password(call: &Call<'_>, id: &str, content: &Object) -> Result<
     // Write only if the revision is the one that was checked, so that of two concurrent changes only one succeeds.
     call.write(put(key, Precondition::Revision(revision), &Value::Object(body), Vec::new(), true)).await?;
     Ok(())
+}
+
+/// Mails a user a link for setting a password.
+async fn invite(call: &Call<'_>, id: &str) -> Result<Value, Error> {
+    let Stored { key, .. } = find(call, id).await.ok_or_else(not_found)?;
+    outranked(call, &key)?;
+    match Invitation::send(call.state()?, call.request, &key).await {
+        Ok(address) => Ok(json!({"sentTo": address})),
+        Err(NotSent::Unavailable(unavailable)) => Err(unavailable.into()),
+        Err(error @ NotSent::Limited) => Err(Error::new(429, error.to_string())),
+        Err(error) => Err(Error::new(409, error.to_string())),
+    }
 }
 
 /// Returns the URL of the console, the default target after a login.

@@ -255,7 +255,7 @@ impl Resource for Applications {
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
-        owner_or_administrator(call, &self.user)?;
+        owner_or_administrator(call, &self.user, verb)?;
         match verb {
             Verb::Delete(_) if !call.is_user(&super::user_id(&self.user)) => {
                 let key = DocumentKey::new(call.realm, Kind::User, &super::user_id(&self.user));

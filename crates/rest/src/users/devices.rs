@@ -11,7 +11,7 @@
 //! Owners and administrators can read and delete devices; `reset` deletes all. Names, ids, times and public keys are
 //! shown, never a shared secret (G5) or a recovery code.
 
-use super::{Stored, change, find, not_found, owner_or_administrator};
+use super::{Stored, change, find, not_found, outranked, owner_or_administrator};
 use quorate_app::state::{credentials::SECOND_FACTORS, principal::named_user, privileges::Endpoint};
 use quorate_authn::profile::{BOUND_DEVICES, DEVICE_PROFILES, OATH_DEVICES, WEBAUTHN_DEVICES, device_id};
 use quorate_crest::{
@@ -114,8 +114,8 @@ impl Resource for Devices {
             .action(ActionDescription::new("reset", "Takes all of them from the user"))
     }
 
-    fn permit(&self, call: &Call<'_>, _: Option<&str>, _: &Verb) -> Result<(), Error> {
-        owner_or_administrator(call, &self.name(call))
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        owner_or_administrator(call, &self.name(call), verb)
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
@@ -148,7 +148,8 @@ impl Resource for Devices {
     async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
         match (id, name) {
             (None, "reset") => {
-                let Stored { body, .. } = find(call, &self.name(call)).await.ok_or_else(not_found)?;
+                let Stored { key, body, .. } = find(call, &self.name(call)).await.ok_or_else(not_found)?;
+                outranked(call, &key)?;
                 if !self.of(&body).is_empty() {
                     self.check_removal(call).await?;
                     change(call, &self.name(call), |stored| {

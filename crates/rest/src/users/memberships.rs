@@ -47,7 +47,7 @@ impl Resource for Memberships {
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
         match verb {
-            Verb::Query(_) => owner_or_administrator(call, &self.user),
+            Verb::Query(_) => owner_or_administrator(call, &self.user, verb),
             _ => call.permits(Endpoint::Users, verb),
         }
     }

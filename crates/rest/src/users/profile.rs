@@ -135,6 +135,11 @@ impl<'c> Changes<'c> {
         });
     }
 
+    /// Whether no other attributes than these change.
+    pub fn is_limited_to(&self, names: &[&str]) -> bool {
+        self.attributes.iter().all(|(name, _)| names.contains(&name.as_str()))
+    }
+
     /// Returns the first attribute that users may not change themselves.
     pub fn beyond_own(&self) -> Option<&str> {
         self.attributes.iter().map(|(name, _)| name.as_str()).find(|name| !attributes::is_own(name))

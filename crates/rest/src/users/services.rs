@@ -103,7 +103,7 @@ fn to_response(service: &Service, schema: &Schema, revision: Option<LogPosition>
 /// Allows reading for the owner and administrators, and writing for callers who may write users.
 fn permit(call: &Call<'_>, user: &str, verb: &Verb) -> Result<(), Error> {
     match required_right(Endpoint::Users, verb) {
-        Some(Right::Read) => owner_or_administrator(call, user),
+        Some(Right::Read) => owner_or_administrator(call, user, &Verb::Read(None)),
         _ => call.permits(Endpoint::Users, verb),
     }
 }

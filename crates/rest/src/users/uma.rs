@@ -62,7 +62,10 @@ struct PathUser(String);
 
 impl PathUser {
     fn permit(&self, call: &Call<'_>, verb: &Verb) -> Result<(), Error> {
-        owner_or_administrator(call, &self.0)?;
+        // What a user shares is not for the help desk to change.
+        let needed =
+            if matches!(verb, Verb::Delete(_) | Verb::Action(..)) { &Verb::Put(Default::default()) } else { verb };
+        owner_or_administrator(call, &self.0, needed)?;
         if matches!(verb, Verb::Read(_) | Verb::Query(_)) || call.is_user(&user_id(&self.0)) {
             return Ok(());
         }

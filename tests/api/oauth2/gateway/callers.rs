@@ -32,22 +32,24 @@ async fn the_api_gets_subject_type_actor_and_the_groups_that_it_names() {
 
     let grant = "urn:ietf:params:oauth:grant-type:token-exchange";
     let access_token = "urn:ietf:params:oauth:token-type:access_token";
-    server
-        .write("/alpha", Kind::Service, provider::PROVIDER, json!({"advancedOAuth2Config": {"grantTypes": [grant]}}))
-        .await;
-    server.client("/alpha", "orders", json!({"advancedOAuth2ClientConfig": {"grantTypes": [grant]}})).await;
+    let grants = json!({"advancedOAuth2ClientConfig": {"grantTypes": [grant, "client_credentials"]}});
+    server.client("/alpha", "stock", grants).await;
+    let access = json!([{"client": "stock", "user": "*", "scopes": ["read"]}]);
+    declare(&server, "/realms/alpha", "prices", json!({"scopes": ["read"], "access": access})).await;
+    let actor = server.token("stock", "read").await;
     let exchange = [
         ("grant_type", grant),
-        ("client_id", "orders"),
+        ("client_id", "stock"),
         ("client_secret", SECRET),
-        ("scope", "api://stock/read"),
+        ("scope", "api://prices/read"),
         ("subject_token", &of_ada),
         ("subject_token_type", access_token),
-        ("actor_token", &own),
+        ("actor_token", &actor),
         ("actor_token_type", access_token),
     ];
     let exchanged = server.post_endpoint("access_token", &exchange).await.field("access_token");
-    assert_eq!(headers(&exchanged).await, ["user", "orders", ""]);
+    let passed = server.get(&format!("{ALPHA}/apis/prices/ext-authz/")).bearer(&exchanged).send().await;
+    assert_eq!([passed.header_text("x-auth-subject-type"), passed.header_text("x-auth-actor")], ["user", "stock"]);
 }
 
 #[actix_web::test]

@@ -532,12 +532,15 @@ pub const THINGS: &[Thing] = &[
         "/description",
         |n| json!({ "description": text(n), "issuer": "https://platform.example", "clients": [] }),
     ),
+    put("/json/realms/root/teams/race", V1, "/description", |n| json!({ "description": text(n), "prefix": "race-" })),
 ];
 
 /// Writable paths that need not be in the table, with the reasons.
 pub const EXEMPT: &[(&str, &str)] = &[
     ("/realms/root/realm-config/secrets/mappings", "the same resource as the cluster's mappings"),
     ("/realms/root/realm-config/secrets/mappings/{id}", "the same resource as the cluster's mappings"),
+    ("/realms/root/access-requests", "each one is new"),
+    ("/realms/root/access-requests/{id}", "a request is decided once, and never edited"),
     ("/global-audit/{topic}", "events are reported, and nobody changes one"),
     ("/realms/root/realm-audit/{topic}", "events are reported, and nobody changes one"),
     ("/realms/root/realms", "the realms of /global-config/realms, by the same code"),

@@ -55,6 +55,12 @@ impl Binding {
         Ok(Self { client: client.into(), claims })
     }
 
+    /// Returns the claims by name.
+    pub(super) fn claims_json(&self) -> Value {
+        let sorted: std::collections::BTreeMap<_, _> = self.claims.iter().map(|it| (it.written(), &it.value)).collect();
+        serde_json::json!(sorted)
+    }
+
     /// Whether only workloads of one customer of a shared issuer can match.
     pub(super) fn names_tenant(&self, issuer: &SharedIssuer) -> bool {
         self.claims.iter().any(|claim| issuer.names_tenant(&claim.name, &claim.below, &claim.value))

@@ -1,0 +1,55 @@
+//! Callers of the administrative API that present an access token instead of a session (ADR 57).
+//!
+//! The OAuth 2.0 layer verifies the token. Its subject has the rights that it would have with a session, within the
+//! token's scope. No function that looks up sessions knows such a caller.
+
+use super::caller::{Caller, SessionStorage, account_state};
+use crate::{app::consistent::Consistent, audit::context, state::principal::universal_id};
+use quorate_raft::{DocumentKey, DurationMs, Session, SessionData, TokenHash};
+use std::sync::Arc;
+
+/// What an access token allows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TokenRights {
+    /// Only requests that change nothing.
+    Read,
+    /// All requests that its subject may make.
+    Write,
+}
+
+/// An administrative access token that has been verified after the read barrier.
+pub struct VerifiedToken {
+    /// The user, or the client if it acts for itself.
+    pub subject: DocumentKey,
+    /// Name of the subject.
+    pub name: Arc<str>,
+    /// Stays the same when the token is refreshed.
+    pub grant: TokenHash,
+    /// What it allows.
+    pub rights: TokenRights,
+    /// Names the workload or the client in audit events.
+    pub tracking_id: Arc<str>,
+}
+
+impl Consistent<'_> {
+    /// Returns the caller that a token stands for, and names it in the audit record.
+    pub fn authenticate_token(self, token: VerifiedToken) -> Option<Caller> {
+        let VerifiedToken { subject, name, grant, rights, tracking_id } = token;
+        let (views, never) = (self.app().views(), DurationMs::from_secs(0));
+        let data = SessionData {
+            realm: subject.realm.clone(),
+            generation: account_state(views, &subject, &*views.entry(&subject)?).generation,
+            universal_id: universal_id(&subject.realm, &subject).into(),
+            subject,
+            name,
+            auth_level: 0,
+            max_life: never,
+            max_idle: never,
+            properties: [("AMCtxId".into(), tracking_id)].into(),
+        };
+        let session = Session { data: Arc::new(data), created: views.now(), used: views.now() };
+        let caller = self.caller(grant, Arc::new(session), SessionStorage::ByClient, Some(rights))?;
+        context::called_by(&caller.hash, &caller.session.data);
+        Some(caller)
+    }
+}

@@ -1,0 +1,126 @@
+//! Access tokens for the administrative API (ADR 57).
+//!
+//! | rule                                                                    | implemented in      |
+//! |-------------------------------------------------------------------------|---------------------|
+//! | only a client with such a scope in its own document gets or uses them   | [`is_administrative`] |
+//! | they have their own audience and no other scope; scripts do not run     | [`content`]         |
+//! | a user's token comes from a login at this server                        | [`content`]         |
+//! | a workload's token ends with its binding                                | [`authenticate`]    |
+
+use crate::{
+    bearer,
+    error::{Code, Error, Result},
+    settings::{config::client::CoreClientConfig, grant_type::GrantType, texts::scope_names},
+    tokens::{
+        active,
+        active_token::ActiveToken,
+        audience_claim::Audience,
+        draft::AccessTokenDraft,
+        modification::{Content, Modification},
+    },
+};
+use actix_web::{HttpMessage, HttpRequest};
+use quorate_app::{
+    app::{AppState, consistent::Consistent},
+    identity::{
+        access_token::{TokenRights, VerifiedToken},
+        caller::Caller,
+        workloads::Workload,
+    },
+    state::{inheritance, principal::user_key, settings::SettingsGroup},
+};
+use quorate_crypto::secrets::{self, HandleKind};
+use quorate_policy::api::{READ_SCOPE, WRITE_SCOPE};
+use quorate_raft::{DocumentKey, DurationMs, FormatLevel, Kind, RealmPath};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+/// Audience of the tokens.
+pub const AUDIENCE: &str = "urn:quorate:admin";
+
+/// Claim that describes the workload which requested a token.
+const WORKLOAD: &str = "quorate_workload";
+
+/// Maximum lifetime of a token.
+const MAX_LIFETIME: DurationMs = DurationMs::from_secs(900);
+
+/// Whether a scope is one of the administrative API.
+pub fn is_scope(scope: &str) -> bool {
+    [READ_SCOPE, WRITE_SCOPE].contains(&scope)
+}
+
+/// Whether a client's document has such a scope. Only administrators of the realm may write one that does.
+pub fn is_administrative(document: &Value) -> bool {
+    has_scope(document, is_scope)
+}
+
+fn has_scope(document: &Value, is_meant: impl Fn(&str) -> bool) -> bool {
+    let core = CoreClientConfig::of_document(document);
+    scope_names(&[core.scopes, core.default_scopes].concat()).iter().any(|scope| is_meant(scope))
+}
+
+/// Whether a client may have `scope` now. The settings of a client in a group are not only the administrators' choice.
+fn may_have(app: &AppState, realm: &RealmPath, client: &str, scope: &str) -> bool {
+    app.format_level() >= FormatLevel::L5
+        && app.document(realm, Kind::OAuth2Client, client).is_some_and(|entry| {
+            inheritance::group_key(&entry.document).is_none() && has_scope(entry.json(), |own| own == scope)
+        })
+}
+
+/// Returns the content of a token whose scope has one of the administrative API.
+///
+/// # Errors
+/// `invalid_scope`.
+pub(crate) fn content(draft: &AccessTokenDraft<'_>) -> Result<Content> {
+    use GrantType::{AuthorizationCode, ClientCredentials, Device, RefreshToken};
+    let (request, invalid) = (draft.request, |text: &'static str| Err(Error::new(Code::InvalidScope, text)));
+    if !matches!(draft.grant_type, AuthorizationCode | Device | RefreshToken | ClientCredentials) {
+        return invalid("Administrative scopes need the authorization code, device or client credentials grant.");
+    }
+    let mut scope = draft.scope.clone();
+    scope.retain(|scope| **scope != *crate::scope::OFFLINE_ACCESS);
+    if !scope.iter().all(|scope| is_scope(scope)) {
+        return invalid("A token has one audience. Request administrative scopes without any other scope.");
+    }
+    if !scope.iter().all(|scope| may_have(request.app, &request.realm, draft.client.0, scope)) {
+        return invalid("Administrative scopes must be in the scopes of a client without a group, at format level 5.");
+    }
+    let mut modification = Modification { aud: Some(Audience::one(AUDIENCE)), ..Modification::default() };
+    let workload = request.http.extensions().get::<Workload>().map(|workload| json!(workload));
+    modification.fields.extend(workload.map(|workload| (WORKLOAD.to_owned(), workload)));
+    Ok(Content { scope, modification, ttl: draft.settings.access_ttl.min(MAX_LIFETIME), ..Content::default() })
+}
+
+/// Returns the caller of a request with an administrative access token; `None` without a valid one.
+///
+/// # Errors
+/// `server_error` if this node cannot verify signatures.
+pub async fn authenticate(state: Consistent<'_>, http: &HttpRequest) -> Result<Option<Caller>> {
+    let Some(text) = bearer::from_header(http) else { return Ok(None) };
+    let token = active::find(state, http, text).await?;
+    Ok(token.and_then(|token| verify(state.app(), &token)).and_then(|token| state.authenticate_token(token)))
+}
+
+fn verify(app: &AppState, token: &ActiveToken) -> Option<VerifiedToken> {
+    let (metadata, fields) = (token.metadata(), token.modification());
+    let (realm, client) = (RealmPath::from(metadata.realm), metadata.client);
+    // This API checks no proofs of keys, and the audit log would not name an actor.
+    if !token.is_addressed_to(AUDIENCE) || fields.cnf.is_some() || fields.act.is_some() || !fields.origins.is_empty() {
+        return None;
+    }
+    let has = |scope: &str| token.has_server_scope(scope) && may_have(app, &realm, client, scope);
+    let rights = if has(WRITE_SCOPE) { TokenRights::Write } else { has(READ_SCOPE).then_some(TokenRights::Read)? };
+    let tracking_id = match fields.fields.get(WORKLOAD) {
+        Some(workload) => {
+            let workload = Workload::deserialize(workload).ok().filter(|it| it.is_bound(app, &realm, client))?;
+            format!("workload:{}:{}", workload.issuer, workload.subject)
+        }
+        None => format!("client:{client}"),
+    };
+    let subject = match metadata.is_user {
+        true => user_key(app.views(), &realm, metadata.owner),
+        false => DocumentKey::new(&realm, Kind::OAuth2Client, client),
+    };
+    let grant = secrets::hash(HandleKind::ForeignJwt, &format!("administration {}", token.auth_grant_id()));
+    Some(VerifiedToken { subject, name: metadata.owner.into(), grant, rights, tracking_id: tracking_id.into() })
+}

@@ -1,0 +1,209 @@
+//! Owners of APIs and clients, and the teams within whose names and hosts they create objects.
+
+use super::{
+    field::{Field, Result, distinct, is_name, texts},
+    gateway::{base_path, host_key},
+};
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+/// Maximum number of owners of an object, and of members of a team.
+pub const MAX_OWNERS: usize = 50;
+
+/// Maximum number of hosts of a team.
+const MAX_TEAM_HOSTS: usize = 200;
+
+/// Somebody who may manage an object.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Owner {
+    /// The members of a team, by its name.
+    Team(Arc<str>),
+    /// The members of a group, by its name.
+    Group(Arc<str>),
+    /// A client that acts for itself, by its id.
+    Client(Arc<str>),
+}
+
+impl Owner {
+    /// Parses the member `owners` of an object; `None` if it has none.
+    ///
+    /// # Errors
+    /// The first invalid field.
+    pub fn list_in(object: &Value) -> Result<Option<Vec<Self>>> {
+        let owners = Field::root(object).restriction("owners", "keep the current owners")?;
+        owners.optional().map(|owners| owners.list(MAX_OWNERS, Self::parse).map(distinct)).transpose()
+    }
+
+    fn parse(field: &Field<'_>) -> Result<Self> {
+        let members = field.object(&["team", "group", "client"], &[])?;
+        match members.keys().next().filter(|_| members.len() == 1).map(String::as_str) {
+            Some("team") => field.member("team").name().map(Self::Team),
+            Some("group") => field.member("group").name().map(Self::Group),
+            Some(_) => field.member("client").name().map(Self::Client),
+            None => field.invalid("must have exactly one of `team`, `group` and `client`"),
+        }
+    }
+
+    /// Returns the field that names it, and its name.
+    pub fn parts(&self) -> (&'static str, &str) {
+        match self {
+            Self::Team(name) => ("team", name),
+            Self::Group(name) => ("group", name),
+            Self::Client(id) => ("client", id),
+        }
+    }
+
+    /// Returns a list as it is declared.
+    pub fn list_to_json(owners: &[Self]) -> Value {
+        owners.iter().map(Self::parts).map(|(field, name)| json!({field: name})).collect()
+    }
+}
+
+/// A host, or a part of one, at which a team may serve APIs.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct TeamHost {
+    /// In lower case; with a leading dot, it stands for all names below it.
+    host: String,
+    /// Without a final slash; empty for the whole host.
+    path: Box<str>,
+}
+
+impl TeamHost {
+    fn parse(field: &Field<'_>) -> Result<Self> {
+        let text = field.text()?;
+        let (authority, path) = text.split_at(text.find('/').unwrap_or(text.len()));
+        let name = authority.strip_prefix("*.").unwrap_or(authority);
+        let host = host_key(name).filter(|_| !name.contains(':'));
+        let Some((host, path)) = host.zip(if path.is_empty() { Some("") } else { base_path(path) }) else {
+            return field.invalid("must be like hr.example.com, *.hr.example.com or api.example.com/hr");
+        };
+        Ok(Self { host: if name == authority { host } else { format!(".{host}") }, path: path.into() })
+    }
+
+    /// Whether it has everything below `path` at a [host](host_key).
+    pub fn covers(&self, host: &str, path: &str) -> bool {
+        let has_host = if self.host.starts_with('.') { host.ends_with(&self.host) } else { self.host == host };
+        has_host && path.strip_prefix(&*self.path).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    }
+
+    /// Whether some request belongs to both.
+    pub fn overlaps(&self, other: &Self) -> bool {
+        let is_below = |one: &Self, two: &Self| two.host.starts_with('.') && one.host.ends_with(&two.host);
+        (self.host == other.host || is_below(self, other) || is_below(other, self))
+            && super::base_paths_overlap(&self.path, &other.path)
+    }
+
+    fn text(&self) -> String {
+        format!("{}{}{}", if self.host.starts_with('.') { "*" } else { "" }, self.host, self.path)
+    }
+}
+
+/// Declaration of a team.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Team {
+    /// Name, in lower case.
+    pub name: Arc<str>,
+    /// Text for administrators.
+    pub description: Option<String>,
+    /// Start of the names of the APIs and clients that its members create.
+    pub prefix: Arc<str>,
+    /// Where its APIs may be served.
+    pub hosts: Vec<TeamHost>,
+    /// Groups and clients.
+    pub members: Vec<Owner>,
+}
+
+impl Team {
+    /// Fields of a declaration.
+    pub const FIELDS: [&str; 5] = ["name", "description", "prefix", "hosts", "members"];
+
+    /// Parses the declaration of the team `name`.
+    ///
+    /// # Errors
+    /// The first invalid field.
+    pub fn parse(name: &str, declaration: &Value) -> Result<Self> {
+        let team = Field::root(declaration);
+        team.object(&Self::FIELDS, &["_id", "_rev"])?;
+        if !is_name(name, "._-") || name != name.to_ascii_lowercase() {
+            return team.member("name").invalid("use lower-case ASCII letters, digits, `.`, `_` and `-`");
+        }
+        if team.member("name").optional().is_some_and(|field| field.value != name) {
+            return team.member("name").invalid(format!("must be `{name}`; a team cannot be renamed"));
+        }
+        let prefix = team.member("prefix").name()?;
+        if !is_name(&prefix, "._-") {
+            return team.member("prefix").invalid("must be the start of a name, such as `hr-`");
+        }
+        let member = |field: &Field<'_>| match Owner::parse(field)? {
+            Owner::Team(_) => field.invalid("must be a `group` or a `client`"),
+            member => Ok(member),
+        };
+        let description = team.member("description").optional().map(|field| field.text()).transpose()?;
+        Ok(Self {
+            name: name.into(),
+            description: description.map(str::to_owned),
+            prefix,
+            hosts: distinct(team.member("hosts").list(MAX_TEAM_HOSTS, TeamHost::parse)?),
+            members: distinct(team.member("members").list(MAX_OWNERS, member)?),
+        })
+    }
+
+    /// Whether a name begins with its prefix. Names of APIs are unique in any letter case, so case is ignored.
+    pub fn has_name(&self, name: &str) -> bool {
+        name.get(..self.prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(&self.prefix))
+    }
+
+    /// Returns the JSON that is stored and shown.
+    pub fn to_json(&self) -> Value {
+        let hosts: Vec<String> = self.hosts.iter().map(TeamHost::text).collect();
+        let mut json = json!({
+            "name": &*self.name, "prefix": &*self.prefix, "hosts": texts(&hosts),
+            "members": Owner::list_to_json(&self.members),
+        });
+        if let Some(description) = &self.description {
+            json["description"] = description.as_str().into();
+        }
+        json
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn host(text: &str) -> TeamHost {
+        TeamHost::parse(&Field::root(&json!(text))).unwrap()
+    }
+
+    #[test]
+    fn a_host_covers_only_whole_labels_and_segments() {
+        for (own, name, path, is_covered) in [
+            ("HR.example.com", "hr.example.com", "", true),
+            ("hr.example.com", "x.hr.example.com", "", false),
+            ("*.hr.example.com", "a.b.hr.example.com", "/v1", true),
+            ("*.hr.example.com", "xhr.example.com", "", false),
+            ("*.hr.example.com", "hr.example.com", "", false),
+            ("api.example.com/hr/", "api.example.com", "/hr/v1", true),
+            ("api.example.com/hr", "api.example.com", "/hrx", false),
+            ("api.example.com/hr", "api.example.com", "", false),
+        ] {
+            assert_eq!(host(own).covers(name, path), is_covered, "{own} {name}{path}");
+        }
+        for text in ["", "*", "https://a", "a:80", "a/../b", "a.*"] {
+            assert!(TeamHost::parse(&Field::root(&json!(text))).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn hosts_overlap_if_a_request_belongs_to_both() {
+        for (one, other, overlap) in [
+            ("a.com", "a.com/x", true),
+            ("*.a.com", "b.a.com", true),
+            ("*.a.com", "*.b.a.com", true),
+            ("*.a.com", "a.com", false),
+            ("a.com/x", "a.com/y", false),
+        ] {
+            assert_eq!((host(one).overlaps(&host(other)), host(other).overlaps(&host(one))), (overlap, overlap));
+        }
+    }
+}

@@ -1,0 +1,242 @@
+//! `access-requests`: the owner of a client asks for an access rule, and an owner of the API decides. AM has no such API.
+//!
+//! A request never changes before its decision, so an approval grants what its approver has read. It references its API
+//! and its client, and is void once either is deleted.
+
+mod decision;
+
+use crate::{
+    apis,
+    authorization::object,
+    ownership::{Manager, Ownable, invalid},
+};
+use quorate_app::{
+    app::{delete, put},
+    audit::topic::timestamp,
+    state::{
+        consensus::Unavailable,
+        privileges::{Endpoint, Right},
+        views::Entry,
+    },
+};
+use quorate_base::host;
+use quorate_crest::{
+    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource,
+    Returned, Shape, Totals, Verb, pointer::Names,
+};
+use quorate_policy::api::{InvalidApi, RuleClient};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, Write};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+/// Maximum number of requests of one caller's clients, and of a realm (G8).
+const MAX_OF_CALLER: usize = 200;
+const MAX_OF_REALM: usize = 20_000;
+
+/// Time after its last change at which a request is deleted, in milliseconds.
+const RETENTION: i64 = 90 * 24 * 3600 * 1000;
+
+/// The resource `access-requests`.
+pub struct AccessRequests;
+
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Status {
+    Pending,
+    Approved,
+    Rejected,
+}
+
+/// A stored request.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct AccessRequest {
+    api: String,
+    client: String,
+    /// The access rule, as it is declared.
+    rule: Value,
+    status: Status,
+    requested_by: String,
+    requested_at: String,
+    /// Who decided, when, and with which result; see [`decision`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    decision: Option<Value>,
+}
+
+impl AccessRequest {
+    /// Reads a request, unless it is void or has outlived its retention.
+    fn read(call: &Call<'_>, entry: &Entry) -> Option<Self> {
+        let request = entry.glance(|json| Self::deserialize(json).ok())?;
+        let changed = request.decision.as_ref().and_then(|it| it["at"].as_str()).unwrap_or(&request.requested_at);
+        let is_recent = changed > timestamp(now(call) - RETENTION).as_str();
+        (entry.document.references.len() == 2 && is_recent).then_some(request)
+    }
+
+    fn item(&self, id: &str, revision: LogPosition) -> Item {
+        Item::new(id, Some(revision), object(json!(self)))
+    }
+
+    fn write(&self, call: &Call<'_>, id: &str, when: Precondition) -> Write {
+        let references = vec![Ownable::Client.key(call.realm, &self.client), Ownable::Api.key(call.realm, &self.api)];
+        put(key(call, id), when, &json!(self), references, false)
+    }
+}
+
+fn now(call: &Call<'_>) -> i64 {
+    call.app.views().now().unix_millis().cast_signed()
+}
+
+fn key(call: &Call<'_>, id: &str) -> DocumentKey {
+    DocumentKey::new(call.realm, Kind::AccessRequest, id)
+}
+
+/// Returns a test of whether the caller has `right` for the API or the client of a request.
+fn party<'c>(call: &'c Call<'c>, right: Right) -> impl Fn(&AccessRequest) -> bool + 'c {
+    let (apis, clients) = (Manager::of(call, Ownable::Api, right), Manager::of(call, Ownable::Client, right));
+    move |request| apis.manages_named(&request.api) || clients.manages_named(&request.client)
+}
+
+/// Returns a request that the caller may read, with its revision.
+fn find(call: &Call<'_>, id: &str) -> Result<(AccessRequest, LogPosition), Error> {
+    let entry = call.app.views().entry(&key(call, id)).ok_or_else(Error::not_found)?;
+    let request = AccessRequest::read(call, &entry).filter(party(call, Right::Read)).ok_or_else(Error::not_found)?;
+    Ok((request, entry.document.revision))
+}
+
+/// Validates the content of a new request.
+fn parse(call: &Call<'_>, content: &Object) -> Result<AccessRequest, Error> {
+    let required = |field: &str, problem: &str| invalid(InvalidApi { field: field.into(), problem: problem.into() });
+    let mut fields = content.clone();
+    let name = fields.remove("api");
+    let name = name.as_ref().and_then(Value::as_str).ok_or_else(|| required("api", "is required"))?;
+    let api = call.app.views().apis.named(call.realm, name).ok_or_else(|| apis::unknown(name))?;
+    let rule = api.api.parse_rule(&Value::Object(fields)).map_err(invalid)?;
+    let RuleClient::Named(client) = &rule.client else { return Err(required("client", "is required")) };
+    if !Manager::of(call, Ownable::Client, Right::Modify).manages_named(client) {
+        return Err(Error::new(403, "Access can be requested only for a client that exists, and that you own."));
+    }
+    if rule.reason.as_deref().is_none_or(|reason| reason.trim().is_empty()) {
+        return Err(required("reason", "is required, so that the owners of the API can decide"));
+    }
+    if rule.expires.is_some_and(|end| end.as_millisecond() <= now(call)) {
+        return Err(required("expires", "is in the past"));
+    }
+    Ok(AccessRequest {
+        api: name.to_owned(),
+        client: client.to_string(),
+        rule: rule.to_json(),
+        status: Status::Pending,
+        requested_by: call.signed_in()?.session.data.universal_id.to_string(),
+        requested_at: timestamp(now(call)),
+        decision: None,
+    })
+}
+
+/// Checks the limits for a new request, and returns the writes that delete some void ones.
+fn make_room(call: &Call<'_>, new: &AccessRequest) -> Result<Vec<Write>, Error> {
+    let (rows, mut void, mut own) = (call.app.rows(call.realm, Kind::AccessRequest), Vec::new(), 0);
+    let clients = Manager::of(call, Ownable::Client, Right::Modify);
+    let subject = |request: &AccessRequest| ["client", "user", "group"].map(|field| request.rule[field].clone());
+    for row in rows.iter() {
+        match AccessRequest::read(call, &row.entry) {
+            None => void.push(delete(key(call, &row.id), Precondition::Any)),
+            Some(other)
+                if other.status == Status::Pending && other.api == new.api && subject(&other) == subject(new) =>
+            {
+                return Err(Error::new(
+                    409,
+                    format!("The request {} for this caller is pending. Delete it first.", row.id),
+                ));
+            }
+            Some(other) => own += usize::from(clients.manages_named(&other.client)),
+        }
+    }
+    let is_owner = clients.into_limit().is_some();
+    if (is_owner && own >= MAX_OF_CALLER) || rows.len() - void.len() >= MAX_OF_REALM {
+        return Err(Error::new(409, "There are too many access requests. Delete some that have been decided."));
+    }
+    void.truncate(100);
+    Ok(void)
+}
+
+impl Resource for AccessRequests {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Apis
+    }
+
+    fn describe(&self) -> Description {
+        let text = json!({"type": "string"});
+        let comment = json!({"type": "object", "properties": {"comment": text}});
+        let decide = |name, text| ActionDescription::new(name, text).on_instance().takes(comment.clone());
+        let request = json!({"type": "object", "required": ["api", "client", "scopes", "reason"], "properties": {
+            "api": text, "client": text, "user": text, "group": text, "scopes": {"type": "array", "items": text},
+            "expires": text, "reason": text,
+        }});
+        Description::of(Shape::Collection)
+            .titled("Access requests", "Access rules that the owner of a client has requested")
+            .can([Operation::Create, Operation::Read, Operation::Delete, Operation::Query])
+            .written(request)
+            .shown(json!({"type": "object"}))
+            .action(decide("approve", "Adds the rule, or returns its line if a file manages the API"))
+            .action(decide("reject", "Rejects the request"))
+            .action(ActionDescription::new("listApis", "Names, descriptions and scopes of all APIs of the realm"))
+    }
+
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        Manager::permit(call, Ownable::Client, None, verb).or_else(|_| Manager::permit(call, Ownable::Api, None, verb))
+    }
+
+    async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
+        if create.id.is_some() {
+            return Err(Error::unsupported());
+        }
+        if call.app.format_level() < FormatLevel::L5 {
+            return Err(Unavailable::FormatLevel.into());
+        }
+        let (request, id) = (parse(call, create.content)?, format!("{:032x}", host::random_id()));
+        let writes = [vec![request.write(call, &id, Precondition::Absent)], make_room(call, &request)?].concat();
+        Ok(request.item(&id, call.write_all(writes).await?))
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        find(call, id).map(|(request, revision)| request.item(id, revision))
+    }
+
+    async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
+        let (request, revision) = find(call, id)?;
+        if !party(call, Right::Modify)(&request) {
+            return Err(Error::insufficient_privileges());
+        }
+        call.write(delete(key(call, id), when.precondition())).await?;
+        Ok(request.item(id, revision))
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        let (rows, is_party) = (call.app.rows(call.realm, Kind::AccessRequest), party(call, Right::Read));
+        let items = rows.iter().filter_map(|row| {
+            let request = AccessRequest::read(call, &row.entry).filter(&is_party)?;
+            Some(request.item(&row.id, row.entry.document.revision))
+        });
+        query.answer(items, Names::Exact, Totals::Exact)
+    }
+
+    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
+        match (id, name) {
+            (Some(id), "approve") => decision::decide(call, id, Status::Approved, content).await.map(Into::into),
+            (Some(id), "reject") => decision::decide(call, id, Status::Rejected, content).await.map(Into::into),
+            (None, "listApis") => {
+                let mut apis = call.app.views().apis.in_realm(call.realm);
+                apis.sort_by(|one, other| one.api.name.cmp(&other.api.name));
+                let listed = apis.iter().map(|it| &it.api);
+                let listed =
+                    listed.map(|api| json!({"name": api.name, "description": api.description, "scopes": api.scopes}));
+                Ok(json!({"result": Value::from_iter(listed)}).into())
+            }
+            _ => Err(Error::no_action(name)),
+        }
+    }
+}

@@ -1,0 +1,256 @@
+//! What owners and the members of teams may do with APIs and clients (ADR 57). Every path to those objects, including
+//! imports and trials, ends in the resources that use these checks.
+//!
+//! | rule                                                          | code                         |
+//! |---------------------------------------------------------------|------------------------------|
+//! | an owner reads and changes only what it owns                  | `Manager::permit`, `manages` |
+//! | it creates objects only with the prefix of one of its teams   | `Manager::check_new`         |
+//! | it adds and removes only owners from its own teams            | `Manager::next_owners`       |
+//! | an API gets only hosts and resources of those teams           | `api_limits`                 |
+//! | a client gets no setting that is a privilege                  | `client_limits`              |
+
+mod api_limits;
+mod client_limits;
+
+pub(crate) use client_limits::check_administrative;
+use quorate_app::state::{
+    apis,
+    consensus::Unavailable,
+    groups::{EVERYBODY, group_id},
+    owners::{self, Memberships},
+    privileges::{Endpoint, Right},
+    views::Entry,
+};
+use quorate_crest::{Call, Error, Verb};
+use quorate_policy::{
+    api::{InvalidApi, Owner, Team},
+    error::excerpt,
+};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, RealmPath};
+use std::sync::Arc;
+
+/// Maximum number of APIs, and of clients, that a team can create under its prefix.
+const MAX_OBJECTS_OF_TEAM: usize = 500;
+
+/// A kind of object that can have owners.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Ownable {
+    Api,
+    Client,
+}
+
+impl Ownable {
+    pub fn key(self, realm: &RealmPath, name: &str) -> DocumentKey {
+        match self {
+            Self::Api => apis::key(realm, name),
+            Self::Client => DocumentKey::new(realm, Kind::OAuth2Client, name),
+        }
+    }
+
+    const fn endpoint(self) -> Endpoint {
+        match self {
+            Self::Api => Endpoint::Apis,
+            Self::Client => Endpoint::Agents,
+        }
+    }
+
+    const fn noun(self) -> &'static str {
+        match self {
+            Self::Api => "API",
+            Self::Client => "client",
+        }
+    }
+}
+
+/// Returns the 403 for a field that only an administrator can set to this value.
+fn forbidden(field: impl Into<String>, problem: impl Into<String>) -> Error {
+    Error::new(403, format!("Not allowed {}: {}.", field.into(), problem.into()))
+}
+
+pub(crate) fn invalid(error: InvalidApi) -> Error {
+    Error::bad_request(error.to_string())
+}
+
+/// The caller of a request, as one who manages objects of a kind.
+pub(crate) struct Manager<'c> {
+    call: &'c Call<'c>,
+    kind: Ownable,
+    /// `None` if a privilege gives the caller the right for all objects.
+    memberships: Option<Memberships>,
+}
+
+impl<'c> Manager<'c> {
+    pub fn of(call: &'c Call<'c>, kind: Ownable, right: Right) -> Self {
+        let own = || call.caller.map(|caller| caller.memberships(call.app.views(), call.realm)).unwrap_or_default();
+        Self { call, kind, memberships: (!call.may(kind.endpoint(), right)).then(own) }
+    }
+
+    /// Returns the manager for a write that the server makes by its own rules.
+    pub const fn unlimited(call: &'c Call<'c>, kind: Ownable) -> Self {
+        Self { call, kind, memberships: None }
+    }
+
+    /// Returns what limits the caller to some objects.
+    pub fn into_limit(self) -> Option<Memberships> {
+        self.memberships
+    }
+
+    /// Checks a request by the caller's privileges, or else by its ownership of the object `id`. Without an id, the
+    /// operation itself must consider only what the caller [manages](Self::manages).
+    ///
+    /// # Errors
+    /// 401 or 403.
+    pub fn permit(call: &Call<'_>, kind: Ownable, id: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        let Err(denied) = call.permits(kind.endpoint(), verb) else { return Ok(()) };
+        let views = call.app.views();
+        let memberships = call.signed_in()?.memberships(views, call.realm);
+        if !memberships.manage_anything(views) {
+            return Err(denied);
+        }
+        let (manager, Some(id)) = (Manager { call, kind, memberships: Some(memberships) }, id) else { return Ok(()) };
+        match views.entry(&kind.key(call.realm, id)) {
+            Some(entry) => manager.check_owner(id, &entry),
+            None => manager.team_for(id).map(drop),
+        }
+    }
+
+    pub fn manages(&self, entry: &Entry) -> bool {
+        self.memberships.as_ref().is_none_or(|memberships| memberships.own(entry))
+    }
+
+    /// Whether an object exists, and the caller manages it.
+    pub fn manages_named(&self, name: &str) -> bool {
+        self.call.app.views().entry(&self.kind.key(self.call.realm, name)).is_some_and(|entry| self.manages(&entry))
+    }
+
+    /// Whether the caller manages an object, or could create it if it does not exist.
+    pub fn manages_or_may_create(&self, name: &str) -> bool {
+        match self.call.app.views().entry(&self.kind.key(self.call.realm, name)) {
+            Some(entry) => self.manages(&entry),
+            None => self.memberships.is_none() || self.team_for(name).is_ok(),
+        }
+    }
+
+    /// Checks that the caller manages this revision of an object. A write must require that revision.
+    ///
+    /// # Errors
+    /// 403.
+    pub fn check_owner(&self, name: &str, entry: &Entry) -> Result<(), Error> {
+        let (noun, name) = (self.kind.noun(), excerpt(name));
+        let message = || format!("You do not own the {noun} `{name}`. Ask one of its owners, or an administrator.");
+        if self.manages(entry) { Ok(()) } else { Err(Error::new(403, message())) }
+    }
+
+    fn teams(&self) -> &[Arc<Team>] {
+        self.memberships.as_ref().map_or(&[], |memberships| &memberships.teams)
+    }
+
+    /// Returns the caller's team that may create an object with this name.
+    fn team_for(&self, name: &str) -> Result<&Team, Error> {
+        self.teams().iter().map(|team| &**team).find(|team| team.has_name(name)).ok_or_else(|| {
+            let prefixes: Vec<String> = self.teams().iter().map(|team| format!("`{}`", team.prefix)).collect();
+            match prefixes.is_empty() {
+                true => forbidden("name", "only the members of a team create objects; ask an administrator"),
+                false => forbidden("name", format!("the names of your objects begin with {}", prefixes.join(" or "))),
+            }
+        })
+    }
+
+    /// Checks that the caller may create an object, and returns the team for which it does so.
+    fn check_new(&self, name: &str) -> Result<&Team, Error> {
+        let (views, realm, team) = (self.call.app.views(), self.call.realm, self.team_for(name)?);
+        // The client with an API's name introspects and exchanges that API's tokens.
+        let namesake = if self.kind == Ownable::Api { Ownable::Client } else { Ownable::Api };
+        if views.entry(&namesake.key(realm, name)).is_some_and(|entry| !self.manages(&entry)) {
+            return Err(forbidden("name", format!("you do not own the {} with this name", namesake.noun())));
+        }
+        if self.kind == Ownable::Api && views.policy_set(realm, name).is_some() {
+            return Err(forbidden("name", "a policy set has this name, and only an administrator can adopt it"));
+        }
+        let existing = views.rows(realm, self.kind.key(realm, name).kind);
+        match existing.iter().filter(|row| team.has_name(&row.id)).count() < MAX_OBJECTS_OF_TEAM {
+            true => Ok(team),
+            false => {
+                let problem = format!("a team has at most {MAX_OBJECTS_OF_TEAM} {}s; delete one", self.kind.noun());
+                Err(forbidden("name", problem))
+            }
+        }
+    }
+
+    /// Checks that the caller may write the object `name`, and returns its next owners with their documents. `given` are
+    /// those in the request: without them, the former ones stay, and a team owns what its member creates.
+    ///
+    /// # Errors
+    /// 400 for an owner that does not exist, 403 beyond the caller's rights, 503 below format level 5.
+    pub fn next_owners(
+        &self,
+        name: &str,
+        given: Option<Vec<Owner>>,
+        former: Option<&Entry>,
+    ) -> Result<(Vec<Owner>, Vec<DocumentKey>), Error> {
+        let (realm, before) = (self.call.realm, former.map(owners::of).unwrap_or_default());
+        let next = match (&self.memberships, former) {
+            (None, _) => given.unwrap_or_else(|| before.clone()),
+            (Some(_), Some(former)) => {
+                self.check_owner(name, former).map(|()| given.unwrap_or_else(|| before.clone()))?
+            }
+            (Some(_), None) => {
+                self.check_new(name).map(|team| given.unwrap_or(vec![Owner::Team(team.name.clone())]))?
+            }
+        };
+        if let Some(memberships) = &self.memberships {
+            let same =
+                |one: &Owner, list: &[Owner]| list.iter().any(|it| owners::key(realm, it) == owners::key(realm, one));
+            let is_own = |owner: &Owner| match owner {
+                Owner::Team(_) => memberships.include(realm, owner),
+                _ => self.teams().iter().any(|team| same(owner, &team.members)),
+            };
+            let mut changed =
+                before.iter().filter(|it| !same(it, &next)).chain(next.iter().filter(|it| !same(it, &before)));
+            if let Some((field, name)) = changed.find(|owner| !is_own(owner)).map(Owner::parts) {
+                let problem = format!("only an administrator adds or removes the {field} `{}`", excerpt(name));
+                return Err(forbidden("owners", problem));
+            }
+            if !next.iter().any(|owner| memberships.include(realm, owner)) {
+                return Err(forbidden("owners", "you would not own it any more; keep your team among them"));
+            }
+        }
+        let key = self.kind.key(realm, name);
+        if self.kind == Ownable::Client && !next.is_empty() && before.is_empty() {
+            let views = self.call.app.views();
+            if next.contains(&Owner::Client(name.into())) || Memberships::of(views, &key).manage_anything(views) {
+                let problem = "this client is itself an owner or the member of a team, so it cannot have owners".into();
+                return Err(invalid(InvalidApi { field: owners::OWNERS.into(), problem }));
+            }
+        }
+        let references = references(self.call, owners::OWNERS, &next)?;
+        Ok((next, references))
+    }
+}
+
+/// Returns the documents of owners, or of the members of a team. `field` names the list.
+///
+/// # Errors
+/// 400 for the first one that cannot own anything; 503 below format level 5.
+pub(crate) fn references(call: &Call<'_>, field: &str, listed: &[Owner]) -> Result<Vec<DocumentKey>, Error> {
+    if !listed.is_empty() && call.app.format_level() < FormatLevel::L5 {
+        return Err(Unavailable::FormatLevel.into());
+    }
+    let reference = |(index, owner): (usize, &Owner)| {
+        let (key, (member, name)) = (owners::key(call.realm, owner), owner.parts());
+        let is_group = key.kind != Kind::Group || (*key.id != *EVERYBODY && group_id(&key.id) == &*key.id);
+        let problem = match call.app.views().entry(&key).filter(|_| is_group) {
+            None => format!("the realm has no {member} `{}`", excerpt(name)),
+            // Otherwise its owners would inherit what it owns.
+            Some(entry) if key.kind == Kind::OAuth2Client && !owners::of(&entry).is_empty() => {
+                "has owners itself; use a client that only administrators manage".to_owned()
+            }
+            Some(_) => return Ok(key),
+        };
+        Err(invalid(InvalidApi { field: format!("{field}[{index}].{member}"), problem }))
+    };
+    let mut keys = listed.iter().enumerate().map(reference).collect::<Result<Vec<_>, _>>()?;
+    keys.sort();
+    keys.dedup();
+    Ok(keys)
+}

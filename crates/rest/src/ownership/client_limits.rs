@@ -1,0 +1,84 @@
+//! Settings that an owner may give a client. All others keep the values that an administrator chose, or their defaults.
+
+use super::{Manager, forbidden};
+use quorate_crest::{Call, Error, Object};
+use quorate_oauth2::{
+    administration,
+    settings::{config::client::SCHEMA, grant_type::GrantType},
+};
+use quorate_policy::{api::IDENTITY_SCOPES, error::excerpt};
+use serde_json::Value;
+
+/// Attributes that may have any value. None gives a privilege, skips consent, or makes the server send requests.
+const FREE: &str = "status clientType loopbackInterfaceRedirection redirectionUris clientName name descriptions contacts \
+    responseTypes tokenEndpointAuthMethod clientUri policyUri tosURI refreshTokenGracePeriod formerSecretLifetime \
+    require_pushed_authorization_requests dpop_bound_access_tokens dpop_nonce_required postLogoutRedirectUri jwkSet \
+    scopeClaimsInIdToken \
+    publicKeyLocation tokenEndpointAuthSigningAlgorithm idTokenSignedResponseAlg mTLSSubjectDN mTLSTrustedCert \
+    mTLSCertificateBoundAccessTokens";
+
+/// Grants in which the client never sees a password, and asserts no user.
+const GRANT_TYPES: [GrantType; 5] = [
+    GrantType::AuthorizationCode,
+    GrantType::RefreshToken,
+    GrantType::ClientCredentials,
+    GrantType::Device,
+    GrantType::TokenExchange,
+];
+
+/// Checks that only an administrator of the realm writes a client that has, or had, a scope of the administrative API.
+/// Whoever can set its secret or its redirect URIs gets the rights of its team or its users.
+///
+/// # Errors
+/// 403.
+pub(crate) fn check_administrative(call: &Call<'_>, next: &Value, former: Option<&Value>) -> Result<(), Error> {
+    match former.into_iter().chain([next]).any(administration::is_administrative) && call.administrator().is_err() {
+        true => {
+            Err(forbidden("scopes", "only RealmAdmin writes a client with the scope quorate:read or quorate:write"))
+        }
+        false => Ok(()),
+    }
+}
+
+impl Manager<'_> {
+    /// Checks the attributes in which `next` differs from `former`. Both include inherited values.
+    ///
+    /// # Errors
+    /// 403 for the first one that needs an administrator.
+    pub fn check_client(&self, next: &Value, former: &Value) -> Result<(), Error> {
+        if self.memberships.is_none() {
+            return Ok(());
+        }
+        let [next, former] = [next, former].map(|body| SCHEMA.plain(body.as_object().unwrap_or(&Object::new())));
+        for (section, attributes) in &next {
+            let before = former.get(section).unwrap_or(&Value::Null);
+            let names = attributes.as_object().into_iter().chain(before.as_object()).flat_map(Object::keys);
+            for name in names.filter(|name| attributes[*name] != before[*name]) {
+                self.check_attribute(name, &attributes[name], &before[name])?;
+            }
+        }
+        Ok(())
+    }
+
+    fn check_attribute(&self, name: &str, next: &Value, former: &Value) -> Result<(), Error> {
+        let is_allowed: &dyn Fn(&str) -> bool = match name {
+            // Services may trust any other scope, whoever has it.
+            "scopes" | "defaultScopes" => &|scope| IDENTITY_SCOPES.contains(&scope),
+            "grantTypes" => &|grant| GRANT_TYPES.iter().any(|allowed| allowed.name() == grant),
+            "javascriptOrigins" => &|origin| self.has_url(origin) || is_loopback(origin),
+            _ if FREE.split(' ').any(|free| free == name) => return Ok(()),
+            _ => return Err(forbidden(name, "only an administrator changes this setting of a client")),
+        };
+        let is_former = |value: &Value| former.as_array().is_some_and(|former| former.contains(value));
+        let mut added = next.as_array().into_iter().flatten().filter(|value| !is_former(value));
+        match added.find(|value| !value.as_str().is_some_and(is_allowed)) {
+            Some(value) => Err(forbidden(name, format!("only an administrator adds {}", excerpt(&value.to_string())))),
+            None => Ok(()),
+        }
+    }
+}
+
+fn is_loopback(origin: &str) -> bool {
+    let host = origin.strip_prefix("http://").and_then(quorate_policy::api::host_key);
+    host.is_some_and(|host| ["localhost", "127.0.0.1", "[::1]"].contains(&host.as_str()))
+}

@@ -1,0 +1,160 @@
+//! `teams`: who may create APIs and clients, and with which names and hosts (ADR 57). AM has no such resource.
+//!
+//! Administrators of the realm write teams. Members read their own.
+
+use crate::{
+    authorization::object,
+    ownership::{self, invalid},
+};
+use quorate_app::{
+    app::{delete, put},
+    state::{
+        consensus::Unavailable,
+        owners,
+        privileges::{Endpoint, Right},
+        views::Entry,
+    },
+};
+use quorate_crest::{
+    Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource, Shape, Totals,
+    Verb, patch, pointer::Names, unchanged,
+};
+use quorate_policy::api::{InvalidApi, Team};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Write};
+use serde_json::{Value, json};
+
+/// Maximum number of teams in a realm (G8).
+const MAX_TEAMS: usize = 2000;
+
+/// The resource `teams`.
+pub struct Teams;
+
+fn key(realm: &RealmPath, name: &str) -> DocumentKey {
+    DocumentKey::new(realm, Kind::Team, name)
+}
+
+fn item(entry: &Entry) -> Option<Item> {
+    owners::team(entry).map(|team| Item::new(&*team.name, Some(entry.document.revision), object(team.to_json())))
+}
+
+/// Returns a test of whether the caller may read a team.
+fn visible(call: &Call<'_>) -> impl Fn(&str) -> bool {
+    let is_privileged = call.may(Endpoint::Configuration, Right::Read);
+    let own = call.caller.map(|caller| caller.memberships(call.app.views(), call.realm).teams).unwrap_or_default();
+    move |name| is_privileged || own.iter().any(|team| *team.name == *name)
+}
+
+/// Checks that no name and no request could belong to two teams.
+fn check_overlap(team: &Team, other: &Team) -> Result<(), Error> {
+    let taken = |field: String| {
+        let problem = format!("overlaps with that of the team `{}`; change one of them", other.name);
+        Err(invalid(InvalidApi { field, problem }))
+    };
+    if team.has_name(&other.prefix) || other.has_name(&team.prefix) {
+        return taken("prefix".to_owned());
+    }
+    match team.hosts.iter().position(|host| other.hosts.iter().any(|theirs| host.overlaps(theirs))) {
+        Some(index) => taken(format!("hosts[{index}]")),
+        None => Ok(()),
+    }
+}
+
+/// Checks a declaration. Returns its stored form, and the writes that store it.
+fn prepare(call: &Call<'_>, name: &str, content: &Object, when: Precondition) -> Result<(Object, Vec<Write>), Error> {
+    if call.app.format_level() < FormatLevel::L5 {
+        return Err(Unavailable::FormatLevel.into());
+    }
+    let team = Team::parse(name, &Value::Object(content.clone())).map_err(invalid)?;
+    // Every write of a team changes this document, so the log rejects one that did not see all other teams.
+    let guard = DocumentKey::new(call.realm, Kind::Settings, "teams");
+    let seen = call.app.views().entry(&guard).map(|entry| entry.document.revision);
+    let others: Vec<_> =
+        owners::teams(call.app.views(), call.realm).into_iter().filter(|it| *it.name != *name).collect();
+    Error::at_most("a realm", others.len() + 1, MAX_TEAMS, "teams")?;
+    others.iter().try_for_each(|other| check_overlap(&team, other))?;
+    let (body, references) = (team.to_json(), ownership::references(call, "members", &team.members)?);
+    let mut writes = vec![put(key(call.realm, name), when, &body, references, false)];
+    let former = call.app.views().entry(&key(call.realm, name)).and_then(|entry| owners::team(&entry));
+    if former.is_none_or(|former| (&former.prefix, &former.hosts) != (&team.prefix, &team.hosts)) {
+        let changed = json!({"after": seen.map(|revision| revision.0)});
+        writes.push(put(guard, seen.map_or(Precondition::Absent, Precondition::Revision), &changed, Vec::new(), false));
+    }
+    Ok((object(body), writes))
+}
+
+impl Resource for Teams {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(key(realm, id))
+    }
+
+    fn describe(&self) -> Description {
+        let text = |description: &str| json!({"type": "string", "description": description});
+        let member = json!({"type": "object", "properties": {"group": text("Name of a group"), "client": text("Id of a client")}});
+        let schema = json!({"type": "object", "required": ["prefix"], "properties": {
+            "name": text("Name, in lower case"),
+            "description": text("Text for administrators"),
+            "prefix": text("Start of the names of the APIs and clients that its members create"),
+            "hosts": {"type": "array", "items": text("hr.example.com, *.hr.example.com or api.example.com/hr")},
+            "members": {"type": "array", "items": member, "description": "Groups and clients"},
+        }});
+        Description::of(Shape::Collection)
+            .titled("Teams", "Groups and clients that manage their own APIs and clients")
+            .written(schema)
+            .and(Operation::Patch)
+    }
+
+    fn permit(&self, call: &Call<'_>, id: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        let is_member = || call.caller.is_some_and(|it| !it.memberships(call.app.views(), call.realm).teams.is_empty());
+        match verb {
+            Verb::Read(_) | Verb::Query(_) if is_member() && id.is_none_or(visible(call)) => Ok(()),
+            _ => call.permits(Endpoint::Configuration, verb),
+        }
+    }
+
+    async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
+        let in_body = || ["name", "_id"].into_iter().find_map(|member| create.content.get(member)?.as_str());
+        let name = create.id.or_else(in_body).ok_or_else(|| Error::bad_request("Invalid name: is required."))?;
+        let mut retries = call.app.retries(&(call.realm, Kind::Team));
+        loop {
+            retries.next().await?;
+            if call.app.views().entry(&key(call.realm, name)).is_some() {
+                return Err(create.taken(call, format!("The team `{name}` already exists.")));
+            }
+            let (body, writes) = prepare(call, name, create.content, Precondition::Absent)?;
+            match call.write_all(writes).await.map_err(Error::from) {
+                Err(error) if [409, 412].contains(&error.code()) => {}
+                written => return Ok(Item::new(name, Some(written?), body)),
+            }
+        }
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        call.app.views().entry(&key(call.realm, id)).and_then(|entry| item(&entry)).ok_or_else(Error::not_found)
+    }
+
+    async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
+        let former = call.app.views().entry(&key(call.realm, id)).ok_or_else(Error::not_found)?;
+        let (body, writes) = prepare(call, id, content, unchanged(when, id, former.document.revision)?)?;
+        Ok(Item::new(id, Some(call.write_all(writes).await?), body))
+    }
+
+    async fn patch(&self, call: &Call<'_>, id: &str, patch: &Patch, when: &Match) -> Result<Item, Error> {
+        patch::by_update(self, call, id, patch, when).await
+    }
+
+    async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
+        let item = self.read(call, id).await?;
+        call.write(delete(key(call.realm, id), when.precondition())).await?;
+        Ok(item)
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        let (rows, is_visible) = (call.app.rows(call.realm, Kind::Team), visible(call));
+        let items = rows.iter().filter(|row| is_visible(&row.id)).filter_map(|row| item(&row.entry));
+        query.answer(items, Names::Exact, Totals::Exact)
+    }
+}

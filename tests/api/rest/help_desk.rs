@@ -1,0 +1,42 @@
+//! The privileges `HelpDesk` and `ReadOnlyAdmin`. `routes.rs` shows that they open nothing else.
+
+use crate::support::TestServer;
+use quorate_raft::Kind;
+use serde_json::{Value, json};
+
+#[actix_web::test]
+async fn the_help_desk_helps_only_users_without_duties() {
+    let server = TestServer::new().await;
+    for user in ["desk", "ada", "operator", "owner"] {
+        server.create_user("", user).await;
+    }
+    server.create_group("", "desk", &["desk"], &["HelpDesk"]).await;
+    server.create_group("", "operators", &["operator"], &["ReadOnlyAdmin"]).await;
+    server.create_group("", "shop", &["owner"], &[]).await;
+    let team = json!({"prefix": "shop-", "members": [{"group": "shop"}]});
+    assert_eq!(server.admin_send("PUT", "/teams/shop", team).await.status, 201);
+    let desk = server.session_of("/", Kind::User, "desk").await;
+    let status = async |method: &str, path: &str, body: Value| {
+        server.rest(method, path).session(&desk).json(body).send().await.status
+    };
+    for (user, expected) in [("ada", 200), ("operator", 403), ("owner", 403), ("amAdmin", 403)] {
+        let path = format!("/users/{user}");
+        for change in [json!({"userpassword": "another horse"}), json!({"inetUserStatus": ["Inactive"]})] {
+            assert_eq!(status("PUT", &path, change.clone()).await, expected, "{user} {change}");
+        }
+        for action in ["?_action=unlock", "/devices/2fa/oath?_action=reset"] {
+            assert_eq!(status("POST", &format!("{path}{action}"), json!({})).await, expected, "{user}{action}");
+        }
+    }
+    assert_eq!(status("PUT", "/users/ada", json!({"mail": "desk@example.com"})).await, 403);
+    assert_eq!(status("PUT", "/users/new", json!({"userpassword": "another horse"})).await, 403);
+    assert_eq!(status("DELETE", "/users/ada", json!({})).await, 403);
+}
+
+#[actix_web::test]
+async fn a_group_shows_these_privileges_only_if_it_has_them() {
+    let server = TestServer::new().await;
+    server.create_group("", "desk", &[], &["HelpDesk"]).await;
+    let privileges = server.admin_get("/groups/desk").await.json["privileges"].clone();
+    assert_eq!((&privileges["HelpDesk"], privileges.get("ReadOnlyAdmin")), (&json!(true), None));
+}
