@@ -15,6 +15,11 @@
 //! | `quorate apply`          | [`Plan`]          | `plan::apply`           |
 //! | `quorate drift`          | [`Directory`]     | `plan::drift`           |
 //! | `quorate api …`          | [`ApiCommand`]    | `api::run`              |
+//! | `quorate login`          | [`Login`]         | [`Login::run`]          |
+//! | `quorate logout`         | [`Logout`]        | [`Logout::run`]         |
+//! | `quorate context`        | [`Context`]       | [`Context::run`]        |
+//! | `quorate token`          | [`Token`]         | [`Token::run`]          |
+//! | `quorate user …`         | [`UserCommand`]   | [`UserCommand::run`]    |
 //! | `quorate esv …`          | [`Esv`]           | `esv::run`              |
 //! | `quorate script …`       | [`Script`]        | [`script::run`]         |
 //! | `quorate completions`    | [`Completions`]   | [`manual`]              |
@@ -38,7 +43,9 @@ pub use quorate_migrate::{
     esv::Esv,
     export::Export,
     import::Import,
+    login::{Context, Login, Logout, token::Token},
     plan::{Directory, Plan},
+    user_command::UserCommand,
 };
 pub use script::Script;
 
@@ -68,7 +75,7 @@ Exit status: 0 all realms match, 1 one was not applied, 2 wrong usage."#;
     name = "quorate",
     version = env!("VERSION_AND_COMMIT"),
     about = "A clustered authorization service: OAuth 2.0, OpenID Connect and policy decisions, replicated by Raft",
-    after_help = "Exit status: 0 done, 1 failed, 2 wrong usage or configuration.",
+    after_help = "Exit status: 0 done, 1 failed, 2 wrong usage or configuration, 3 differences, findings or a denial.",
     subcommand_required = true,
     arg_required_else_help = true,
     max_term_width = 100
@@ -136,7 +143,7 @@ pub enum Command {
     Plan(Plan),
     /// Make a running cluster match files, each realm completely or not at all
     ///
-    /// Reads exports, and API files in YAML or JSON with the keys apis, clients, workloadIssuers and realm. An API file
+    /// Reads exports, and API files in YAML or JSON with the keys apis, clients, teams, workloadIssuers and realm. An API file
     /// affects only the objects that it declares. Objects that were removed from the files stay on the server unless
     /// --prune is given.
     #[command(after_long_help = APPLY_HELP)]
@@ -144,9 +151,23 @@ pub enum Command {
     /// Show how a running cluster differs from files, and who has changed what since `apply`
     #[command(after_long_help = "Exit status: 0 no drift, 3 drift, 1 the comparison failed, 2 wrong usage.")]
     Drift(Directory),
-    /// Write the file of an API from OpenAPI, and propose its access rules
+    /// Inspect APIs, write the file of one from OpenAPI, and propose its access rules
     #[command(subcommand)]
     Api(ApiCommand),
+    /// Log in, and store the login for later commands
+    ///
+    /// Uses a browser, on this machine or another one. With --user, --password-file or QUORATE_ADMIN_PASSWORD, it uses a
+    /// password and, if the realm requires one, a one-time code. The login is stored in ~/.config/quorate, readable only by you.
+    Login(Login),
+    /// End a stored login, and remove it
+    Logout(Logout),
+    /// List the stored logins, or select the current one
+    Context(Context),
+    /// Print a token for the administrative API, or a client's token for an API
+    Token(Token),
+    /// Lock and unlock users
+    #[command(subcommand)]
+    User(UserCommand),
     /// Set variables and secrets for scripts, which read them with `systemEnv`
     ///
     /// AM calls them environment secrets and variables (ESVs).

@@ -1,4 +1,4 @@
-"""Runs `plan`, `apply` and `drift` through deploy/haproxy.cfg in front of three nodes.
+"""Runs `plan`, `apply` and `drift` through deploy/haproxy.cfg in front of three nodes, as an administrator and as teams.
 
 Usage: python3 -m tests.gateways.balancer BINARY
 
@@ -14,10 +14,11 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.harness.node import CheckFailedError, environment, free_ports, require, run
+from tests.harness.node import CheckFailedError, environment, require, run
 
 from .cluster import Cluster
 from .expectations import wait_until
+from .teams import check_teams
 
 ROOT = Path(__file__).resolve().parents[2]
 # Exit status of `plan` and `drift` if the server differs from the files.
@@ -25,9 +26,8 @@ DIFFERS = 3
 
 
 @contextmanager
-def haproxy(directory: Path, node_ports: Sequence[int]) -> Iterator[int]:
-    """Runs the shipped configuration with loopback addresses in place of Compose's names. Yields its port."""
-    port = free_ports(1)[0]
+def haproxy(directory: Path, port: int, node_ports: Sequence[int]) -> Iterator[None]:
+    """Runs the shipped configuration with loopback addresses in place of Compose's names."""
     text = (ROOT / "deploy/haproxy.cfg").read_text(encoding="utf-8").partition("resolvers docker\n    nameserver")[0]
     text = text.replace(" resolvers docker", "").replace("bind :8080", f"bind 127.0.0.1:{port}")
     text = re.sub(r"node(\d):8080", lambda found: f"127.0.0.1:{node_ports[int(found[1]) - 1]}", text)
@@ -36,7 +36,7 @@ def haproxy(directory: Path, node_ports: Sequence[int]) -> Iterator[int]:
         try:
             probe = ["curl", "--silent", "--fail", "--output", "/dev/null", f"http://127.0.0.1:{port}/readyz"]
             wait_until("HAProxy serves", lambda: subprocess.run(probe, check=False).returncode == 0)
-            yield port
+            yield
         finally:
             process.kill()
 
@@ -51,7 +51,7 @@ def check_commands(cluster: Cluster, port: int) -> None:
     withdrawn.write_text(run(["sed", "/client: orders/d", granted], ROOT), encoding="utf-8")
 
     def quorate(command: str, file: Path, status: int) -> None:
-        words: list[str | Path] = [cluster.binary, command, file]
+        words: list[str | Path] = [cluster.binary, command, file, "--source", "stock"]
         done = subprocess.run(words, env=environment(variables), capture_output=True, text=True, check=False)
         require(done.returncode == status, f"{command} exited with {done.returncode}: {done.stdout}{done.stderr}")
 
@@ -77,10 +77,12 @@ def main() -> int:
     binary = parser.parse_args().binary.resolve()
     with tempfile.TemporaryDirectory() as directory:
         cluster = Cluster(binary, Path(directory))
+        port = cluster.public_port = cluster.balancer_port
         try:
             cluster.start()
-            with haproxy(Path(directory), cluster.ports) as port:
+            with haproxy(Path(directory), port, cluster.ports):
                 check_commands(cluster, port)
+                check_teams(cluster, port)
         except CheckFailedError as error:
             print(f"FAILED: {error}", file=sys.stderr)
             return 1

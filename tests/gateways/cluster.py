@@ -25,8 +25,10 @@ class Cluster:
 
     def __init__(self, binary: Path, directory: Path):
         self.binary, self.directory = binary, directory
-        ports = free_ports(9)
-        self.ports, self.peer_ports, self.grpc_ports = ports[:3], ports[3:6], ports[6:]
+        ports = free_ports(10)
+        self.ports, self.peer_ports, self.grpc_ports = ports[:3], ports[3:6], ports[6:9]
+        # The port in the base URL.
+        self.public_port, self.balancer_port = ports[0], ports[9]
         self.password = secrets.token_hex(16)
         self.master_key = b64encode(secrets.token_bytes(32)).decode()
         self.nodes: dict[int, Node] = {}
@@ -59,7 +61,7 @@ class Cluster:
                 "QUORATE_EXT_AUTHZ_LISTEN": f"127.0.0.1:{self.grpc_ports[index]}",
                 "QUORATE_DEV": "true",
                 "QUORATE_TRUSTED_PROXIES": "127.0.0.1",
-                "QUORATE_BASE_URL": f"http://127.0.0.1:{self.ports[0]}",
+                "QUORATE_BASE_URL": f"http://127.0.0.1:{self.public_port}",
                 "QUORATE_ADMIN_PASSWORD": self.password,
                 "QUORATE_MASTER_KEY": self.master_key,
             }

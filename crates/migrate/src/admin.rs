@@ -1,24 +1,30 @@
 //! Administrator's session on a running node, for commands that configure it over REST.
 //!
 //! The password is read from a file, from `QUORATE_ADMIN_PASSWORD`, or from the terminal. It is never a command line
-//! argument, which all users of the machine can read. The session ends together with the command.
+//! argument, which all users of the machine can read. Its session ends together with the command. [`options`]
+//! lists the other credentials.
 
+pub mod contexts;
+mod oauth2;
+pub mod options;
 pub mod remote;
 pub mod transport;
+pub mod workload;
 
+use crate::transfer::realm_path;
 use base64::{Engine, engine::general_purpose::STANDARD};
-use clap::Args;
+pub use options::Admin;
+use options::{Credentials, Target};
 use quorate_app::{
     app::staging_copy::{ENDED as TRIAL_ENDED, PATH as TRIALS, Purpose},
     state::principal::ADMINISTRATOR,
 };
 use quorate_authn::{journey::required::CHOOSE_FACTOR, settings::ADMIN_SERVICE};
 use quorate_base::secret::Secret;
-use remote::{Remote, TlsOptions};
+use remote::Remote;
 use serde_json::{Value, json};
 use std::{
     io::{self, IsTerminal, Read, Write},
-    path::PathBuf,
     process::{Command, Stdio},
     thread,
     time::{Duration, Instant},
@@ -28,32 +34,6 @@ use zeroize::Zeroizing;
 
 /// Maximum length of a secret from standard input, in bytes.
 const MAX_SECRET: u64 = 64 << 10;
-
-/// How to reach a node, and as whom.
-#[derive(Clone, Debug, Args)]
-pub struct Admin {
-    /// URL of the service, context path included
-    #[arg(long, value_name = "URL", env = "QUORATE_URL", default_value = "http://127.0.0.1:8080/am")]
-    pub url: String,
-    /// Administrator to log in as, in the top-level realm
-    #[arg(long, value_name = "NAME", default_value = "amAdmin")]
-    pub user: String,
-    /// File with the password, `-` for standard input [default: QUORATE_ADMIN_PASSWORD, or a prompt]
-    #[arg(long, value_name = "FILE")]
-    pub password_file: Option<PathBuf>,
-    /// PEM file with CAs to trust instead of the system's
-    #[arg(long, value_name = "FILE")]
-    pub ca: Option<PathBuf>,
-    /// PEM file with a client certificate
-    #[arg(long, value_name = "FILE", requires = "key")]
-    pub cert: Option<PathBuf>,
-    /// PEM file with its key
-    #[arg(long, value_name = "FILE", requires = "cert")]
-    pub key: Option<PathBuf>,
-    /// Allow plain HTTP to another machine
-    #[arg(long)]
-    pub plaintext: bool,
-}
 
 /// Reason why a request was not possible.
 #[derive(Debug, thiserror::Error)]
@@ -69,6 +49,12 @@ pub enum Unreachable {
     /// The password could not be read.
     #[error("the password cannot be read: {0}")]
     Password(io::Error),
+    /// Other credentials could not be read or stored.
+    #[error(transparent)]
+    Credentials(#[from] io::Error),
+    /// A stored login is no longer valid.
+    #[error("the login `{0}` has ended: run `quorate login --context {0}`")]
+    LoginEnded(String),
     /// The server rejected the login.
     #[error("{user} cannot log in at {url}: {message}")]
     LoginRejected {
@@ -92,8 +78,8 @@ pub enum Unreachable {
     },
     /// The user may not start a trial of files.
     #[error(
-        "{0} needs the privilege RealmAdmin in the top-level realm for plan, apply and drift. With PolicyAdmin, \
-         `quorate import` writes APIs"
+        "{0} needs the privilege RealmAdmin for plan, apply and drift, or must be in a team or own an object. With \
+         PolicyAdmin, `quorate import` writes APIs"
     )]
     NotPermitted(String),
     /// The server does not support trials.
@@ -157,7 +143,8 @@ impl Reply {
 
     /// Returns the server's error message, with the status.
     pub fn message(&self) -> String {
-        let message = self.json.get("message").and_then(Value::as_str).unwrap_or("no explanation");
+        let message = ["message", "error_description", "error"].iter().find_map(|name| self.json[*name].as_str());
+        let message = message.unwrap_or("no explanation");
         format!("{} {message}", self.status)
     }
 
@@ -169,13 +156,18 @@ impl Reply {
     }
 }
 
-/// Session of an administrator. Ends when dropped.
+/// Connection of a command with its credentials. A session that it has started ends when it is dropped.
 pub struct Session {
     http: Transport,
     base: String,
     context: String,
     cookie: String,
-    token: String,
+    /// Realm of the login.
+    realm: String,
+    credentials: Credentials,
+    /// Session token or access token; empty before the login.
+    token: Secret,
+    is_bearer: bool,
     user: String,
     password: Secret,
     /// Path of the trial below `/json`; empty if changes are real.
@@ -185,36 +177,44 @@ pub struct Session {
 }
 
 impl Session {
-    /// Logs in.
+    /// Connects, and authenticates with the credentials that the options select.
     ///
     /// # Errors
     /// See [`Unreachable`].
     pub fn start(admin: &Admin) -> Result<Self, Unreachable> {
-        let Admin { url, user, ca, cert, key, plaintext, .. } = admin;
-        let url = url.trim_end_matches('/').to_owned();
-        let no_response = |source| Unreachable::NoResponse { url: url.clone(), source };
-        let tls = TlsOptions { ca: ca.clone(), identity: cert.clone().zip(key.clone()), plaintext: *plaintext };
-        let remote = Remote::new(&url, &tls).map_err(no_response)?;
+        let (target, credentials) = admin.select()?;
+        Self::start_with(admin, &target, credentials)
+    }
+
+    /// Like [`start`](Self::start), with these credentials.
+    ///
+    /// # Errors
+    /// See [`Unreachable`].
+    pub fn start_with(admin: &Admin, target: &Target, credentials: Credentials) -> Result<Self, Unreachable> {
+        let mut session = Self::connect(target)?;
+        if matches!(credentials, Credentials::Password) {
+            (session.user, session.password) =
+                (admin.user().to_owned(), password(admin).map_err(Unreachable::Password)?);
+        }
+        session.credentials = credentials;
+        session.authenticate()?;
+        Ok(session)
+    }
+
+    /// Connects without credentials.
+    ///
+    /// # Errors
+    /// If the URL is not that of a server.
+    pub fn connect(Target { url, realm, tls }: &Target) -> Result<Self, Unreachable> {
+        let remote = Remote::new(url, tls).map_err(|source| Unreachable::NoResponse { url: url.clone(), source })?;
         let authority = url.find("://").map_or(0, |at| at + 3);
         let path = url.get(authority..).and_then(|rest| rest.find('/')).map_or(url.len(), |at| at + authority);
         let (base, context) = url.split_at(path);
-        let mut session = Self {
-            http: Transport::Remote(Box::new(remote)),
-            base: base.to_owned(),
-            context: context.to_owned(),
-            cookie: String::new(),
-            token: String::new(),
-            user: user.clone(),
-            password: Secret::new(""),
-            trial: String::new(),
-            purpose: Purpose::DryRun,
-        };
+        let mut session = Self::borrowed(Transport::Remote(Box::new(remote)), base, context, "", String::new());
+        session.realm.clone_from(realm);
         let info = session.request("GET", "/json/serverinfo/*", &[("Accept-API-Version", "resource=1.1")], None)?;
-        let cookie =
-            info.json.get("cookieName").and_then(Value::as_str).ok_or(Unreachable::UnknownServer(url.clone()))?;
+        let cookie = info.json["cookieName"].as_str().ok_or(Unreachable::UnknownServer(url.clone()))?;
         session.cookie = cookie.to_owned();
-        session.password = password(admin).map_err(Unreachable::Password)?;
-        session.log_in()?;
         Ok(session)
     }
 
@@ -225,12 +225,48 @@ impl Session {
             base: base.to_owned(),
             context: context.to_owned(),
             cookie: cookie.to_owned(),
-            token,
-            user: String::new(),
+            realm: "/".to_owned(),
+            credentials: Credentials::AccessToken(Secret::new("")),
+            token: Secret::new(&token),
+            is_bearer: false,
+            user: "the caller".to_owned(),
             password: Secret::new(""),
             trial: String::new(),
             purpose: Purpose::DryRun,
         }
+    }
+
+    /// Returns the realm of the login.
+    pub fn realm(&self) -> &str {
+        &self.realm
+    }
+
+    /// Returns the current session token or access token. A session no longer ends with this value.
+    pub fn keep_token(&mut self) -> Secret {
+        if matches!(self.credentials, Credentials::Password) {
+            self.credentials = Credentials::AccessToken(self.token.clone());
+        }
+        self.token.clone()
+    }
+
+    /// Returns name and value of the header that authenticates a request.
+    pub fn header(&self) -> (String, Secret) {
+        match self.is_bearer {
+            true => ("Authorization".to_owned(), Secret::new(format!("Bearer {}", self.token.expose()))),
+            false => (self.cookie.clone(), self.token.clone()),
+        }
+    }
+
+    /// Ends the session on the server.
+    ///
+    /// # Errors
+    /// Without a response.
+    pub fn log_out(&mut self) -> Result<Reply, Unreachable> {
+        self.send_once("POST", "/realms/root/sessions?_action=logout", "resource=2.0", Some(&json!({})))
+    }
+
+    fn rejected(&self, user: &str, message: &str) -> Unreachable {
+        Unreachable::LoginRejected { user: user.to_owned(), url: self.url(), message: message.to_owned() }
     }
 
     fn log_in(&mut self) -> Result<(), Unreachable> {
@@ -240,19 +276,19 @@ impl Session {
             ("X-OpenAM-Password", password.expose()),
             ("Accept-API-Version", "protocol=1.0,resource=2.0"),
         ];
-        let mut authenticate = |query: &str| {
-            self.request("POST", &format!("/json/realms/root/authenticate{query}"), &headers, Some(&json!({})))
-        };
+        let path = format!("/json{}/authenticate", realm_path(&self.realm));
+        let mut authenticate =
+            |query: &str| self.request("POST", &format!("{path}{query}"), &headers, Some(&json!({})));
         // The realm's default may be a directory, which does not know `amAdmin`. Release 0.1 has only the default.
         let own = format!("?authIndexType=service&authIndexValue={ADMIN_SERVICE}");
         let login = match user.eq_ignore_ascii_case(ADMINISTRATOR).then(|| authenticate(&own)).transpose()? {
             Some(login) if login.status != 400 => login,
             _ => authenticate("")?,
         };
-        let login = if login.json["authId"].is_string() { self.second_factor(login)? } else { login };
+        let login = if login.json["authId"].is_string() { self.second_factor(&path, login)? } else { login };
         match login.json.get("tokenId").and_then(Value::as_str).filter(|token| !token.is_empty()) {
             Some(token) => {
-                self.token = token.to_owned();
+                self.token = Secret::new(token);
                 Ok(())
             }
             None => Err(Unreachable::LoginRejected { user, url: self.url(), message: login.message() }),
@@ -260,7 +296,7 @@ impl Session {
     }
 
     /// Answers the realm's request for a second factor with a code of the user's authenticator app.
-    fn second_factor(&mut self, mut step: Reply) -> Result<Reply, Unreachable> {
+    fn second_factor(&mut self, path: &str, mut step: Reply) -> Result<Reply, Unreachable> {
         let asks = |step: &Reply, prompt: &str| {
             step.json.pointer("/callbacks/0/output/0/value").is_some_and(|it| it == prompt)
         };
@@ -271,12 +307,7 @@ impl Session {
             message: message.to_owned(),
         };
         let mut submit = |step: &Reply| {
-            self.request(
-                "POST",
-                "/json/realms/root/authenticate",
-                &[("Accept-API-Version", "protocol=1.0,resource=2.0")],
-                Some(&step.json),
-            )
+            self.request("POST", path, &[("Accept-API-Version", "protocol=1.0,resource=2.0")], Some(&step.json))
         };
         // The authenticator app is the default choice.
         if asks(&step, CHOOSE_FACTOR) {
@@ -285,7 +316,9 @@ impl Session {
         let is_code = asks(&step, "Enter verification code");
         let input = step.json.pointer_mut("/callbacks/0/input/0/value").filter(|_| is_code);
         let input = input.ok_or_else(|| {
-            rejected("the login needs more than a password and an authenticator app: complete it in a browser first")
+            rejected(
+                "the login needs more than a password and an authenticator app: use `quorate login` with a browser",
+            )
         })?;
         let code = std::env::var("QUORATE_ADMIN_OTP").or_else(|_| prompt("one-time code"));
         *input = code.map_err(|_| rejected("a one-time code is required: set QUORATE_ADMIN_OTP"))?.trim().into();
@@ -351,8 +384,18 @@ impl Session {
         if body.is_some() {
             all.push(("Content-Type", "application/json"));
         }
+        self.exchange(method, path, &all, body.as_deref())
+    }
+
+    fn exchange(
+        &mut self,
+        method: &str,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: Option<&[u8]>,
+    ) -> Result<Reply, Unreachable> {
         let target = format!("{}{path}", self.context);
-        let response = self.http.send(method, &target, &all, body.as_deref());
+        let response = self.http.send(method, &target, headers, body);
         let response = response.map_err(|source| Unreachable::NoResponse { url: self.base.clone(), source })?;
         for warning in &response.warnings {
             eprintln!("{path}: {warning}");
@@ -373,8 +416,9 @@ impl Session {
     ) -> Result<Reply, Unreachable> {
         let reply = self.send_once(method, path, version, body)?;
         let reply = match reply.status {
-            401 if self.trial.is_empty() && !self.http.is_local() => {
-                self.log_in()?;
+            // A trial belongs to a session, or to the grant of a token, which a refresh keeps.
+            401 if (self.trial.is_empty() || self.is_bearer) && !self.http.is_local() => {
+                self.authenticate()?;
                 self.send_once(method, path, version, body)?
             }
             _ => reply,
@@ -395,9 +439,9 @@ impl Session {
         version: &str,
         body: Option<&Value>,
     ) -> Result<Reply, Unreachable> {
-        let (cookie, token) = (self.cookie.clone(), self.token.clone());
+        let (name, value) = self.header();
         let headers =
-            [(cookie.as_str(), token.as_str()), ("Accept-API-Version", version), ("X-Requested-With", "quorate")];
+            [(name.as_str(), value.expose()), ("Accept-API-Version", version), ("X-Requested-With", "quorate")];
         self.request(method, &format!("/json{}{path}", self.trial), &headers, body)
     }
 
@@ -414,7 +458,7 @@ impl Session {
         } else {
             format!("token=none&client_id={id}&client_secret={secret}")
         };
-        let target = format!("{}/oauth2{}/introspect", self.context, crate::transfer::realm_path(realm));
+        let target = format!("{}/oauth2{}/introspect", self.context, realm_path(realm));
         let mut headers = vec![("Content-Type", "application/x-www-form-urlencoded")];
         headers.extend(uses_basic.then_some(("Authorization", basic.as_str())));
         let response = self.http.send("POST", &target, &headers, Some(form.as_bytes()));
@@ -436,7 +480,7 @@ impl Session {
         if !is_header(name) || !is_header(password) {
             return Ok(false); // Then it is written again, which changes nothing.
         }
-        let realm = crate::transfer::realm_path(realm);
+        let realm = realm_path(realm);
         let query = format!("noSession=true&authIndexType=service&authIndexValue={service}");
         let headers = [
             ("X-OpenAM-Username", name),
@@ -450,11 +494,11 @@ impl Session {
 
 impl Drop for Session {
     fn drop(&mut self) {
-        if !self.token.is_empty() {
+        if !self.token.expose().is_empty() {
             self.end_trial();
             // A session that cannot be ended now expires by itself.
-            if !self.http.is_local() {
-                drop(self.send_once("POST", "/realms/root/sessions?_action=logout", "resource=2.0", Some(&json!({}))));
+            if matches!(self.credentials, Credentials::Password) {
+                drop(self.log_out());
             }
         }
     }
@@ -479,14 +523,14 @@ fn password(admin: &Admin) -> io::Result<Secret> {
         Some(file) => Secret::read(file),
         None => match std::env::var("QUORATE_ADMIN_PASSWORD") {
             Ok(password) => Secret::of_file(password.as_bytes()),
-            Err(_) => Secret::of_file(prompt(&format!("password of {}", admin.user))?.as_bytes()),
+            Err(_) => Secret::of_file(prompt(&format!("password of {}", admin.user()))?.as_bytes()),
         },
     };
     first_line(&secret?)
 }
 
 /// Returns the only line of a password file. Editors may add empty lines after it.
-fn first_line(secret: &Secret) -> io::Result<Secret> {
+pub(crate) fn first_line(secret: &Secret) -> io::Result<Secret> {
     let mut lines = secret.expose().lines();
     let first = lines.next().unwrap_or_default();
     match lines.all(|line| line.trim().is_empty()) {
@@ -500,7 +544,11 @@ fn first_line(secret: &Secret) -> io::Result<Secret> {
 /// # Errors
 /// If standard input is no terminal.
 pub fn prompt(what: &str) -> io::Result<String> {
-    let nobody = || io::Error::other("standard input is not a terminal: set QUORATE_ADMIN_PASSWORD or --password-file");
+    let nobody = || {
+        io::Error::other(
+            "standard input is not a terminal: set QUORATE_ADMIN_PASSWORD or --password-file, or run `quorate login`",
+        )
+    };
     if !io::stdin().is_terminal() {
         return Err(nobody());
     }

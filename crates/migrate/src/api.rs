@@ -1,13 +1,15 @@
-//! `quorate api`: commands that help to write the file of an API.
+//! `quorate api`: commands that help to write the file of an API, and that inspect declared APIs.
 //!
 //! Each prints its result on standard output, and what the reader has to check on standard error.
 
 mod file_text;
+mod inspect;
 mod openapi;
 mod propose;
 
-use crate::transfer::report::printable;
+use crate::{in_realm::InRealm, transfer::report::printable};
 use clap::Subcommand;
+pub use inspect::{Explain, Named};
 pub use openapi::FromOpenApi;
 pub use propose::Propose;
 use quorate_base::exit::Exit;
@@ -15,6 +17,15 @@ use quorate_base::exit::Exit;
 /// `quorate api`
 #[derive(Clone, Debug, Subcommand)]
 pub enum ApiCommand {
+    /// List the APIs that you own or may read
+    List(InRealm),
+    /// Show an API with its scopes, access rules and routes
+    Show(Named),
+    /// Say which scopes a client gets, or whether a request passes the gateway, and why
+    #[command(after_long_help = "Exit status: 0 allowed, 3 denied, 1 failed, 2 wrong usage.")]
+    Explain(Explain),
+    /// Show who got tokens for an API, who called it, and who was denied
+    Usage(Named),
     /// Write the file of an API from its OpenAPI document
     ///
     /// Reads OpenAPI 3.0, 3.1 or Swagger 2, in JSON or YAML, and writes scopes, hosts, base path and a route for each
@@ -34,6 +45,10 @@ pub enum ApiCommand {
 /// Runs `quorate api`.
 pub fn run(command: &ApiCommand) -> Exit {
     let result = match command {
+        ApiCommand::List(options) => Ok(options.run(inspect::list)),
+        ApiCommand::Show(api) => Ok(api.options.run(|realm| inspect::show(realm, api))),
+        ApiCommand::Explain(explain) => Ok(explain.api.options.run(|realm| inspect::explain(realm, explain))),
+        ApiCommand::Usage(api) => Ok(api.options.run(|realm| inspect::usage(realm, api))),
         ApiCommand::FromOpenapi(options) => openapi::run(options),
         ApiCommand::Propose(options) => propose::run(options),
     };

@@ -82,9 +82,6 @@ pub enum Stopped {
         .0.join("\n")
     )]
     Incomplete(Vec<String>),
-    /// The realms are not known.
-    #[error("realms cannot be listed: {0}")]
-    NoRealms(String),
 }
 
 /// Runs the command and prints the report.
@@ -216,8 +213,6 @@ pub fn realms_of(session: &mut Session) -> Result<Vec<Value>, Unreachable> {
 
 fn realms(session: &mut Session) -> Result<Vec<Realm>, Stopped> {
     let realms: Vec<Realm> = realms_of(session)?.iter().filter_map(path_of_realm).collect();
-    match realms.is_empty() {
-        true => Err(Stopped::NoRealms("the server shows none to this user".to_owned())),
-        false => Ok(realms),
-    }
+    // Owners may not list realms, and work only in their own.
+    Ok(if realms.is_empty() { vec![session.realm().to_owned()] } else { realms })
 }

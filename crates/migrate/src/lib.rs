@@ -1,4 +1,5 @@
-//! Commands that move configuration between files and a server: `import`, `export`, `plan`, `apply`, `drift`, `api` and `esv`.
+//! Commands that work on a running server: `import`, `export`, `plan`, `apply`, `drift`, `api`, `esv`, `user`, and those for
+//! logins.
 //!
 //! They are clients of the REST API, and call no handler.
 
@@ -7,6 +8,10 @@ pub mod api;
 pub mod esv;
 pub mod export;
 pub mod import;
+pub mod in_realm;
+pub mod login;
+pub mod output;
 pub mod plan;
 pub mod transfer;
+pub mod user_command;
 pub mod users;

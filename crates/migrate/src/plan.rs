@@ -61,6 +61,9 @@ pub struct Directory {
     /// Print the report as JSON
     #[arg(long)]
     pub json: bool,
+    /// Show the values of all new objects, also in a large plan
+    #[arg(long)]
+    pub verbose: bool,
 }
 
 /// `quorate plan` and `quorate apply`
@@ -78,6 +81,9 @@ pub struct Plan {
     /// Fail a realm unless everything in it can be exactly as in the files
     #[arg(long)]
     pub strict: bool,
+    /// Change objects that another source has applied, and track them under this one
+    #[arg(long)]
+    pub take_over: bool,
 }
 
 /// One of the three commands.
@@ -94,6 +100,7 @@ struct Choices {
     mode: Mode,
     removal: Removal,
     strict: bool,
+    take_over: bool,
 }
 
 impl Plan {
@@ -103,7 +110,7 @@ impl Plan {
             (_, true) => Removal::Forget,
             _ => Removal::Keep,
         };
-        Choices { mode, removal, strict: self.strict }
+        Choices { mode, removal, strict: self.strict, take_over: self.take_over }
     }
 }
 
@@ -119,7 +126,7 @@ pub fn apply(plan: &Plan) -> Exit {
 
 /// Runs `quorate drift`.
 pub fn drift(directory: &Directory) -> Exit {
-    run(directory, Choices { mode: Mode::Drift, removal: Removal::Keep, strict: false })
+    run(directory, Choices { mode: Mode::Drift, removal: Removal::Keep, strict: false, take_over: true })
 }
 
 fn run(directory: &Directory, choices: Choices) -> Exit {
@@ -128,7 +135,7 @@ fn run(directory: &Directory, choices: Choices) -> Exit {
     let mut reports: Vec<RealmReport> = Vec::new();
     let done = perform(directory, choices, &mut |report| {
         if !directory.json {
-            say(report.to_text(choices.mode));
+            say(report.to_text(choices.mode, directory.verbose));
         }
         reports.push(report);
     });

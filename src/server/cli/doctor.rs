@@ -18,8 +18,8 @@ pub struct Doctor {
 impl Doctor {
     /// Runs the command.
     pub fn run(&self) -> Exit {
-        let findings = match self.findings() {
-            Ok(findings) => findings,
+        let (findings, url) = match self.findings() {
+            Ok(found) => found,
             Err(error) => {
                 eprintln!("quorate: {error}");
                 return Exit::Failed;
@@ -35,13 +35,15 @@ impl Doctor {
                     ["setting", "risk", "fix"].map(|name| finding[name].as_str().unwrap_or_default());
                 println!("{place}: {setting}\n  {risk}\n  Fix: {fix}\n");
             }
-            println!("Findings: {}. Node settings are those of the node at {}.", findings.len(), self.admin.url);
+            println!("Findings: {}. Node settings are those of the node at {url}.", findings.len());
         }
         if findings.is_empty() { Exit::Done } else { Exit::Differs }
     }
 
-    fn findings(&self) -> Result<Vec<Value>, Box<dyn std::error::Error>> {
-        let reply = Session::start(&self.admin)?.send("GET", "/global-config/security-review", "resource=1.0", None)?;
-        Ok(reply.json["findings"].as_array().cloned().ok_or_else(|| reply.message())?)
+    /// Returns the findings, and the URL of the server.
+    fn findings(&self) -> Result<(Vec<Value>, String), Box<dyn std::error::Error>> {
+        let mut session = Session::start(&self.admin)?;
+        let reply = session.send("GET", "/global-config/security-review", "resource=1.0", None)?;
+        Ok((reply.json["findings"].as_array().cloned().ok_or_else(|| reply.message())?, session.url()))
     }
 }

@@ -59,7 +59,18 @@ impl Sources {
 }
 
 /// Variables with our prefix that are no settings; the command line reads them.
-const FOR_THE_COMMAND_LINE: &[&str] = &["QUORATE_CONFIG", "QUORATE_URL", "QUORATE_ADMIN_OTP"];
+const FOR_THE_COMMAND_LINE: &[&str] = &[
+    "QUORATE_CONFIG",
+    "QUORATE_URL",
+    "QUORATE_ADMIN_OTP",
+    "QUORATE_ACCESS_TOKEN",
+    "QUORATE_CA",
+    "QUORATE_CLIENT_SECRET",
+    "QUORATE_CONTEXT",
+    "QUORATE_LOGIN_REALM",
+    "QUORATE_WORKLOAD_TOKEN",
+    "QUORATE_WORKLOAD_TOKEN_FILE",
+];
 
 /// Maximum size of the configuration file, in bytes.
 const LARGEST_SETTINGS_FILE: u64 = 1 << 20;

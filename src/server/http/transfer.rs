@@ -142,6 +142,10 @@ impl Resource for Transfer {
             .action(ActionDescription::new("export", "The configuration of `realm`, without users and secrets"))
     }
 
+    fn accepts_access_tokens(&self) -> bool {
+        false
+    }
+
     fn permit(&self, call: &Call<'_>, _: Option<&str>, _: &Verb) -> Result<(), Error> {
         call.administrator()
     }

@@ -1,15 +1,18 @@
 //! Connection of an administration command to a server: URL checks, TLS options and limits.
 
+use super::options::variable;
 use hyper::{Request, body::Bytes, header::CONTENT_LENGTH};
 use quorate_outbound::{
     tls::{certificates, private_key, roots},
     web_client::{
         Options,
         blocking::{BlockingClient, Limits},
+        proxy::Proxy,
         tls_builder,
     },
 };
 use rustls::RootCertStore;
+use serde::{Deserialize, Serialize};
 use std::{io, path::PathBuf, time::Duration};
 use url::{Host, Url};
 
@@ -19,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 const LIMITS: Limits = Limits { max_body: 64 << 20, read_timeout: TIMEOUT, total_timeout: Duration::from_secs(3600) };
 
 /// TLS options of a command.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct TlsOptions {
     /// PEM file with CAs to trust instead of the system's.
     pub ca: Option<PathBuf>,
@@ -63,7 +66,8 @@ impl Remote {
                 ));
             }
         };
-        let options = Options { connect_timeout: TIMEOUT, title_case_headers: true, ..options };
+        let proxy = if is_loopback(&url) { Proxy::default() } else { proxy() };
+        let options = Options { proxy, connect_timeout: TIMEOUT, title_case_headers: true, ..options };
         Ok(Self { client: BlockingClient::new(options, LIMITS)?, origin: url.origin().ascii_serialization() })
     }
 
@@ -103,6 +107,14 @@ fn parse(text: &str) -> io::Result<Url> {
         ));
     }
     Ok(url)
+}
+
+/// Returns the forward proxy that the usual variables name.
+fn proxy() -> Proxy {
+    let first = |names: &[&str]| names.iter().find_map(|name| variable(name)).unwrap_or_default();
+    let https = first(&["HTTPS_PROXY", "https_proxy", "ALL_PROXY", "all_proxy"]);
+    let http = first(&["HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"]);
+    Proxy::new(&https, &http, &first(&["NO_PROXY", "no_proxy"]), true)
 }
 
 fn is_loopback(url: &Url) -> bool {

@@ -7,6 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Sorts by kind; realms by depth, inner nodes before pages, inner journeys before those that use them.
 pub fn ordered(mut items: Vec<Item>) -> Vec<Item> {
     items.sort_by_cached_key(|item| {
+        // Owners are teams, groups, and clients that have no owners themselves.
+        if item.kind.member == "application" && item.body.contains_key("owners") {
+            let teams = Kind::of_member("teams").map_or(0, Kind::order);
+            return (teams, 1, item.realm.clone(), item.subtype.clone(), item.id.clone());
+        }
         let rank = match item.kind.shape {
             Shape::Realm => {
                 path_of_realm(&Value::Object(item.body.clone())).map_or(0, |path| path.matches('/').count())

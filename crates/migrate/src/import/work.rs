@@ -20,7 +20,10 @@ use crate::{
 };
 use quorate_app::{
     identity::workloads::config::HAS_BEARER_TOKEN,
-    state::user_profile::{self, Status},
+    state::{
+        owners::OWNERS,
+        user_profile::{self, Status},
+    },
 };
 use quorate_base::text::percent;
 use quorate_crest::Object;
@@ -130,7 +133,7 @@ impl Work {
         if clients::is_short(&item) {
             let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;
             if !reply.is_ok() && reply.status != 404 {
-                return Ok(Entry::new(&item, Verdict::Failed, [reply.message()]));
+                return Ok(Entry::new(&item, Verdict::Failed, [located(&item, reply.message())]));
             }
             item.body = clients::completed(&item.body, reply.json.as_object().filter(|_| reply.is_ok()));
         }
@@ -155,7 +158,7 @@ impl Work {
                     Ok(()) if !create && self.is_as_before(&item)? => Verdict::Unchanged,
                     Ok(()) => done,
                     Err(why) => {
-                        notes.push(item.origin.as_ref().map_or_else(|| why.clone(), |origin| origin.locate(&why)));
+                        notes.push(located(&item, why));
                         Verdict::Failed
                     }
                 }
@@ -207,6 +210,9 @@ impl Work {
     /// Decides what to do with an object, and returns notes for the report.
     fn plan(&mut self, item: &Item) -> Result<(Plan, Vec<String>), Unreachable> {
         let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;
+        if reply.status == 403 {
+            return Ok((failed(located(item, reply.message())), Vec::new()));
+        }
         if reply.has_no_endpoint() && item.kind.exact && item.origin.is_some() {
             let why = format!("this server's release has no {}: upgrade it", item.kind.path);
             return Ok((failed(why), Vec::new()));
@@ -230,7 +236,12 @@ impl Work {
         }
         let current = reply.json.as_object().cloned().unwrap_or_default();
         let described = self.described(item)?;
-        let found = Difference::of(item.kind, &item.body, &current, &described);
+        // A write without owners keeps the current ones.
+        let mut compared = current.clone();
+        if !item.body.contains_key(OWNERS) {
+            compared.remove(OWNERS);
+        }
+        let found = Difference::of(item.kind, &item.body, &compared, &described);
         let is_there = found.is_none();
         // A trial of files tells whether a write has changed anything, so doubts are settled by writing.
         let is_doubtful = secret(&item.body).is_some() || (found.is_open && !merges(item.kind));
@@ -454,6 +465,11 @@ fn without_value(secret: &Item) -> String {
     format!("its value is in no export: set it with `quorate esv set-secret {}{realm}`", secret.id)
 }
 
+/// Adds file and line to a message of the server, if they are known.
+fn located(item: &Item, message: String) -> String {
+    item.origin.as_ref().map(|origin| origin.locate(&message)).unwrap_or(message)
+}
+
 fn failed(why: String) -> Plan {
     Plan::Cannot(Verdict::Failed, why)
 }
@@ -597,15 +613,7 @@ mod tests {
         .expect("a server");
         let password = tempfile::NamedTempFile::new().expect("a file");
         std::fs::write(password.path(), "x").expect("written");
-        let admin = Admin {
-            url,
-            user: "amAdmin".into(),
-            password_file: Some(password.path().to_owned()),
-            ca: None,
-            cert: None,
-            key: None,
-            plaintext: false,
-        };
+        let admin = Admin { url: Some(url), password_file: Some(password.path().to_owned()), ..Admin::default() };
         let item = item("policy", None, "p", json!({"name": "p", "a": [1, 2]}));
         let session = Session::start(&admin).expect("a session");
         let mut work = Work::new(session, BTreeSet::from(["/".to_owned()]), &[]);

@@ -11,9 +11,10 @@ use crate::{
     import::work::Work,
     transfer::{
         Item, Kind, Realm, Shape, SkippedObject, realm_path,
-        report::{Entry, Verdict},
+        report::{Entry, Verdict, printable},
     },
 };
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use quorate_app::{
     app::staging_copy::Purpose,
     state::applied::{self, EditedDocument, LastApply, PATH as APPLIED},
@@ -24,8 +25,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::HashSet;
 
-/// Maximum number of trials of a realm that others change at the same time.
-const ATTEMPTS: usize = 3;
+/// Maximum number of trials of a realm that others change at the same time. The applies of all teams write its record.
+const ATTEMPTS: usize = 10;
 
 const VERSION: &str = "protocol=2.1,resource=1.0";
 
@@ -95,6 +96,7 @@ fn document(item: &Item) -> Option<String> {
     let kind = match item.kind.member {
         "apis" => quorate_raft::Kind::Api,
         "workloadIssuers" => quorate_raft::Kind::WorkloadIssuer,
+        "teams" => quorate_raft::Kind::Team,
         "application" => quorate_raft::Kind::OAuth2Client,
         _ => return None,
     };
@@ -109,6 +111,14 @@ fn title(files: &RealmFiles, item: &Item, body: &Object) -> String {
         Some(name) if !name.eq_ignore_ascii_case(&item.id) => format!("{item} ({name})"),
         _ => item.to_string().trim_end().to_owned(),
     }
+}
+
+/// Returns a progress bar, which is shown only if standard error is a terminal, and disappears when it is dropped.
+fn progress(realm: &str, objects: usize) -> ProgressBar {
+    let style = ProgressStyle::with_template("{msg} {wide_bar} {pos}/{len} objects")
+        .unwrap_or_else(|_| ProgressStyle::default_bar());
+    let bar = ProgressBar::new(objects as u64).with_style(style).with_finish(ProgressFinish::AndClear);
+    bar.with_message(format!("realm {}", printable(realm)))
 }
 
 impl Run {
@@ -178,6 +188,7 @@ impl Run {
         let Applied { last, mut edited } =
             if is_described && reply.status != 404 { self.parsed(&reply)? } else { Applied::default() };
         let mut record = Record::of(last.as_ref());
+        let others: Vec<_> = files.items.iter().map(|item| record.other_source(item, &self.scope, is_whole)).collect();
         let gone = record.replace(&files.realm, &files.items, &self.scope, is_whole);
         if !is_whole {
             let own = files.items.iter().chain(gone.iter().map(|removed| &removed.item));
@@ -185,11 +196,28 @@ impl Run {
             edited.retain(|edits| own.contains(&edits.document.to_lowercase()));
         }
         let mut objects = Vec::new();
-        for item in &files.items {
+        let progress = progress(&files.realm, files.items.len());
+        for item in progress.wrap_iter(files.items.iter()) {
             objects.push(self.object(files, item, !edited.is_empty())?);
         }
         objects.extend(self.remove(files, gone, &mut record)?);
         self.revisit(files, &mut objects)?;
+        for ((item, report), other) in files.items.iter().zip(&mut objects).zip(others) {
+            // A new object replaces nothing, sources share a client on which they agree, and an export may repeat anything.
+            let is_shared = (is_whole || item.kind.member == "application") && report.action == Action::Nothing;
+            let Some(other) = other.filter(|_| !is_shared && !matches!(report.action, Action::Create | Action::Failed))
+            else {
+                continue;
+            };
+            if self.choices.take_over {
+                record.take_over(item, &self.scope, is_whole);
+            } else {
+                report.action = Action::Failed;
+                report.notes.push(format!(
+                    "it was applied from {other}: rename it, name that with --source, or add --take-over"
+                ));
+            }
+        }
         let tested = if mode == Mode::Drift { &[][..] } else { &files.items };
         let passed_tests = api_tests::run(self.work.session(), tested, &mut objects)?;
         objects.extend(files.left.iter().map(Entry::from).map(ObjectReport::from));

@@ -1,8 +1,8 @@
 //! Record of applied objects. It decides which objects count as removed from the files, and so what `--prune` deletes.
 //!
 //! Exports describe a whole realm. Declarations describe only their own objects, so that teams can share a realm: they
-//! are recorded under their *source*, and a run considers only its own sources. An object belongs to whichever applied
-//! it last, except for a client, which several sources may declare.
+//! are recorded under their *source*, and a run considers only its own sources. An object belongs to one source until
+//! another one takes it over. Several sources may declare a client, as long as they agree on it.
 
 use crate::transfer::{Item, Kind, Realm, Shape};
 use quorate_app::state::{
@@ -90,6 +90,10 @@ impl Record {
             let Some(entry) = entry(item) else { continue };
             former.remove(&entry);
             if item.kind.member != "application" {
+                // An export contains the objects of all sources, and leaves them there.
+                if is_whole && self.other_source(item, scope, is_whole).is_some() {
+                    continue;
+                }
                 self.release(&entry);
             }
             self.add(scope.source_of(item).filter(|_| !is_whole), entry);
@@ -105,6 +109,22 @@ impl Record {
         let mut removed: Vec<Removed> = removed.collect();
         removed.sort_by_cached_key(|removed| Reverse(removed.item.kind.order()));
         removed
+    }
+
+    /// Returns a description of another source that has `item`.
+    pub fn other_source(&self, item: &Item, scope: &Scope, is_whole: bool) -> Option<String> {
+        let (kind, id) = entry(item)?;
+        let mut holders = self.0.iter().filter(|(_, objects)| objects.get(&kind).is_some_and(|ids| ids.contains(&id)));
+        let is_own = |owner: &Owner| owner.as_ref().map_or(is_whole, |name| scope.0.iter().any(|(_, own)| own == name));
+        let (other, _) = holders.find(|(owner, _)| !is_own(owner))?;
+        Some(other.as_ref().map_or("the files of the whole realm".to_owned(), |name| format!("the source {name}")))
+    }
+
+    /// Removes an object from all other sources than that of this run.
+    pub fn take_over(&mut self, item: &Item, scope: &Scope, is_whole: bool) {
+        let Some(entry) = entry(item) else { return };
+        self.release(&entry);
+        self.add(scope.source_of(item).filter(|_| !is_whole), entry);
     }
 
     /// Puts a removed object back.

@@ -14,6 +14,12 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
+/// Maximum number of new objects that are shown with their values.
+const MAX_DETAILED: usize = 100;
+
+/// Number of new objects that a summary names.
+const MAX_NAMED: usize = 20;
+
 /// Step that makes an object match the files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
@@ -194,20 +200,30 @@ impl RealmReport {
         Self { realm, last, objects, result: RealmResult::Matches, why: None, remark: None, passed_tests: 0 }
     }
 
-    /// Returns the report for people.
-    pub fn to_text(&self, mode: Mode) -> String {
+    /// Returns the report for people. Unless it `is_verbose`, it names only the first of many new objects. Changes and
+    /// deletions are always shown.
+    pub fn to_text(&self, mode: Mode, is_verbose: bool) -> String {
         let mut lines = vec![match &self.last {
             Some(last) => format!("realm {}, last applied at {} by {}", self.realm, time(last.at), last.by),
             None => format!("realm {}, never applied", self.realm),
         }];
         let mut counts: BTreeMap<Action, usize> = BTreeMap::new();
+        let new = self.objects.iter().filter(|object| object.action == Action::Create).count();
+        let is_summary = !is_verbose && new > MAX_DETAILED;
         for object in &self.objects {
-            *counts.entry(object.action).or_default() += 1;
-            if object.is_told() {
+            let count = counts.entry(object.action).and_modify(|count| *count += 1).or_insert(1);
+            if is_summary && object.action == Action::Create && object.notes.is_empty() {
+                lines.extend(
+                    (*count <= MAX_NAMED).then(|| format!("  {:<11} {}", object.action.word(mode), object.name)),
+                );
+            } else if object.is_told() {
                 lines.push(format!("  {:<11} {}", object.action.word(mode), object.name));
                 lines.extend(object.details(mode).map(|detail| format!("{:14}{detail}", "")));
             }
         }
+        lines.extend(
+            is_summary.then(|| format!("  {new} objects are new; --verbose shows all of them with their values")),
+        );
         let result = match (self.result, mode) {
             (RealmResult::Matches, Mode::Drift) => "has not drifted",
             (RealmResult::Matches, _) => "needs no change",

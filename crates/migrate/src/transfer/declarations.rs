@@ -5,6 +5,7 @@
 //! | `apis`                                | APIs by name, as in the REST API                        |
 //! | `workloadIssuers`, `workload-issuers` | workload issuers by name, as in REST ([`issuers`])      |
 //! | `clients`                             | OAuth 2.0 clients by id, in a short form ([`clients`])  |
+//! | `teams`                               | teams by name, as in the REST API                       |
 //! | `realm`                               | the realm of the document's objects                     |
 //! | `x-…`                                 | ignored: a place for YAML anchors                       |
 //!
@@ -16,12 +17,13 @@ pub mod issuers;
 
 use super::{Contents, Item, Kind, placeholders, realm_named, yaml::Node};
 use quorate_crest::Object;
-use quorate_policy::api::Api;
+use quorate_policy::api::{Api, Team};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
 /// Top-level keys with objects, and the member of their kind.
-const SECTIONS: [(&str, &str); 4] = [
+const SECTIONS: [(&str, &str); 5] = [
+    ("teams", "teams"),
     ("apis", "apis"),
     ("workloadIssuers", "workloadIssuers"),
     ("workload-issuers", "workloadIssuers"),
@@ -90,7 +92,7 @@ pub fn read(
     for (key, objects) in document.iter().filter(|(key, _)| *key != "realm" && !key.starts_with("x-")) {
         let section = SECTIONS.iter().find(|(known, _)| known == key);
         let Some(kind) = section.and_then(|(_, member)| Kind::of_member(member)) else {
-            return Err(error(key, "unknown key; use apis, workloadIssuers, clients or realm"));
+            return Err(error(key, "unknown key; use apis, workloadIssuers, clients, teams or realm"));
         };
         contents.declared_realms.insert(realm.clone());
         let objects = mapping(objects).ok_or_else(|| error(key, "must be a mapping from names to their fields"))?;
@@ -121,6 +123,11 @@ fn mapping(value: &Value) -> Option<Object> {
 pub fn normalize(item: &mut Item) -> Result<(), InvalidField> {
     if item.kind.member == "apis" {
         item.body = api(&item.id, item.body.clone())?;
+    } else if item.kind.member == "teams" {
+        match Team::parse(&item.id, &Value::Object(item.body.clone())) {
+            Ok(team) => item.body = team.to_json().as_object().cloned().unwrap_or_default(),
+            Err(error) => return invalid(&error.field, error.problem),
+        }
     } else if clients::is_short(item) {
         item.body = clients::attributes(&item.body)?;
     } else if item.kind.member == "workloadIssuers" {

@@ -336,6 +336,8 @@ pub const KINDS: &[Kind] = &[
         ],
         ..BASE
     },
+    // Clients with owners follow: see `import::order`.
+    Kind { name: "team", member: "teams", file: "team", path: "teams", exact: true, ignored: &["name"], ..BASE },
     Kind {
         name: "workloadIssuer",
         member: "workloadIssuers",

@@ -140,7 +140,8 @@ async fn teams_share_a_realm_without_affecting_each_other() {
     it.is_clean(&platform);
 
     // With a name, the source is the same in every checkout.
-    it.run_on(&billing, &["apply", "--source", "billing"], 0);
+    has(&it.run_on(&billing, &["apply", "--source", "billing"], 1), &["or add --take-over"]);
+    it.run_on(&billing, &["apply", "--source", "billing", "--take-over"], 0);
     let empty = it.save("elsewhere/api.yaml", "apis: {}");
     has(&it.run_on(&empty, &["apply", "--prune"], 0), &["needs no change: no objects"]);
     has(&it.run_on(&empty, &["apply", "--prune", "--source", "billing"], 0), &["was applied: delete 1"]);
@@ -332,7 +333,7 @@ async fn a_policy_administrator_imports_apis() {
         let user = ["--user", "pat", "--password-file", password.to_str().expect("UTF-8")];
         it.run_on(&file, &[command, &user[..]].concat(), status)
     };
-    has(&run(&["apply"], 1), &["pat needs the privilege RealmAdmin in the top-level realm"]);
+    has(&run(&["apply"], 1), &["pat needs the privilege RealmAdmin for plan, apply and drift"]);
     has(&run(&["import", "--dry-run"], 0), &["would be: 1 created"]);
     has(&run(&["import"], 0), &["1 created"]);
     assert_eq!(it.object("apis/hr").await["scopes"], json!({"read": ""}));

@@ -2,11 +2,13 @@
 
 use super::{InvalidField, boolean, invalid};
 use crate::transfer::{Item, compare};
+use quorate_app::state::owners::OWNERS;
 use quorate_crest::Object;
+use quorate_policy::api::Owner;
 use serde_json::{Value, json};
 
 /// Fields of the short form.
-pub const FIELDS: [&str; 5] = ["secret", "public", "grantTypes", "redirectUris", "scopes"];
+pub const FIELDS: [&str; 7] = ["secret", "public", "grantTypes", "redirectUris", "origins", "scopes", OWNERS];
 
 const CORE: &str = "coreOAuth2ClientConfig";
 const ADVANCED: &str = "advancedOAuth2ClientConfig";
@@ -36,15 +38,22 @@ pub(super) fn attributes(fields: &Object) -> Result<Object, InvalidField> {
     if let Some(is_public) = is_public.or(fields.contains_key("secret").then_some(false)) {
         set(&mut body, CORE, "clientType", if is_public { "Public" } else { "Confidential" }.into());
     }
-    for (field, section, attribute) in
-        [("grantTypes", ADVANCED, "grantTypes"), ("redirectUris", CORE, "redirectionUris"), ("scopes", CORE, "scopes")]
-    {
+    for (field, section, attribute) in [
+        ("grantTypes", ADVANCED, "grantTypes"),
+        ("redirectUris", CORE, "redirectionUris"),
+        ("scopes", CORE, "scopes"),
+        ("origins", ADVANCED, "javascriptOrigins"),
+    ] {
         let Some(value) = fields.get(field) else { continue };
         let texts = texts(field, value)?;
         if field == "grantTypes" && texts.is_empty() {
             return invalid(field, "must name at least one grant type, such as client_credentials");
         }
         set(&mut body, section, attribute, texts.into());
+    }
+    match Owner::list_in(&Value::Object(fields.clone())) {
+        Ok(owners) => body.extend(owners.map(|owners| (OWNERS.to_owned(), Owner::list_to_json(&owners)))),
+        Err(error) => return invalid(&error.field, error.problem),
     }
     Ok(body)
 }
@@ -88,6 +97,7 @@ fn set(body: &mut Object, section: &str, attribute: &str, value: Value) {
 pub fn completed(declared: &Object, existing: Option<&Object>) -> Object {
     let mut body = existing.cloned().unwrap_or_else(|| defaults(declared));
     body.remove("_rev");
+    body.extend(declared.get(OWNERS).map(|owners| (OWNERS.to_owned(), owners.clone())));
     for (section, attributes) in declared {
         for (attribute, value) in attributes.as_object().into_iter().flatten() {
             set(&mut body, section, attribute, value.clone());

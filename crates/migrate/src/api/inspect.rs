@@ -1,0 +1,153 @@
+//! `quorate api list`, `show`, `explain` and `usage`: the APIs of a running cluster that the caller may read.
+
+use crate::{
+    in_realm::{InRealm, RealmClient},
+    output::{Output, cell, table},
+};
+use clap::Args;
+use quorate_base::{exit::Exit, secret::Secret, text::percent};
+use serde_json::{Value, json};
+use std::{error::Error, path::PathBuf};
+
+type Result<T> = std::result::Result<T, Box<dyn Error>>;
+
+/// `quorate api show` and `quorate api usage`
+#[derive(Clone, Debug, Args)]
+pub struct Named {
+    /// Name of the API
+    #[arg(value_name = "API")]
+    pub name: String,
+    /// Realm, output and connection.
+    #[command(flatten)]
+    pub options: InRealm,
+}
+
+/// `quorate api explain`
+#[derive(Clone, Debug, Args)]
+pub struct Explain {
+    /// Client that requests the token
+    #[arg(long, value_name = "ID", required_unless_present = "path")]
+    pub client: Option<String>,
+    /// User for whom the client acts
+    #[arg(long = "for", value_name = "USER", requires = "client")]
+    pub subject: Option<String>,
+    /// Scope to decide; may be repeated [default: all]
+    #[arg(long, value_name = "SCOPE", conflicts_with = "path")]
+    pub scope: Vec<String>,
+    /// Path of a request to the API's gateway, in place of scopes
+    #[arg(long, value_name = "PATH")]
+    pub path: Option<String>,
+    /// Method of that request [default: GET]
+    #[arg(long, value_name = "METHOD", requires = "path")]
+    pub method: Option<String>,
+    /// File with the access token of that request, `-` for standard input
+    #[arg(long, value_name = "FILE", requires = "path", conflicts_with = "client")]
+    pub token_file: Option<PathBuf>,
+    /// The API.
+    #[command(flatten)]
+    pub api: Named,
+}
+
+impl Named {
+    fn path(&self) -> String {
+        format!("apis/{}", percent::encode(&self.name))
+    }
+}
+
+/// Returns a table below its title; nothing if it has no rows.
+fn section(title: &str, rows: &Value, columns: &[(&str, &str)]) -> String {
+    match rows.as_array().is_some_and(|rows| !rows.is_empty()) {
+        true => format!("\n{title}\n{}", table(rows, columns)),
+        false => String::new(),
+    }
+}
+
+pub(super) fn list(realm: &mut RealmClient) -> Result<Output> {
+    let query = "apis?_queryFilter=true&_fields=name,description,hosts,basePath,enforcement,owners,scopes";
+    let apis = realm.send("GET", query, None)?["result"].take();
+    let text =
+        table(&apis, &[("NAME", "name"), ("OWNERS", "owners"), ("HOSTS", "hosts"), ("DESCRIPTION", "description")]);
+    Ok(Output::new(apis, text))
+}
+
+pub(super) fn show(realm: &mut RealmClient, named: &Named) -> Result<Output> {
+    let api = realm.send("GET", &named.path(), None)?;
+    let is_simple = |name: &str| !name.starts_with('_') && !["scopes", "access", "routes", "tests"].contains(&name);
+    let fields = api.as_object().into_iter().flatten().filter(|(name, _)| is_simple(name));
+    let mut text: String = fields.map(|(name, value)| format!("{name}: {}\n", cell(value))).collect();
+    let scopes =
+        api["scopes"].as_object().into_iter().flatten().map(|(name, text)| json!({"name": name, "text": text}));
+    text += &section("Scopes", &scopes.collect(), &[("SCOPE", "name"), ("DESCRIPTION", "text")]);
+    let mut rules = api["access"].clone();
+    for rule in rules.as_array_mut().into_iter().flatten().filter(|rule| rule["selfRegistered"] == true) {
+        rule["client"] = "(self-registered)".into();
+    }
+    let columns = [
+        ("CLIENT", "client"),
+        ("USER", "user"),
+        ("GROUP", "group"),
+        ("SCOPES", "scopes"),
+        ("EXPIRES", "expires"),
+        ("REASON", "reason"),
+    ];
+    text += &section("Access rules", &rules, &columns);
+    let columns =
+        [("METHODS", "methods"), ("PATH", "path"), ("SCOPES", "scopes"), ("ANY OF", "anyOf"), ("PUBLIC", "public")];
+    text += &section("Routes", &api["routes"], &columns);
+    Ok(Output::new(api, text))
+}
+
+pub(super) fn usage(realm: &mut RealmClient, named: &Named) -> Result<Output> {
+    let usage = realm.send("GET", &format!("{}/usage", named.path()), None)?;
+    let (client, user, count, denied) =
+        (("CLIENT", "client"), ("USER", "user"), ("COUNT", "count"), ("LAST", "lastDenied"));
+    let request = [("METHOD", "method"), ("PATH", "path"), ("OUTCOME", "outcome"), ("MISSING", "missingScopes")];
+    let mut text = format!("Usage since {}\n", cell(&usage["since"]));
+    text += &section("Tokens", &usage["grants"], &[client, ("SCOPE", "scope"), ("LAST", "lastIssued")]);
+    text += &section("Denied scopes", &usage["denials"], &[client, user, ("SCOPE", "scope"), count, denied]);
+    text += &section("Calls", &usage["calls"], &[client, ("ROUTE", "route"), count, ("LAST", "lastCalled")]);
+    text += &section(
+        "Denied requests",
+        &usage["deniedChecks"],
+        &[&[client, user][..], &request, &[count, denied]].concat(),
+    );
+    if usage["unreachableNodes"].as_array().is_some_and(|nodes| !nodes.is_empty()) {
+        text += &format!("\nThe latest usage of these nodes is missing: {}\n", cell(&usage["unreachableNodes"]));
+    }
+    Ok(Output::new(usage, text))
+}
+
+pub(super) fn explain(realm: &mut RealmClient, options: &Explain) -> Result<Output> {
+    let token = match &options.token_file {
+        Some(file) if file.as_os_str() == "-" => Some(crate::admin::from_input()?),
+        Some(file) => Some(Secret::read(file).map_err(|error| format!("{}: {error}", file.display()))?),
+        None => None,
+    };
+    let mut question = json!({
+        "client": options.client, "user": options.subject, "path": options.path, "method": options.method,
+        "token": token.as_ref().map(Secret::expose), "scopes": Some(&options.scope).filter(|scopes| !scopes.is_empty()),
+    });
+    question.as_object_mut().into_iter().for_each(|fields| fields.retain(|_, value| !value.is_null()));
+    let json = realm.send("POST", &format!("{}?_action=explain", options.api.path()), Some(&question))?;
+    let (text, is_allowed) = match json.get("check") {
+        Some(check) => (format!("{} {}", cell(&check["status"]), cell(&check["message"])), check["passes"] == true),
+        None => {
+            let line = |row: &Value| {
+                let scope =
+                    row["resource"].as_str().and_then(quorate_policy::api::split_scope).map_or("", |(_, scope)| scope);
+                let is_allowed = json["allowed"].as_array().is_some_and(|allowed| allowed.iter().any(|it| it == scope));
+                match (is_allowed, cell(&row["deciding"]["GRANT"])) {
+                    (true, deciding) => format!("{scope}: allowed by {deciding}\n"),
+                    (false, deciding) if deciding == "-" => {
+                        format!("{scope}: denied, because no rule or policy grants it\n")
+                    }
+                    (false, deciding) => format!("{scope}: denied by {deciding}\n"),
+                }
+            };
+            let is_allowed =
+                if options.scope.is_empty() { json["allowed"] != json!([]) } else { json["denied"] == json!([]) };
+            (json["explanations"].as_array().into_iter().flatten().map(line).collect(), is_allowed)
+        }
+    };
+    Ok(Output { json, text, exit: if is_allowed { Exit::Done } else { Exit::Differs } })
+}

@@ -1,0 +1,53 @@
+//! What the commands that send single requests to a realm have in common.
+
+use crate::{
+    admin::{Admin, Session},
+    output::{self, Output},
+    transfer::{realm_named, realm_path},
+};
+use clap::Args;
+use quorate_base::exit::Exit;
+use serde_json::Value;
+use std::error::Error;
+
+/// Options of such a command.
+#[derive(Clone, Debug, Args)]
+pub struct InRealm {
+    /// Realm [default: that of the login]
+    #[arg(long, value_name = "REALM")]
+    pub realm: Option<String>,
+    /// Print the result as JSON
+    #[arg(long)]
+    pub json: bool,
+    /// How to reach a node, and as whom.
+    #[command(flatten)]
+    pub admin: Admin,
+}
+
+/// The REST API of a realm.
+pub struct RealmClient {
+    session: Session,
+    root: String,
+}
+
+impl RealmClient {
+    /// Sends a request for a path below the realm, to the newest version of the resource, and returns the response's body.
+    ///
+    /// # Errors
+    /// The server's message if it rejects the request.
+    pub fn send(&mut self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Box<dyn Error>> {
+        let reply = self.session.send(method, &format!("{}/{path}", self.root), "protocol=2.1", body)?;
+        if reply.is_ok() { Ok(reply.json) } else { Err(reply.message().into()) }
+    }
+}
+
+impl InRealm {
+    /// Connects, runs `command`, and prints its result.
+    pub fn run(&self, command: impl FnOnce(&mut RealmClient) -> Result<Output, Box<dyn Error>>) -> Exit {
+        let result = Session::start(&self.admin).map_err(Box::from).and_then(|session| {
+            let root = realm_path(&realm_named(self.realm.as_deref().unwrap_or(session.realm())));
+            command(&mut RealmClient { session, root })
+        });
+        output::finish(result, self.json)
+    }
+}

@@ -1,0 +1,194 @@
+//! `quorate login`, `logout` and `context`: logins that later commands use.
+
+mod device;
+pub mod token;
+
+use crate::{
+    admin::{
+        Admin, Session, Unreachable,
+        contexts::{Contexts, Login as StoredLogin, Proof},
+        options::{Credentials, Target},
+    },
+    output::{self, Output},
+    transfer::realm_path,
+};
+use clap::Args;
+use quorate_base::exit::Exit;
+use serde_json::{Value, json};
+use std::{error::Error, io, path};
+
+const DEFAULT_CONTEXT: &str = "default";
+
+/// `quorate login`
+#[derive(Clone, Debug, Args)]
+pub struct Login {
+    /// Realm of your account; the same as --login-realm
+    #[arg(long, value_name = "REALM")]
+    pub realm: Option<String>,
+    /// Public client for the login in a browser
+    #[arg(long, value_name = "ID", default_value = "quorate-cli")]
+    pub client: String,
+    /// Log in with a browser, for tokens that can only read
+    #[arg(long, conflicts_with_all = ["user", "password_file"])]
+    pub read_only: bool,
+    /// Print the address of the login, and do not open it
+    #[arg(long)]
+    pub no_browser: bool,
+    /// Print the result as JSON
+    #[arg(long)]
+    pub json: bool,
+    /// How to reach a node, and as whom.
+    #[command(flatten)]
+    pub admin: Admin,
+}
+
+/// `quorate logout`
+#[derive(Clone, Debug, Args)]
+pub struct Logout {
+    /// Name of the login [default: the current one]
+    #[arg(long, value_name = "NAME", env = "QUORATE_CONTEXT")]
+    pub context: Option<String>,
+    /// Print the result as JSON
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// `quorate context`
+#[derive(Clone, Debug, Args)]
+pub struct Context {
+    /// Login that becomes the current one
+    #[arg(value_name = "NAME")]
+    pub name: Option<String>,
+    /// Print the result as JSON
+    #[arg(long)]
+    pub json: bool,
+}
+
+fn describe(name: &str, StoredLogin { target, user, .. }: &StoredLogin) -> Value {
+    json!({"context": name, "url": target.url, "realm": target.realm, "user": user})
+}
+
+impl Login {
+    /// Runs the command.
+    pub fn run(&self) -> Exit {
+        output::finish(self.log_in(), self.json)
+    }
+
+    fn log_in(&self) -> Result<Output, Box<dyn Error>> {
+        let admin = Admin { login_realm: self.realm.clone().or(self.admin.login_realm.clone()), ..self.admin.clone() };
+        let contexts = Contexts::read()?;
+        let name = admin.context().or(contexts.current.as_deref()).unwrap_or(DEFAULT_CONTEXT);
+        let target = absolute(admin.target(contexts.logins.get(name).map(|login| &login.target)))?;
+        let (mut session, proof) = if admin.has_password() && !self.read_only {
+            let mut session = Session::start_with(&admin, &target, Credentials::Password)?;
+            let proof = Proof::Session(session.keep_token().expose().to_owned());
+            (session, proof)
+        } else {
+            let mut session = Session::connect(&target)?;
+            let proof = device::log_in(&mut session, self)?;
+            session.adopt(&proof);
+            (session, proof)
+        };
+        let login = StoredLogin { user: who(&mut session)?, target, proof };
+        let text = format!(
+            "Logged in as {} in realm {} at {} (context {name}).",
+            login.user, login.target.realm, login.target.url
+        );
+        let described = describe(name, &login);
+        let replaced = Contexts::update(|contexts| {
+            // A script that names its login in the variable leaves the user's choice alone.
+            if std::env::var("QUORATE_CONTEXT").ok().is_none_or(|named| named != name) {
+                contexts.current = Some(name.to_owned());
+            }
+            Ok::<_, io::Error>(contexts.logins.insert(name.to_owned(), login))
+        })?;
+        // A former login that cannot be ended now expires by itself.
+        drop(replaced.as_ref().map(end));
+        Ok(Output::new(described, text))
+    }
+}
+
+/// Returns a target whose files are found from any directory.
+fn absolute(mut target: Target) -> io::Result<Target> {
+    let identity = target.tls.identity.iter_mut().flat_map(|(certificate, key)| [certificate, key]);
+    for file in target.tls.ca.iter_mut().chain(identity) {
+        *file = path::absolute(&file)?;
+    }
+    Ok(target)
+}
+
+/// Returns the name of the caller. This also renews a token that has expired.
+fn who(session: &mut Session) -> Result<String, Box<dyn Error>> {
+    let path = format!("{}/users?_action=idFromSession", realm_path(session.realm()));
+    let reply = session.send("POST", &path, "resource=4.0", Some(&json!({})))?;
+    Ok(reply.json["id"].as_str().ok_or_else(|| reply.message())?.to_owned())
+}
+
+/// Ends the session or revokes the tokens of a login.
+fn end(login: &StoredLogin) -> Result<(), Unreachable> {
+    let mut session = Session::connect(&login.target)?;
+    session.adopt(&login.proof);
+    let reply = match &login.proof {
+        Proof::Session(_) => session.log_out()?,
+        Proof::Tokens { client, access, refresh } => session.post_form(
+            "token/revoke",
+            &[],
+            &[("client_id", client), ("token", refresh.as_ref().unwrap_or(access))],
+        )?,
+    };
+    // Any other rejection says that it has ended already.
+    if reply.status < 500 { Ok(()) } else { Err(Unreachable::Busy { url: session.url(), message: reply.message() }) }
+}
+
+impl Logout {
+    /// Runs the command.
+    pub fn run(&self) -> Exit {
+        output::finish(self.log_out(), self.json)
+    }
+
+    fn log_out(&self) -> Result<Output, Box<dyn Error>> {
+        let removed = Contexts::update(|contexts| {
+            let name = self.context.clone().filter(|name| !name.is_empty()).or(contexts.current.clone());
+            contexts.current.take_if(|current| Some(&*current) == name.as_ref());
+            Ok::<_, io::Error>(name.and_then(|name| contexts.logins.remove_entry(&name)))
+        })?;
+        let Some((name, login)) = removed else {
+            return Err("there is no such login: `quorate context` lists them".into());
+        };
+        end(&login).map_err(|error| {
+            format!(
+                "the login was removed here, but stays valid until it expires; end it on your account page: {error}"
+            )
+        })?;
+        Ok(Output::new(describe(&name, &login), format!("Logged out of {} (context {name}).", login.target.url)))
+    }
+}
+
+impl Context {
+    /// Runs the command.
+    pub fn run(&self) -> Exit {
+        output::finish(self.list(), self.json)
+    }
+
+    fn list(&self) -> Result<Output, Box<dyn Error>> {
+        if let Some(name) = &self.name {
+            Contexts::update(|contexts| {
+                contexts.current = Some(name.clone()).filter(|name| contexts.logins.contains_key(name));
+                let missing =
+                    || io::Error::other(format!("there is no login `{name}`: run `quorate login --context {name}`"));
+                contexts.current.as_ref().map(drop).ok_or_else(missing)
+            })?;
+        }
+        let Contexts { current, logins } = Contexts::read()?;
+        let row = |(name, login): (&String, &StoredLogin)| {
+            let mut row = describe(name, login);
+            row["current"] = (current.as_ref() == Some(name)).into();
+            row
+        };
+        let rows: Value = logins.iter().map(row).collect();
+        let columns =
+            [("CONTEXT", "context"), ("URL", "url"), ("REALM", "realm"), ("USER", "user"), ("CURRENT", "current")];
+        let text = output::table(&rows, &columns);
+        Ok(Output::new(rows, text))
+    }
+}
