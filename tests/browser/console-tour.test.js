@@ -103,7 +103,7 @@ test('one API calls another, set up by mouse', async () => {
   await menu('Why? Ask a policy');
   await choose('Kind', 'user');
   await fill('Who', 'ada');
-  await fill('With what', SCOPE);
+  await fill('Resource', SCOPE);
   await click('Ask');
   await says(page, 'Closest: read, if claims.subject were orders.');
   await page.getByRole('row', { name: 'claims.subject orders ada' }).waitFor();
@@ -137,7 +137,7 @@ test('one API calls another, set up by mouse', async () => {
   assert.equal(await page.getByRole('cell', { name: /GB$/ }).count(), 3);
   await am.nodes[2].kill();
   await until('two nodes go on', async () => (await page.request.get(`${am.base}/am/json/global-config/cluster`)).ok());
-  await click('Look again');
+  await click('Refresh');
   await says(page, /Node 3: unreachable.*If one more node fails, nobody can sign in/);
   await picture('nodes');
   await menu('Audit log');

@@ -83,7 +83,7 @@ async function askAboutShop(person) {
   await writeStock();
   await person.menu('Why? Ask a policy');
   await person.fill('Who', 'shop');
-  await person.fill('With what', 'api://stock/write');
+  await person.fill('Resource', 'api://stock/write');
   await person.click('Ask');
 }
 

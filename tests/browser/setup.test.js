@@ -133,7 +133,7 @@ test('write a policy for a group, and find out why it denies a request', async (
   await admin.menu('Why? Ask a policy');
   await admin.choose('Kind', 'user');
   await admin.fill('Who', 'ada');
-  await admin.fill('With what', 'https://wiki.example.com/home');
+  await admin.fill('Resource', 'https://wiki.example.com/home');
   await page.locator('select', { hasText: 'DELETE' }).selectOption('GET');
   for (const [address, answer] of [['10.0.0.5', 'By edit.'], ['10.0.1.5', 'Closest: edit']]) {
     await page.getByPlaceholder('ip=').fill(`ip=${address}`);

@@ -14,6 +14,7 @@
 //! | `application` | revokes the tokens of an application | `users/{user}/oauth2/applications` |
 
 mod factors;
+pub mod set_password;
 mod sharing;
 pub mod verify_email;
 

@@ -9,6 +9,7 @@ use actix_web::{
     http::header::{self, HeaderName, HeaderValue},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use miniz_oxide::deflate::compress_to_vec_zlib;
 use quorate_crypto::secrets;
 use std::sync::LazyLock;
 
@@ -78,6 +79,7 @@ const FILES: &[(&str, &str)] = files![
     "keys.js",
     "list.js",
     "main.js",
+    "managed.js",
     "mark.svg",
     "menu.js",
     "notice.js",
@@ -87,6 +89,11 @@ const FILES: &[(&str, &str)] = files![
     "policies/draft.js",
     "policies/question.js",
     "policies/saved.js",
+    "realm/colour.js",
+    "realm/email.js",
+    "realm/pages.js",
+    "realm/providers.js",
+    "realm/service.js",
     "references.js",
     "save.js",
     "schema.js",
@@ -100,8 +107,13 @@ const FILES: &[(&str, &str)] = files![
     "session.js",
     "start.js",
     "tabs.js",
+    "teams/owners.js",
+    "teams/requests.js",
+    "teams/start.js",
+    "teams/teams.js",
     "tokens/token.js",
     "transfer.js",
+    "users/edit.js",
     "users/holdings.js",
     "users/new.js",
     "users/sessions.js",
@@ -127,6 +139,10 @@ static SERVED: LazyLock<Vec<(&str, String)>> = LazyLock::new(|| {
         .map(|&(name, content)| (name, compact(name, &without_jsdoc(content))));
     own.chain(GATEWAYS.iter().map(|&(name, content)| (name, content.to_owned()))).collect()
 });
+
+/// The same files with the content coding `deflate`, which all browsers accept.
+static DEFLATED: LazyLock<Vec<Vec<u8>>> =
+    LazyLock::new(|| files().map(|(_, content)| compress_to_vec_zlib(content, 9)).collect());
 
 /// Hash over names and contents.
 static HASH: LazyLock<String> = LazyLock::new(|| {
@@ -201,16 +217,21 @@ pub fn page(context_path: &str) -> HttpResponse {
         .body(page)
 }
 
-/// Returns a file of this version; `None` if there is none.
-pub fn file(hash: &str, name: &str) -> Option<HttpResponse> {
-    let (_, content) = files().find(|(known, _)| *known == name && *HASH == hash)?;
+/// Returns a file of this version; `None` if there is none. `accepted` is the request's `Accept-Encoding`.
+pub fn file(hash: &str, name: &str, accepted: &str) -> Option<HttpResponse> {
+    let (index, (_, content)) = files().enumerate().find(|(_, (known, _))| *known == name && *HASH == hash)?;
     let media_type = match name.rsplit('.').next() {
         Some("css") => "text/css;charset=UTF-8",
         Some("svg") => "image/svg+xml",
         Some("js") => "text/javascript;charset=UTF-8",
         _ => "text/plain;charset=UTF-8",
     };
-    Some(response(media_type, "public, max-age=31536000, immutable").body(content))
+    let mut response = response(media_type, "public, max-age=31536000, immutable");
+    response.insert_header((header::VARY, "Accept-Encoding"));
+    Some(match accepted.split(',').any(|coding| coding.trim() == "deflate") {
+        true => response.insert_header((header::CONTENT_ENCODING, "deflate")).body(DEFLATED.get(index)?.as_slice()),
+        false => response.body(content),
+    })
 }
 
 fn response(media_type: &'static str, cache: &'static str) -> actix_web::HttpResponseBuilder {
@@ -229,6 +250,7 @@ fn response(media_type: &'static str, cache: &'static str) -> actix_web::HttpRes
 #[cfg(test)]
 mod tests {
     use super::*;
+    use actix_web::body::MessageBody;
     use std::{fs, path::Path};
 
     /// Names of all files below `dir`.
@@ -253,8 +275,9 @@ mod tests {
 
     #[test]
     fn the_console_is_small() {
-        let bytes: usize = files().map(|(_, content)| content.len()).sum();
-        assert!(bytes + INDEX.len() < 250_000, "{bytes}");
+        let sent = |name| file(&HASH, name, "gzip, deflate, br").and_then(|it| it.into_body().try_into_bytes().ok());
+        let bytes: usize = files().map(|(name, _)| sent(name).expect("a file").len()).sum();
+        assert!(bytes + INDEX.len() < 150_000, "a browser downloads {bytes} bytes for all screens");
     }
 
     #[test]
@@ -291,7 +314,9 @@ mod tests {
     #[test]
     fn files_of_other_versions_are_unknown() {
         assert!(
-            file(&HASH, "main.js").is_some() && file("other", "main.js").is_none() && file(&HASH, "x.js").is_none()
+            file(&HASH, "main.js", "").is_some()
+                && file("other", "main.js", "").is_none()
+                && file(&HASH, "x.js", "").is_none()
         );
     }
 }

@@ -12,6 +12,7 @@
 //! | `oauth2/client/form_post/…` | takes what other providers post                    | [`login::social_login`] |
 //! | `account`                   | profile, password, sessions, devices, applications | [`account`]    |
 //! | `account/verify-email`      | GET asks, POST verifies an email address           | [`verify_email`] |
+//! | `account/set-password`      | GET asks, POST sets the password of an invitation  | [`set_password`] |
 //! | `account/approvals`         | POST answers a backchannel request                 | [`approvals`]  |
 //! | `console`, `console/…`      | the administration console, or the account page    | `console`      |
 //! | `assets/{hash}/…`           | scripts and styles of the console                  | `asset`        |
@@ -29,7 +30,7 @@ pub mod passkey;
 mod preview;
 pub mod xui;
 
-use account::verify_email;
+use account::{set_password, verify_email};
 use actix_web::{
     HttpRequest, HttpResponse,
     guard::fn_guard,
@@ -77,6 +78,11 @@ pub fn configure(config: &mut web::ServiceConfig) {
                 .route(reading().to(verify_email::handle))
                 .route(web::post().to(verify_email::handle)),
         )
+        .service(
+            web::resource(quorate_authn::invitation::PAGE)
+                .route(reading().to(set_password::handle))
+                .route(web::post().to(set_password::handle)),
+        )
         .service(web::resource("/account/approvals").route(web::post().to(approvals::answer)))
         .service(web::resource("/account").route(reading().to(account::show)).route(web::post().to(account::change)))
         .service(web::resource("/console{screen:(/.*)?}").route(reading().to(console)))
@@ -102,9 +108,9 @@ pub async fn home(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 /// where a login without `goto` leads.
 async fn console(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
     let context = &app.site().context_path;
-    let has_duties = |caller: Caller| !caller.privileges_in(caller.realm()).is_empty();
     // Without a session, the console asks for a login. If the session cannot be checked, it says so.
-    let is_for_caller = signed_in(&app, &http).await.ok().flatten().is_none_or(|(_, caller)| has_duties(caller));
+    let is_for_caller =
+        signed_in(&app, &http).await.ok().flatten().is_none_or(|(_, caller)| caller.has_duties(app.views()));
     if app.site().console && is_for_caller {
         console::page(context)
     } else {
@@ -113,9 +119,10 @@ async fn console(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 }
 
 /// Returns a file of the console.
-async fn asset(app: web::Data<AppState>, path: web::Path<(String, String)>) -> HttpResponse {
+async fn asset(app: web::Data<AppState>, http: HttpRequest, path: web::Path<(String, String)>) -> HttpResponse {
     let (hash, name) = path.into_inner();
-    let file = app.site().console.then(|| console::file(&hash, &name)).flatten();
+    let accepted = http.headers().get("accept-encoding").and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let file = app.site().console.then(|| console::file(&hash, &name, accepted)).flatten();
     file.unwrap_or_else(|| HttpResponse::NotFound().finish())
 }
 

@@ -2,6 +2,7 @@
 // All requests of the console go through `ask`. They are those of the REST API, with the cookie of the session:
 // whatever the console can do, curl can do.
 import { CONTEXT, realm } from './address.js';
+import { confirmChange } from './managed.js';
 
 /**
  * @typedef {object} Request
@@ -90,6 +91,7 @@ export async function ask(path, request = {}) {
   const sent = body === undefined || body instanceof URLSearchParams ? body : JSON.stringify(body);
   /** @type {RequestInit} */
   const init = { method, headers: headersOf(path, request), body: sent, redirect: 'error', credentials: 'same-origin' };
+  if (['PUT', 'PATCH', 'DELETE'].includes(method) && !request.isNew) await confirmChange(path);
   for (;;) {
     const start = performance.now();
     const response = await fetch(address, init).catch(() => {

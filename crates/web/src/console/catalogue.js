@@ -24,6 +24,8 @@ const SCREENS = {
   'apis': 'apis',
   'api-usage': 'service-map',
   'workload-issuers': 'workload-issuers',
+  'teams': 'teams',
+  'access-requests': 'access-requests',
   'realm-config/agents/OAuth2Client': 'clients',
   // The older API for realms lists only their paths.
   'realms': 'list/global-config/realms',
@@ -38,6 +40,17 @@ const SCREENS = {
 export function openingOf({ name, isCollection }) {
   const own = SCREENS[name];
   return to(own ? own.split('/') : [isCollection ? 'list' : 'settings', ...name.split('/')]);
+}
+
+/**
+ * Returns collection and id of the object that a screen shows.
+ * @param {string[]} parts of its address
+ * @returns {[string, string] | undefined}
+ */
+export function objectOf([screen, ...rest]) {
+  const collection = screen === 'edit' ? rest.slice(0, -1).join('/') : Object.keys(SCREENS).find((name) => SCREENS[name] === screen);
+  const id = rest.at(screen === 'edit' ? -1 : 0);
+  return collection && id ? [collection, id] : undefined;
 }
 
 /** Address of an object. @param {string} name @param {string} id */

@@ -33,7 +33,7 @@ export async function cluster() {
   const nodes = table(['Node', 'Role', 'State', 'Entries behind', 'Free disk', 'Version'], rows);
   return {
     title: 'Cluster health',
-    actions: [button('Look again', () => go(location.href))],
+    actions: [button('Refresh', () => go(location.href))],
     content: [outlook(data), h('div.sheet.rows', { tabindex: 0, role: 'region', 'aria-label': 'Nodes' }, nodes)],
   };
 }

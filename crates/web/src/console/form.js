@@ -11,7 +11,7 @@ import { isEmpty, isSame, isWrapped, plain, put, settings } from './schema.js';
 const MANY = 12;
 
 /** Last section, for settings that the server only stores. */
-const INERT = 'Kept without effect';
+const INERT = 'Stored without effect';
 
 /** One setting with its label. @param {Setting} setting */
 function row({ path, schema, initial, standard, section }) {

@@ -4,7 +4,7 @@ import { CONTEXT, go, parts, realm, to } from './address.js';
 import { ask, lastRequest, path, query } from './api.js';
 import { asCurl } from './curl.js';
 import { copyButton, fill, h, link, select } from './dom.js';
-import { menu } from './menu.js';
+import { limitToOwner, menu } from './menu.js';
 import { searchBox } from './search.js';
 import { alarm } from './session.js';
 
@@ -23,6 +23,11 @@ function inAnotherRealm([screen = '', ...rest]) {
 /** @param {string} own realm of the user */
 async function realmChoice(own) {
   const found = await query('global-config/realms').catch(() => null);
+  if (!found) {
+    const may = (/** @type {string} */ name) => query(name, { size: 1, fields: '_id' }).then(() => true, () => false);
+    const [apis, ...others] = await Promise.all(['apis', 'policies', 'users', 'realm-config/agents/groups'].map(may));
+    if (apis && !others.includes(true)) limitToOwner();
+  }
   const pathOf = (/** @type {any} */ { name, parentPath }) =>
     parentPath ? `${parentPath === '/' ? '' : parentPath}/${name}` : '/';
   const paths = [...new Set([own, realm(), ...(found?.result ?? []).map(pathOf)])].sort();

@@ -59,7 +59,7 @@ export function list({ title, columns, load, hint, empty = 'There is nothing her
       const { result } = page;
       if (mine !== asked) return;
       const shown = typeof columns === 'function' ? columns(result) : columns;
-      fill(body, result.length ? table(shown, result) : h('p.none', filter.value ? 'Nothing fits.' : empty));
+      fill(body, result.length ? table(shown, result) : h('p.none', filter.value ? 'No results.' : empty));
       positions[at + 1] = page.next;
       const isOnlyPage = at === 0 && !page.next;
       const total = result.length ? `${result.length} in all` : '';

@@ -1,10 +1,12 @@
 // @ts-check
 // Shows the screen that the address names.
 import { CONTEXT, go, parts, realm } from './address.js';
-import { Refused } from './api.js';
+import { path, Refused } from './api.js';
+import { objectOf } from './catalogue.js';
 import { fill, h, link, message } from './dom.js';
 import { hasChanges } from './form.js';
 import { drawFrame, work } from './frame.js';
+import { sourceOf } from './managed.js';
 import { drawMenu } from './menu.js';
 import { notices, screenChanged } from './notice.js';
 import { whoAmI } from './session.js';
@@ -25,6 +27,13 @@ const SCREENS = {
   '': async () => (await import('./start.js')).start,
   'apis': async () => (await import('./apis/apis.js')).apis,
   'new-api': async () => (await import('./apis/form.js')).newApi,
+  'access-requests': async () => (await import('./teams/requests.js')).requests,
+  'new-access-request': async () => (await import('./teams/requests.js')).newRequest,
+  'teams': async () => (await import('./teams/teams.js')).teams,
+  'new-team': async () => (await import('./teams/teams.js')).newTeam,
+  'email': async () => (await import('./realm/email.js')).email,
+  'identity-providers': async () => (await import('./realm/providers.js')).providers,
+  'login-pages': async () => (await import('./realm/pages.js')).loginPages,
   'service-map': async () => (await import('./apis/map.js')).serviceMap,
   'workload-issuers': async () => (await import('./workloads.js')).issuers,
   'new-workload-issuer': async () => (await import('./workloads.js')).newIssuer,
@@ -34,6 +43,7 @@ const SCREENS = {
   'journeys': async () => (await import('./journeys/journeys.js')).journeys,
   'scripts': async () => (await import('./scripts/scripts.js')).scripts,
   'users': async () => (await import('./users/users.js')).users,
+  'edit-user': async () => (await import('./users/edit.js')).editUser,
   'new-user': async () => (await import('./users/new.js')).newUser,
   'sessions': async () => (await import('./users/sessions.js')).sessions,
   'token': async () => (await import('./tokens/token.js')).token,
@@ -64,7 +74,10 @@ async function show() {
   try {
     const load = SCREENS[name];
     if (!load) throw new Refused(404, { message: 'There is no such screen.' });
+    const object = objectOf([name, ...rest]);
+    const source = object && sourceOf(path(...object));
     screen = await (await load())(...rest);
+    if (await source) screen.content.unshift(message('note', `Managed by ${await source}. Make changes in its file.`));
   } catch (error) {
     screen = { title: rest.at(-1) ?? 'This does not work', content: [refusal(error)] };
   }

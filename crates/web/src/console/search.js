@@ -3,6 +3,7 @@
 import { go, to } from './address.js';
 import { screenOf, search } from './catalogue.js';
 import { fill, h } from './dom.js';
+import { screensFor } from './menu.js';
 
 /** @type {[string, string][]} */
 const PLACES = [
@@ -87,9 +88,10 @@ export function searchBox() {
       );
       left--;
       if (mine !== asked) return;
-      const all = results.flat().sort((a, b) => Number(isExact(b)) - Number(isExact(a)));
+      const screens = screensFor(text).map(({ title, address }) => option('Screen', title, () => go(address)));
+      const all = [...results.flat(), ...screens].sort((a, b) => Number(isExact(b)) - Number(isExact(a)));
       show(all, left === 0);
-      if (left === 0 && !all.length) fill(found, h('li', { role: 'option', 'aria-disabled': 'true' }, 'Nothing fits.'));
+      if (left === 0 && !all.length) fill(found, h('li', { role: 'option', 'aria-disabled': 'true' }, 'No results.'));
     }));
   }
 

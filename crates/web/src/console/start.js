@@ -4,7 +4,9 @@ import { realm, to } from './address.js';
 import { query } from './api.js';
 import { CLIENTS } from './clients/settings.js';
 import { h, link } from './dom.js';
+import { isOwner } from './menu.js';
 import { overview } from './overview.js';
+import { teamStart } from './teams/start.js';
 
 /** @typedef {[title: string, text: string, screen: string]} Task */
 
@@ -13,6 +15,7 @@ const FIRST_STEPS = [
   ['Create a realm', 'Keep the top-level realm for administrators.', 'new/global-config/realms'],
   ['Add a user', 'To move existing users, run quorate import.', 'new-user'],
   ['Connect an application', 'Register it as an OpenID Connect client, or as a service.', 'new-client'],
+  ['Protect an API', 'Declare its scopes, and name the clients that may call it.', 'new-api'],
   ['Review security', 'See which settings to change before production.', 'security'],
 ];
 
@@ -37,6 +40,7 @@ function firstSteps() {
 
 /** @returns {Promise<import('./main.js').Screen>} */
 export async function start() {
+  if (isOwner()) return teamStart();
   const clients = await query(CLIENTS, { size: 1, fields: '_id' }).catch(() => null);
   const tasks = TASKS.map(([title, text, screen]) =>
     h('li.sheet.detail', h('h3', link(title, to(screen.split('/')))), h('p.hint', text)));

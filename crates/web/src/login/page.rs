@@ -31,7 +31,7 @@ pub struct Step<'s> {
     pub problem: Option<String>,
     /// Address that asks again, if the step waits for something. Browsers without script open it by themselves.
     pub again: Option<&'s str>,
-    /// Address that starts a new login.
+    /// Address that starts a new login; empty on a page that is not part of a login.
     pub restart: &'s str,
     /// Address that gives up and leads back to the application.
     pub cancel: Option<&'s str>,
@@ -57,6 +57,8 @@ struct Page<'p> {
     /// Text of that button.
     button: String,
     cancel: Option<(Href, String)>,
+    /// Links to the journeys that the realm offers beside a login.
+    offers: Vec<(Href, String)>,
     /// Address of the script that asks for a passkey.
     passkey_script: Option<String>,
     /// Field that gets the focus.
@@ -78,6 +80,27 @@ impl<'s> Step<'s> {
             restart: action,
             cancel: None,
         }
+    }
+
+    /// Returns the links to password reset and registration, for a step of any other journey that has not identified a
+    /// user yet. They keep the realm and `goto`.
+    fn offers(&self, frame: &Frame) -> Vec<(Href, String)> {
+        const SELECTORS: [&str; 5] = ["service", "authIndexType", "authIndexValue", "module", "acr_values"];
+        let (path, query) = self.action.split_once('?').unwrap_or((self.action, ""));
+        let (selectors, kept): (Vec<_>, Vec<_>) =
+            form_urlencoded::parse(query.as_bytes()).partition(|(name, _)| SELECTORS.contains(&&**name));
+        let is_offered = |name: &str| frame.look.journeys.iter().any(|(_, journey)| journey == name);
+        if !self.fields.contains(&("first", "true")) || selectors.iter().any(|(_, name)| is_offered(name)) {
+            return Vec::new();
+        }
+        let link = |(text, journey): &(Text, String)| {
+            let query = form_urlencoded::Serializer::new(String::new())
+                .extend_pairs(&kept)
+                .append_pair("service", journey)
+                .finish();
+            (Href::new(&format!("{path}?{query}")), frame.say(*text))
+        };
+        frame.look.journeys.iter().map(link).collect()
     }
 
     /// Returns the page.
@@ -109,6 +132,7 @@ impl<'s> Step<'s> {
         let button = frame.say(match () {
             () if wait.is_some() => Text::CheckNow,
             () if asks_passkey => Text::PasskeyWithout,
+            () if self.restart.is_empty() => Text::Save,
             () if asks_password => Text::SignIn,
             () => Text::GoOn,
         });
@@ -136,6 +160,7 @@ impl<'s> Step<'s> {
             has_button,
             button,
             cancel: self.cancel.map(back),
+            offers: self.offers(frame),
             passkey_script: asks_passkey.then(|| passkey::address(&frame.context)),
             username: self.username.filter(|_| !asks_name),
             step: self,

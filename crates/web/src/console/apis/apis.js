@@ -4,6 +4,7 @@ import { to } from '../address.js';
 import { query } from '../api.js';
 import { h, link, tags } from '../dom.js';
 import { list, pageOf } from '../list.js';
+import { ownerTags } from '../teams/owners.js';
 import { editApi } from './form.js';
 import { apiPage } from './page.js';
 
@@ -24,6 +25,7 @@ export async function apis(name, action) {
     columns: [
       { title: 'API', cell: (api) => [link(api.name, to(['apis', api.name]), 'id'), h('div.hint', api.description)] },
       { title: 'Scopes', cell: (api) => tags(Object.keys(api.scopes)) },
+      { title: 'Owners', cell: (api) => ownerTags(api.owners) },
       { title: 'Access rules', cell: (api) => api.access.length },
       { title: 'Routes', cell: (api) => api.routes.length },
       { title: 'Gateways', cell: (api) => (api.enforcement ? h('span.mark.warn', 'Report only') : 'Enforce') },

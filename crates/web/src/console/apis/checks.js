@@ -28,7 +28,7 @@ function section(title, rows, columns) {
 }
 
 /** @param {Calls[]} all */
-export const calls = (all) => section('Calls through gateways', all.toSorted((a, b) => b.count - a.count), [
+export const calls = (all) => section('Calls through gateways', [...all].sort((a, b) => b.count - a.count), [
   { title: 'Client', cell: ({ client }) => (client ? clientLink(client) : h('span.hint', 'no token')) },
   { title: 'Route', cell: ({ route }) => (route ? h('span.id', route) : h('span.hint', 'other')) },
   { title: 'Count', cell: ({ count }) => count },

@@ -6,10 +6,14 @@ import { CLIENTS } from '../clients/settings.js';
 import { field, fill, h, link, select, tick } from '../dom.js';
 import { editor } from '../editor.js';
 import { idInput, members, pairs, part, picker, rows, text } from '../fields.js';
+import { ownerRows } from '../teams/owners.js';
 
 /** @typedef {import('./rules.js').Api} Api */
 /** @typedef {import('../fields.js').Part} Part */
 /** @typedef {(chosen?: string[]) => Part} ScopeChoice */
+
+/** A field whose empty value leaves the member out. @param {string} label @param {HTMLSelectElement | HTMLInputElement} control */
+const optional = (label, control) => part(field(label, control), () => control.value.trim() || undefined);
 
 /** Maximum number of routes that the form shows. */
 const MAX_ROUTES = 500;
@@ -56,6 +60,8 @@ function ruleRow(scopeChoice, rule) {
     user,
     group,
     scopes: scopeChoice(rule?.scopes),
+    expires: optional('Expires', idInput(rule?.expires, { placeholder: 'never, or 2027-03-31' })),
+    reason: optional('Reason', h('input', { value: rule?.reason ?? '' })),
   });
   const update = () => {
     client.element.hidden = caller.value === 'any';
@@ -91,9 +97,6 @@ function routeRow(scopeChoice, route) {
   return row;
 }
 
-/** A choice whose empty value leaves the member out. @param {string} label @param {HTMLSelectElement} choice */
-const optional = (label, choice) => part(field(label, choice), () => choice.value || undefined);
-
 /** @param {Api | null} api `null` for a new one */
 function form(api) {
   const scopes = pairs({ title: 'Scopes', noun: 'Scope', valueLabel: 'Text on the consent page',
@@ -106,6 +109,7 @@ function form(api) {
   const format = select(api?.tokenFormat ?? 'jwt', [['jwt', 'JWT (RFC 9068)'], ['opaque', 'Opaque']]);
   const [hosts, basePath] = [idInput(api?.hosts?.join(', ')), idInput(api?.basePath, { placeholder: '/v1' })];
   const preflight = h('input', { type: 'checkbox', checked: api?.allowPreflight });
+  const owners = ownerRows({ title: 'Owners', noun: 'Owner', hint: 'Who manages this API, besides administrators.' }, api?.owners ?? []);
   return editor('apis', api, 'The audience of its tokens, such as stock. It cannot be changed later.', {
     description: text('Description', h('textarea', { rows: 1, value: api?.description ?? '' })),
     scopes,
@@ -129,6 +133,11 @@ function form(api) {
     introspectors: rows({ title: 'Introspectors', noun: 'Introspector',
       hint: 'Clients that may introspect its tokens, besides the client with the name of the API.' },
     api?.introspectors ?? [], (id) => text('Client', picker(CLIENTS, id))),
+    // A new API without owners belongs to the team of its author.
+    owners: part(owners.element, (at, places) => {
+      const listed = owners.read(at, places);
+      return api || listed.length ? listed : undefined;
+    }),
     resources: part(field('Resources', resources, 'Optional. URLs that identify the API (RFC 8707), one per line.'),
       () => resources.value.match(/\S+/g) ?? []),
     tokenFormat: text('Token format', format, 'An API can validate a JWT offline. It must introspect an opaque token.'),

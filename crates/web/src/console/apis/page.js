@@ -8,6 +8,7 @@ import { deleting } from '../delete.js';
 import { attempt, button, facts, fill, h, link, message, moment, span, tags } from '../dom.js';
 import { list, pageOf } from '../list.js';
 import { sampleTabs } from '../tabs.js';
+import { ownerTags } from '../teams/owners.js';
 import { calls, deniedChecks } from './checks.js';
 import { denials } from './denials.js';
 import { clientLink, grantsOf, lastUse, readUsage, subjectOf, usageWarning } from './grants.js';
@@ -44,6 +45,7 @@ function declaration({ description, resources, scopes, tokenFormat, tokenLifetim
       facts(Object.entries(scopes).map(([scope, text]) => [scope, text || h('span.hint', 'no description')]))),
     h('section.sheet.detail', h('h2', 'Settings'), facts([
       ['Description', description],
+      ['Owners', ownerTags(api.owners)],
       ['Resources', resources.map((uri) => h('div.id', uri))],
       ['Served at', (api.hosts ?? ['']).map((host) => host + (api.basePath ?? '')).join(', ')],
       ['Bound tokens', api.senderConstraint],
@@ -53,6 +55,10 @@ function declaration({ description, resources, scopes, tokenFormat, tokenLifetim
       ['Routes', !routes.length && 'None: gateways accept any token for this API'],
     ])));
 }
+
+/** @param {import('./grants.js').Grant} grant */
+const term = ({ caller: { expires = '', reason } }) =>
+  [Date.parse(expires) < Date.now() && h('span.mark.no', 'Expired '), moment(expires), h('div.hint', reason)];
 
 /** @param {Api} api @param {any} usage */
 function callers(api, usage) {
@@ -68,6 +74,7 @@ function callers(api, usage) {
       { title: 'Acts for', cell: subjectOf },
       { title: 'Scope', cell: ({ scope }) => h('span.id', scope) },
       { title: 'Last issued to the client', cell: lastUse },
+      ...api.access.some(({ expires, reason }) => expires ?? reason) ? [{ title: 'Expires', cell: term }] : [],
     ],
   });
   const since = usage.since && h('span.hint', ` Usage is known since ${moment(usage.since)}.`);
@@ -78,8 +85,8 @@ function callers(api, usage) {
 /** Hand-written policies of the API's policy set. @param {string} name */
 async function policies(name) {
   const filter = `applicationName eq ${quoted(name)}`;
-  const first = await query('policies', { filter });
-  if (!first.result.length) return null;
+  const first = await query('policies', { filter }).catch(noneIf(403));
+  if (!first?.result.length) return null;
   const effect = (/** @type {any} */ { active, actionValues, condition }) =>
     (active ? `${actionValues.GRANT ? 'Grants' : 'Denies'}${condition ? ', under a condition' : ''}` : 'Inactive');
   const rows = list({

@@ -2,7 +2,8 @@
 // Access rules of an API: their shape, their wording, and changes of a single scope.
 import { ask, path, Refused } from '../api.js';
 
-/** @typedef {{ client?: string, selfRegistered?: boolean, user?: string, group?: string }} Caller */
+/** @typedef {{ expires?: string, reason?: string }} Term */
+/** @typedef {{ client?: string, selfRegistered?: boolean, user?: string, group?: string } & Term} Caller */
 /** @typedef {Caller & { scopes: string[] }} Rule */
 /** @typedef {{ methods?: string[], path: string, scopes?: string[], anyOf?: string[][], public?: boolean }} Route */
 /**
@@ -22,6 +23,7 @@ import { ask, path, Refused } from '../api.js';
  * @property {boolean} [allowPreflight]
  * @property {string} [senderConstraint]
  * @property {object[]} [tests]
+ * @property {import('../teams/owners.js').Owner[]} [owners]
  */
 
 export const SELF_REGISTERED = 'Self-registered clients';
@@ -33,8 +35,8 @@ export function actsFor({ user, group }) {
   return user ? `user ${user}` : 'itself';
 }
 
-/** Returns a text that is equal for equal callers. @param {Caller} caller */
-export const callerKey = ({ client, user, group }) => JSON.stringify([client, user, group]);
+/** Returns a text that is equal for equal callers with the same expiry. @param {Caller} caller */
+export const callerKey = ({ client, user, group, expires }) => JSON.stringify([client, user, group, expires]);
 
 /** Changes the current rules of an API. @param {string} name @param {(rules: Rule[]) => Rule[]} change */
 async function changeRules(name, change) {

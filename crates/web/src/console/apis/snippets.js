@@ -24,20 +24,20 @@ function flow(value) {
 const member = ([name, value]) => `${flow(name)}: ${flow(value)}`;
 
 /** The server omits these fields while they have their default values. */
-const GATEWAY_FIELDS = [
-  'hosts', 'basePath', 'enforcement', 'allowPreflight', 'allowEncodedSlashes', 'senderConstraint', 'forwardGroups',
+const OPTIONAL_FIELDS = [
+  'hosts', 'basePath', 'enforcement', 'allowPreflight', 'allowEncodedSlashes', 'senderConstraint', 'forwardGroups', 'owners',
 ];
 
 /** @param {Api} api */
 function yaml(api) {
   const { name, description, resources, scopes, tokenFormat, tokenLifetime, access, routes, introspectors } = api;
-  const gateway = Object.entries(api).filter(([field]) => GATEWAY_FIELDS.includes(field));
+  const optional = Object.entries(api).filter(([field]) => OPTIONAL_FIELDS.includes(field));
   const set = (/** @type {object} */ object) =>
     Object.entries(object).filter(([, value]) => value && value.length !== 0).map(member);
   const block = (/** @type {string} */ title, /** @type {string[]} */ lines) =>
     (lines.length ? [`${title}:`, ...lines.map((line) => `  ${line}`)] : []);
   const lines = [
-    ...set({ description, resources, tokenFormat, tokenLifetime, introspectors, ...Object.fromEntries(gateway) }),
+    ...set({ description, resources, tokenFormat, tokenLifetime, introspectors, ...Object.fromEntries(optional) }),
     ...block('scopes', Object.entries(scopes).map(member)),
     ...block('access', access.map((rule) => `- ${flow(rule)}`)),
     ...block('routes', routes.map((route) => `- ${flow(route)}`)),

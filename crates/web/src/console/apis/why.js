@@ -22,7 +22,7 @@ export async function explain(api, { scope, ...question }) {
 function ofScope({ name, access }, { client, user }, row) {
   const [caller, scope] = [`${client}${user ? ` for ${user}` : ''}`, row.resource.slice(`api://${name}/`.length)];
   const nodes = explained(`${caller}: ${scope}`, row, 'GRANT', null);
-  if (row.deciding?.GRANT?.length || row.policies.some((/** @type {any} */ one) => !one.name.includes('/'))) return nodes;
+  if (row.deciding?.GRANT?.length || row.policies.some((/** @type {any} */ one) => !one.policy.includes('/'))) return nodes;
   const own = access.filter((rule) => rule.client === client);
   const rules = own.map((rule) => `${rule.scopes.join(', ')} for ${actsFor(rule)}`).join('; ');
   const text = `No rule gives ${caller} the scope ${scope}. ${rules ? `Its rules have: ${rules}.` : 'It has no rule.'}`;

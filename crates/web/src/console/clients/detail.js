@@ -6,6 +6,7 @@ import { historyLink } from '../audit/history.js';
 import { deleting } from '../delete.js';
 import { attempt, button, facts, fill, h, link, span } from '../dom.js';
 import { newSecret, shownOnce } from '../secret.js';
+import { ownerTags } from '../teams/owners.js';
 import { callableApis, workloadBindings } from './access.js';
 import { commands } from './commands.js';
 import { connection } from './connection.js';
@@ -54,7 +55,9 @@ export async function detail(id) {
       ['State', state(client)],
       ['Authentication', PROOFS[client.isPublic ? 'none' : client.method] ?? client.method],
       ['Redirect URIs', client.redirects.map((uri) => h('div.id', uri))],
-      ['Token lifetime', client.lifetime > 0 ? span(client.lifetime) : 'as long as the realm says'],
+      ['Browser origins', client.origins.map((origin) => h('div.id', origin))],
+      ['Owners', ownerTags(data.owners)],
+      ['Token lifetime', client.lifetime > 0 ? span(client.lifetime) : 'Default of the realm'],
       ['Consent', signsIn && consent],
     ]),
     callableApis(id),

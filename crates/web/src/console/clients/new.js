@@ -55,8 +55,11 @@ export async function newClient() {
   const scopes = h('input.id', { placeholder: 'orders:read orders:write' });
   const isOurs = h('input', { type: 'checkbox', checked: canSkipConsent });
   const hasGroups = h('input', { type: 'checkbox' });
+  const isInBrowser = h('input', { type: 'checkbox', checked: true });
+  const inBrowser = h('div', { hidden: true }, tick('It runs in a browser: let pages at the redirect URI’s origin get tokens', isInBrowser));
   const returns = h('div.stack', { hidden: true },
     field('Redirect URI', redirect),
+    inBrowser,
     tick('Send the user’s groups as the claim groups', hasGroups),
     canSkipConsent
       ? tick('First-party application: do not ask users for consent', isOurs)
@@ -70,6 +73,7 @@ export async function newClient() {
       redirect.required = one.returns === true;
       kind = one;
       returns.hidden = !one.returns;
+      inBrowser.hidden = one !== KINDS.app;
     };
     const input = h('input', { type: 'radio', name: 'kind', checked: one === kind, onchange: choose });
     return h('label.choice', input, h('span', h('b', one.title), ` ${one.text}`));
@@ -78,6 +82,7 @@ export async function newClient() {
   const said = h('div');
   const register = attempt(said, async () => {
     const [id, secret] = [name.value.trim(), kind.isPublic ? undefined : newSecret()];
+    const hasOrigin = kind === KINDS.app && isInBrowser.checked && /^https?:/i.test(redirect.value.trim());
     const body = {
       coreOAuth2ClientConfig: {
         status: 'Active',
@@ -92,6 +97,8 @@ export async function newClient() {
         responseTypes: ['code'],
         tokenEndpointAuthMethod: kind.isPublic ? 'none' : 'client_secret_basic',
         isConsentImplied: kind.returns === true && isOurs.checked,
+        // The grace period lets several tabs refresh at the same time.
+        ...hasOrigin && { javascriptOrigins: [new URL(redirect.value).origin], refreshTokenGracePeriod: 30 },
       },
     };
     const { data } = await ask(path(CLIENTS, id), { method: 'PUT', body, isNew: true }).catch((error) => {

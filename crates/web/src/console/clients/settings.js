@@ -41,6 +41,7 @@ export function summary(client) {
     grants: /** @type {string[]} */ (advanced('grantTypes') ?? []),
     scopes: /** @type {string[]} */ (core('scopes') ?? []).map(scopeName),
     redirects: /** @type {string[]} */ (core('redirectionUris') ?? []),
+    origins: /** @type {string[]} */ (advanced('javascriptOrigins') ?? []),
     method: /** @type {string} */ (advanced('tokenEndpointAuthMethod') ?? 'client_secret_basic'),
     lifetime: Number(core('accessTokenLifetime') ?? 0),
     isConsentImplied: advanced('isConsentImplied') === true,

@@ -18,6 +18,6 @@ export function tokens(id) {
     await count();
   });
   count();
-  return h('div.stack', h('div.head', h('h3', 'What it holds'), h('div.end', button('End all its tokens', end))),
+  return h('div.stack', h('div.head', h('h3', 'Tokens'), h('div.end', button('End all its tokens', end))),
     h('div', held, h('div.hint', 'JWT access tokens cannot be counted, but end, too.')), said);
 }

@@ -10,6 +10,8 @@ const PRIVILEGES = {
   RealmAdmin: 'Administer everything in the realm',
   PolicyAdmin: 'Manage APIs, policies, policy sets and resource types',
   AgentAdmin: 'Manage clients and agents',
+  ReadOnlyAdmin: 'See everything in the realm, and change nothing',
+  HelpDesk: 'See, lock and unlock users, and reset their passwords and second factors',
   EntitlementRestAccess: 'Ask for decisions of policies',
   PrivilegeRestAccess: 'Change policies',
   PrivilegeRestReadAccess: 'See policies',

@@ -86,8 +86,8 @@ export async function ask() {
     field('Policy set', set),
     h('div.field', h('span.label', 'Who asks'), h('div.pair', asker, who)),
     field('To do what', action),
-    field('With what', what),
-    field('Circumstances', circumstances),
+    field('Resource', what),
+    field('Environment', circumstances),
     h('button.main', 'Ask'));
   return {
     title: 'Why is this allowed, or refused?',

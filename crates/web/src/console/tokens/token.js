@@ -34,7 +34,7 @@ async function session(token) {
     ['Of', person(answer.realm, answer.username, answer.username)],
     ['Realm', answer.realm],
     ['Last used', moment(answer.latestAccessTime)],
-    ['Ends unused', moment(answer.maxIdleExpirationTime)],
+    ['Idle timeout', moment(answer.maxIdleExpirationTime)],
     ['Ends at the latest', moment(answer.maxSessionExpirationTime)],
   ]), end];
 }

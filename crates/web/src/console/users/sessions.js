@@ -37,7 +37,7 @@ export async function sessionsTable(name) {
     fill(content,
       h('div.head', h('h2', 'Sessions'), all.length > 0 && h('div.end', endAll)),
       all.length > 0
-        ? table(['Last used', 'Ends unused', 'Ends at the latest', ''], rows)
+        ? table(['Last used', 'Idle timeout', 'Ends at the latest', ''], rows)
         : h('p.hint', `${name} is signed in nowhere in this realm.`));
   }
   await show();

@@ -1,10 +1,11 @@
 // @ts-check
 // One person, with everything that help desks are asked for.
-import { accountUrl, to } from '../address.js';
+import { accountUrl, go, to } from '../address.js';
 import { act, ask, path } from '../api.js';
 import { events } from '../audit/events.js';
 import { deleting } from '../delete.js';
 import { attempt, button, facts, fill, h, link, message, moment } from '../dom.js';
+import { notice } from '../notice.js';
 import { newSecret, shownOnce } from '../secret.js';
 import { applications, factors, of } from './holdings.js';
 import { sessionsTable } from './sessions.js';
@@ -56,7 +57,8 @@ export async function userScreen(name) {
   }
   async function lock() {
     await change({ inetUserStatus: ['Inactive'] });
-    fill(said, message('yes', `${name} is locked: every session and token ended.`));
+    notice(`${name} is locked: every session and token ended.`);
+    go(location.href);
   }
   async function unlock() {
     await ask(place, { query: { _action: 'unlock' }, body: {} });
@@ -68,6 +70,11 @@ export async function userScreen(name) {
     const password = newSecret().slice(0, 16);
     await change({ userpassword: password, pwdReset: 'true' });
     fill(said, shownOnce(`The new password of ${name}`, password));
+  }
+
+  async function invite() {
+    const { data } = await ask(place, { query: { _action: 'invite' }, body: {} });
+    fill(said, message('yes', `A link for setting a password is on its way to ${data.sentTo}.`));
   }
 
   function show() {
@@ -88,7 +95,8 @@ export async function userScreen(name) {
       ]),
       h('div.buttons',
         button(isOpen ? 'Lock' : 'Unlock', attempt(said, isOpen ? lock : unlock)),
-        button('New password', attempt(said, renew))));
+        button('New password', attempt(said, renew)),
+        button('Send a password link', attempt(said, invite))));
   }
   show();
 
@@ -99,7 +107,7 @@ export async function userScreen(name) {
     isName: true,
     hint: link('Users', to(['users'])),
     actions: [
-      link('Edit', to(['edit', 'users', name]), 'button'),
+      link('Edit', to(['edit-user', name]), 'button'),
       link('History', to(['audit'], { topic: 'activity', object: name }), 'button'),
       button('Delete', () => deleting('users', name, now, { above: to(['users']), hasSecret: true, around: said })),
     ],

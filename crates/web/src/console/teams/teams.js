@@ -1,0 +1,60 @@
+// @ts-check
+// Teams: who may create APIs and clients, and with which names and hosts.
+import { to } from '../address.js';
+import { ask, path, query } from '../api.js';
+import { historyLink } from '../audit/history.js';
+import { deleting } from '../delete.js';
+import { button, facts, field, h, link, tags } from '../dom.js';
+import { editor } from '../editor.js';
+import { idInput, part, text } from '../fields.js';
+import { list, pageOf } from '../list.js';
+import { isOwner } from '../menu.js';
+import { ownerRows, ownerTags } from './owners.js';
+
+/** @param {any} team `null` for a new one */
+function form(team) {
+  const hosts = h('textarea.id', { value: team?.hosts.join('\n') ?? '', spellcheck: 'false' });
+  return editor('teams', team, 'In lower case, such as hr. It cannot be changed later.', {
+    description: text('Description', h('textarea', { rows: 1, value: team?.description ?? '' })),
+    prefix: text('Prefix', idInput(team?.prefix, { placeholder: 'hr-' }), 'The names of its APIs and clients begin with it.'),
+    hosts: part(field('Hosts', hosts, 'One per line: hr.example.com, *.hr.example.com or api.example.com/hr.'),
+      () => hosts.value.match(/\S+/g) ?? []),
+    members: ownerRows({ title: 'Members', noun: 'Member', hint: 'Groups of people, and the clients of pipelines.' },
+      team?.members ?? [], ['group', 'client']),
+  });
+}
+
+/** @param {string} name @returns {Promise<import('../main.js').Screen>} */
+async function teamPage(name) {
+  const [{ data }, around] = [await ask(path('teams', name)), h('div')];
+  const screen = { title: name, isName: true, hint: link('Teams', to(['teams'])) };
+  if (isOwner()) {
+    const shown = facts([['Prefix', data.prefix], ['Hosts', data.hosts.join(', ')], ['Members', ownerTags(data.members)]]);
+    return { ...screen, content: [h('section.sheet.detail', shown)] };
+  }
+  const warning = `The members of ${name} lose access to its APIs and clients, and a new team of this name owns nothing. `;
+  const remove = button('Delete', () => deleting('teams', name, data, { above: to(['teams']), around, hasSecret: true, warning }));
+  return { ...screen, actions: [historyLink('teams', name), remove], content: [around, form(data)] };
+}
+
+/** @returns {import('../main.js').Screen} */
+export const newTeam = () => ({ title: 'New team', hint: link('Teams', to(['teams'])), content: [form(null)] });
+
+/** @param {string} [name] @returns {Promise<import('../main.js').Screen>} */
+export async function teams(name) {
+  if (name !== undefined) return teamPage(name);
+  const { result } = await query('teams');
+  const { element } = list({
+    title: 'Teams',
+    hint: 'Filter by name',
+    empty: 'No team yet. A team manages its own APIs and clients, without any privilege.',
+    load: async (typed, from) => pageOf(result.filter((team) => team.name.includes(typed.trim().toLowerCase())), from, 50),
+    columns: [
+      { title: 'Team', cell: (team) => [link(team.name, to(['teams', team.name]), 'id'), h('div.hint', team.description)] },
+      { title: 'Prefix', cell: (team) => h('span.id', team.prefix) },
+      { title: 'Hosts', cell: (team) => tags(team.hosts) },
+      { title: 'Members', cell: (team) => ownerTags(team.members) },
+    ],
+  });
+  return { title: 'Teams', actions: [!isOwner() && link('New team', to(['new-team']), 'button main')], content: [element] };
+}

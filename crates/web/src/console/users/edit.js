@@ -1,0 +1,38 @@
+// @ts-check
+// Name, addresses and groups of a user.
+import { go, to } from '../address.js';
+import { ask, path } from '../api.js';
+import { attempt, field, h, link, submitted } from '../dom.js';
+import { picker, rows, text } from '../fields.js';
+import { notice } from '../notice.js';
+import { of } from './holdings.js';
+
+/** Labels by attribute. */
+const LABELS = { givenName: 'Given name', sn: 'Family name', cn: 'Full name', mail: 'Email', telephoneNumber: 'Phone' };
+
+/** @param {string} name @returns {Promise<import('../main.js').Screen>} */
+export async function editUser(name) {
+  const place = path('users', name);
+  const [{ data: user }, memberships] = await Promise.all([ask(place), of(name, 'groups')]);
+  const inputs = Object.entries(LABELS).map(([attribute, label]) =>
+    ({ attribute, label, input: h('input', { value: user[attribute]?.[0] ?? '', autocomplete: 'off' }) }));
+  const before = memberships.map(({ _id, groupname }) => groupname ?? _id);
+  const groups = rows({ title: 'Groups', noun: 'Group', hint: 'Groups give privileges and access to APIs.' }, before,
+    (group) => text('Group', picker('groups', group)));
+  const said = h('div');
+  const save = attempt(said, async () => {
+    // Only what has changed is written, and further values of an attribute stay.
+    const changed = inputs.filter(({ attribute, input }) => input.value.trim() !== (user[attribute]?.[0] ?? ''));
+    const body = Object.fromEntries(changed.map(({ attribute, input }) =>
+      [attribute, [input.value.trim(), ...user[attribute]?.slice(1) ?? []].filter(Boolean)]));
+    if (changed.length) await ask(place, { method: 'PUT', body, revision: '*' });
+    const after = groups.read('groups', new Map()).filter(Boolean);
+    if (after.join() !== before.join()) await ask(place, { query: { _action: 'setGroups' }, body: { groups: after } });
+    notice(`${name} is saved.`);
+    go(to(['users', name]));
+  });
+  const form = h('form.sheet.detail.narrow', { onsubmit: submitted(save) },
+    inputs.map(({ label, input }) => field(label, input)), groups.element, said, h('div', h('button.main', 'Save')));
+  const all = link('All attributes', to(['edit', 'users', name]), 'button');
+  return { title: `Edit ${name}`, hint: link(name, to(['users', name])), actions: [all], content: [form] };
+}
