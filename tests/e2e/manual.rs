@@ -33,6 +33,6 @@ fn bash(script: &str, dir: &Path) -> Command {
     let path = format!("{}:{}", binaries.display(), env::var("PATH").expect("a search path"));
     let mut bash = Command::new("bash");
     bash.args(["-uc", &format!("trap 'kill -KILL $(jobs -p); wait' EXIT\n{script}")]);
-    bash.env_clear().env("PATH", path).current_dir(dir).stdin(Stdio::null());
+    bash.env_clear().env("PATH", path).env("HOME", dir).current_dir(dir).stdin(Stdio::null());
     bash
 }

@@ -53,9 +53,11 @@ fn is_shown_as(printed: &str, shown: &str) -> bool {
 fn differences(page: &Path) -> Vec<String> {
     let (dir, address) = (TempDir::new().expect("a directory"), format!("127.0.0.1:{}", free_port()));
     let with_free_port = |script: &str| script.replace("127.0.0.1:8080", &address);
-    let session = fs::read_to_string(root().join("examples/session.sh")).expect("the script");
     fs::create_dir(dir.path().join("examples")).expect("created");
-    fs::write(dir.path().join("examples/session.sh"), with_free_port(&session)).expect("written");
+    for file in ["examples/session.sh", "examples/stock.yaml"] {
+        let text = fs::read_to_string(root().join(file)).expect(file);
+        fs::write(dir.path().join(file), with_free_port(&text)).expect("written");
+    }
     differences_in(dir.path(), page, with_free_port)
 }
 
@@ -72,7 +74,7 @@ pub fn differences_in(dir: &Path, page: &Path, with_free_ports: impl Fn(&str) ->
     let output = String::from_utf8_lossy(&run.stdout);
     let mut found = Vec::new();
     for ((commands, shown), printed) in examples.iter().zip(output.split(SEPARATOR).skip(1)) {
-        if !is_shown_as(printed, shown) {
+        if !is_shown_as(printed, &with_free_ports(shown)) {
             found.push(format!("{}:\n{commands}\n-- printed:{printed}\n-- shown:\n{shown}", page.display()));
         }
     }
