@@ -4,11 +4,11 @@
 //! | free space                       | effect                                                                           |
 //! |----------------------------------|----------------------------------------------------------------------------------|
 //! | less than twice what is needed   | logs a warning                                                                   |
-//! | less than what is needed         | transfers leadership; as leader, accepts only revocations, logouts and deletions |
+//! | less than what is needed         | transfers leadership; as leader, accepts only essential commands                 |
 //! | less than a quarter of [`FLOOR`] | as follower, accepts no entries either; the leader sends them again later        |
 
 use crate::shared::Shared;
-use quorate_raft::{ActorSet, Command, documents::Change, signals::StreamStep};
+use quorate_raft::{ActorSet, Command};
 use std::{
     sync::{
         Arc,
@@ -66,39 +66,16 @@ impl DiskMonitor {
         Space { free: self.free.load(Ordering::Relaxed), needed: self.needed.load(Ordering::Relaxed) }
     }
 
-    /// Whether there is enough space for `command`, or `command` needs none.
-    pub fn allows(&self, command: &Command) -> bool {
-        !self.space().is_short() || !adds(command)
-    }
-
     /// Whether a follower must reject entries.
     pub fn is_exhausted(&self) -> bool {
         self.space().free < self.last.load(Ordering::Relaxed)
     }
 }
 
-/// Whether the state may be larger after `command`. Commands that end or delete something are always accepted, because
-/// a revocation must not wait for a larger disk.
-fn adds(command: &Command) -> bool {
-    match command {
-        Command::Tick
-        | Command::ComputeDigest
-        | Command::RaiseLevel(_)
-        | Command::RevokeAccess(_)
-        | Command::RevokeGrant(_)
-        | Command::BlacklistJti(_)
-        | Command::Announce(_)
-        | Command::DestroySession(_)
-        | Command::DestroySessionsOf(_)
-        | Command::DeleteRealm(_)
-        | Command::RemoveRealm(_)
-        | Command::NoteFailure(_)
-        | Command::ClearFailures(_) => false,
-        Command::WriteDocuments(writes) => {
-            writes.0.iter().any(|write| matches!(write.change, Change::Put { .. } | Change::Unpack))
-        }
-        Command::Stream(stream) => !matches!(stream.step, StreamStep::Close | StreamStep::Acknowledge { .. }),
-        _ => true,
+impl<A: ActorSet> Shared<A> {
+    /// Whether there is enough space for `command`, or it must not wait for a larger disk.
+    pub fn has_space_for(&self, command: &Command) -> bool {
+        !self.disk_space.space().is_short() || (self.settings.is_essential)(command)
     }
 }
 
@@ -128,10 +105,7 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
                     needed_mb,
                     "disk nearly full: writes are rejected, reads and revocations continue; free or add disk space"
                 );
-                let leads = *shared.leader.borrow() == Some(shared.settings.node_id);
-                if leads && let Err(error) = shared.transfer(None).await {
-                    tracing::debug!(%error, "cannot transfer leadership away from the full disk");
-                }
+                shared.hand_over(None).await;
             }
             (true, false) => tracing::info!(free_mb, "disk space recovered: writes are accepted again"),
             _ if now.is_nearly_short() && !before.is_nearly_short() => {
@@ -146,29 +120,15 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use quorate_raft::{
-        DocumentKey, Kind, Precondition, RealmPath, Timestamp, TokenHash, Write, blacklist::BlacklistJti,
-        documents::WriteDocuments,
-    };
 
     #[test]
-    fn deletions_need_no_disk_space() {
-        let write = |change| {
-            let key = DocumentKey::new(&RealmPath::root(), Kind::Settings, "a");
-            Command::WriteDocuments(WriteDocuments(vec![Write { key, when: Precondition::Any, change }]))
-        };
-        let revoke = Command::BlacklistJti(BlacklistJti { jti: TokenHash([1; 32]), until: Timestamp(1) });
-        let put = write(Change::Put { body: [].into(), references: vec![], new_generation: false });
+    fn a_follower_rejects_entries_only_when_its_last_reserve_is_used() {
         let disk_space = DiskMonitor::default();
-        assert!(disk_space.allows(&put) && !disk_space.is_exhausted(), "before the first measurement");
+        assert!(!disk_space.space().is_short() && !disk_space.is_exhausted(), "before the first measurement");
         disk_space.free.store(8, Ordering::Relaxed);
         disk_space.needed.store(32, Ordering::Relaxed);
         disk_space.last.store(8, Ordering::Relaxed);
-        assert!(!disk_space.allows(&put));
-        for command in [Command::Tick, revoke, write(Change::Delete)] {
-            assert!(disk_space.allows(&command), "{}", command.label());
-        }
-        assert!(!disk_space.is_exhausted());
+        assert!(disk_space.space().is_short() && !disk_space.is_exhausted());
         disk_space.free.store(7, Ordering::Relaxed);
         assert!(disk_space.is_exhausted());
     }

@@ -48,6 +48,8 @@ pub(crate) struct Elections {
     pub awaits_peers: AtomicBool,
     /// Set while this node's clock is wrong and another node leads.
     pub defers_to_others: AtomicBool,
+    /// Set while this node does not apply the log, and another voter does.
+    pub is_stalled: AtomicBool,
 }
 
 impl Elections {
@@ -102,7 +104,8 @@ impl<A: ActorSet> Shared<A> {
     pub async fn campaign(&self) -> bool {
         let is_barred = self.excluded().is_some()
             || self.elections.awaits_peers.load(Ordering::Relaxed)
-            || self.elections.defers_to_others.load(Ordering::Relaxed);
+            || self.elections.defers_to_others.load(Ordering::Relaxed)
+            || self.elections.is_stalled.load(Ordering::Relaxed);
         // The write may be a vote, whose election a new one would abort.
         let is_writing = self.log_writes.current().is_some();
         !is_barred && !is_writing && self.release_lease().await && self.raft.trigger().elect(true).await.is_ok()

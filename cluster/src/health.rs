@@ -13,7 +13,7 @@ use crate::{
     wire::health::{Health, Member, Reason, Role},
 };
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
-use quorate_raft::ActorSet;
+use quorate_raft::{ActorSet, FormatLevel};
 use std::{
     sync::{
         Arc, Mutex,
@@ -39,6 +39,11 @@ pub(crate) struct HealthState {
 }
 
 impl HealthState {
+    /// Whether the node has been able to serve since its start.
+    pub fn has_served(&self) -> bool {
+        lock(&self.probed).is_some()
+    }
+
     /// Records that the node is shutting down. Returns whether this is the first call.
     pub fn leave(&self) -> bool {
         !self.leaving.swap(true, Ordering::Relaxed)
@@ -104,6 +109,8 @@ impl<A: ActorSet> Shared<A> {
         match *lock(&self.health_state.probed) {
             Some(at) if at.elapsed() < validity => None,
             Some(_) if metrics.cluster_committed <= metrics.last_applied => Some(Reason::NoQuorum),
+            // Older nodes cannot decode this reason.
+            Some(_) if self.actors.level() >= FormatLevel::L5 => Some(Reason::Behind),
             Some(_) | None => Some(Reason::Starting),
         }
     }

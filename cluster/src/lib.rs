@@ -55,6 +55,7 @@ pub mod tls;
 pub mod types;
 mod upgrade;
 pub mod volumes;
+mod watchdog;
 pub mod wire;
 mod write;
 
@@ -205,7 +206,8 @@ async fn run<A: ActorSet>(
         move || actors.level()
     });
     let peers = Arc::new(Peers::new(Caller { id, cluster: RwLock::new(cluster), level, transport }));
-    let own_digests = machine.digests();
+    let (own_digests, apply_progress) = (machine.digests(), machine.progress());
+    let mut state_failure = snapshots.state_store().watch_failure();
     let vote_check = VoteCheck::new(saved.clone());
     let network = Network {
         me: id,
@@ -284,7 +286,9 @@ async fn run<A: ActorSet>(
     tasks.forever(digests::compare(shared.clone()));
     tasks.forever(clocks::run(shared.clone()));
     tasks.forever(disk_space::run(shared.clone()));
-    tasks.forever(maintenance::watch_disk(shared.clone()));
+    tasks.forever(maintenance::verify_snapshot(shared.clone()));
+    tasks.forever(watchdog::watch_log(shared.clone()));
+    tasks.forever(watchdog::watch_apply(shared.clone(), apply_progress));
     tasks.forever(health::run(shared.clone(), health_is));
     tasks.once(maintenance::observe(shared.clone(), leader_is));
     tasks.forever(volumes::monitor_members(shared.clone()));
@@ -313,6 +317,7 @@ async fn run<A: ActorSet>(
             biased;
             () = stop.cancelled() => return tasks.end().await,
             failure = store_failure(&mut fatal) => Fatal::Store(failure),
+            failure = store_failure(&mut state_failure) => Fatal::StateStore(failure),
             () = async { while core.changed().await.is_ok() {} } => core_ended(),
             () = tasks.broken() => Fatal::Task,
         };
@@ -325,7 +330,7 @@ async fn run<A: ActorSet>(
 }
 
 /// Returns the error when the store has failed for good.
-async fn store_failure(fatal: &mut watch::Receiver<Option<store::Fatal>>) -> String {
+async fn store_failure(fatal: &mut watch::Receiver<Option<impl ToString>>) -> String {
     match fatal.wait_for(Option::is_some).await.map(|failure| failure.as_ref().map(ToString::to_string)) {
         Ok(failure) => failure.unwrap_or_default(),
         Err(_) => "it was closed unexpectedly".into(),
@@ -428,7 +433,7 @@ impl<A: ActorSet> Node<A> {
 
     /// Whether the disk has space for `command`. Checked on the leader only, because other nodes forward the command.
     pub fn has_space_for(&self, command: &Command) -> bool {
-        self.0.disk_space.allows(command) || self.leader() != Some(self.id())
+        self.0.has_space_for(command) || self.leader() != Some(self.id())
     }
 
     /// Disk space of the data directory, measured within the last second.

@@ -1,7 +1,8 @@
-//! Background tasks: advance log time, limit the size of the log, and monitor the disk.
+//! Background tasks: advance log time, limit the size of the log, and keep a usable snapshot.
 
 use crate::{shared::Shared, types::LogId};
 use openraft::async_runtime::watch::WatchReceiver;
+use quorate_base::telemetry;
 use quorate_raft::{ActorSet, Command};
 use std::{sync::Arc, time::Duration};
 use tokio::{
@@ -21,13 +22,8 @@ const NEXT_TRY: Duration = Duration::from_secs(30);
 /// Maximum size of the log, in bytes, that is kept for slow followers although a snapshot contains it.
 const KEPT: u64 = 64 << 20;
 
-/// How long one write to the log may take before the leader transfers leadership (`SLOW`), and before the node stops
-/// (`HANGS`). A disk that hangs reports no error, and neither does a store thread that has ended.
-const SLOW: Duration = Duration::from_secs(2);
-const HANGS: Duration = Duration::from_secs(20);
-
-/// Interval at which the log's writer is checked. Shorter writes are not measured.
-const SAMPLE: Duration = Duration::from_millis(50);
+/// Interval at which the snapshot is verified, unless that of the state digests is set.
+const VERIFY: Duration = Duration::from_secs(300);
 
 /// Shortest interval between two writes of the committed position.
 const RECORD: Duration = Duration::from_millis(10);
@@ -50,16 +46,19 @@ pub(crate) async fn tick<A: ActorSet>(shared: Arc<Shared<A>>) {
     }
 }
 
-/// Takes a snapshot when the log has grown enough, and purges the entries that it contains. openraft limits the log by
+/// Takes a snapshot when the log has grown enough or the last one is damaged, and purges the entries that it contains. openraft limits the log by
 /// the number of entries, this task by their size.
 pub(crate) async fn snapshot<A: ActorSet>(shared: Arc<Shared<A>>) {
     let mut ticker = interval(MEASURE);
     ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let (mut asked, mut since) = (None, Instant::now());
+    telemetry::count_damaged_snapshots(0);
     loop {
         ticker.tick().await;
         let (taken, due) = (shared.growth.snapshots(), shared.growth.is_due(shared.settings.limits.snapshot_after));
-        if due && (asked != Some(taken) || since.elapsed() > NEXT_TRY) {
+        let is_damaged = shared.snapshots().and_then(|it| it.current()).is_some_and(|it| it.snapshot.is_damaged());
+        if (due || is_damaged) && (asked != Some(taken) || since.elapsed() > NEXT_TRY) {
+            telemetry::count_damaged_snapshots(u64::from(is_damaged && asked != Some(taken)));
             (asked, since) = (Some(taken), Instant::now());
             if let Err(e) = shared.raft.trigger().snapshot().await {
                 tracing::debug!(error = %e, "cannot trigger a snapshot");
@@ -90,35 +89,14 @@ pub(crate) async fn record_committed<A: ActorSet>(shared: Arc<Shared<A>>) {
     }
 }
 
-/// Monitors the log's writer. A node with a slow disk must not be leader, and one with a hanging disk must stop.
-pub(crate) async fn watch_disk<A: ActorSet>(shared: Arc<Shared<A>>) {
-    let (progress, mut ticker) = (&shared.log_writes, interval(SAMPLE));
-    ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let (mut writing, mut since, mut warned) = (None, Instant::now(), false);
+/// Verifies the current snapshot at intervals. It may lie unread for weeks, and is needed at the next start.
+pub(crate) async fn verify_snapshot<A: ActorSet>(shared: Arc<Shared<A>>) {
     loop {
-        ticker.tick().await;
-        let now = progress.current();
-        if now.is_none() || now != writing {
-            (writing, since, warned) = (now, Instant::now(), false);
-            continue;
-        }
-        shared.latency.record_write(since.elapsed() + SAMPLE);
-        if since.elapsed() > HANGS {
-            tracing::error!(seconds = HANGS.as_secs(), "Raft log write timed out; stopping this node. Check its disk");
-            progress.give_up();
-            return;
-        }
-        if since.elapsed() > SLOW && !warned {
-            warned = true;
-            tracing::warn!(
-                seconds = SLOW.as_secs(),
-                "slow Raft log write; transferring leadership if this node is the leader"
-            );
-            if *shared.leader.borrow() == Some(shared.settings.node_id)
-                && let Err(error) = shared.transfer(None).await
-            {
-                tracing::debug!(%error, "cannot transfer leadership away from the slow disk");
-            }
+        sleep(shared.settings.digest_interval.unwrap_or(VERIFY)).await;
+        if let Some(current) = shared.snapshots().and_then(|snapshots| snapshots.current())
+            && let Err(error) = current.snapshot.verify().await
+        {
+            tracing::debug!(%error, "the snapshot was not verified");
         }
     }
 }

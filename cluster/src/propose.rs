@@ -219,6 +219,10 @@ impl<A: ActorSet> Shared<A> {
                     }
                     return;
                 }
+                Ok(Written::NotLeader(_)) if !perhaps_written && self.is_mixed(&proposals) => {
+                    return Box::pin(self.send_separately(Arc::unwrap_or_clone(proposals), bytes, callers, deadline))
+                        .await;
+                }
                 Ok(Written::NotLeader(_)) => {}
                 Ok(Written::Unknown) | Err(_) => perhaps_written = true,
             }
@@ -230,6 +234,25 @@ impl<A: ActorSet> Shared<A> {
             self.settle(pause).await;
             pause = (pause * 2).min(LONGEST_PAUSE);
         }
+    }
+
+    fn is_essential(&self, proposal: &Proposal) -> bool {
+        (self.settings.is_essential)(&proposal.command)
+    }
+
+    fn is_mixed(&self, proposals: &[Proposal]) -> bool {
+        proposals.windows(2).any(|pair| self.is_essential(&pair[0]) != self.is_essential(&pair[1]))
+    }
+
+    /// Sends the essential proposals apart from the others. A leader with a nearly full disk rejects a batch as a whole.
+    async fn send_separately(&self, proposals: Vec<Proposal>, bytes: usize, callers: Vec<Caller>, deadline: Instant) {
+        let (essential, others): (Vec<_>, Vec<_>) =
+            proposals.into_iter().zip(callers).partition(|(proposal, _)| self.is_essential(proposal));
+        let send = |part: Vec<_>| {
+            let (proposals, callers): (Vec<_>, Vec<_>) = part.into_iter().unzip();
+            (!proposals.is_empty()).then(|| self.send_batch(proposals, bytes, callers, deadline))
+        };
+        futures_util::future::join_all([essential, others].into_iter().filter_map(send)).await;
     }
 
     /// Waits for `pause`, or until an unknown leader becomes known.

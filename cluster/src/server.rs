@@ -358,9 +358,7 @@ impl<A: ActorSet> Shared<A> {
             Request::TransferLeader(rpc) => {
                 self.raft.handle_transfer_leader(rpc).await.map_or(FAILED, PeerResponse::TransferLeader)
             }
-            Request::Propose(proposals)
-                if !proposals.iter().all(|proposal| self.disk_space.allows(&proposal.command)) =>
-            {
+            Request::Propose(proposals) if !proposals.iter().all(|proposal| self.has_space_for(&proposal.command)) => {
                 FAILED
             }
             Request::Propose(proposals) if (1..=MAX_PROPOSALS).contains(&proposals.len()) => {

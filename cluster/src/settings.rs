@@ -1,7 +1,7 @@
 //! Settings of a node. [`Settings::check`] checks them once, at the start.
 
 use crate::tls::Security;
-use quorate_raft::{Timestamp, store::Peer, table::DEFAULT_CACHE_BYTES};
+use quorate_raft::{Command, Timestamp, store::Peer, table::DEFAULT_CACHE_BYTES};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
@@ -46,6 +46,8 @@ pub struct Settings {
     pub random: Random,
     /// Time of the next expiration, according to the actors of the state.
     pub next_expiration: NextExpiration,
+    /// Whether a command is accepted although the disk is nearly full.
+    pub is_essential: Arc<dyn Fn(&Command) -> bool + Send + Sync>,
     /// Intervals and timeouts.
     pub timing: Timing,
     /// Interval at which this node, as leader, has the replicas compare their state. `None`: never.
@@ -182,6 +184,7 @@ impl Settings {
             clock,
             random,
             next_expiration: Arc::new(|| None),
+            is_essential: Arc::new(|_| false),
             timing: Timing::default(),
             digest_interval: None,
             limits: Limits::default(),

@@ -37,6 +37,9 @@ pub enum Fatal {
     /// The store failed and must not be written again.
     #[error("the store failed: {0}")]
     Store(String),
+    /// The state store cannot be read or written. The log still works, so leadership can be transferred.
+    #[error("the state store failed: {0}. Check the disk and its free space; the next start rebuilds a damaged store")]
+    StateStore(String),
     /// The raft core ended.
     #[error("Raft stopped: {0}")]
     Raft(String),

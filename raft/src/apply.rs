@@ -236,6 +236,8 @@ fn split(batch: Vec<Committed<Command>>) -> Split {
             Command::WriteDocuments(c) => split.documents.push(slot.task(DocumentCommand::Write(c))),
             Command::DeleteRealm(c) => split.documents.push(slot.task(DocumentCommand::DeleteRealm(c))),
             Command::RemoveRealm(c) => split.documents.push(slot.task(DocumentCommand::RemoveRealm(c))),
+            Command::PurgeRealm(c) => split.documents.push(slot.task(DocumentCommand::PurgeRealm(c))),
+            Command::DropRefreshTokens(c) => grant(c.hint, GrantCommand::DropRefreshTokens(c)),
             Command::RaiseLevel(level) => split.documents.push(slot.task(DocumentCommand::RaiseLevel(level))),
             Command::StartSession(c) => split.sessions.push(slot.task(SessionCommand::Start(c))),
             Command::UpdateSession(c) => split.sessions.push(slot.task(SessionCommand::Update(c))),

@@ -21,7 +21,7 @@ use crate::{
         devices::{Device, DeviceStep},
         quota::{Amount, Issuance},
         redemption::Redeem,
-        refresh::Refresh,
+        refresh::{DropRefreshTokens, Refresh},
     },
     ids::{ProposalId, RealmPath},
     journeys::{Resume, Suspend},
@@ -87,7 +87,8 @@ pub enum Command {
     DestroySession(DestroySession),
     /// Creates, updates or deletes documents: all or none.
     WriteDocuments(WriteDocuments),
-    /// Deletes a realm's document and every document in the realm.
+    /// Deletes a realm's document, and the documents in the realm. From format level 5 on, a large realm also needs
+    /// [`PurgeRealm`](Self::PurgeRealm).
     DeleteRealm(RealmPath),
     /// Uses something that may be used only once.
     Spend(Spend),
@@ -132,6 +133,10 @@ pub enum Command {
     Redeem(Box<Redeem>),
     /// Stores tokens or a code, unless their client has reached this quota.
     WithinQuota(Amount, Issuance),
+    /// Removes further documents of a deleted realm.
+    PurgeRealm(RealmPath),
+    /// Removes refresh tokens that can never be valid again.
+    DropRefreshTokens(DropRefreshTokens),
 }
 
 impl Command {
@@ -200,6 +205,8 @@ impl Command {
             Self::Stream(_) => "stream",
             Self::Announce(_) => "announce",
             Self::IssueOnce(..) | Self::WithinQuota(_, Issuance::Once(..)) => "issue_once",
+            Self::PurgeRealm(_) => "purge_realm",
+            Self::DropRefreshTokens(_) => "drop_refresh_tokens",
             Self::RaiseLevel(_) => "raise_level",
             Self::ComputeDigest => "compute_digest",
             Self::Redeem(_) | Self::WithinQuota(_, Issuance::Redeem(_)) => "redeem",

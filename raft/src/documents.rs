@@ -1,6 +1,7 @@
 //! Configuration and identities, stored as versioned JSON documents by realm, kind and id. Preconditions are checked
 //! here, inside the log entry. So of two administrators who change the same document on two nodes, only one succeeds.
 
+mod realm_deletion;
 mod reports;
 mod stored;
 
@@ -36,7 +37,7 @@ pub const SUBJECT_PREFIX: &str = "subject/";
 pub const HISTORY_PREFIX: &str = "history/";
 
 /// Estimated memory of a stored document: its share of filters, directories and sled's page table, in bytes.
-const STORED_BYTES: u64 = 64;
+pub const STORED_BYTES: u64 = 64;
 
 /// Kind of a document. The order of the variants is part of the log format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -221,8 +222,7 @@ pub struct RemoveRealm {
     pub when: Precondition,
 }
 
-/// Changed document, for the publisher of read views: the new content, or `None` if it was deleted. The deletion
-/// of a realm lists only the documents that [stay in memory](DocumentKey::is_resident).
+/// Changed document, for the publisher of read views: the new content, or `None` if it was deleted.
 pub type DocumentChange = (DocumentKey, Option<Arc<Document>>);
 
 /// All documents.
@@ -268,6 +268,7 @@ impl ActorState for Documents {
             DocumentCommand::RemoveRealm(RemoveRealm { realm, when }) => {
                 self.delete_realm(log_position, &realm, when, changed)
             }
+            DocumentCommand::PurgeRealm(realm) => Ok(self.purge_realm(&realm, changed)),
             DocumentCommand::RaiseLevel(level) if level <= self.level() => Ok(Outcome::Done),
             DocumentCommand::RaiseLevel(level) => {
                 self.write_all(log_position, vec![formats::store(level)], changed).map(|_| Outcome::Done)
@@ -461,10 +462,14 @@ impl Documents {
         if *realm == RealmPath::root() || self.get(&key).is_some() { Ok(()) } else { Err(Rejection::Dangling(key)) }
     }
 
-    /// Rejects a new realm whose path differs from an existing one only in case, because realm names ignore case.
+    /// Rejects a new realm whose path differs from an existing one only in case, because realm names ignore case; and
+    /// one that would inherit the remaining documents of a deleted realm.
     fn require_name(&self, key: &DocumentKey) -> Result<(), Rejection> {
         if key.kind != Kind::Realm || self.get(key).is_some() {
             return Ok(());
+        }
+        if self.stored.count_in(&RealmPath(key.id.clone())) > 0 {
+            return Err(Rejection::Exists(key.clone()));
         }
         let (name, _) = realm_name(key);
         match self.realm_names.range((name.clone(), "".into())..).next() {
@@ -473,36 +478,6 @@ impl Documents {
             }
             _ => Ok(()),
         }
-    }
-
-    /// Deletes a realm. Rejected while the realm has sub-realms: they must be deleted first, one by one, so that a
-    /// mistake cannot delete a whole tree.
-    fn delete_realm(
-        &mut self,
-        log_position: LogPosition,
-        realm: &RealmPath,
-        when: Precondition,
-        changed: &mut Vec<DocumentChange>,
-    ) -> Result<Outcome, Rejection> {
-        let key = DocumentKey::new(&RealmPath::root(), Kind::Realm, realm.as_str());
-        self.require(Precondition::Present, &key)?;
-        self.require(when, &key)?;
-        let below = format!("{realm}/");
-        if let Some((by, _)) =
-            self.stored.range(&key.realm, Kind::Realm, &below).next().filter(|(child, _)| child.id.starts_with(&below))
-        {
-            return Err(Rejection::Referenced { key, by });
-        }
-        self.reports.push(Report::Deleted(key.clone()));
-        let before = self.stored.clone();
-        let kinds = before.collections().filter(|(owner, ..)| *owner == realm).map(|(_, kind, _)| kind);
-        let contents = kinds
-            .flat_map(|kind| before.ids(realm, kind).map(move |id| DocumentKey { realm: realm.clone(), kind, id }));
-        for key in std::iter::once(key).chain(contents) {
-            changed.extend(key.is_resident().then(|| (key.clone(), None)));
-            self.set(key, None);
-        }
-        Ok(Outcome::Written(vec![log_position]))
     }
 
     /// Returns the format level of the cluster.
@@ -520,15 +495,20 @@ impl Documents {
         &self.stored
     }
 
-    /// Adds an index on an attribute of a realm's users, unless it exists. Reads all of them. No outcome depends on it.
-    pub fn index_attribute(&mut self, realm: &RealmPath, attribute: &str) {
-        self.stored.index_attribute(realm, attribute);
+    /// Begins an index on an attribute of a realm's users, unless it exists. No outcome depends on indexes.
+    pub fn begin_index(&mut self, realm: &RealmPath, attribute: &str) {
+        self.stored.begin_index(realm, attribute);
+    }
+
+    /// Adds some more users to an index that is not complete. The work is bounded.
+    pub fn continue_index(&mut self) {
+        self.stored.continue_index();
     }
 
     /// Returns the estimated memory of the documents that do not stay in memory, in bytes.
     pub fn stored_bytes(&self) -> u64 {
         let all: usize = self.stored.collections().map(|(.., count)| count).sum();
-        (all - self.resident.len()) as u64 * STORED_BYTES + self.stored.table().stranded_bytes()
+        (all - self.resident.len()) as u64 * STORED_BYTES
     }
 
     /// Returns the documents that [stay in memory](DocumentKey::is_resident), sorted by key.
@@ -606,4 +586,6 @@ pub enum DocumentCommand {
     RemoveRealm(RemoveRealm),
     /// See [`Command::RaiseLevel`](crate::Command::RaiseLevel).
     RaiseLevel(FormatLevel),
+    /// See [`Command::PurgeRealm`](crate::Command::PurgeRealm).
+    PurgeRealm(RealmPath),
 }

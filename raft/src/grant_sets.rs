@@ -28,7 +28,7 @@ use self::{
     devices::{Device, Devices, StoredDevice},
     quota::{AccessTokens, Account, Amount, Charged as _, Usage},
     redemption::Redeem,
-    refresh::NewRefresh,
+    refresh::{DropRefreshTokens, NewRefresh},
 };
 use crate::{
     actors::{ActorState, Committed},
@@ -331,6 +331,8 @@ pub enum GrantCommand {
     StartGrant(StartGrant),
     /// See [`Device`].
     Device(Device),
+    /// See [`DropRefreshTokens`].
+    DropRefreshTokens(DropRefreshTokens),
     /// Runs a command, but stores nothing new for a client that has reached the quota.
     WithinQuota(Amount, Box<GrantCommand>),
 }
@@ -401,6 +403,7 @@ impl ActorState for GrantSets {
             GrantCommand::RevokeGrant(revoke) => Ok(self.revoke_grant(revoke.grant, revoke.until, changed)),
             GrantCommand::StartGrant(start) => self.start_grant(start, changed),
             GrantCommand::Device(device) => self.device(committed.id, device, changed),
+            GrantCommand::DropRefreshTokens(drop) => Ok(self.drop_refresh_tokens(&drop.handles)),
             GrantCommand::WithinQuota(quota, command) => {
                 self.quota = Some(quota);
                 let outcome = self.apply(Committed { command: *command, ..committed }, changed);
@@ -751,9 +754,12 @@ impl GrantSets {
 
     /// Returns the estimated memory of this shard, in bytes.
     pub fn bytes(&self) -> u64 {
-        self.usage.bytes()
-            + (self.revoked.len() + self.outcomes.len() + self.ended.len()) as u64 * SMALL_RECORD_BYTES
-            + self.refresh.table().stranded_bytes()
+        self.usage.bytes() + (self.revoked.len() + self.outcomes.len() + self.ended.len()) as u64 * SMALL_RECORD_BYTES
+    }
+
+    /// Returns what users, clients and realms hold in this shard.
+    pub const fn usage(&self) -> &Usage {
+        &self.usage
     }
 
     /// Returns the live access tokens, sorted by hash.

@@ -204,7 +204,7 @@ async fn open_parts<A: ActorSet>(
     let growth = Arc::new(Growth::default());
     let (snapshots, restored) = Snapshots::open(disks.snap, state, resident, stop.clone(), growth.clone()).await?;
     let (log, identity, progress) = log::open(disks.log, stop.clone(), growth.clone(), &snapshots, &restored).await?;
-    let (machine, applied) = Machine::start(actors, snapshots.clone(), restored).await;
+    let (machine, applied) = Machine::start(actors, snapshots.clone(), restored, Progress::new(stop.clone())).await;
     let fatal = stop.watch();
     Ok(Opened { log, machine, snapshots, identity, fatal, applied, growth, progress, released: Released(None) })
 }

@@ -27,10 +27,26 @@ use bytes::Bytes;
 use layer::{Buffer, Layer};
 use merge::{Merge, Record};
 use serde::{Serialize, de::DeserializeOwned};
-use std::{fmt, io, sync::Arc};
+use std::{cell::Cell, fmt, io, sync::Arc, thread, time::Duration};
 
 /// Number of full buffers that may wait for the disk. Beyond it, the writer waits too (G8).
 const MAX_UNWRITTEN: usize = 3;
+
+/// Time that a node gets for its orderly stop after a failed read.
+const STOP: Duration = Duration::from_secs(15);
+
+thread_local! {
+    static TOUCHED: Cell<u64> = const { Cell::new(0) };
+}
+
+/// Returns the number of records that this thread has read, skipped or written in any table.
+pub fn records_touched() -> u64 {
+    TOUCHED.get()
+}
+
+fn touch() {
+    TOUCHED.set(TOUCHED.get() + 1);
+}
 
 /// Sorted map of bytes. The default table has no store, and stays in memory.
 ///
@@ -71,7 +87,11 @@ impl Table {
 
     /// Removes a value, if there is one.
     pub fn remove(&mut self, key: Vec<u8>) {
-        if self.layers.is_empty() { self.buffer.remove(&key) } else { self.write(key, None) }
+        if !self.layers.is_empty() {
+            return self.write(key, None);
+        }
+        touch();
+        self.buffer.remove(&key);
     }
 
     /// Replaces the index entries `former` by `next`, without writing those that are in both.
@@ -87,6 +107,7 @@ impl Table {
     }
 
     fn write(&mut self, key: Vec<u8>, value: Option<Bytes>) {
+        touch();
         self.buffer.insert(key.into_boxed_slice().into(), value);
         let Some(store) = self.store.as_ref().filter(|store| self.buffer.bytes() >= store.buffer_bytes()) else {
             return;
@@ -112,8 +133,9 @@ impl Table {
 
     /// Returns the value of a key.
     pub fn get(&self, key: &[u8]) -> Option<Bytes> {
-        let hash = keys::hash(key);
-        self.buffer.get(key).or_else(|| self.layers.iter().find_map(|layer| readable(layer.get(key, hash))))?
+        touch();
+        let (hash, store) = (keys::hash(key), self.store.as_ref());
+        self.buffer.get(key).or_else(|| self.layers.iter().find_map(|layer| readable(store, layer.get(key, hash))))?
     }
 
     /// Whether [`get`](Self::get), or a short [`scan`](Self::scan) for an index term, needs no disk access right now.
@@ -144,20 +166,14 @@ impl Table {
             (keys::term_hash(prefix), Bytes::copy_from_slice(prefix), Bytes::copy_from_slice(from));
         let mut sources = vec![self.buffer.scan(&from)];
         sources.extend(self.layers.iter().flat_map(|layer| layer.scan(&prefix, &from, term)));
-        readable(Merge::new(sources)).map(readable).take_while(move |(key, _)| key.starts_with(&prefix))
+        let store = self.store.clone();
+        let records = readable(store.as_ref(), Merge::new(sources)).map(move |record| readable(store.as_ref(), record));
+        records.take_while(move |(key, _)| key.starts_with(&prefix)).inspect(|_| touch())
     }
 
     /// Whether `other` is a clone of this table, and neither has changed since.
     pub fn is_same(&self, other: &Self) -> bool {
         self.buffer.is_same(&other.buffer) && Arc::ptr_eq(&self.layers, &other.layers)
-    }
-
-    /// Returns the size of the buffers that stay in memory because the store cannot be written.
-    pub fn stranded_bytes(&self) -> u64 {
-        match &self.store {
-            Some(store) if store.has_failed() => self.layers.iter().map(|layer| layer.unwritten_bytes() as u64).sum(),
-            _ => 0,
-        }
     }
 }
 
@@ -168,20 +184,25 @@ pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
 
 /// Decodes a value of a table.
 pub(crate) fn decode<T: DeserializeOwned>(value: &[u8]) -> T {
-    readable(codec::decode(value).map_err(Into::into))
+    readable(None, codec::decode(value).map_err(Into::into))
 }
 
 /// Decodes the first fields of a value.
 pub(crate) fn decode_prefix<T: DeserializeOwned>(value: &[u8]) -> T {
-    readable(codec::decode_prefix(value).map_err(Into::into)).0
+    readable(None, codec::decode_prefix(value).map_err(Into::into)).0
 }
 
 /// Returns the result of a read, or stops the process.
-fn readable<T>(result: io::Result<T>) -> T {
+fn readable<T>(store: Option<&StateStore>, result: io::Result<T>) -> T {
     result.unwrap_or_else(|error| {
         if storage::is_closed(&error) {
             // The node has shut down. This ends the task that outlived it, without a panic message.
             std::panic::resume_unwind(Box::new(error));
+        }
+        if let Some(store) = store.filter(|store| store.is_watched()) {
+            store.fail(&error);
+            // This thread has no result to return, so it waits while the node transfers leadership and exits.
+            thread::sleep(STOP);
         }
         tracing::error!(%error, "cannot read the state store; aborting. Check the disk. The next start rebuilds a damaged store");
         std::process::abort()

@@ -257,6 +257,10 @@ async fn restore(file: &std::path::Path, up_to: u64, node: &crate::server::cli::
     let peer = Peer { addr, http: config.base_url() };
     let new = NewCluster { cluster: ClusterId(quorate_base::host::random_id()), node_id: config.node_id, peer };
     let restored = backup::restore_up_to(file, &config.data_dir, new, up_to).await?;
+    for path in new_key.iter().chain([&config.data_dir]) {
+        give_to_owner_of_parent(path)
+            .map_err(|error| format!("restored, but {} has the wrong owner: {error}", path.display()))?;
+    }
     let mut report = summary("restored; tokens and sessions of the old cluster are revoked", &restored);
     let id = config.node_id;
     // Writing to a String does not fail.
@@ -275,6 +279,23 @@ async fn restore(file: &std::path::Path, up_to: u64, node: &crate::server::cli::
         config.data_dir.display()
     );
     Ok(report)
+}
+
+/// Gives what root has written to the user who owns the directory around it, because that user runs the node.
+fn give_to_owner_of_parent(path: &std::path::Path) -> std::io::Result<()> {
+    use std::os::unix::fs::{MetadataExt, lchown};
+    fn give(path: &std::path::Path, owner: (u32, u32)) -> std::io::Result<()> {
+        if path.symlink_metadata()?.is_dir() {
+            std::fs::read_dir(path)?.try_for_each(|entry| give(&entry?.path(), owner))?;
+        }
+        lchown(path, Some(owner.0), Some(owner.1))
+    }
+    // A directory that was prepared for the node keeps its owner.
+    let owners = [path.metadata()?, std::path::absolute(path)?.parent().unwrap_or(path).metadata()?];
+    match owners.iter().find(|owner| owner.uid() != 0).filter(|_| rustix::process::geteuid().is_root()) {
+        Some(owner) => give(path, (owner.uid(), owner.gid())),
+        None => Ok(()),
+    }
 }
 
 /// Summarizes the content of a backup in one line.
@@ -313,6 +334,7 @@ fn advice(seen: &MemberStatus) -> String {
             format!("does not vote: read its log, move its data directory away, then quorate cluster replace {id}")
         }
         (Condition::Lagging, _, Some(lacks)) => format!("{lacks} entries behind"),
+        (Condition::NotReady, Some(reason), Some(lacks @ 1..)) => format!("{}, {lacks} entries behind", reason.label()),
         (Condition::NotReady, Some(reason), _) => reason.label().to_owned(),
         _ => String::new(),
     }

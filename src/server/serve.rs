@@ -5,6 +5,7 @@
 
 mod background;
 mod error;
+mod notify;
 mod ports;
 mod setup;
 mod shutdown;
@@ -92,6 +93,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
 
     let replica = Replica::start(config, raft).await?;
     let node = &replica.node;
+    let failed = raft.spawn(shutdown::after_failure(node.clone()));
     let egress = state::egress(config)?;
     let app = state::build(config, &replica, master_key.expose(), &certificates, &egress)?;
     let status = ports::status(config, &app, node);
@@ -104,12 +106,13 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     background::start_workers(&mut tasks, &app, node, in_process, logout_options);
     let servers = ports::listen(config, &certificates, &app, &status, &metrics, &connections, outgoing)?;
     background::start_maintenance(&mut tasks, config, &app, node, metrics, connections.clone(), backup_target);
+    tasks.spawn("service manager", Stop::BeforeDrain, notify::run(app.clone(), node.clone()));
     log_addresses(config);
 
     let ended = tokio::select! {
         stopped = shutdown::requested() => stopped.during("waiting for signals"),
         () = renewal.run(config, &certificates, node) => Ok(()),
-        fatal = node.fatal() => Err(ServeError::Fatal(fatal.to_string())),
+        fatal = failed => Err(ServeError::Fatal(fatal.unwrap_or_else(|error| error.to_string()))),
     };
 
     tasks.stop(Stop::BeforeDrain);

@@ -10,18 +10,20 @@
 //! | `backchannel`    | a client asks for a user who is elsewhere; the leader dies meanwhile                |
 //! | `backups`        | scheduled backups while leaders die and stores fail; the restore drill              |
 //! | `consent`        | the response of a consent service, sent to all nodes at once                        |
+//! | `ending_access`  | every way to end access, with a full disk and with a full memory budget             |
 //! | `exchange`       | Alice lets Bob act for her; refusals, chains and revocation on every node           |
 //! | `faults`         | leader, follower, all nodes killed; nodes paused; quorum lost; disk full or hanging |
 //! | `inheritance`    | one write that affects many clients, or all tokens                                  |
 //! | `lifecycle`      | graceful shutdown, second start on the same data, restart                           |
 //! | `logout`         | a client is told of a logout                                                        |
 //! | `logs`           | log messages in normal operation, after node failures and for wrong secrets         |
-//! | `memory`         | quotas of clients, the budget of the state, and budgets of anonymous callers        |
+//! | `memory`         | quotas of users, clients and realms; budgets of the state and of anonymous callers  |
 //! | `monitoring`     | nodes serve what alerts and dashboards ask for                                      |
 //! | `pushed`         | an authorization request pushed at one node, and answered by all at once            |
 //! | `refresh`        | refresh tokens that are used at all nodes at once                                   |
 //! | `registration`   | a client that registers, changes and deletes itself at different nodes              |
 //! | `sessions`       | sessions, quotas and failed attempts, written on one node, read on another          |
+//! | `sick_disks`     | the state store hangs or fails; a snapshot is damaged                               |
 //! | `signals`        | revocations reach a slow receiver, although follower and leader are killed          |
 //! | `traces`         | one request through nodes, scripts and other servers, as a collector sees it        |
 //! | `trials`         | a trial that is started at one node, and used through the others                    |
@@ -37,6 +39,7 @@ mod backchannel;
 mod backups;
 mod chaos;
 mod consent;
+mod ending_access;
 mod exchange;
 mod faults;
 mod inheritance;
@@ -51,6 +54,7 @@ mod pushed;
 mod refresh;
 mod registration;
 mod sessions;
+mod sick_disks;
 mod signals;
 mod stand_in;
 mod state_store;

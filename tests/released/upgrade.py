@@ -2,7 +2,8 @@
 """Upgrades three nodes under load, rolls back, upgrades again, and raises the format level.
 
 Clients get, introspect and revoke tokens, opaque and client-based, through HAProxy with the settings in deploy/. Ends with
-status 1 if a request fails, a token is lost, or a revoked one is active again. Needs `haproxy`; uses loopback only.
+status 1 if a request fails, a token is lost, or a revoked one is active again. After each restart, `crossings.py` runs.
+Needs `haproxy`; uses loopback only.
 """
 
 import argparse
@@ -22,6 +23,8 @@ import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+from crossings import Crossings
 
 PASSWORD = secrets.token_hex(16)
 MASTER_KEY = base64.b64encode(secrets.token_bytes(32)).decode()
@@ -160,6 +163,7 @@ class Cluster:
                 "overrideOAuth2ClientConfig": {"providerOverridesEnabled": True, "statelessTokensEnabled": is_signed},
             }
             send(node, "PUT", f"/json/realm-config/agents/OAuth2Client/{name}", client, session)
+        return session["iPlanetDirectoryPro"]
 
     def end(self):
         for process in self.running.values():
@@ -209,13 +213,14 @@ def run(cluster, old, new, clients, pause):
         cluster.start(node, old)
     for node in NODES:
         cluster.ready(node)
-    cluster.register_clients()
+    crossings = Crossings(list(cluster.http.values()), PASSWORD, cluster.register_clients())
     cluster.start_balancer()
     load = Load(cluster.front, clients)
 
     def roll(title, binary, nodes=NODES):
         for node in nodes:
             cluster.replace_binary(node, binary, pause)
+            crossings.check()
         print(f"{title}: {len(load.tokens)} tokens and {len(load.faults)} faults so far", flush=True)
 
     roll("upgraded", new)

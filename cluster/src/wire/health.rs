@@ -78,6 +78,8 @@ pub enum Reason {
     VolumeBlank,
     /// The data directory lacks votes or entries that this node has confirmed.
     VolumeBehind,
+    /// The node has served, and now applies the log too slowly or not at all. Needs format level 5.
+    Behind,
 }
 
 impl Reason {
@@ -87,6 +89,7 @@ impl Reason {
             Self::Failed => "failed",
             Self::ShuttingDown => "shutting down",
             Self::Starting => "starting",
+            Self::Behind => "falling behind",
             Self::NoLeader => "no leader",
             Self::NoQuorum => "no quorum",
             Self::VolumeLost => "data directory lost: run `quorate cluster replace`",

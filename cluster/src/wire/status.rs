@@ -84,7 +84,10 @@ impl ClusterStatus {
     /// Returns the number of voters, and how many of them currently count towards a quorum.
     pub fn voters(&self) -> (usize, usize) {
         let all = self.members.iter().filter(|state| state.member.role == Role::Voter).count();
-        (all, self.members.iter().filter(|state| state.counts()).count())
+        // Without a leader, nobody can catch up, and a voter that lacks entries still helps to elect one.
+        let is_left_behind =
+            |state: &MemberStatus| self.leader.is_some() && state.reason.is_some() && state.lacks > Some(0);
+        (all, self.members.iter().filter(|state| state.counts() && !is_left_behind(state)).count())
     }
 
     /// Returns the effect of further failures.

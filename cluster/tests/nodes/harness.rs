@@ -329,7 +329,12 @@ pub fn revoke(n: u64) -> Command {
 
 /// Whether token `n` is active in the state of `node`.
 pub fn active(node: &Node<PlainActors>, n: u64) -> bool {
-    let state = node.actors().0.lock().expect("whole");
+    holds(node.actors(), n)
+}
+
+/// Whether token `n` is active in the state of `actors`.
+pub fn holds(actors: &PlainActors, n: u64) -> bool {
+    let state = actors.0.lock().expect("whole");
     state.grants[usize::from(hint(n))].access().get(&hash(n)).is_some()
 }
 

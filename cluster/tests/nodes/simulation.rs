@@ -8,11 +8,13 @@
 
 #![cfg(test)]
 
+mod actors;
 mod history;
 mod network;
 mod random_faults;
 #[path = "../../../raft/tests/replicated/simulation/rng.rs"]
 mod rng;
+mod stalls;
 mod world;
 
 use crate::harness::small_log;

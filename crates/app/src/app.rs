@@ -8,7 +8,9 @@ pub mod consistent;
 pub mod difference;
 pub mod login_limits;
 pub mod memory;
+pub mod need;
 pub mod published;
+pub mod realm_purge;
 pub mod retries;
 pub mod rings;
 pub mod rules;
@@ -40,9 +42,12 @@ use quorate_policy::PolicySetIndex;
 use quorate_raft::{
     Command, DocumentKey, FormatLevel, Kind, LogPosition, Outcome, Precondition, RealmPath, Rejection, Session,
     Timestamp, TokenHash, Write,
+    blacklist::BlacklistJti,
     blacklist::Spend,
     documents::{Change, WriteDocuments},
+    events::Fact,
     events::{Announce, Event, Revocation},
+    grant_sets::RevokeGrant,
 };
 use retries::{Retries, RetryQueues};
 use rules::EvaluationState;
@@ -252,9 +257,8 @@ impl AppState {
     /// also if the change cannot be recorded and the settings require that.
     pub async fn propose(&self, command: Command) -> Result<Outcome, Unavailable> {
         let pending = self.0.audit.observe(&self.0.views, &command).map_err(|_| Unavailable::Overloaded)?;
-        let is_full = self.is_state_full();
-        let proposed = self.0.consensus.propose(self.apply_limits(command, is_full)?);
-        let outcome = memory::check_outcome(proposed.await?, is_full)?;
+        let (command, reached) = self.apply_limits(command)?;
+        let outcome = memory::check_outcome(self.0.consensus.propose(command).await?, reached)?;
         if let Some(pending) = pending {
             pending.record(&outcome);
         }
@@ -267,6 +271,11 @@ impl AppState {
     /// # Errors
     /// As [`Self::propose`].
     pub async fn revoke(&self, revocation: Revocation, event: Event) -> Result<Outcome, Unavailable> {
+        if let Fact::TokenRevoked { client, user, .. } = &event.fact {
+            let (Revocation::Grant(RevokeGrant { until, .. }) | Revocation::Jti(BlacklistJti { until, .. })) =
+                &revocation;
+            self.charge_revocation(&event.realm, client, user.as_ref(), *until);
+        }
         let has_streams = || self.0.views.feed(&event.realm).is_some();
         if !has_streams() {
             let outcome = self.propose(revocation.clone().into()).await?;

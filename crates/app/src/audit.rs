@@ -15,8 +15,8 @@
 //! | limited file size                                         | [`files`]   |
 //! | all events of a request have the same transaction id      | [`context`] |
 //!
-//! There are two queues, each with its own thread, so that tens of thousands of decisions cannot displace records of
-//! changes.
+//! Decisions, reported events and the server's own events each have a queue with its own thread, so that neither of the first
+//! two can displace records of changes.
 
 pub mod access;
 pub mod authentication;
@@ -114,6 +114,7 @@ pub struct Topics {
     settings: TopicSettings,
     index: Arc<AuditIndex>,
     queue: Recorder<Vec<Event>>,
+    reported: report::Reported,
     ids: Arc<Ids>,
     redactor: Arc<Redactor>,
     sampler: Sampler,
@@ -143,9 +144,9 @@ impl Audit {
         let AuditSettings { decisions, topics } = settings;
         let topics = match topics {
             Some(topics) if topics.directory.is_some() || topics.stdout => {
-                topics.directory.as_ref().map_or(Ok(()), Directory::prepare)?;
-                let (directory, stdout, when_full) = (topics.directory.clone(), topics.stdout, topics.when_full);
-                let writer = |ids, redactor| {
+                topics.directory.iter().flat_map(Directory::with_reported).try_for_each(|it| it.prepare())?;
+                let (stdout, when_full) = (topics.stdout, topics.when_full);
+                let writer = |ids, redactor, directory| {
                     let mut writer = Writer::new(ids, redactor, directory, stdout, when_full);
                     move |events: &mut Vec<Vec<Event>>| writer.write(events.iter().flatten())
                 };
@@ -166,7 +167,8 @@ impl Audit {
     /// Sends the events of topics to a channel, for tests.
     pub fn recording(settings: TopicSettings) -> (Self, std::sync::mpsc::Receiver<serde_json::Value>) {
         let (told, heard) = std::sync::mpsc::channel();
-        let topics = Topics::start(settings, |ids, redactor| {
+        let topics = Topics::start(settings, |ids, redactor, _| {
+            let told = told.clone();
             move |events: &mut Vec<Vec<Event>>| {
                 for event in events.iter().flatten() {
                     let line = files::line(event, &ids, &redactor);
@@ -224,22 +226,31 @@ impl Audit {
     /// Waits until all earlier events are written, at most `patience` per queue. Returns whether they are.
     pub fn settle(&self, patience: Duration) -> bool {
         let decided = self.0.decided.settle(patience);
-        self.topics().is_none_or(|topics| topics.queue.settle(patience)) && decided
+        self.topics().is_none_or(|topics| topics.settle(patience)) && decided
     }
 }
 
 impl Topics {
-    /// Starts the queue. `writer` creates the function that writes events.
+    /// Starts the queues. `writer` creates the function that writes events to a directory.
     fn start<W: FnMut(&mut Vec<Vec<Event>>) + Send + 'static>(
         settings: TopicSettings,
-        writer: impl FnOnce(Arc<Ids>, Arc<Redactor>) -> W,
+        writer: impl Fn(Arc<Ids>, Arc<Redactor>, Option<Directory>) -> W,
     ) -> io::Result<Self> {
         let ids = Arc::new(Ids::new(host::random_id()));
         let redactor = Arc::new(Redactor::new(settings.whitelist.clone(), settings.blacklist.clone()));
-        let write = writer(ids.clone(), redactor.clone());
-        let queue = Recorder::start("audit", settings.queue, settings.when_full, files::COUNTED, write)?;
+        let start = |name, directory| {
+            let write = writer(ids.clone(), redactor.clone(), directory);
+            Recorder::start(name, settings.queue, settings.when_full, files::COUNTED, write)
+        };
+        let queue = start("audit", settings.directory.clone())?;
+        let reported =
+            report::Reported::new(start("audit-reported", settings.directory.as_ref().map(Directory::reported))?);
         let index = settings.directory.clone().map(AuditIndex::start).transpose()?.unwrap_or_default();
-        Ok(Self { settings, index, queue, ids, redactor, sampler: Sampler::default() })
+        Ok(Self { settings, index, queue, reported, ids, redactor, sampler: Sampler::default() })
+    }
+
+    fn settle(&self, patience: Duration) -> bool {
+        self.queue.settle(patience) & self.reported.queue.settle(patience)
     }
 
     /// Whether a topic is recorded.

@@ -167,6 +167,10 @@ pub const STATE_BYTES: &str = "quorate_state_bytes";
 pub const STATE_BUDGET_BYTES: &str = "quorate_state_budget_bytes";
 /// Requests that a quota or a memory budget has rejected.
 pub const MEMORY_REJECTIONS: &str = "quorate_memory_rejections_total";
+/// Time for which the actors have applied a batch of entries.
+pub const APPLY_SECONDS: &str = "quorate_apply_seconds";
+/// Snapshots that were found damaged.
+pub const DAMAGED_SNAPSHOTS: &str = "quorate_damaged_snapshots_total";
 /// Lookups that had to read the state store.
 pub const STORE_READS: &str = "quorate_store_reads_total";
 /// Round trip to another member.
@@ -212,6 +216,11 @@ pub fn record_agreement(comparisons: u64, differing_members: usize) {
     metrics::gauge!(DIGEST_MISMATCHES).set(differing_members as f64);
 }
 
+/// Counts snapshots that were found damaged.
+pub fn count_damaged_snapshots(count: u64) {
+    metrics::counter!(DAMAGED_SNAPSHOTS).increment(count);
+}
+
 const fn metric(name: &'static str, kind: Kind, unit: Unit, help: &'static str) -> Metric {
     Metric { name, kind, unit, help }
 }
@@ -236,7 +245,7 @@ pub const METRICS: &[Metric] = &[
     ),
     metric(OPEN_FILES, Kind::Gauge, Unit::Count, "Open files of the process: connections, disk and peers"),
     metric(OPEN_FILES_LIMIT, Kind::Gauge, Unit::Count, "Limit of open files (ulimit -n)"),
-    metric(MEMORY_BYTES, Kind::Gauge, Unit::Bytes, "Resident memory of the process"),
+    metric(MEMORY_BYTES, Kind::Gauge, Unit::Bytes, "Resident memory of the node and its script workers"),
     metric(
         MEMORY_LIMIT_BYTES,
         Kind::Gauge,
@@ -364,12 +373,14 @@ pub const METRICS: &[Metric] = &[
         Unit::Count,
         "Lookups that missed the cache of the state store, by outcome: offloaded, or blocking an HTTP worker",
     ),
+    metric(MEMORY_REJECTIONS, Kind::Counter, Unit::Count, "Requests rejected by a quota or a memory budget, by reason"),
     metric(
-        MEMORY_REJECTIONS,
-        Kind::Counter,
-        Unit::Count,
-        "Requests rejected by a client quota or a memory budget, by reason",
+        APPLY_SECONDS,
+        Kind::Seconds,
+        Unit::Seconds,
+        "Time to apply a batch of log entries; later entries and reads wait for it",
     ),
+    metric(DAMAGED_SNAPSHOTS, Kind::Counter, Unit::Count, "Snapshots that this node found damaged, and wrote again"),
     metric(MEMBER_ROUND_TRIP, Kind::Gauge, Unit::Seconds, "Round trip from this node to each member that responds"),
     metric(PEER_CONNECTIONS, Kind::Gauge, Unit::Count, "Open connections on the peer port, of at most 256"),
     metric(DISK_BYTES, Kind::Gauge, Unit::Bytes, "Bytes of the data directory on disk"),

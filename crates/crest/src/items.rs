@@ -14,7 +14,8 @@ use actix_web::{
     web::Bytes,
 };
 use futures_util::stream;
-use quorate_app::state::views::{Row, StoredRows, offload};
+use quorate_app::state::settings::levels;
+use quorate_app::state::views::{Row, StoredRows, offload_administrative};
 use serde::{Serialize, Serializer, ser::SerializeMap};
 use std::{convert::Infallible, fmt, sync::Arc};
 
@@ -203,10 +204,11 @@ fn body(items: Items, names_only: bool, fields: Fields, manner: ResponseFormat, 
     if is_short {
         return pieces.collect::<Vec<_>>().concat().boxed();
     }
+    let level = levels::current();
     BodyStream::new(stream::unfold(pieces, move |mut pieces| async move {
         tokio::task::yield_now().await;
-        let next = move || Some((pieces.next()?, pieces));
-        let (piece, pieces) = if is_on_disk { offload(next).await } else { next() }?;
+        let next = move || Some((levels::sync_scope(level, || pieces.next())?, pieces));
+        let (piece, pieces) = if is_on_disk { offload_administrative(next).await } else { next() }?;
         Some((Ok::<_, Infallible>(Bytes::from(piece)), pieces))
     }))
     .boxed()

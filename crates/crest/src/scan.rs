@@ -30,7 +30,7 @@ use crate::{
 };
 use compiled::{ComparedValue, Test, place};
 use least::Least;
-use quorate_app::state::views::{Row, Scalar, StoredRows, Values, offload};
+use quorate_app::state::views::{Row, Scalar, StoredRows, Values, offload, offload_administrative};
 use serde_json::Value;
 use source::Found;
 use std::{borrow::Cow, cmp::Ordering, iter, ops::ControlFlow};
@@ -312,7 +312,7 @@ impl Query {
             Some(listing) => ControlFlow::Break(listing),
             None => ControlFlow::Continue(move || query.scan(&rows, &of, totals)),
         };
-        match if is_stored { offload(attempt).await } else { attempt() } {
+        match if is_stored { offload_administrative(attempt).await } else { attempt() } {
             ControlFlow::Break(listing) => listing,
             ControlFlow::Continue(long_search) => aside(long_search).await?,
         }

@@ -17,6 +17,7 @@ pub mod reference;
 pub use quorate_app::state::settings::{Attribute, AttributePath, Default, EMPTY, Form, Section, any};
 pub use read::{InheritingContent, LeftOut, Read};
 
+use quorate_app::state::settings::levels;
 use quorate_app::state::views::Object;
 use serde_json::{Value, json};
 
@@ -122,6 +123,8 @@ impl Schema {
                 values.extend(
                     others.filter_map(|(name, value)| Some((name.clone(), shape(section, attribute, value.clone())?))),
                 );
+            } else if levels::is_too_new(attribute.name) && attribute.shown(own) == attribute.shown(None) {
+                continue;
             } else if let Some(value) = attribute.shown(own).and_then(|value| shape(section, attribute, value)) {
                 values.insert(attribute.name.into(), value);
             }

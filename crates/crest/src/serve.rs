@@ -21,6 +21,7 @@ use quorate_app::{
         base_url::BaseUrl,
         caller::{Accept, Caller},
     },
+    state::settings::levels,
     state::views::Object,
 };
 use quorate_base::text::percent;
@@ -64,6 +65,10 @@ pub struct Routed<'r> {
 
 /// Handles a routed request. Checks version, session and privilege, in this order, and then runs the operation.
 pub async fn serve(app: &AppState, request: &HttpRequest, routed: Routed<'_>) -> HttpResponse {
+    levels::scope(app.format_level(), Box::pin(respond(app, request, routed))).await
+}
+
+async fn respond(app: &AppState, request: &HttpRequest, routed: Routed<'_>) -> HttpResponse {
     let Routed { resource, place, head, body, realm, bearer } = routed;
     context::in_realm(realm);
     let rough = ResponseFormat { pretty: head.pretty, protocol: head.accepted.protocol, ..ResponseFormat::default() };

@@ -33,7 +33,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::{future::Future, sync::Arc, time::Duration};
 
-pub use pool::Engine;
+pub use pool::{Engine, MAX_WORKERS};
 pub use process::{COMMAND, Launch};
 
 /// Levels of scripts that run inside each other, when a script calls this server and that runs a script again.

@@ -1,7 +1,7 @@
 //! Gives each script to a process, within the limits for all scripts of a node.
 
 use crate::{
-    Failure, Host, Job, Level, Limit, MAX_DEPTH,
+    Failure, Host, Job, Level, Limit, Limits, MAX_DEPTH,
     batches::Batches,
     process::{Ended, Launch, Talk, Workers},
     wire::Kind,
@@ -23,9 +23,9 @@ const ABANDONED: Duration = Duration::from_millis(250);
 /// Longest wait for a free process.
 const QUEUE: Duration = Duration::from_secs(5);
 
-/// Scripts that run at the same time and were not called by another one. Each further level has half as many places of
+/// Most scripts that run at the same time and were not called by another one. Each further level has half as many places of
 /// its own, so that scripts that wait for others cannot take all of them.
-const PLACES: usize = 32;
+pub const MAX_WORKERS: usize = 32;
 
 /// Longest times for which a script keeps its turn: in a process that is ready, and in one that has to start.
 const TURN: Duration = Duration::from_millis(10);
@@ -38,7 +38,8 @@ pub struct Engine(Arc<Inner>);
 struct Inner {
     workers: Arc<Workers>,
     batches: Arc<Batches>,
-    places: [Semaphore; MAX_DEPTH],
+    /// Free places of each level, and their number.
+    places: [(Semaphore, usize); MAX_DEPTH],
     /// Two for each processor. A script keeps one until its first message, so only scripts that wait or take long cause
     /// more processes.
     turns: Semaphore,
@@ -47,10 +48,15 @@ struct Inner {
 impl Engine {
     /// Creates the engine. No process starts before the first script.
     pub fn new(launch: Launch) -> Self {
-        let places = std::array::from_fn(|depth| Semaphore::new(PLACES >> depth));
+        Self::with_workers(launch, MAX_WORKERS)
+    }
+
+    /// As [`new`](Self::new), with places for `count` scripts. A job with a higher limit of memory takes several.
+    pub fn with_workers(launch: Launch, count: usize) -> Self {
+        let places = std::array::from_fn(|depth| (count >> depth).max(1)).map(|count| (Semaphore::new(count), count));
         let (workers, processors) =
             (Arc::new(Workers::new(launch)), thread::available_parallelism().map_or(1, usize::from));
-        let batches = Arc::new(Batches::new(workers.clone(), processors));
+        let batches = Arc::new(Batches::new(workers.clone(), processors.min(count / 2).max(1)));
         Self(Arc::new(Inner { workers, batches, places, turns: Semaphore::new(2 * processors) }))
     }
 
@@ -85,8 +91,13 @@ impl Engine {
     }
 
     async fn give(&self, kind: Kind, job: &Job<'_>, host: &impl Host) -> Result<Value, Failure> {
-        let places = self.0.places.get(job.depth).ok_or(Failure::TooDeep)?;
-        let _place = timeout(QUEUE, places.acquire()).await.ok().and_then(Result::ok).ok_or(Failure::Busy)?;
+        let (places, count) = self.0.places.get(job.depth).ok_or(Failure::TooDeep)?;
+        let needed = job.limits.memory.div_ceil(Limits::default().memory).clamp(1, *count);
+        let _place = timeout(QUEUE, places.acquire_many(u32::try_from(needed).unwrap_or(1)))
+            .await
+            .ok()
+            .and_then(Result::ok)
+            .ok_or(Failure::Busy)?;
         let unavailable = |error: io::Error| Failure::Unavailable(error.to_string());
         let turn = self.0.turns.acquire().await.map_err(|_| Failure::Busy)?;
         let (worker, longest) = self.0.workers.take(TURN, FIRST_TURN).map_err(unavailable)?;
@@ -115,6 +126,11 @@ impl Engine {
     /// Keeps the worker of a script that has ended in order.
     async fn take_back(&self, talk: Talk, ended: &Result<io::Result<Ended>, Elapsed>) {
         self.0.workers.take_back(talk, matches!(ended, Ok(Ok(Ended { is_last: false, .. })))).await;
+    }
+
+    /// Returns the process ids of the workers.
+    pub fn process_ids(&self) -> Vec<u32> {
+        self.0.workers.process_ids()
     }
 
     /// Ends workers that have been idle for a while. Call this regularly.

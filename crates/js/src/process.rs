@@ -8,12 +8,13 @@ use crate::{
 use bytes::{Buf, Bytes, BytesMut};
 use serde_json::Value;
 use std::{
+    collections::BTreeSet,
     env,
     io::{self, Write},
     os::{fd::OwnedFd, unix::net::UnixStream as Socket},
     path::PathBuf,
     process::{Child, Command, Stdio},
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
     thread,
     time::{Duration, Instant},
 };
@@ -58,10 +59,14 @@ pub struct Worker {
 }
 
 /// A process, which ends with this value.
-struct Running(Child);
+struct Running(Child, ProcessIds);
+
+/// Ids of all running workers.
+type ProcessIds = Arc<Mutex<BTreeSet<u32>>>;
 
 impl Drop for Running {
     fn drop(&mut self) {
+        self.1.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.0.id());
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
@@ -71,12 +76,18 @@ impl Drop for Running {
 pub struct Workers {
     launch: Launch,
     idle: Mutex<Vec<Worker>>,
+    running: ProcessIds,
 }
 
 impl Workers {
     /// Starts no process yet.
     pub fn new(launch: Launch) -> Self {
-        Self { launch, idle: Mutex::default() }
+        Self { launch, idle: Mutex::default(), running: ProcessIds::default() }
+    }
+
+    /// Returns the ids of all workers that are processes.
+    pub fn process_ids(&self) -> Vec<u32> {
+        self.running.lock().unwrap_or_else(PoisonError::into_inner).iter().copied().collect()
     }
 
     /// Returns a worker with the first of two times if one is idle, else starts one and returns it with the second.
@@ -103,7 +114,9 @@ impl Workers {
                 let mut command = Command::new(this_program()?);
                 command.arg(COMMAND).env_clear().current_dir("/");
                 command.stdin(Stdio::from(OwnedFd::from(theirs))).stdout(Stdio::null()).stderr(Stdio::null());
-                Some(Running(command.spawn()?))
+                let child = command.spawn()?;
+                self.running.lock().unwrap_or_else(PoisonError::into_inner).insert(child.id());
+                Some(Running(child, self.running.clone()))
             }
         };
         socket.set_nonblocking(true)?;

@@ -41,12 +41,21 @@ pub fn run_process() -> io::Result<()> {
     // The worker never starts a program, so this is only a second line of defense.
     #[cfg(target_os = "linux")]
     rustix::thread::set_no_new_privs(true)?;
+    // Emulators and some sandboxes have no seccomp. The other limits still apply, and the node reports it: see
+    // `missing_filter`.
     #[cfg(target_os = "linux")]
-    if let Err(error) = seccomp::restrict() {
-        // Emulators and some sandboxes have no seccomp. The other limits still apply.
-        eprintln!("scripts run without a system call filter: {error}; allow the system call seccomp");
-    }
+    drop(seccomp::restrict());
     run(&Rc::new(Watch::new(socket, true)))
+}
+
+/// Returns why workers would run without their system call filter on Linux. It tries the filter on a thread of its own.
+pub fn missing_filter() -> Option<String> {
+    #[cfg(target_os = "linux")]
+    return std::thread::spawn(|| seccomp::restrict().err().map(|error| error.to_string()))
+        .join()
+        .unwrap_or_else(|_| Some("the attempt to install it has failed".to_owned()));
+    #[cfg(not(target_os = "linux"))]
+    None
 }
 
 /// Runs scripts until the node closes the connection.

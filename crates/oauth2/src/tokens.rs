@@ -31,6 +31,7 @@ pub mod proof_of_possession;
 pub mod refresh;
 pub mod revocation;
 pub(crate) mod stored_json;
+pub mod sweep;
 pub mod token_subject;
 pub mod user_tokens;
 mod verified_cache;

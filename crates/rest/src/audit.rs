@@ -11,7 +11,10 @@
 //! and an error would not help the agent.
 
 use quorate_app::{
-    audit::{Topic, report::Report},
+    audit::{
+        Topic,
+        report::{NotRecorded, Report},
+    },
     identity::caller::Role,
     state::consensus::Unavailable,
 };
@@ -72,7 +75,10 @@ impl Resource for Events {
         let report = Report::check(self.topic, create.content).map_err(Error::bad_request)?;
         if let Some(topics) = call.app.audit().topics() {
             let realm = self.of_realm.then_some(call.realm);
-            topics.report(self.topic, realm, report).map_err(|_| Error::from(Unavailable::Overloaded))?;
+            topics.report(self.topic, realm, report).map_err(|error| match error {
+                NotRecorded::RateLimit => Error::too_many_requests(1),
+                NotRecorded::Full => Unavailable::Overloaded.into(),
+            })?;
         }
         let mut content = create.content.clone();
         let id = content.remove("_id").and_then(|id| id.as_str().map(str::to_owned)).filter(|id| id.len() <= 255);

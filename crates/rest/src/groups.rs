@@ -25,7 +25,7 @@ use quorate_app::{
         groups::{EVERYBODY, GroupSummary, PRIVILEGES, documents},
         principal::user_id,
         privileges::Privileges,
-        views::offload,
+        views::offload_administrative,
     },
 };
 use quorate_crest::{
@@ -47,7 +47,7 @@ fn key(realm: &RealmPath, id: &str) -> DocumentKey {
 async fn find(call: &Call<'_>, id: &str) -> Option<Stored> {
     let key = key(call.realm, id);
     let rows = call.app.views().stored_rows(call.realm, Kind::Group);
-    offload(move || {
+    offload_administrative(move || {
         let entry = documents(&rows, &key.id).next()?.entry;
         let body = entry.json().as_object().cloned().unwrap_or_default();
         let (privileges, roster) = (GroupSummary::of(&key.id, &entry.document).privileges, Roster::of(&rows, &key.id));
@@ -56,20 +56,21 @@ async fn find(call: &Call<'_>, id: &str) -> Option<Stored> {
     .await
 }
 
+/// Parses the content of a request on another thread, because it may name a hundred thousand users.
+async fn changes(call: &Call<'_>, content: &Object, stored: &Stored) -> Result<Changes, Error> {
+    let (views, content, stored) = (call.app.views().clone(), content.clone(), stored.clone());
+    offload_administrative(move || Changes::of(&views, &content, &stored)).await
+}
+
 /// Returns the first of these users that does not exist.
 async fn unknown_user(call: &Call<'_>, ids: &[Arc<str>]) -> Option<Arc<str>> {
     let (users, ids) = (call.app.views().stored_rows(call.realm, Kind::User), ids.to_vec());
-    offload(move || ids.into_iter().find(|id| users.get(id).is_none())).await
+    offload_administrative(move || ids.into_iter().find(|id| users.get(id).is_none())).await
 }
 
 /// Stores the changes of a group. If they need several log entries, those who leave go first, so that nobody ever has
 /// a privilege that is neither the old nor the new one.
-async fn store(
-    call: &Call<'_>,
-    stored: Stored,
-    when: Precondition,
-    changes: Changes<'_>,
-) -> Result<Stored, WriteError> {
+async fn store(call: &Call<'_>, stored: Stored, when: Precondition, changes: Changes) -> Result<Stored, WriteError> {
     let Stored { key, roster, body: former, .. } = stored;
     let (mut body, privileges) = (former.clone(), changes.privileges);
     let members = changes.apply(&mut body);
@@ -229,12 +230,7 @@ impl Resource for Groups {
         body.insert("cn".into(), json!([name]));
         let blank =
             Stored { key, revision: LogPosition(0), privileges: Privileges::NONE, roster: Roster::default(), body };
-        let changes = Changes::of(
-            call.app.views(),
-            create.content,
-            &shown(call.app.views(), &blank, call.version).await.content,
-            &blank,
-        )?;
+        let changes = changes(call, create.content, &blank).await?;
         beyond(call, changes.privileges)?;
         let stored = store(call, blank, Precondition::Absent, changes).await.map_err(|error| match refused(error) {
             Ok(error) => error,
@@ -260,13 +256,8 @@ impl Resource for Groups {
         if content.is_empty() {
             return Err(Error::bad_request("Illegal arguments: One or more required arguments is null or empty"));
         }
-        let changes = Changes::of(
-            call.app.views(),
-            content,
-            &shown(call.app.views(), &stored, call.version).await.content,
-            &stored,
-        )?;
-        if changes.username.is_some_and(|name| user_id(name) != *stored.key.id) {
+        let changes = changes(call, content, &stored).await?;
+        if changes.username.as_deref().is_some_and(|name| user_id(name) != *stored.key.id) {
             return Err(Error::bad_request("id in path does not match id in request body"));
         }
         // The caller must have the group's old and new privileges.
@@ -291,8 +282,8 @@ impl Resource for Groups {
             retries.next().await?;
             let stored = find(call, id).await.filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(not_found)?;
             beyond(call, stored.privileges)?;
-            match call.write_all(stored.roster.deletion(&stored.key, unchanged(when, id, stored.revision)?)).await {
-                Ok(_) => break stored,
+            match stored.roster.delete(call, &stored.key, unchanged(when, id, stored.revision)?, &stored.body).await {
+                Ok(()) => break stored,
                 Err(WriteError::Rejected(Rejection::Stale { .. })) => {}
                 Err(error) => return Err(error.into()),
             }

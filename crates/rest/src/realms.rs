@@ -21,6 +21,7 @@ pub use legacy::LegacyRealms;
 use crate::stores;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
+    app::realm_purge,
     app::{AppState, WriteError, delete, put, rings::OWN_KEYS},
     identity::realms::{self, TOP_LEVEL, from_parameter},
     state::{
@@ -425,6 +426,12 @@ impl Resource for Realms {
         if stored(&path).is_some() {
             return Err(taken());
         }
+        if !realm_purge::advance(call.app, &path).await? {
+            return Err(Error::new(
+                409,
+                format!("The former realm {path} is still being removed. Try again in a minute."),
+            ));
+        }
         check_aliases_free(call, &path, &fields.aliases)?;
         let body = fields.body();
         let write = put(key(&path), Precondition::Absent, &Value::Object(body.clone()), fields.references(), false);
@@ -517,6 +524,8 @@ impl Resource for Realms {
             Outcome::Rejected(Rejection::Stale { .. }) => Err(Error::stale(id)),
             Outcome::Rejected(rejection) => Err(rejection.into()),
             Outcome::Written(_) | Outcome::Done | Outcome::Issued { .. } => {
+                // The realm is gone in any case, and the leader removes what is left.
+                realm_purge::advance(call.app, &path).await.ok();
                 let content = entry.json().as_object().cloned().unwrap_or_default();
                 Ok(Item::new(id, Some(entry.document.revision), content))
             }

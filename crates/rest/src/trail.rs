@@ -75,12 +75,13 @@ impl Resource for AuditTrail {
             match serde_json::from_value::<TrailPage>(answer) {
                 Ok(theirs) => {
                     page.is_partial |= theirs.is_partial;
+                    page.since = page.since.max(theirs.since);
                     page.events.extend(theirs.events);
                 }
                 Err(_) => silent.push(id),
             }
         }
         let (cursor, is_complete) = (page.cut(), !page.is_partial && silent.is_empty());
-        Ok(json!({"result": page.events, "cursor": cursor, "complete": is_complete, "silentNodes": silent}).into())
+        Ok(json!({"result": page.events, "cursor": cursor, "complete": is_complete, "since": page.since, "silentNodes": silent}).into())
     }
 }

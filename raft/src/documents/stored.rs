@@ -13,6 +13,7 @@
 use super::{Document, DocumentKey, Kind};
 use crate::{
     ids::{LogPosition, RealmPath},
+    limits::MAX_STEP_RECORDS,
     table::{
         Table, decode, decode_prefix, encode,
         keys::{index_entry, normalized},
@@ -43,6 +44,10 @@ pub struct StoredDocuments {
     counts: OrdMap<(RealmPath, Kind), usize>,
     attributes: OrdMap<RealmPath, Vec<String>>,
     last_revision: LogPosition,
+    /// Indexes that are being built, each with the id of the next user. A restart begins them again.
+    building: OrdMap<(RealmPath, String), Arc<str>>,
+    /// For each deleted realm, the document that was removed last. The next step need not skip the ones before it.
+    purged: OrdMap<RealmPath, DocumentKey>,
 }
 
 /// Compares only the documents. Indexes are local to a node.
@@ -92,6 +97,7 @@ impl StoredDocuments {
                 .collect(),
             last_revision: table.get(&[REVISION]).map(|revision| decode(&revision)).unwrap_or_default(),
             table,
+            ..Self::default()
         }
     }
 
@@ -131,6 +137,33 @@ impl StoredDocuments {
     /// Returns the number of documents of a kind in a realm.
     pub fn count(&self, realm: &RealmPath, kind: Kind) -> usize {
         self.counts.get(&(realm.clone(), kind)).copied().unwrap_or(0)
+    }
+
+    fn collections_in(&self, realm: &RealmPath) -> impl Iterator<Item = (Kind, usize)> {
+        let from_realm = self.counts.range((realm.clone(), Kind::Settings)..);
+        from_realm.take_while(move |((owner, _), _)| owner == realm).map(|((_, kind), count)| (*kind, *count))
+    }
+
+    /// Returns the number of all documents in a realm, which may have been deleted.
+    pub fn count_in(&self, realm: &RealmPath) -> usize {
+        self.collections_in(realm).map(|(_, count)| count).sum()
+    }
+
+    /// Returns the documents that remain of a deleted realm, sorted by key.
+    pub(super) fn remaining(&self, realm: &RealmPath) -> impl Iterator<Item = (DocumentKey, Document)> + use<> {
+        let (this, realm, collections) = (self.clone(), realm.clone(), self.collections_in(realm).collect::<Vec<_>>());
+        collections.into_iter().flat_map(move |(kind, count)| {
+            let last = this.purged.get(&realm).filter(|last| last.kind == kind);
+            this.range(&realm, kind, last.map_or("", |last| &last.id)).take(count)
+        })
+    }
+
+    /// Notes that the first of the [`remaining`](Self::remaining) documents has been removed.
+    pub(super) fn note_purged(&mut self, key: DocumentKey) {
+        match self.count(&key.realm, key.kind) {
+            0 => self.purged.remove(&key.realm),
+            _ => self.purged.insert(key.realm.clone(), key),
+        };
     }
 
     /// Returns realm, kind and size of every collection that has documents.
@@ -197,7 +230,7 @@ impl StoredDocuments {
         referrers
     }
 
-    /// Whether an attribute of users has an index.
+    /// Whether an attribute of users has a complete index.
     pub fn is_indexed(&self, realm: &RealmPath, attribute: &str) -> bool {
         let further = self.attributes.get(realm).into_iter().flatten().map(String::as_str);
         STANDARD_ATTRIBUTES.into_iter().chain(further).any(|name| name.eq_ignore_ascii_case(attribute))
@@ -211,25 +244,59 @@ impl StoredDocuments {
         attribute: &str,
         value: &str,
     ) -> impl Iterator<Item = Arc<str>> + use<> {
-        self.suffixes(user_entry(realm, attribute, value, ""))
+        // An index whose first build was interrupted may have entries that were not kept up to date.
+        let is_standard = STANDARD_ATTRIBUTES.iter().any(|name| name.eq_ignore_ascii_case(attribute));
+        let (this, realm, attribute, value) = (self.clone(), realm.clone(), attribute.to_owned(), value.to_owned());
+        self.suffixes(user_entry(&realm, &attribute, &value, "")).filter(move |id| {
+            let (key, entry) = (DocumentKey::new(&realm, Kind::User, id), user_entry(&realm, &attribute, &value, id));
+            let has_value =
+                |user| user_entries(&key, &user, |name| name.eq_ignore_ascii_case(&attribute)).contains(&entry);
+            is_standard || this.get(&key).is_some_and(has_value)
+        })
     }
 
-    pub(super) fn index_attribute(&mut self, realm: &RealmPath, attribute: &str) {
-        if self.is_indexed(realm, attribute) {
+    /// Whether writes keep an index of this attribute up to date, complete or not.
+    fn is_maintained(&self, realm: &RealmPath, attribute: &str) -> bool {
+        let is_it = |(owner, name): &(RealmPath, String)| owner == realm && name.eq_ignore_ascii_case(attribute);
+        self.is_indexed(realm, attribute) || self.building.keys().any(is_it)
+    }
+
+    /// Whether an index is not complete yet.
+    pub fn is_building_index(&self) -> bool {
+        !self.building.is_empty()
+    }
+
+    pub(super) fn begin_index(&mut self, realm: &RealmPath, attribute: &str) {
+        if !self.is_maintained(realm, attribute) {
+            self.building.insert((realm.clone(), attribute.to_owned()), "".into());
+        }
+    }
+
+    /// Takes the smallest realm first, so that it need not wait for the index of a large one.
+    pub(super) fn continue_index(&mut self) {
+        let smallest = self.building.iter().min_by_key(|((realm, _), _)| self.count(realm, Kind::User));
+        let Some(((realm, attribute), from)) = smallest.map(|(index, from)| (index.clone(), from.clone())) else {
+            return;
+        };
+        let mut users = self.range(&realm, Kind::User, &from).take(self.count(&realm, Kind::User));
+        for (key, user) in users.by_ref().take(MAX_STEP_RECORDS) {
+            self.table
+                .update_index(Vec::new(), user_entries(&key, &user, |name| name.eq_ignore_ascii_case(&attribute)));
+        }
+        if let Some((next, _)) = users.next() {
+            self.building.insert((realm, attribute), next.id);
             return;
         }
-        for (key, user) in self.range(realm, Kind::User, "") {
-            self.table.update_index(Vec::new(), user_entries(&key, &user, |name| name.eq_ignore_ascii_case(attribute)));
-        }
+        self.building.remove(&(realm.clone(), attribute.clone()));
         let names = self.attributes.entry(realm.clone()).or_default();
-        names.push(attribute.to_owned());
-        self.table.insert([&[ATTRIBUTES], realm.as_str().as_bytes()].concat(), encode(&(realm, names)));
+        names.push(attribute);
+        self.table.insert([&[ATTRIBUTES], realm.as_str().as_bytes()].concat(), encode(&(&realm, names)));
     }
 
     fn index_entries(&self, key: &DocumentKey, document: Option<&Document>) -> Vec<Vec<u8>> {
         let Some(document) = document else { return Vec::new() };
         let mut entries = match key.kind {
-            Kind::User => user_entries(key, document, |name| self.is_indexed(&key.realm, name)),
+            Kind::User => user_entries(key, document, |name| self.is_maintained(&key.realm, name)),
             _ => Vec::new(),
         };
         entries.extend(key.is_resident().then(|| index_entry(RESIDENT, &[], &document_key(key))));

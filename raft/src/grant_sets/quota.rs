@@ -1,4 +1,5 @@
-//! Quotas on what one client may hold in one shard (G8, ADR 43).
+//! What users, clients and realms hold in one shard, and the quota of a client in it (G8, ADR 43). Nodes add up the shards
+//! before they propose (ADR 58).
 //!
 //! A client's own tokens are all in one shard, and so are its grants for one user. The command carries the quota, so
 //! replicas with different settings still decide alike. Usage is derived from the records, and is in no snapshot.
@@ -14,14 +15,12 @@ use super::{
 };
 use crate::{
     blacklist::Spend,
-    ids::{ClientId, RealmPath},
+    ids::{ClientId, OwnerId, RealmPath},
     outcome::Rejection,
 };
+use imbl::{OrdMap, ordmap::Entry};
 use serde::{Deserialize, Serialize};
-use std::{
-    collections::{BTreeMap, btree_map::Entry},
-    sync::Arc,
-};
+use std::sync::Arc;
 
 /// Sizes of records without their texts, and the overhead of each text, in bytes.
 const ACCESS_TOKEN: u64 = 350;
@@ -67,6 +66,11 @@ pub(super) enum Account {
 pub(super) trait Charged {
     fn account(&self) -> Account;
     fn amount(&self) -> Amount;
+
+    /// Returns the user who has caused the record. Refresh tokens have none, because no start reads them all.
+    fn user(&self) -> Option<&OwnerId> {
+        None
+    }
 }
 
 fn size_of_texts<'t>(texts: impl IntoIterator<Item = &'t str>, scope: &'t [Arc<str>]) -> u64 {
@@ -92,6 +96,10 @@ impl Charged for AccessTokens<'_> {
         self.template.account()
     }
 
+    fn user(&self) -> Option<&OwnerId> {
+        self.template.owner_generation.map(|_| &self.template.owner)
+    }
+
     fn amount(&self) -> Amount {
         let Template { realm, client, owner, scope, grant_type, issuer, extra, .. } = self.template;
         let texts = [realm.as_str(), client.as_str(), owner.as_str(), grant_type, issuer, extra];
@@ -104,6 +112,10 @@ impl Charged for AccessTokens<'_> {
 impl Charged for Authorization {
     fn account(&self) -> Account {
         Account::Tokens(self.client.clone(), self.realm.clone())
+    }
+
+    fn user(&self) -> Option<&OwnerId> {
+        Some(&self.owner)
     }
 
     fn amount(&self) -> Amount {
@@ -152,34 +164,65 @@ impl Charged for DeviceRequest {
     }
 }
 
-/// What the clients hold in one shard.
+/// What users, clients and realms hold in one shard. Cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Usage {
-    accounts: BTreeMap<Account, Amount>,
+pub struct Usage {
+    accounts: OrdMap<Account, Amount>,
+    users: OrdMap<(OwnerId, RealmPath), Amount>,
+    realms: OrdMap<RealmPath, Amount>,
     bytes: u64,
 }
 
+/// Adds an amount to an entry of a map, or subtracts it.
+fn count<K: Ord + Clone>(map: &mut OrdMap<K, Amount>, key: K, amount: Amount, apply: fn(u64, u64) -> u64) {
+    let next =
+        |used: Amount| Amount { tokens: apply(used.tokens, amount.tokens), bytes: apply(used.bytes, amount.bytes) };
+    match map.entry(key) {
+        Entry::Occupied(entry) if next(*entry.get()).tokens == 0 => drop(entry.remove()),
+        entry => {
+            let used = entry.or_default();
+            *used = next(*used);
+        }
+    }
+}
+
 impl Usage {
-    pub fn add(&mut self, record: &impl Charged) {
-        let (amount, used) = (record.amount(), self.accounts.entry(record.account()).or_default());
-        used.tokens += amount.tokens;
-        used.bytes += amount.bytes;
-        self.bytes += amount.bytes;
+    pub(super) fn add(&mut self, record: &impl Charged) {
+        self.count(record, u64::saturating_add);
     }
 
-    pub fn remove(&mut self, record: &impl Charged) {
-        let Entry::Occupied(mut entry) = self.accounts.entry(record.account()) else { return };
-        let (amount, used) = (record.amount(), entry.get_mut());
-        used.tokens -= amount.tokens;
-        used.bytes -= amount.bytes;
-        self.bytes -= amount.bytes;
-        if used.tokens == 0 {
-            entry.remove();
+    pub(super) fn remove(&mut self, record: &impl Charged) {
+        self.count(record, u64::saturating_sub);
+    }
+
+    fn count(&mut self, record: &impl Charged, apply: fn(u64, u64) -> u64) {
+        let (account, amount) = (record.account(), record.amount());
+        let (Account::Tokens(_, realm) | Account::DeviceCodes(_, realm)) = &account;
+        if let Some(user) = record.user() {
+            count(&mut self.users, (user.clone(), realm.clone()), amount, apply);
         }
+        count(&mut self.realms, realm.clone(), amount, apply);
+        count(&mut self.accounts, account, amount, apply);
+        self.bytes = apply(self.bytes, amount.bytes);
+    }
+
+    /// Returns the tokens and codes of a client.
+    pub fn of_client(&self, realm: &RealmPath, client: &ClientId) -> Amount {
+        self.accounts.get(&Account::Tokens(client.clone(), realm.clone())).copied().unwrap_or_default()
+    }
+
+    /// Returns the size of a user's access tokens and codes.
+    pub fn of_user(&self, realm: &RealmPath, user: &OwnerId) -> u64 {
+        self.users.get(&(user.clone(), realm.clone())).map_or(0, |used| used.bytes)
+    }
+
+    /// Returns the size of a realm's records.
+    pub fn of_realm(&self, realm: &RealmPath) -> u64 {
+        self.realms.get(realm).map_or(0, |used| used.bytes)
     }
 
     /// Rejects further records for an account that has reached `quota`.
-    pub fn check(&self, account: &Account, quota: Amount) -> Result<(), Rejection> {
+    pub(super) fn check(&self, account: &Account, quota: Amount) -> Result<(), Rejection> {
         match self.accounts.get(account).copied().unwrap_or_default() {
             used if used.tokens >= quota.tokens => Err(Rejection::TokenQuota),
             used if used.bytes >= quota.bytes => Err(Rejection::ByteQuota),

@@ -71,6 +71,16 @@ pub struct Refresh {
     pub new_token: NewToken,
 }
 
+/// Command to remove refresh tokens whose realm, client, user or consent has ended. Nothing accepts them any more, so
+/// their grants need no record of a revocation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DropRefreshTokens {
+    /// Shard that holds the tokens.
+    pub hint: u8,
+    /// Hashes of their handles; at most [`MAX_STEP_RECORDS`](crate::limits::MAX_STEP_RECORDS) count.
+    pub handles: Vec<TokenHash>,
+}
+
 impl GrantSets {
     /// Issues an access token for a refresh token, and replaces the refresh token. Handles a copy of the same proposal
     /// with its first outcome: an opaque access token tells it, any other outcome is stored.
@@ -160,6 +170,16 @@ impl GrantSets {
         former.iter().for_each(|former| self.usage.remove(former));
         self.usage.add(&first);
         self.refresh.replace(&new.handle, former.as_ref(), Some(&first));
+    }
+
+    pub(super) fn drop_refresh_tokens(&mut self, handles: &[TokenHash]) -> Outcome {
+        for handle in handles.iter().take(crate::limits::MAX_STEP_RECORDS) {
+            if let Some(token) = self.refresh.get(handle) {
+                self.usage.remove(&token);
+                self.refresh.replace(handle, Some(&token), None);
+            }
+        }
+        Outcome::Done
     }
 
     /// Removes the refresh token of a revoked grant. Returns until when its access tokens could have lived.

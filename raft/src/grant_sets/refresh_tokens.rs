@@ -14,7 +14,7 @@ use super::{
     refresh::StoredRefresh,
 };
 use crate::{
-    ids::GrantId,
+    ids::{ClientId, GrantId, RealmPath},
     table::{
         Table, decode, encode,
         keys::{index_entry, normalized},
@@ -113,6 +113,16 @@ impl RefreshTokens {
     /// Reads all tokens, sorted by handle.
     pub fn iter(&self) -> impl Iterator<Item = (TokenHash, StoredRefresh)> + use<> {
         self.encoded().map(|record| decode(&record))
+    }
+
+    /// As [`iter`](Self::iter), from the token with this handle on.
+    pub fn since(&self, handle: &TokenHash) -> impl Iterator<Item = (TokenHash, StoredRefresh)> + use<> {
+        self.table.scan_from(&[TOKEN], &token_key(&handle.0)).map(|(_, record)| decode(&record))
+    }
+
+    /// Returns the clients that have tokens, with their realms.
+    pub fn clients(&self) -> impl Iterator<Item = (&RealmPath, &ClientId)> {
+        self.usage.keys().map(|(Account::Tokens(client, realm) | Account::DeviceCodes(client, realm))| (realm, client))
     }
 
     /// As [`iter`](Self::iter), without decoding.

@@ -50,11 +50,11 @@ impl From<Fatal> for io::Error {
     }
 }
 
-/// Progress of the log's writer, so that a caller with a clock can detect that it hangs. A hanging disk reports no
+/// Progress of the log's writer or of the state machine, so that a caller with a clock can detect that it hangs. A hanging disk reports no
 /// error.
 #[derive(Clone, Default)]
 pub struct Progress {
-    /// Odd while the writer works.
+    /// Odd during work.
     steps: Arc<AtomicU64>,
     stop: FailStop,
 }
@@ -68,15 +68,15 @@ impl Progress {
         self.steps.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Returns a number for the current write, or `None` while the writer waits for work.
+    /// Returns a number for the current piece of work, or `None` while there is none.
     pub fn current(&self) -> Option<u64> {
         Some(self.steps.load(Ordering::Relaxed)).filter(|steps| steps % 2 == 1)
     }
 
-    /// Stops the store, because the disk hangs.
-    pub fn give_up(&self) {
+    /// Stops the store, because the disk hangs. `doing` completes a sentence after "while".
+    pub fn give_up(&self, doing: &'static str) {
         let hangs = io::Error::new(io::ErrorKind::TimedOut, "the disk does not respond");
-        drop(self.stop.guard::<()>("writing the log", Err(hangs)));
+        drop(self.stop.guard::<()>(doing, Err(hangs)));
     }
 }
 

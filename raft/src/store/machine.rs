@@ -7,6 +7,7 @@
 use super::{
     Entry, LogId, Membership, Outcomes, Snapshot, SnapshotMeta, TypeConfig,
     digest::{Checkpoint, Digests},
+    fatal::Progress,
     snapshot::{Restored, SnapshotHandle, Snapshots},
 };
 use crate::{
@@ -67,6 +68,7 @@ pub struct Machine<A> {
     position: Position,
     applied: watch::Sender<Applied>,
     digests: Digests,
+    progress: Progress,
 }
 
 /// Entries that are applied together.
@@ -85,17 +87,31 @@ impl<A: ActorSet> Machine<A> {
         actors: Arc<A>,
         snapshots: Snapshots,
         restored: Restored,
+        progress: Progress,
     ) -> (Self, watch::Receiver<Applied>) {
         let Restored { meta, state, clock, .. } = restored;
         actors.install(state).await;
         let position = Position { last: meta.last_log_id, membership: meta.last_membership, clock };
         let (applied, watch) = watch::channel(position.applied());
-        (Self { actors, snapshots, position, applied, digests: Digests::default() }, watch)
+        (Self { actors, snapshots, position, applied, digests: Digests::default(), progress }, watch)
     }
 
     /// Returns the source of this machine's digests.
     pub fn digests(&self) -> Digests {
         self.digests.clone()
+    }
+
+    /// Returns the progress of the actors. The caller has to watch it, because this crate has no clock.
+    pub fn progress(&self) -> Progress {
+        self.progress.clone()
+    }
+
+    /// Waits for the actors, as one piece of work.
+    async fn watched<T>(&self, work: impl Future<Output = T>) -> T {
+        self.progress.step();
+        let result = work.await;
+        self.progress.step();
+        result
     }
 
     /// Adds the commands of an entry to a group.
@@ -125,7 +141,7 @@ impl<A: ActorSet> Machine<A> {
     /// responses. This order ensures that a client can read what it has written.
     async fn apply_group(&mut self, group: Group, position: Position) -> io::Result<()> {
         let due = group.commands.len();
-        let outcomes = if due == 0 { Vec::new() } else { self.actors.apply(group.commands).await };
+        let outcomes = if due == 0 { Vec::new() } else { self.watched(self.actors.apply(group.commands)).await };
         if outcomes.len() != due {
             return Err(io::Error::other(format!("got {} outcomes for {due} commands", outcomes.len())));
         }
@@ -142,7 +158,8 @@ impl<A: ActorSet> Machine<A> {
             && let Some(LogId { index, .. }) = self.position.last
             && let Some(waiting) = self.digests.waiting()
         {
-            let checkpoint = Checkpoint { index, clock: self.position.clock, state: self.actors.freeze().await };
+            let checkpoint =
+                Checkpoint { index, clock: self.position.clock, state: self.watched(self.actors.freeze()).await };
             drop(waiting.send(checkpoint)); // fails only if the node is stopping
         }
         Ok(())
@@ -181,7 +198,7 @@ impl<A: ActorSet> RaftStateMachine<TypeConfig> for Machine<A> {
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         // This runs between two calls of `apply`, so state, position and log size belong together.
-        let frozen = self.actors.freeze().await;
+        let frozen = self.watched(self.actors.freeze()).await;
         SnapshotBuilder {
             snapshots: self.snapshots.clone(),
             frozen,

@@ -30,7 +30,7 @@ use std::{
     ops::ControlFlow,
     sync::{
         Arc, Mutex, Weak,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
 };
 
@@ -81,6 +81,22 @@ struct Stored {
     sum: Sum,
     /// State that was decoded while the snapshot was received, so that it need not be read again.
     decoded: Mutex<Option<(State, Clock)>>,
+    is_damaged: AtomicBool,
+}
+
+impl Stored {
+    /// Returns the result of a read, and notes an error that is the fault of the file.
+    fn checked<T>(&self, result: io::Result<T>) -> io::Result<T> {
+        let is_unreadable = |error: &io::Error| error.raw_os_error() == Some(rustix::io::Errno::IO.raw_os_error());
+        if let Err(error) = &result
+            && (error.kind() == io::ErrorKind::InvalidData || is_unreadable(error))
+            && !self.is_damaged.swap(true, Ordering::Relaxed)
+        {
+            let file = format!("snapshots/{}", name(self.number.number));
+            tracing::error!(%error, file, "a snapshot is damaged; this node writes a new one. Check its disk");
+        }
+        result
+    }
 }
 
 /// Number of a tree that is in use. On drop, the tree is only marked as unused. A thread that may block deletes it later.
@@ -115,17 +131,32 @@ impl SnapshotHandle {
         let stored = self.0.clone();
         run_blocking(&self.0.disk, move || {
             let (mut parts, mut bytes) = (Vec::new(), 0);
-            records::read(&*stored.tree, from, &mut |_, part| {
+            stored.checked(records::read(&*stored.tree, from, &mut |_, part| {
                 if bytes >= most && !parts.is_empty() {
                     return Ok(ControlFlow::Break(()));
                 }
                 bytes += part.len();
                 parts.push(Part(part.to_vec()));
                 Ok(ControlFlow::Continue(()))
-            })?;
-            Ok(parts)
+            }))?;
+            let ends_early = parts.is_empty() && from < stored.sum.parts;
+            stored.checked(if ends_early { Err(corrupt(format_args!("part {from} is missing"))) } else { Ok(parts) })
         })
         .await
+    }
+
+    /// Reads all parts, and compares them with the checksum.
+    ///
+    /// # Errors
+    /// See [`for_each_part`](Self::for_each_part).
+    pub async fn verify(&self) -> io::Result<()> {
+        let this = self.clone();
+        run_low_priority(&self.0.disk, move || this.for_each_part(&mut |_| Ok(()))).await
+    }
+
+    /// Whether a read has found the snapshot damaged.
+    pub fn is_damaged(&self) -> bool {
+        self.0.is_damaged.load(Ordering::Relaxed)
     }
 
     /// Calls `visit` for every part in order, and checks at the end that none is missing. Blocks on disk access.
@@ -133,7 +164,7 @@ impl SnapshotHandle {
     /// # Errors
     /// Errors of `visit` or of the disk; `InvalidData` if a part is damaged or missing.
     pub fn for_each_part(&self, visit: &mut dyn FnMut(Part) -> io::Result<()>) -> io::Result<()> {
-        for_each_part(&*self.0.tree, self.0.sum, visit)
+        self.0.checked(for_each_part(&*self.0.tree, self.0.sum, visit))
     }
 
     /// Returns the state in the snapshot. Blocks on disk access.
@@ -266,6 +297,11 @@ impl Snapshots {
         Ok((state, clock))
     }
 
+    /// Returns the store of the actors' tables.
+    pub fn state_store(&self) -> &StateStore {
+        &self.0.state_store
+    }
+
     /// Returns the current snapshot, which a restart would begin with.
     pub fn current(&self) -> Option<Snapshot> {
         lock(&self.0.current).clone()
@@ -391,7 +427,14 @@ impl Snapshots {
 
     fn stored(&self, number: Number, sum: Sum, decoded: Option<(State, Clock)>) -> io::Result<SnapshotHandle> {
         let (disk, tree) = (self.0.disk.clone(), self.0.disk.tree(&name(number.number))?);
-        Ok(SnapshotHandle(Arc::new(Stored { disk, tree, number, sum, decoded: Mutex::new(decoded) })))
+        Ok(SnapshotHandle(Arc::new(Stored {
+            disk,
+            tree,
+            number,
+            sum,
+            decoded: Mutex::new(decoded),
+            is_damaged: false.into(),
+        })))
     }
 
     fn number(&self, number: u64) -> Number {
@@ -442,7 +485,11 @@ fn for_each_part(tree: &dyn Tree, expected: Sum, visit: &mut dyn FnMut(Part) -> 
 pub(super) fn read_resident(disk: &dyn Disk) -> io::Result<Option<StateBuilder>> {
     let Some(pointer) = setting::<Pointer>(&*disk.tree("meta")?, CURRENT)? else { return Ok(None) };
     let mut builder = StateBuilder::without_tables();
-    for_each_part(&*disk.tree(&name(pointer.number))?, pointer.sum, &mut |part| Ok(builder.push(&part)?))?;
+    let file = name(pointer.number);
+    for_each_part(&*disk.tree(&file)?, pointer.sum, &mut |part| Ok(builder.push(&part)?)).map_err(|error| {
+        let advice = r#"see "Damaged snapshot or log" in docs/operations/troubleshooting.md"#;
+        io::Error::new(error.kind(), format!("{error} in snapshots/{file}: {advice}"))
+    })?;
     Ok(Some(builder))
 }
 

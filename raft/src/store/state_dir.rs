@@ -80,7 +80,7 @@ impl OpenStateStore {
         self.checkpoint.as_ref()
     }
 
-    /// Commits a prepared checkpoint. A failure is logged, and costs a rebuild at the next start.
+    /// Commits a prepared checkpoint. After a failure, the next start rebuilds the store.
     pub fn commit(&mut self, prepared: io::Result<Checkpoint>) {
         match prepared.and_then(|checkpoint| checkpoint.commit().map(|()| checkpoint)) {
             Ok(checkpoint) => self.checkpoint = Some(checkpoint),

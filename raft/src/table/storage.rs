@@ -17,11 +17,12 @@ use std::{
     ops::ControlFlow,
     sync::{
         Arc, Mutex,
-        atomic::{AtomicBool, AtomicU64, Ordering},
+        atomic::{AtomicU64, Ordering},
         mpsc,
     },
     thread,
 };
+use tokio::sync::watch;
 
 /// Default of `store.cache_bytes`. Blocks get a half, parsed documents three eighths, and sled's pages an eighth.
 pub const DEFAULT_CACHE_BYTES: u64 = 64 << 20;
@@ -80,7 +81,8 @@ struct Shared {
     next_run: AtomicU64,
     /// Runs of the stored checkpoint, which outlive the process.
     pinned: Mutex<BTreeSet<u64>>,
-    has_failed: AtomicBool,
+    /// The first error.
+    failure: watch::Sender<Option<String>>,
 }
 
 pub(super) fn key(run: u64, block: u32, chunk: u32) -> [u8; 16] {
@@ -128,7 +130,7 @@ impl StateStore {
             finished_jobs: AtomicU64::new(1),
             next_run: AtomicU64::new(1),
             pinned: Mutex::default(),
-            has_failed: AtomicBool::new(false),
+            failure: watch::Sender::default(),
         }));
         store.0.next_run.fetch_add(store.stored_runs()?.pop().unwrap_or(0), Ordering::Relaxed);
         Ok(store)
@@ -147,19 +149,29 @@ impl StateStore {
     }
 
     pub(super) fn writable(&self) -> io::Result<Arc<Backend>> {
-        if self.has_failed() { Err(io::Error::other("an earlier write has failed")) } else { self.backend() }
+        if self.has_failed() { Err(io::Error::other("an earlier read or write has failed")) } else { self.backend() }
     }
 
-    /// Stops writing, because sled cannot continue after an error. The node goes on, and keeps changes in memory.
+    /// Stops writing, because sled cannot continue after an error. Not even what it has accepted stays readable, so the
+    /// owner of the store has to stop.
     pub(crate) fn fail(&self, error: &io::Error) {
-        if !self.0.has_failed.swap(true, Ordering::Relaxed) && !is_closed(error) {
-            tracing::error!(%error, "cannot write the state store, so changes accumulate in memory. Check the disk and its free space, then restart this node");
+        if !is_closed(error) {
+            self.0.failure.send_if_modified(|first| first.is_none() && first.replace(error.to_string()).is_none());
         }
     }
 
-    /// Whether a write has failed, so that tables keep all further changes in memory.
+    /// Whether a read or a write has failed.
     pub fn has_failed(&self) -> bool {
-        self.0.has_failed.load(Ordering::Relaxed)
+        self.0.failure.borrow().is_some()
+    }
+
+    /// Returns a channel that gets the first error.
+    pub fn watch_failure(&self) -> watch::Receiver<Option<String>> {
+        self.0.failure.subscribe()
+    }
+
+    pub(super) fn is_watched(&self) -> bool {
+        self.0.failure.receiver_count() > 0
     }
 
     pub(super) fn cache(&self) -> &Cache<(u64, usize), Bytes, BlockWeight> {

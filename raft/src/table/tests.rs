@@ -126,7 +126,7 @@ fn a_full_disk_loses_no_write() {
     faults.fail_at(faults.operations() + 40, io::ErrorKind::StorageFull);
     let model = overwrite(&mut table, 0);
     assert_same(&table, &model);
-    assert!(table.stranded_bytes() > 0);
+    assert!(opened.store.watch_failure().borrow().is_some());
 }
 
 #[test]

@@ -7,6 +7,7 @@
 //! | the format level, and the commands of level 3         | `levels`       |
 //! | examples for people to read                           | `scripts`      |
 //! | what holds for any sequence of commands               | `properties`   |
+//! | no entry costs work that grows with the state         | `bounded`      |
 //! | quotas of clients                                     | `quotas`       |
 //! | what the vote check assumes of openraft               | `openraft_assumptions` |
 //! | streams, and the events that they get                 | `signals`      |
@@ -15,6 +16,7 @@
 //! | committed entries against a leader that lacks them    | `divergence`   |
 //! | three nodes with faults, in simulated time            | `simulation`   |
 
+mod bounded;
 mod crash_points;
 mod divergence;
 mod levels;

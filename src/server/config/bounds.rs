@@ -1,8 +1,11 @@
 //! Settings for timeouts and limits.
 
 use super::reader::Reader;
-use quorate_app::app::{login_limits::AttemptLimits, memory::MemoryLimits};
-use quorate_raft::{DurationMs, grant_sets::quota::Amount};
+use quorate_app::app::{
+    login_limits::AttemptLimits,
+    memory::{MemoryLimits, QuotaSettings},
+};
+use quorate_raft::DurationMs;
 use std::{
     num::{NonZeroU64, NonZeroUsize},
     time::Duration,
@@ -87,8 +90,7 @@ impl Limits {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MemorySettings {
     state_bytes: Option<NonZeroU64>,
-    client_bytes: Option<NonZeroU64>,
-    client_tokens: u64,
+    quotas: QuotaSettings,
 }
 
 impl MemorySettings {
@@ -100,20 +102,19 @@ impl MemorySettings {
 
     pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
         let state_bytes = reader.number("limits.state_bytes", 0..=1 << 50).map(NonZeroU64::new);
-        let client_bytes = reader.number("limits.client_bytes", 0..=1 << 50).map(NonZeroU64::new);
-        let client_tokens = reader.number("limits.client_tokens", 1..=1 << 40);
-        Some(Self { state_bytes: state_bytes?, client_bytes: client_bytes?, client_tokens: client_tokens? })
+        let mut bytes = |key| reader.number(key, 0..=1 << 50).map(|bytes| NonZeroU64::new(bytes).map(u64::from));
+        let (realm, user, client) =
+            (bytes("limits.realm_bytes"), bytes("limits.user_bytes"), bytes("limits.client_bytes"));
+        let client_tokens = Some(reader.number("limits.client_tokens", 1..=1 << 40)?);
+        let quotas = QuotaSettings { realm_bytes: realm?, user_bytes: user?, client_bytes: client?, client_tokens };
+        Some(Self { state_bytes: state_bytes?, quotas })
     }
 
     /// Returns the limits for a process that may use `available` bytes. The state gets half, because a node that
     /// receives a snapshot holds the old and the new state at once.
     pub fn limits(self, available: Option<u64>) -> MemoryLimits {
         let derived = (available.unwrap_or(u64::MAX).saturating_sub(Self::OVERHEAD) / 2).max(Self::LEAST);
-        let state = self.state_bytes.map_or(derived, u64::from);
-        MemoryLimits::new(
-            state,
-            Amount { tokens: self.client_tokens, bytes: self.client_bytes.map_or(state / 2, u64::from) },
-        )
+        MemoryLimits::new(self.state_bytes.map_or(derived, u64::from), self.quotas)
     }
 }
 

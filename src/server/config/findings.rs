@@ -55,6 +55,12 @@ impl Config {
                 "Set it to false, and list internal hosts in outbound.allowed_hosts.",
             ),
             (
+                quorate_js::worker::missing_filter().is_some(),
+                "seccomp",
+                "Scripts run without their system call filter.",
+                "Allow the system call seccomp in the unit or the container's profile.",
+            ),
+            (
                 has_variables,
                 "ESV_*",
                 "Scripts of every realm can read these environment variables.",

@@ -404,6 +404,13 @@ pub const SETTINGS: &[Setting] = &[
         "let scripts call all other hosts with public addresses, by https",
     ),
     setting(
+        "scripts.workers",
+        Number,
+        Some("0"),
+        None,
+        "number of scripts that run at the same time; 0: one for each 256 MiB of the memory limit, from 2 to 32",
+    ),
+    setting(
         "scripts.ca",
         Text,
         None,
@@ -651,6 +658,20 @@ pub const SETTINGS: &[Setting] = &[
         Some("0"),
         None,
         "estimated memory of the replicated state from which writes that add data get 503; 0: half of the memory limit, after subtracting 128 MiB",
+    ),
+    setting(
+        "limits.realm_bytes",
+        Number,
+        Some("0"),
+        None,
+        "estimated memory of one realm from which writes that add data to it get 503; 0: seven eighths of limits.state_bytes",
+    ),
+    setting(
+        "limits.user_bytes",
+        Number,
+        Some("0"),
+        None,
+        "estimated memory of one user's sessions, access tokens and codes from which the user gets 429; 0: a sixteenth of limits.state_bytes",
     ),
     setting(
         "limits.client_bytes",

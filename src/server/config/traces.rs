@@ -81,5 +81,5 @@ fn headers(text: &Secret) -> Option<HeaderMap> {
         value.set_sensitive(true);
         Some((name.trim().parse::<HeaderName>().ok()?, value))
     };
-    text.expose().split(',').map(header).collect()
+    text.expose().split(',').filter(|pair| !pair.trim().is_empty()).map(header).collect()
 }

@@ -13,6 +13,13 @@ pub fn used() -> Option<u64> {
     Some(pages.split(' ').nth(1)?.parse::<u64>().ok()? * rustix::param::page_size() as u64)
 }
 
+/// Returns the resident memory of a script worker, without the program that it shares with the node; 0 if it has ended.
+pub fn used_by_worker(process_id: u32) -> u64 {
+    let pages = proc_file(&format!("{process_id}/statm")).unwrap_or_default();
+    let field = |index| pages.split(' ').nth(index).and_then(|pages| pages.parse::<u64>().ok()).unwrap_or(0);
+    field(1).saturating_sub(field(2)) * rustix::param::page_size() as u64
+}
+
 /// Returns the bytes beyond which the system ends this process: the lowest of the limits of its control groups, its
 /// `RLIMIT_DATA`, and the memory of the machine.
 pub fn limit() -> Option<u64> {

@@ -33,11 +33,12 @@ pub async fn page(metrics: web::Data<Metrics>, status: web::Data<Status>) -> Htt
     ] {
         gauge!(telemetry::LIVE_RECORDS, label::OWNER => owner).set(live as f64);
     }
+    let workers: u64 = status.app.scripts().process_ids().into_iter().map(memory::used_by_worker).sum();
     // Without a free descriptor, files cannot be read: keep the last values.
     for (name, value) in [
         (telemetry::DISK_BYTES, bytes_below(&status.data_dir).ok()),
         (telemetry::OPEN_FILES, files::open()),
-        (telemetry::MEMORY_BYTES, memory::used()),
+        (telemetry::MEMORY_BYTES, memory::used().map(|own| own + workers)),
         (telemetry::MEMORY_LIMIT_BYTES, memory::limit()),
     ] {
         if let Some(value) = value {

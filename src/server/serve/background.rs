@@ -13,7 +13,7 @@ use crate::server::{
 };
 use quorate_app::{
     app::{
-        AppState,
+        AppState, realm_purge,
         usage::{self, Changes},
     },
     identity::{secret_digests, sessions},
@@ -24,7 +24,7 @@ use quorate_authn::mail::outbox;
 use quorate_base::telemetry::Metrics;
 use quorate_cluster::Node;
 use quorate_enforcement::signals;
-use quorate_oauth2::endpoints::backchannel;
+use quorate_oauth2::{endpoints::backchannel, tokens::sweep};
 use quorate_outbound::web_client::Options;
 use quorate_rest::{registration, stores};
 use std::{rc::Rc, time::Duration};
@@ -48,6 +48,8 @@ pub(super) fn start_workers(
     tasks.spawn("mail outbox", Stop::AfterDrain, outbox::run(app.clone(), leads.clone()));
     tasks.spawn("secret digests", Stop::AfterDrain, secret_digests::run(app.clone(), leads.clone()));
     tasks.spawn("invalidated sessions", Stop::AfterDrain, sessions::invalidated::run(app.clone(), leads.clone()));
+    tasks.spawn("deleted realms", Stop::BeforeDrain, realm_purge::run(app.clone(), leads.clone()));
+    tasks.spawn("ended grants", Stop::BeforeDrain, sweep::run(app.clone(), leads.clone()));
     tasks.spawn("unused clients", Stop::BeforeDrain, registration::expiry::run(app.clone(), leads.clone()));
     tasks.spawn("shared signals", Stop::AfterDrain, signals::push::run(app.clone(), leads.clone()));
 

@@ -16,6 +16,14 @@ pub enum ServeError {
     /// The cluster component did not start.
     #[error(transparent)]
     Cluster(#[from] quorate_cluster::StartError),
+    /// This user may not use the data directory.
+    #[error("cannot use the data directory {}: {source}. It must belong to the user of the node: run chown -R on it", path.display())]
+    NotOwner {
+        /// The directory.
+        path: std::path::PathBuf,
+        /// Cause.
+        source: io::Error,
+    },
     /// Keys are unusable.
     #[error(transparent)]
     Keys(#[from] quorate_crypto::keys::KeyError),

@@ -12,8 +12,8 @@ use quorate_app::{
     },
     state::actors::Actors,
 };
-use quorate_cluster::Node;
-use std::{io, process, time::Duration};
+use quorate_cluster::{Fatal, Node};
+use std::{io, process, thread, time::Duration};
 use tokio::{
     runtime::Handle,
     signal::unix::{SignalKind, signal},
@@ -42,6 +42,25 @@ async fn save_usage(app: &AppState) {
     if !matches!(timeout(SAVE_USAGE, usage::save(app, Changes::All)).await, Ok(Ok(()))) {
         tracing::info!("the latest usage of APIs could not be saved");
     }
+}
+
+/// Time for the transfer of leadership after a fatal error, and for the rest of the stop.
+const LAST_TRANSFER: Duration = Duration::from_secs(2);
+const LAST_STEPS: Duration = Duration::from_secs(5);
+
+/// Waits for a fatal error, transfers leadership if that still works, and returns the error. Run it apart from the threads
+/// that read the state store: they may hang, so it also ends the process if they do not.
+pub(super) async fn after_failure(node: Node<Actors>) -> String {
+    let fatal = node.fatal().await;
+    thread::spawn(|| {
+        thread::sleep(LAST_TRANSFER + LAST_STEPS);
+        tracing::error!("the node does not stop after a fatal error; exiting");
+        process::exit(1)
+    });
+    if matches!(fatal, Fatal::StateStore(_)) {
+        drop(timeout(LAST_TRANSFER, node.retire()).await);
+    }
+    fatal.to_string()
 }
 
 /// Waits for SIGTERM or SIGINT.

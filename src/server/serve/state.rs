@@ -15,6 +15,7 @@ use quorate_app::{
         AppState, Parts,
         client_documents::ClientDocuments,
         login_limits::{ClientCertificates, LoginLimits},
+        need::Need,
         retries::RetryQueues,
         rules::EvaluationState,
         site::{CookieSecure, SiteSettings},
@@ -24,7 +25,7 @@ use quorate_app::{
     state::{actors::Actors, views::Views},
 };
 use quorate_base::{host, text::egress::EgressPolicy};
-use quorate_cluster::{Node, Security};
+use quorate_cluster::{Node, Security, StartError};
 use quorate_crypto::{
     keys::KeyRing,
     passwords::{HashCost, Passwords},
@@ -36,7 +37,10 @@ use quorate_outbound::{
     web_client::{Egress, Options, WebClient},
 };
 use quorate_raft::store::Peer;
-use std::sync::{Arc, atomic::AtomicU64};
+use std::{
+    io::ErrorKind,
+    sync::{Arc, atomic::AtomicU64},
+};
 use tokio::runtime::Handle;
 
 /// This node's copy of the replicated state.
@@ -56,8 +60,13 @@ impl Replica {
         let views = Arc::new(Views::with_cache(config.cache_bytes));
         let actors = Actors::start(&handles, views.clone()).ok_or_else(|| ServeError::Fatal("no arbiter".into()))?;
         let actors = Arc::new(actors);
-        let node = raft.spawn(quorate_cluster::start(cluster_settings(config, &actors), actors.clone()));
-        let node = node.await.map_err(|error| ServeError::Fatal(error.to_string()))??;
+        let node = raft.spawn(quorate_cluster::start(cluster_settings(config, &actors, &views), actors.clone()));
+        let node = node.await.map_err(|error| ServeError::Fatal(error.to_string()))?.map_err(|error| match error {
+            StartError::Store(source) if source.kind() == ErrorKind::PermissionDenied => {
+                ServeError::NotOwner { path: config.data_dir.clone(), source }
+            }
+            other => other.into(),
+        })?;
         Ok(Self { node, actors, views, arbiters })
     }
 
@@ -89,6 +98,9 @@ pub(super) fn build(
     certificates: &HttpCertificates,
     egress: &Egress,
 ) -> Result<AppState, ServeError> {
+    if let Some(error) = javascript::worker::missing_filter() {
+        tracing::warn!(error, "scripts run without their system call filter: allow the system call seccomp");
+    }
     let outbound = &config.outbound;
     let mail_authorities =
         outbound.egress(config.mail.ca.as_deref()).during("reading CA certificates (mail.ca)")?.roots;
@@ -118,7 +130,7 @@ pub(super) fn build(
         audit_counter: AtomicU64::new(1),
         retry_queues: RetryQueues::default(),
         staging_copies: Default::default(),
-        scripts: javascript::Engine::new(Launch::Process),
+        scripts: javascript::Engine::with_workers(Launch::Process, config.scripts.workers(http::memory::limit())),
         web_client: WebClient::with_options(for_supplied_urls(config, egress, EgressPolicy::Outside)),
         client_documents: Arc::new(ClientDocuments::new(egress.clone(), config.compat)),
         mailer: Mailer::new(config.mail.servers.clone(), mail_authorities),
@@ -146,7 +158,7 @@ fn site_settings(config: &Config) -> SiteSettings {
     }
 }
 
-fn cluster_settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings {
+fn cluster_settings(config: &Config, actors: &Arc<Actors>, views: &Arc<Views>) -> quorate_cluster::Settings {
     let (security, listen) = match &config.peers.security {
         PeerSecurity::MutualTls(tls) => (tls.security(), config.peers.listen),
         PeerSecurity::PlaintextOnLoopback => (Security::PlaintextLoopback, config.peers.listen),
@@ -177,6 +189,8 @@ fn cluster_settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::S
     settings.auto_membership = config.auto_membership.clone();
     let owners = actors.clone();
     settings.next_expiration = Arc::new(move || owners.next_expiration());
+    let views = views.clone();
+    settings.is_essential = Arc::new(move |command| Need::of(&views, command).is_essential());
     settings.timing.heartbeat = config.raft.heartbeat;
     settings.timing.election_min = config.raft.election_min;
     settings.timing.election_max = config.raft.election_max;

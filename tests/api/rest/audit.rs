@@ -1,6 +1,7 @@
 //! Permissions and formats for reported events. `audit::tests` tests what is written to the log.
 
 use crate::support::TestServer;
+use quorate_app::audit::{Audit, AuditSettings, TopicSettings, files::Directory};
 use serde_json::json;
 
 /// For every topic of the service and of a realm: permitted callers can create events, and nothing else is possible.
@@ -27,4 +28,30 @@ async fn events_are_reported_and_never_read() {
         assert_eq!(server.admin_get(&format!("{path}/x")).await.status, 501, "{path}");
         assert_eq!(server.admin_get(&format!("{path}?_queryFilter=true")).await.status, 501, "{path}");
     }
+}
+
+#[actix_web::test]
+async fn reported_events_cannot_displace_the_servers() {
+    let directory = tempfile::tempdir().unwrap();
+    let files = Directory { path: directory.path().into(), max_file_bytes: 128 << 10, max_files: 1, fsync: false };
+    let topics = Some(TopicSettings { directory: Some(files), ..TopicSettings::default() });
+    let server = TestServer::with_audit(Audit::to(AuditSettings { topics, ..Default::default() }, drop).unwrap()).await;
+    server.create_realm("alpha").await;
+    server.create_user("/realms/alpha", "ada").await;
+
+    let forged =
+        json!({"eventName": "AM-CONFIG-CHANGE", "transactionId": "t", "after": {"text": vec!["x".repeat(200); 100]}});
+    let mut statuses = std::collections::BTreeSet::new();
+    for _ in 0..2000 {
+        statuses.insert(server.admin_send("POST", "/realm-audit/config?_action=create", forged.clone()).await.status);
+        if statuses.contains(&429) {
+            break;
+        }
+    }
+    assert_eq!(statuses, [201, 429].into());
+    assert!(server.app.audit().settle(std::time::Duration::from_secs(10)));
+    let read = |file| std::fs::read_to_string(directory.path().join(file)).unwrap();
+    let (own, reported) = (read("config.audit.json"), read("reported/config.audit.json"));
+    assert!(own.contains("alpha") && !own.contains("reported"), "{own}");
+    assert!(reported.lines().count() > 0 && reported.lines().all(|line| line.contains(r#""reported":true"#)));
 }

@@ -291,3 +291,23 @@ async fn a_put_without_a_condition_creates_the_realm_that_it_describes() {
     assert_eq!(server.admin_send("PUT", path, realm("alpha")).await.status, 200);
     assert_eq!(server.admin_get(path).await.json["name"], "alpha");
 }
+
+#[actix_web::test]
+async fn a_large_realm_is_removed_in_steps_and_its_successor_inherits_nothing() {
+    let server = TestServer::new().await;
+    server.create_realm("large").await;
+    for first in (0..1200).step_by(200) {
+        let users: Vec<_> =
+            (first..first + 200).map(|n| json!({"username": format!("u{n}"), "userpassword": null})).collect();
+        let imported = server.admin_send("POST", "/realms/large/users?_action=import", json!({"items": users})).await;
+        assert_eq!(imported.status, 200, "{}", imported.text);
+    }
+    let session = server.session_of("/large", quorate_raft::Kind::User, "u999").await;
+    server.app.propose(quorate_raft::Command::DeleteRealm("/large".into())).await.unwrap();
+    assert!(server.app.views().stored.current().count_in(&"/large".into()) > 0);
+    assert!(quorate_app::testing::lookup_session(&server.app, &session).is_none(), "its user is still stored");
+    assert_eq!(server.admin_get("/realms/large/users/u999").await.status, 404);
+
+    server.create_realm("large").await;
+    assert_eq!(server.admin_get("/realms/large/users?_queryFilter=true").await.json["resultCount"], 0);
+}

@@ -85,3 +85,65 @@ async fn anonymous_device_requests_have_their_own_budget() {
     assert_eq!(statuses, [&[200; 9][..], &[429; 2]].concat());
     cluster.issue(0, "modest").await.expect("tokens are not affected");
 }
+
+/// Requests codes with a large nonce for the user of `session`, until one is rejected. Returns the rejection.
+async fn flood_codes(cluster: &Cluster, session: &str, client: &str) -> String {
+    let nonce = "n".repeat(2000);
+    for _ in 0..2000 {
+        let form = [
+            ("response_type", "code"),
+            ("client_id", client),
+            ("redirect_uri", "https://app.example/cb"),
+            ("decision", "allow"),
+            ("csrf", session),
+            ("nonce", &nonce),
+        ];
+        let request = cluster.request(0, Method::POST, "/oauth2/realms/root/realms/alpha/authorize");
+        let response = request.header("Cookie", format!("iPlanetDirectoryPro={session}")).form(&form).send().await;
+        let response = response.expect("a response");
+        let head = format!("{:?}", response.headers());
+        if !head.contains("?code=") {
+            return head + &response.text().await.expect("a body");
+        }
+    }
+    panic!("no quota was reached");
+}
+
+#[tokio::test]
+async fn whatever_a_user_a_client_or_a_realm_stores_the_others_are_served() {
+    const PASSWORD: &str = "a long password";
+    let (cluster, admin) = start(1, "QUORATE_LIMITS_STATE_BYTES", "2000000").await;
+    let realm = json!({"name": "alpha", "parentPath": "/", "active": true, "aliases": []});
+    cluster.administer(0, &admin, Method::POST, "/json/global-config/realms?_action=create", realm).await;
+    let user = async |realm: &str, name: &str| {
+        let path = format!("/json/realms/{realm}/users/{name}");
+        cluster.administer(0, &admin, Method::PUT, &path, json!({"userpassword": PASSWORD})).await;
+        cluster.login(0, realm, name, PASSWORD).await
+    };
+    let web = json!({"coreOAuth2ClientConfig": {"redirectionUris": ["https://app.example/cb"]},
+        "advancedOAuth2ClientConfig": {"grantTypes": ["authorization_code"]}});
+    for client in 0..8 {
+        cluster.register(0, &admin, "alpha", &format!("web{client}"), web.clone()).await;
+    }
+
+    let greedy = user("alpha", "greedy").await.expect("a session");
+    for client in ["web0", "web1"] {
+        let rejection = flood_codes(&cluster, &greedy, client).await;
+        assert!(rejection.contains("limits.user_bytes"), "{rejection}");
+    }
+
+    // Each further user is served, until their client has its share, and then the same happens to the realm.
+    let (mut client, mut limits) = (0, Vec::new());
+    for n in 0..200 {
+        let Some(session) = user("alpha", &format!("u{n}")).await else { break };
+        let rejection = flood_codes(&cluster, &session, &format!("web{client}")).await;
+        let limit =
+            ["user", "client", "realm"].into_iter().find(|it| rejection.contains(&format!("limits.{it}_bytes")));
+        client += usize::from(limit == Some("client"));
+        limits.push(limit.unwrap_or_else(|| panic!("{rejection}")));
+    }
+    assert_eq!((limits[0], limits.last()), ("user", Some(&"realm")), "{limits:?}");
+    assert!(limits.contains(&"client"), "{limits:?}");
+    assert!(user("root", "ada").await.is_some());
+    cluster.issue(0, "modest").await.expect("another realm is served");
+}

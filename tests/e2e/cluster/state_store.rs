@@ -3,7 +3,11 @@
 use crate::harness::{Cluster, plain_command};
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
-use std::{fs, path::Path};
+use std::{
+    fs,
+    path::Path,
+    time::{Duration, Instant},
+};
 
 const USERS: usize = 300;
 const PASSWORD: &str = "bench-user-password";
@@ -165,4 +169,29 @@ async fn cached_memberships_follow_the_group_and_survive_a_restart() {
     it.take_snapshot();
     it.restart(|_| {}).await;
     assert_eq!(it.send(Method::GET, "users/u1/groups?_queryFilter=true", json!({})).await, before);
+}
+
+impl Directory {
+    async fn has_refresh_tokens(&self, count: usize) {
+        let (line, start) = (format!("quorate_live_records{{owner=\"refresh_tokens\"}} {count}\n"), Instant::now());
+        while !self.cluster.metrics(0).await.contains(&line) {
+            assert!(start.elapsed() < Duration::from_secs(30), "not within the time: {line}");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn refresh_tokens_are_removed_with_their_user_or_client() {
+    let it = Directory::start().await;
+    let kept = it.log_in("u1").await.unwrap();
+    for name in ["u2", "u2", "u3"] {
+        it.log_in(name).await.unwrap();
+    }
+    it.has_refresh_tokens(4).await;
+    it.send(Method::DELETE, "users/u2", json!({})).await;
+    it.has_refresh_tokens(2).await;
+    it.refresh(&kept).await.unwrap();
+    it.send(Method::DELETE, "realm-config/agents/OAuth2Client/app", json!({})).await;
+    it.has_refresh_tokens(0).await;
 }

@@ -3,10 +3,10 @@
 //! A token only moves forward: unknown, active, revoked. So a read is linearizable if its result is no earlier than any
 //! result that was complete when it began, and no later than the writes that have begun.
 
-use super::rng::Rng;
-use crate::harness::{active, issue, revoke};
+use super::{actors::Actors, rng::Rng};
+use crate::harness::{holds, issue, revoke};
 use quorate_cluster::Node;
-use quorate_raft::{Outcome, state::PlainActors};
+use quorate_raft::Outcome;
 use std::sync::{Arc, Mutex};
 use tokio::time::sleep;
 
@@ -33,7 +33,7 @@ pub struct History {
 
 #[derive(Clone)]
 pub struct Client {
-    pub node: Node<PlainActors>,
+    pub node: Node<Actors>,
     pub history: Arc<Mutex<History>>,
 }
 
@@ -81,7 +81,7 @@ impl Client {
             history.violations.push(format!("node {id} read at entry {applied} after a read at {seen}"));
         }
         for (number, before) in before {
-            let (is_active, now) = (active(&self.node, number as u64), &mut history.tokens[number]);
+            let (is_active, now) = (holds(&self.node.actors().plain, number as u64), &mut history.tokens[number]);
             let is_wrong = if is_active { before.is_revoked } else { before.is_issued && !now.is_being_revoked };
             if is_wrong {
                 history.violations.push(format!("node {id} reports active={is_active} for token {number}: {before:?}"));

@@ -13,7 +13,7 @@ fn inject(world: &mut World) {
     let ids = world.ids();
     let [any, other] = [(); 2].map(|()| *world.rng.pick(&ids).unwrap());
     let victim = world.health(any).leader.filter(|id| ids.contains(id) && world.rng.per_mille(600)).unwrap_or(any);
-    let fault = world.rng.within(0..7);
+    let fault = world.rng.within(0..8);
     println!("{:?}: fault {fault} at node {victim}, with node {other}", world.now);
     match fault {
         0 => world.cut(&[victim], &ids),
@@ -22,6 +22,7 @@ fn inject(world: &mut World) {
         3 => world.network().lost.extend(ids.iter().map(|id| (victim, *id))),
         4 => world.pause(victim),
         5 => drop(world.spawn(victim, async |client| client.node.admin(Operation::TransferLeader { to: None }).await)),
+        6 => world.set_hanging(victim, true),
         _ => {
             world.kill(victim);
             wait(world);

@@ -1,6 +1,7 @@
 //! Simulated hosts. Each process has a runtime with a paused clock, and one thread steps them all in turn.
 
 use super::{
+    actors::Actors,
     history::{Client, History},
     network::{Network, Sockets},
     rng::Rng,
@@ -9,7 +10,6 @@ use futures_util::FutureExt;
 use quorate_cluster::{Health, Operation, Peer, Security, Settings, start_simulated};
 use quorate_raft::{
     Timestamp,
-    state::PlainActors,
     store::{
         self, Disks,
         memory::{Faults, MemoryDisk},
@@ -93,8 +93,14 @@ impl World {
         self.network().lost.extend(some.iter().flat_map(|a| others.iter().flat_map(move |b| [(*a, *b), (*b, *a)])));
     }
 
-    /// Ends all partitions and pauses.
+    /// Lets a node's actors hang, or continue.
+    pub fn set_hanging(&self, id: u64, hangs: bool) {
+        self.processes[&id].client.get().unwrap().node.actors().hangs.send_replace(hangs);
+    }
+
+    /// Ends all partitions, pauses and hangs.
     pub fn heal(&mut self) {
+        self.ids().into_iter().for_each(|id| self.set_hanging(id, false));
         self.network().lost.clear();
         self.network().cannot_connect.clear();
         for process in self.processes.values_mut().filter(|process| process.is_paused) {
@@ -139,7 +145,7 @@ impl World {
         let client = Arc::<OnceLock<Client>>::default();
         let started = client.clone();
         runtime.spawn(async move {
-            let node = start_simulated(settings, Arc::<PlainActors>::default(), sockets, disks).await.unwrap();
+            let node = start_simulated(settings, Arc::<Actors>::default(), sockets, disks).await.unwrap();
             let Client { node, history } = started.get_or_init(|| Client { node, history });
             let fatal = node.fatal().await;
             history.lock().unwrap().violations.push(format!("node {id} stopped: {fatal}"));

@@ -1,5 +1,5 @@
 //! Sinks of audit events: one JSON object per line, written to `<topic>.audit.json` in a directory, to standard output,
-//! or both.
+//! or both. Events that callers report have the same files in the subdirectory `reported`.
 //!
 //! | question           | answer                                                                                                                                                               |
 //! |--------------------|----------------------------------------------------------------------------------------------------------------------------------------------------------------------|
@@ -19,7 +19,7 @@ use quorate_base::telemetry;
 use std::{
     collections::BTreeMap,
     fs::{self, File, OpenOptions},
-    io::{self, Write},
+    io::{self, BufRead, Write},
     os::unix::fs::{DirBuilderExt, OpenOptionsExt},
     path::{Path, PathBuf},
     sync::Arc,
@@ -60,6 +60,23 @@ struct Files {
 }
 
 impl Directory {
+    /// Returns the directory of reported events.
+    pub(super) fn reported(&self) -> Self {
+        Self { path: self.path.join("reported"), ..self.clone() }
+    }
+
+    /// Returns this directory, and that of reported events.
+    pub(super) fn with_reported(&self) -> [Self; 2] {
+        [self.clone(), self.reported()]
+    }
+
+    /// Returns the time of the oldest event of a topic, if rotation may have removed earlier ones.
+    pub(super) fn rotated_before(&self, topic: Topic) -> Option<String> {
+        let oldest = File::open(self.file(topic, self.max_files)).ok()?;
+        let event: serde_json::Value = serde_json::from_str(&io::BufReader::new(oldest).lines().next()?.ok()?).ok()?;
+        event["timestamp"].as_str().map(str::to_owned)
+    }
+
     pub(super) fn file(&self, topic: Topic, number: u32) -> PathBuf {
         let number = if number == 0 { String::new() } else { format!(".{number}") };
         self.path.join(format!("{}.audit.json{number}", topic.name()))

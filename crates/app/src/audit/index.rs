@@ -202,9 +202,9 @@ impl Indexer {
     pub fn update(&mut self, index: &AuditIndex) -> io::Result<()> {
         let mut present = HashSet::new();
         // `access` has an event for every request, which would cost too much.
-        for file in
-            Topic::ALL.into_iter().filter(|topic| *topic != Topic::Access).flat_map(|topic| self.directory.files(topic))
-        {
+        let (topics, directories) =
+            (Topic::ALL.into_iter().filter(|topic| *topic != Topic::Access), self.directory.with_reported());
+        for file in topics.flat_map(|topic| directories.iter().flat_map(move |directory| directory.files(topic))) {
             let file = file?;
             let length = file.metadata()?.len();
             let Some(id) = file_id(&file).filter(|_| length >= CHUNK_BYTES) else { continue };

@@ -2,16 +2,26 @@
 //!
 //! Reported events are untrusted. Only the members of the topic are allowed, the size is limited, and secrets are
 //! redacted as in other events. Time, transaction id and other members are taken from the report, but `userId` is
-//! always the caller.
+//! always the caller. They are marked as reported, and have their own queue, files and rate limit.
 
 use super::{
     Body, Component, Event, Full, Head, Topic, Topics, context,
+    queue::Recorder,
     redact::{bounded, guarded},
 };
 use crate::{clock, state::views::Object};
 use jiff::Timestamp;
 use quorate_raft::RealmPath;
 use serde_json::Value;
+use std::{
+    collections::HashMap,
+    sync::{Mutex, PoisonError},
+};
+
+/// Maximum size of the events that the callers of one realm report to a node in a second, in bytes.
+const MAX_BYTES_PER_SECOND: usize = 1 << 20;
+/// Size of an event without the members of its topic.
+const HEAD_BYTES: usize = 400;
 
 /// Maximum number of values in one event.
 const MAX_VALUES: usize = 512;
@@ -128,16 +138,51 @@ fn plain(value: &Value, depth: usize, left: &mut usize) -> Option<Value> {
     }
 }
 
+/// Reason why a report was not recorded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NotRecorded {
+    /// The realm has reported too much in this second.
+    RateLimit,
+    /// See [`Full`].
+    Full,
+}
+
+/// Queue of reported events, with their rate limit.
+#[derive(Debug)]
+pub(super) struct Reported {
+    pub queue: Recorder<Vec<Event>>,
+    /// The current second, and the bytes that each realm has reported in it.
+    window: Mutex<(u64, HashMap<Option<RealmPath>, usize>)>,
+}
+
+impl Reported {
+    pub fn new(queue: Recorder<Vec<Event>>) -> Self {
+        Self { queue, window: Mutex::default() }
+    }
+
+    fn admits(&self, realm: Option<&RealmPath>, bytes: usize) -> bool {
+        let (second, mut window) = (clock::now().0 / 1000, self.window.lock().unwrap_or_else(PoisonError::into_inner));
+        if window.0 != second {
+            *window = (second, HashMap::new());
+        }
+        let used = window.1.entry(realm.cloned()).or_default();
+        std::mem::replace(used, *used + bytes) < MAX_BYTES_PER_SECOND
+    }
+}
+
 impl Topics {
     /// Records an event reported by the caller. `realm` is `None` for a global event.
     ///
     /// # Errors
-    /// [`Full`], if so configured.
-    pub fn report(&self, topic: Topic, realm: Option<&RealmPath>, report: Report) -> Result<(), Full> {
+    /// See [`NotRecorded`].
+    pub fn report(&self, topic: Topic, realm: Option<&RealmPath>, report: Report) -> Result<(), NotRecorded> {
         if !self.records(topic) {
             return Ok(());
         }
-        let Some(room) = self.reserve(topic)? else {
+        if !self.reported.admits(realm, HEAD_BYTES + serde_json::to_vec(&report.members).map_or(0, |text| text.len())) {
+            return Err(NotRecorded::RateLimit);
+        }
+        let Some(room) = self.reported.queue.reserve(topic.name()).map_err(|Full| NotRecorded::Full)? else {
             return Ok(());
         };
         let head = Head {

@@ -248,6 +248,9 @@ impl Serialize for Line<'_> {
             map.serialize_entry("realm", &**realm)?;
         }
         map.serialize_entry("component", head.component.name())?;
+        if matches!(body, Body::Reported(_)) {
+            map.serialize_entry("reported", &true)?;
+        }
         map.serialize_entry("source", "audit")?;
         map.serialize_entry("topic", topic.name())?;
         map.serialize_entry("level", "INFO")?;

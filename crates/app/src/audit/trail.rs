@@ -63,6 +63,8 @@ pub struct TrailPage {
     pub events: Vec<Value>,
     /// Whether events may be missing: time was up, or there are no readable files.
     pub is_partial: bool,
+    /// Time before which the files no longer have all of the server's own events; `None` if none was removed.
+    pub since: Option<String>,
 }
 
 fn text<'e>(event: &'e Value, name: &str) -> &'e str {
@@ -203,16 +205,19 @@ fn backwards(
 impl Audit {
     /// Searches the files of this node. Blocks.
     pub fn search(&self, search: &TrailSearch) -> TrailPage {
-        let mut page = TrailPage { events: Vec::new(), is_partial: true };
+        let mut page = TrailPage { is_partial: true, ..TrailPage::default() };
         let Some(topics) = self.topics() else { return page };
         let Some(directory) = &topics.settings.directory else { return page };
         // A change that was just acknowledged may still be in the queue.
-        topics.queue.settle(Duration::from_millis(200));
+        topics.settle(Duration::from_millis(200));
         page.is_partial = false;
         for topic in Topic::ALL {
             let is_wanted = search.topics.is_empty() || search.topics.iter().any(|name| name == topic.name());
-            if is_wanted && search.scan(directory, &topics.index, topic, &mut page).is_err() {
-                page.is_partial = true;
+            if is_wanted {
+                page.since = page.since.take().max(directory.rotated_before(topic));
+                for directory in directory.with_reported() {
+                    page.is_partial |= search.scan(&directory, &topics.index, topic, &mut page).is_err();
+                }
             }
         }
         page.cut();

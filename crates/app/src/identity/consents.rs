@@ -8,7 +8,7 @@ use crate::state::{
 };
 use quorate_base::{host, text::hex};
 use quorate_crypto::secrets;
-use quorate_raft::{GrantId, LogPosition, RealmPath};
+use quorate_raft::{Document, GrantId, LogPosition, RealmPath};
 use serde_json::{Map, Value, json};
 
 /// Field of a user's document with the tags, by a digest of the client's id.
@@ -42,6 +42,11 @@ pub fn new_grant(
 /// Whether the user has withdrawn the client since this grant.
 pub fn is_withdrawn(user: &Entry, client: &str, grant: &GrantId) -> bool {
     tag(user, client).is_some_and(|tag| !grant.0.starts_with(&tag))
+}
+
+/// Whether a user may have withdrawn any client. The document is not parsed.
+pub fn has_withdrawn_any(user: &Document) -> bool {
+    str::from_utf8(&user.body).is_ok_and(|body| body.contains(WITHDRAWN))
 }
 
 /// Ends all grants of a user to a client. Returns whether the write must start a new generation of the user, which

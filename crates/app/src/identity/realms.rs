@@ -252,7 +252,9 @@ pub fn state(views: &Views, realm: &RealmPath) -> AccountState {
     if *realm == RealmPath::root() {
         return AccountState::ALWAYS;
     }
-    views.document(&RealmPath::root(), Kind::Realm, realm.as_str()).map_or(AccountState::ALWAYS, |entry| AccountState {
+    // Its clients and users may not have been removed yet.
+    let deleted = AccountState { active: false, ..AccountState::ALWAYS };
+    views.document(&RealmPath::root(), Kind::Realm, realm.as_str()).map_or(deleted, |entry| AccountState {
         active: entry.json().get("active") != Some(&Value::Bool(false)),
         generation: entry.document.generation,
     })

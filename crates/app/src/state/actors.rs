@@ -24,6 +24,7 @@ use self::state_actor::StateActor;
 use crate::state::views::Views;
 use actix::{Actor, Addr, ArbiterHandle, Context, Handler, Message, dev::ToEnvelope};
 use futures_util::future::join_all;
+use quorate_base::telemetry::APPLY_SECONDS;
 use quorate_raft::{
     ActorSet, ActorState, Attempts, Blacklist, Command, Committed, Documents, FormatLevel, Frozen, GrantSets, Journeys,
     Outcome, Sessions, Signals, State, Timestamp, Transactions,
@@ -39,10 +40,16 @@ use quorate_raft::{
     signals::SignalCommand,
     transactions::Transact,
 };
-use std::sync::{
-    Arc,
-    atomic::{AtomicU64, Ordering},
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::{Duration, Instant},
 };
+
+/// Duration of a batch from which it is logged.
+const SLOW_APPLY: Duration = Duration::from_millis(500);
 
 /// Capacity of an actor's mailbox. When it is full, the actor reports that it is overloaded.
 pub const MAILBOX: usize = 1024;
@@ -247,7 +254,14 @@ impl ActorSet for Actors {
     async fn apply(&self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
         let reached = batch.last().map(|committed| (committed.at, committed.log_position));
         let first = batch.first().map_or(0, |committed| committed.log_position.index());
+        let (started, command) = (Instant::now(), batch.first().map(|committed| committed.command.label()));
         let outcomes = APPLYING.scope(first, apply(self, batch)).await;
+        let elapsed = started.elapsed();
+        metrics::histogram!(APPLY_SECONDS).record(elapsed);
+        if elapsed >= SLOW_APPLY {
+            let (millis, commands) = (elapsed.as_millis(), outcomes.len());
+            tracing::warn!(entry = first, command, commands, millis, "slow log entry; requests have waited for it");
+        }
         if let Some((at, log_position)) = reached {
             self.views.reach(at);
             self.views.has_applied(log_position);

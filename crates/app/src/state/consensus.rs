@@ -52,6 +52,21 @@ pub enum MemoryLimit {
     /// Size of a client's tokens.
     #[error("The client has reached its quota of stored bytes (limits.client_bytes). Reuse tokens until they expire")]
     ClientBytes,
+    /// Size of a user's sessions and tokens.
+    #[error(
+        "The user has reached the quota of stored sessions and tokens (limits.user_bytes). Reuse them until they expire"
+    )]
+    UserBytes,
+    /// Used assertions and proofs of a caller.
+    #[error(
+        "Too many assertions and proofs of this caller are stored. Give them a shorter lifetime, or try again later"
+    )]
+    SingleUse,
+    /// Size of a realm.
+    #[error(
+        "The realm has reached its share of the memory budget (limits.realm_bytes, limits.state_bytes). Try again later"
+    )]
+    RealmBytes,
     /// Pending requests of callers that are not authenticated.
     #[error("Too many unauthenticated requests are pending. Try again later")]
     Anonymous,
@@ -63,7 +78,7 @@ pub enum MemoryLimit {
 impl MemoryLimit {
     /// Whether the caller is the cause, so that the status is 429 instead of 503.
     pub const fn is_caused_by_caller(self) -> bool {
-        !matches!(self, Self::State)
+        !matches!(self, Self::State | Self::RealmBytes)
     }
 
     /// Returns a name for log fields and metric labels.
@@ -71,6 +86,9 @@ impl MemoryLimit {
         match self {
             Self::ClientTokens => "client_tokens",
             Self::ClientBytes => "client_bytes",
+            Self::UserBytes => "user_bytes",
+            Self::SingleUse => "single_use",
+            Self::RealmBytes => "realm_bytes",
             Self::Anonymous => "anonymous",
             Self::State => "state_bytes",
         }

@@ -35,8 +35,9 @@ pub async fn owner(views: &Views, realm: &RealmPath, typed: &str) -> Option<Arc<
     // An address must not pass for the name of a user whom only a directory knows.
     attributes.retain(|attribute| attribute != MAIL.name || wanted.contains('@'));
     let (users, stored, realm) = (views.stored_rows(realm, Kind::User), views.stored.clone(), realm.clone());
-    // While one index is still being built, a value might seem to be unique.
-    if attributes.is_empty() || !attributes.iter().all(|attribute| users.is_indexed(attribute)) {
+    // A new attribute takes effect when its index is complete.
+    attributes.retain(|attribute| users.is_indexed(attribute));
+    if attributes.is_empty() {
         return None;
     }
     offload(move || {

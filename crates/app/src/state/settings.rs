@@ -5,6 +5,7 @@
 
 mod attribute;
 mod group;
+pub mod levels;
 mod types;
 
 pub use attribute::{Attribute, AttributePath, Default, Effect, Form, Section, any};

@@ -4,6 +4,7 @@
 mod access_tokens;
 mod apis;
 mod by_owner;
+mod charges;
 mod devices;
 mod disk_reads;
 mod entry;
@@ -23,8 +24,9 @@ use crate::{
 pub use access_tokens::AccessTokens;
 pub use apis::{Apis, DeclaredApi, OwnScopes};
 pub use by_owner::ByOwner;
+pub use charges::Charges;
 pub use devices::Devices;
-pub use disk_reads::offload;
+pub use disk_reads::{offload, offload_administrative};
 pub use entry::Entry;
 pub use invalidated::InvalidatedSubjects;
 pub use members::{Members, Scalar, Values};
@@ -119,6 +121,8 @@ type Watcher = Box<dyn Fn(&EndedSession) + Send + Sync>;
 pub struct Views {
     /// Estimated memory of the replicated state.
     state_bytes: AtomicU64,
+    /// What users, clients and realms hold of it.
+    pub charges: Charges,
     /// Valid opaque access tokens, by the hash of their handle.
     pub access: AccessTokens,
     /// Authorization codes, valid or used.
@@ -139,6 +143,8 @@ pub struct Views {
     pub(super) successors: HashView<(TokenHash, Timestamp)>,
     /// Users whose stored sessions may have become invalid.
     pub invalidated: InvalidatedSubjects,
+    /// Users whose refresh tokens may have become invalid.
+    pub ended_grants: InvalidatedSubjects,
     /// Counters of failed attempts.
     pub attempts: HashView<Counter>,
     /// Transactions that users have to confirm or have confirmed.

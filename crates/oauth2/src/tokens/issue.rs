@@ -192,6 +192,7 @@ impl Grant<'_> {
     /// `server_error` if no token can be issued in the configured format, or if its content could not be read back;
     /// see also [`check_other_audiences`].
     pub fn prepare(&self) -> Result<Prepared> {
+        self.app.check_revocations(self.realm, &self.client.id, self.owner.user())?;
         let format = self.format();
         if self.content.api.is_none() && !self.app.views().apis.is_empty() {
             let (id, named) = (self.client.id.as_str(), self.content.modification.aud.as_ref());

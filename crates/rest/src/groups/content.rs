@@ -9,11 +9,11 @@ use quorate_app::{
         principal::{group_dn, resolve_user, universal_id, user_dn},
         privileges::{Privilege, Privileges},
         user_profile::USERNAME,
-        views::{Row, StoredRows, Views, offload},
+        views::{Row, StoredRows, Views, offload_administrative},
     },
 };
 use quorate_crest::{Error, Item, Object, Version, scan::Rows};
-use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath, Rejection};
+use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath, Rejection, limits::MAX_STEP_RECORDS};
 use serde_json::{Value, json};
 use std::{borrow::Cow, sync::Arc};
 
@@ -27,6 +27,7 @@ const ATTRIBUTES: [&str; 8] = ["businessCategory", "cn", "description", "mail", 
 const READ_ONLY: [&str; 4] = ["dn", "objectclass", "realm", "universalid"];
 
 /// Stored group.
+#[derive(Clone)]
 pub struct Stored {
     /// Document key.
     pub key: DocumentKey,
@@ -117,21 +118,21 @@ pub fn refused(error: WriteError) -> Result<Error, WriteError> {
 }
 
 /// Requested changes of a group.
-pub struct Changes<'c> {
+pub struct Changes {
     /// Group name in the content.
-    pub username: Option<&'c str>,
+    pub username: Option<String>,
     /// Privileges of the members after the change.
     pub privileges: Privileges,
     members: Vec<Arc<str>>,
     attributes: Vec<(&'static str, Value)>,
 }
 
-impl<'c> Changes<'c> {
-    /// Parses `content`. `current` is `stored` as the API shows it.
+impl Changes {
+    /// Parses `content`.
     ///
     /// # Errors
     /// 400 for an unknown member or an invalid value.
-    pub fn of(views: &Views, content: &'c Object, current: &Object, stored: &Stored) -> Result<Self, Error> {
+    pub fn of(views: &Views, content: &Object, stored: &Stored) -> Result<Self, Error> {
         let realm = &stored.key.realm;
         let mut changes = Self {
             username: None,
@@ -158,7 +159,8 @@ impl<'c> Changes<'c> {
                     changes.members = members(views, realm, list)?;
                 }
             } else if name.eq_ignore_ascii_case("username") {
-                changes.username = Some(text(value).ok_or_else(|| Error::bad_request("Identity name not provided"))?);
+                changes.username =
+                    Some(text(value).ok_or_else(|| Error::bad_request("Identity name not provided"))?.into());
             } else if name == PRIVILEGES {
                 changes.privileges = assigned(value, stored.privileges)?;
             } else if let Some(known) = ATTRIBUTES.iter().find(|known| known.eq_ignore_ascii_case(name)) {
@@ -166,7 +168,7 @@ impl<'c> Changes<'c> {
                     return Err(Error::invalid_value(known)); // the same attribute in two spellings
                 }
                 changes.attributes.push((known, attribute(known, value)?));
-            } else if !READ_ONLY.contains(&name.as_str()) || current.get(name) != Some(value) {
+            } else if !READ_ONLY.contains(&name.as_str()) || computed(&stored.key, name).as_ref() != Some(value) {
                 return Err(Error::invalid_attribute(
                     ATTRIBUTES.into_iter().chain(["members", PRIVILEGES, "username"]),
                 ));
@@ -229,8 +231,13 @@ pub async fn shown(views: &Views, stored: &Stored, version: Version) -> Item {
     } else {
         let (users, members) = (views.stored_rows(&key.realm, Kind::User), roster.members());
         let name = move |id: &str| users.get(id)?.entry.glance(|user| USERNAME.stored(user).cloned());
-        let names: Value =
-            offload(move || members.iter().map(|id| name(id).unwrap_or_else(|| json!(id))).collect()).await;
+        // In pieces, so that other administrative reads get their turns.
+        let mut names = Vec::with_capacity(members.len());
+        for piece in members.chunks(MAX_STEP_RECORDS).map(<[_]>::to_vec) {
+            let name = name.clone();
+            let read = move || piece.iter().map(|id| name(id).unwrap_or_else(|| json!(id))).collect::<Vec<_>>();
+            names.extend(offload_administrative(read).await);
+        }
         content.insert("members".into(), json!({MEMBERS: names}));
         content.insert(PRIVILEGES.into(), privileges(stored.privileges));
     }
@@ -314,8 +321,7 @@ mod tests {
             body: Object::new(),
         };
         let rejection =
-            Changes::of(app.views(), &Object::from_iter([("uniqueMember".into(), json!(many))]), &Object::new(), &full)
-                .err();
+            Changes::of(app.views(), &Object::from_iter([("uniqueMember".into(), json!(many))]), &full).err();
         assert_eq!(rejection, Some(Error::bad_request("A group cannot have more than 250000 members")));
     }
 }

@@ -18,6 +18,9 @@ use std::{collections::BTreeMap, sync::Arc};
 /// Size to which a log entry is filled, in bytes. It is well below the log's own limit (`MAX_PROPOSAL_BYTES`).
 const MAX_ENTRY: usize = 1 << 20;
 
+/// Number of segments that one log entry writes or deletes. Each has a few thousand members to check and to index.
+const SEGMENTS_AT_ONCE: usize = 2;
+
 /// Size to which a document is filled with members, in bytes. One new member rewrites two documents.
 const DOCUMENT_BYTES: usize = 128 << 10;
 
@@ -96,10 +99,23 @@ impl Roster {
         GroupChange { own, segments: segments.collect() }
     }
 
-    /// Returns the writes that delete the group.
-    pub fn deletion(&self, group: &DocumentKey, when: Precondition) -> Vec<Write> {
-        let emptied = self.change(&self.keeping(|_| false), group, when, &Object::new());
-        GroupChange { own: delete(group.clone(), when), ..emptied }.writes()
+    /// Deletes the group. A large one loses its members first, in several log entries.
+    ///
+    /// # Errors
+    /// The first refusal. Earlier entries stay in effect.
+    pub async fn delete(
+        &self,
+        call: &Call<'_>,
+        group: &DocumentKey,
+        when: Precondition,
+        body: &Object,
+    ) -> Result<(), WriteError> {
+        let emptied = self.change(&self.keeping(|_| false), group, when, body);
+        let writes = match emptied.is_atomic() {
+            true => GroupChange { own: delete(group.clone(), when), ..emptied }.writes(),
+            false => vec![delete(group.clone(), Precondition::Revision(emptied.store(call).await?))],
+        };
+        call.write_all(writes).await.map(drop)
     }
 
     fn members_in(&self, document: &str) -> &[Arc<str>] {
@@ -121,7 +137,7 @@ impl GroupChange {
 
     /// Whether [`store`](Self::store) takes one log entry.
     pub fn is_atomic(&self) -> bool {
-        self.segments.iter().map(cost).sum::<usize>() <= MAX_ENTRY
+        self.segments.len() <= SEGMENTS_AT_ONCE
     }
 
     /// Stores the change in as many log entries as it needs; returns the group's new revision.
@@ -130,7 +146,7 @@ impl GroupChange {
     /// The first refusal. Earlier entries stay in effect.
     pub async fn store(self, call: &Call<'_>) -> Result<LogPosition, WriteError> {
         let Self { mut own, segments } = self;
-        let mut entries = parts(segments.into_iter().map(|write| vec![write])).into_iter().peekable();
+        let mut entries = segments.chunks(SEGMENTS_AT_ONCE).map(<[Write]>::to_vec).peekable();
         loop {
             let entry = Self { own: own.clone(), segments: entries.next().unwrap_or_default() };
             let revision = call.write_all(entry.writes()).await?;

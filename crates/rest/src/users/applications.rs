@@ -20,7 +20,7 @@ use quorate_app::{
     state::{
         consensus::Unavailable,
         principal::{user_id, user_key},
-        views::offload,
+        views::offload_administrative,
     },
 };
 use quorate_authn::profile::{Amended, amend};
@@ -99,16 +99,19 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
     let views = app.views();
     let now = views.log_time();
     let mut found: BTreeMap<ClientId, Application> = BTreeMap::new();
-    let Some(generation) = views.entry(key).map(|entry| account_state(views, key, &entry).generation) else {
-        return found;
-    };
+    let Some(user) = views.entry(key) else { return found };
+    let generation = account_state(views, key, &user).generation;
     let revoked = views.revoked.pin();
     let mut stands: BTreeMap<ClientId, Option<LogPosition>> = BTreeMap::new();
     let mut note = |issued: Issued<'_>| {
         let theirs = issued.owner_generation == generation
             && *issued.realm == key.realm
             && user_id(issued.owner.as_str()) == user_id(&key.id);
-        if !theirs || (issued.expires <= now && !issued.refreshes) || revoked.contains_key(&issued.grant) {
+        if !theirs
+            || (issued.expires <= now && !issued.refreshes)
+            || revoked.contains_key(&issued.grant)
+            || consents::is_withdrawn(&user, issued.client.as_str(), &issued.grant)
+        {
             return;
         }
         let client = stands.entry(issued.client.clone()).or_insert_with(|| {
@@ -177,21 +180,30 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
 /// Runs [`held`] on a separate thread, because it reads the disk.
 async fn held_by(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
     let (app, key) = (app.clone(), key.clone());
-    offload(move || held(&app, &key)).await
+    offload_administrative(move || held(&app, &key)).await
 }
 
-/// Revokes the token families of a user and client. The revocation is final when this returns.
+/// Number of grants that one round of a withdrawal revokes, and how many of them are proposed together.
+const MAX_REVOKED: usize = 1024;
+const REVOKED_AT_ONCE: usize = 128;
+
+/// Revokes up to [`MAX_REVOKED`] grants of a user and client. The revocation is final when this returns.
 async fn revoke(app: &AppState, realm: &RealmPath, client: &ClientId, held: &Application) -> Result<(), Error> {
     let until = id_token_grant::retained_until(app, realm, client.as_str(), held.expires);
-    for (grant, owner) in &held.grants {
-        let hint = grant_set_hint(realm, client, owner);
-        let revocation = Revocation::Grant(RevokeGrant { hint, grant: *grant, until });
-        let fact = Fact::TokenRevoked { client: client.clone(), user: Some(owner.clone()), grant: *grant, token: None };
-        match app.revoke(revocation, Event { realm: realm.clone(), fact }).await? {
-            Outcome::Done => {}
-            Outcome::Rejected(rejection) => return Err(rejection.into()),
-            Outcome::Issued { .. } | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
+    let revoke = async |(grant, owner): &(&GrantId, &OwnerId)| {
+        let (hint, grant) = (grant_set_hint(realm, client, owner), **grant);
+        let fact = Fact::TokenRevoked { client: client.clone(), user: Some((*owner).clone()), grant, token: None };
+        match app
+            .revoke(Revocation::Grant(RevokeGrant { hint, grant, until }), Event { realm: realm.clone(), fact })
+            .await?
+        {
+            Outcome::Done => Ok(()),
+            Outcome::Rejected(rejection) => Err(Error::from(rejection)),
+            Outcome::Issued { .. } | Outcome::Written(_) => Err(Unavailable::Unknown.into()),
         }
+    };
+    for grants in held.grants.iter().take(MAX_REVOKED).collect::<Vec<_>>().chunks(REVOKED_AT_ONCE) {
+        futures_util::future::try_join_all(grants.iter().map(&revoke)).await?;
     }
     Ok(())
 }
@@ -208,7 +220,7 @@ impl Applications {
             let key = user_key(app.views(), &realm, &name);
             app.views().entry(&key).map(|_| read(&app, &key))
         };
-        offload(read).await.ok_or_else(not_found)
+        offload_administrative(read).await.ok_or_else(not_found)
     }
 }
 
@@ -278,9 +290,13 @@ impl Resource for Applications {
         // Older nodes would create grants without the tag.
         if call.app.format_level() >= FormatLevel::L4 && call.app.document(call.realm, Kind::OAuth2Client, id).is_some()
         {
+            let held = held_by(call.app, &key).await.remove(&client);
             amend(call.app, &key, |user| Amended::Changed { value: (), ends: consents::withdraw(user, id) }).await?;
+            // All grants have ended now. Their revocation notifies the receivers of events; a sweep removes what is left.
+            let held = held.ok_or_else(not_found)?;
+            revoke(call.app, call.realm, &client, &held).await?;
+            return Ok(item(call, &client, &held));
         }
-        // What is stored is revoked as well, which notifies the receivers of events.
         let mut gone = None;
         let mut retries = call.app.retries(&key);
         loop {

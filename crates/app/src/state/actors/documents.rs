@@ -1,13 +1,14 @@
 //! Actor of the documents.
 
 use super::{Freeze, Install, NextExpiration, policy_sets};
+use crate::identity::consents;
 use crate::state::{
     groups::{GroupSummary, group_id},
     login_names,
     privileges::Privileges,
     views::{Entry, Ordered, Views},
 };
-use actix::{Actor, Context, Handler, Message, MessageResult};
+use actix::{Actor, AsyncContext, Context, Handler, Message, MessageResult};
 use quorate_raft::{
     DocumentKey, Documents, Kind, RealmPath,
     actors::{ActorState, Decided, Task, run},
@@ -16,7 +17,14 @@ use quorate_raft::{
 use std::{
     collections::{HashMap, HashSet},
     sync::Arc,
+    time::Duration,
 };
+
+/// Pause between two steps of building an index, in which the other actors of this thread work.
+const INDEX_PAUSE: Duration = Duration::from_millis(5);
+
+/// Steps between two pauses. A step works on one index, and a setting may name several.
+const STEPS_AT_ONCE: usize = 4;
 
 /// Applies committed commands in log order.
 #[derive(Message)]
@@ -42,17 +50,25 @@ pub struct DocumentsActor {
     collections: HashMap<(RealmPath, Kind), Ordered>,
     /// Memory of the stored documents that was last reported to the views.
     stored_bytes: u64,
+    /// Whether the next step of building an index is scheduled.
+    is_index_step_due: bool,
 }
 
 impl DocumentsActor {
     pub(super) fn new(views: Arc<Views>, next: NextExpiration) -> Self {
-        Self { state: Documents::default(), views, next, collections: HashMap::new(), stored_bytes: 0 }
+        Self {
+            state: Documents::default(),
+            views,
+            next,
+            collections: HashMap::new(),
+            stored_bytes: 0,
+            is_index_step_due: false,
+        }
     }
 
     /// Publishes changes. If `is_complete` is false, stored documents may have changed without being listed.
     fn publish(&mut self, changed: Vec<DocumentChange>, is_complete: bool) {
-        let needs_indexes = !is_complete
-            || changed.iter().any(|(key, _)| key.kind == Kind::Realm || login_names::is_configured_by(key));
+        let needs_indexes = !is_complete || changed.iter().any(|(key, _)| configures_index(key));
         let (resident, stored): (Vec<_>, Vec<_>) = changed.into_iter().partition(|(key, _)| key.is_resident());
         if is_complete {
             self.publish_stored(&stored)
@@ -61,7 +77,7 @@ impl DocumentsActor {
         }
         self.publish_resident(resident);
         if needs_indexes {
-            self.index_login_attributes();
+            self.begin_indexes();
         }
         let bytes = self.state.stored_bytes();
         self.views.resize(std::mem::replace(&mut self.stored_bytes, bytes), bytes);
@@ -75,12 +91,17 @@ impl DocumentsActor {
             .map(|(key, group)| (key.clone(), group.as_ref().map(|group| GroupSummary::of(&key.id, group))));
         let (before, keys): (_, Vec<_>) = (self.views.stored.current(), changed.iter().map(|(key, _)| key).collect());
         self.publish_with_groups(groups.collect(), Some(&keys));
-        for (key, user) in changed.iter().filter(|(key, _)| key.kind == Kind::User) {
+        // What was issued in a deleted realm is removed as a whole.
+        let has_realm = |key: &DocumentKey| self.state.has_realm(&key.realm);
+        for (key, user) in changed.iter().filter(|(key, _)| key.kind == Kind::User && has_realm(key)) {
             if before
                 .get(key)
                 .is_some_and(|former| user.as_ref().is_none_or(|user| user.generation != former.generation))
             {
                 self.views.invalidated.note(key);
+                self.views.ended_grants.note(key);
+            } else if user.as_deref().is_some_and(consents::has_withdrawn_any) {
+                self.views.ended_grants.note(key);
             }
         }
     }
@@ -119,14 +140,27 @@ impl DocumentsActor {
         }
     }
 
-    fn index_login_attributes(&mut self) {
+    fn begin_indexes(&mut self) {
         let realms = self.views.rows(&RealmPath::root(), Kind::Realm);
         for realm in realms.iter().map(|row| RealmPath(row.id.clone())).chain([RealmPath::root()]) {
             for attribute in login_names::attributes(&self.views, &realm) {
-                self.state.index_attribute(&realm, &attribute);
+                self.state.begin_index(&realm, &attribute);
             }
         }
+    }
+
+    /// Takes one step of building indexes, and schedules the next one.
+    fn continue_indexes(&mut self, context: &mut Context<Self>) {
+        for _ in 0..STEPS_AT_ONCE {
+            self.state.continue_index();
+        }
         self.views.stored.publish(self.state.stored(), Some(&[]));
+        if self.state.stored().is_building_index() && !std::mem::replace(&mut self.is_index_step_due, true) {
+            context.run_later(INDEX_PAUSE, |actor, context| {
+                actor.is_index_step_due = false;
+                actor.continue_indexes(context);
+            });
+        }
     }
 
     fn publish_resident(&mut self, changed: Vec<DocumentChange>) {
@@ -139,7 +173,9 @@ impl DocumentsActor {
                 Some(entry) => view.insert(key.clone(), entry.clone()).cloned(),
                 None => view.remove(&key).cloned(),
             };
-            self.views.resize(former.as_deref().map_or(0, memory_of), now.as_deref().map_or(0, memory_of));
+            let [before, after] = [&former, &now].map(|entry| entry.as_deref().map_or(0, memory_of));
+            self.views.resize(before, after);
+            self.views.charges.resize_document(&key.realm, before, after);
             let generation = |entry: &Option<Arc<Entry>>| entry.as_ref().map(|entry| entry.document.generation);
             if former.is_some() && generation(&former) != generation(&now) {
                 self.views.invalidated.note(&key);
@@ -177,6 +213,10 @@ impl DocumentsActor {
 /// New summaries of groups; `None` for a deleted one.
 type Groups = HashMap<DocumentKey, Option<GroupSummary>>;
 
+fn configures_index(key: &DocumentKey) -> bool {
+    key.kind == Kind::Realm || login_names::is_configured_by(key)
+}
+
 /// Whether this is the own document of a group, and not a segment.
 fn is_group(key: &DocumentKey) -> bool {
     key.kind == Kind::Group && *group_id(&key.id) == *key.id
@@ -194,13 +234,17 @@ impl Actor for DocumentsActor {
 impl Handler<ApplyDocuments> for DocumentsActor {
     type Result = MessageResult<ApplyDocuments>;
 
-    fn handle(&mut self, ApplyDocuments(tasks): ApplyDocuments, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, ApplyDocuments(tasks): ApplyDocuments, context: &mut Self::Context) -> Self::Result {
         let mut changed = Vec::new();
         let decided = run(&mut self.state, tasks, &mut changed);
         let policy = changed.iter().filter(|(key, _)| policy_sets::concerns(key)).cloned().collect();
         let any = changed.iter().any(|(key, _)| !key.kind.is_bookkeeping());
-        let has_lost_realm = changed.iter().any(|(key, document)| key.kind == Kind::Realm && document.is_none());
-        self.publish(changed, !has_lost_realm);
+        let may_need_index = changed.iter().any(|(key, _)| configures_index(key));
+        self.publish(changed, true);
+        // The index of a small realm is complete when its setting is acknowledged.
+        if may_need_index {
+            self.continue_indexes(context);
+        }
         MessageResult(Applied { decided, changed: any, policy })
     }
 }
@@ -216,10 +260,16 @@ impl Handler<Freeze<Documents>> for DocumentsActor {
 impl Handler<Install<Documents>> for DocumentsActor {
     type Result = ();
 
-    fn handle(&mut self, Install(state): Install<Documents>, _: &mut Self::Context) {
+    fn handle(&mut self, Install(state): Install<Documents>, context: &mut Self::Context) {
+        let is_copy = state.stored().is_building_index();
         let gone = std::mem::replace(&mut self.state, state);
         let lost = gone.resident().filter(|(key, _)| self.state.get(key).is_none());
         let fresh: Vec<DocumentChange> = lost.map(|(key, _)| (key, None)).chain(self.state.resident()).collect();
         self.publish(fresh, false);
+        // Logins need the indexes when the node is ready. The copy for a trial must not hold up this thread.
+        while !is_copy && self.state.stored().is_building_index() {
+            self.state.continue_index();
+        }
+        self.continue_indexes(context);
     }
 }

@@ -39,6 +39,7 @@ impl Published for GrantSets {
 
     fn publish_tables(&self, shard: usize, views: &Views) {
         views.refresh.publish(shard, self.refresh_tokens());
+        views.charges.publish_tokens(shard, self.usage());
     }
 
     fn memory(&self) -> u64 {

@@ -18,6 +18,10 @@ fn memory_of(session: &Session) -> u64 {
 impl Published for Sessions {
     fn publish(changed: Vec<SessionChange>, views: &Views) {
         let (view, successors) = (views.sessions.pin(), views.successors.pin());
+        let resize = |session: &Session, before: u64, after: u64| {
+            views.resize(before, after);
+            views.charges.resize_session(&session.data.subject, before, after);
+        };
         // First, so that a login is never without a session while one replaces another.
         for (hash, session) in &changed {
             if let Some(session) = session
@@ -29,12 +33,12 @@ impl Published for Sessions {
         for (hash, session) in changed {
             match session {
                 Some(session) => {
-                    let memory = memory_of(&session);
-                    views.resize(view.insert(hash, session).map_or(0, |former| memory_of(former)), memory);
+                    let former = view.insert(hash, session.clone()).map_or(0, |former| memory_of(former));
+                    resize(&session, former, memory_of(&session));
                 }
                 None => {
                     if let Some(session) = view.remove(&hash) {
-                        views.resize(memory_of(session), 0);
+                        resize(session, memory_of(session), 0);
                         if let Some(first) = session.data.first_session()
                             && successors.get(&first).is_some_and(|(last, _)| *last == hash)
                         {

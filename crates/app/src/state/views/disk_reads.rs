@@ -6,13 +6,23 @@
 use quorate_base::telemetry::{STORE_READS, label};
 use tokio::sync::Semaphore;
 
-/// Limits the threads that wait for the disk (G8).
+/// Limit the threads that wait for the disk (G8). Administration has its own, so that it never delays a token or a check.
 static READERS: Semaphore = Semaphore::const_new(32);
+static ADMINISTRATIVE_READERS: Semaphore = Semaphore::const_new(4);
 
-/// Runs a short read on a thread that may block.
+/// Runs a read of a few records on a thread that may block.
 pub async fn offload<T: Send + 'static>(read: impl FnOnce() -> T + Send + 'static) -> T {
+    offload_among(&READERS, read).await
+}
+
+/// As [`offload`], for listings and other reads that grow with a group, a user's grants or a page.
+pub async fn offload_administrative<T: Send + 'static>(read: impl FnOnce() -> T + Send + 'static) -> T {
+    offload_among(&ADMINISTRATIVE_READERS, read).await
+}
+
+async fn offload_among<T: Send + 'static>(readers: &'static Semaphore, read: impl FnOnce() -> T + Send + 'static) -> T {
     metrics::counter!(STORE_READS, label::OUTCOME => "offloaded").increment(1);
-    let permit = READERS.acquire().await;
+    let permit = readers.acquire().await;
     let task = tokio::task::spawn_blocking(move || {
         let _permit = permit;
         read()

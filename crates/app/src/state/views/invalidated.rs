@@ -1,9 +1,9 @@
-//! Queue of the users whose generation has changed, so that their stored sessions can be ended.
+//! Queue of the users whose generation has changed, so that their stored sessions and grants can be ended.
 
 use quorate_raft::{DocumentKey, Kind};
 use std::sync::{Mutex, PoisonError};
 
-/// Longest queue. Beyond it, all sessions are checked.
+/// Longest queue. Beyond it, all are checked.
 const MAX_USERS: usize = 10_000;
 
 /// The queue; `None` stands for all users, and is the state at startup.
@@ -27,7 +27,7 @@ impl InvalidatedSubjects {
     }
 
     /// Empties the queue, and returns its users; `None` for all.
-    pub(crate) fn take(&self) -> Option<Vec<DocumentKey>> {
+    pub fn take(&self) -> Option<Vec<DocumentKey>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).replace(Vec::new())
     }
 }
