@@ -8,6 +8,7 @@ resources:
   - nodes.yaml
   - services.yaml
   - network.yaml
+  - drill.yaml
   - certificates.yaml # needs cert-manager
 
 configMapGenerator:

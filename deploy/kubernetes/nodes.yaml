@@ -105,7 +105,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          # State, log and audit files, which take up to 4.4 GB.
+          # State, log and audit files, which take up to 4.4 GB, and as much for events that agents report.
           requests: { storage: 10Gi }
 ---
 # Lets administrators empty one machine at a time.

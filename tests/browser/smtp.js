@@ -29,5 +29,6 @@ export async function mailServer() {
     });
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  return { messages, port: server.address().port, close: () => server.close() };
+  const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());
+  return { messages, port, close: () => server.close() };
 }

@@ -13,8 +13,11 @@ import { ADMIN, PASSWORD, signIn, world } from './world.js';
 const CLIENTS = '/realm-config/agents/OAuth2Client';
 const WIDE = { viewport: { width: 1280, height: 800 } };
 
+const BINARY = process.env.QUORATE ?? assert.fail('QUORATE must name the binary');
+
+/** @type {Awaited<ReturnType<typeof world>>} */
 let am;
-let home;
+let home = '';
 before(async () => {
   [am, home] = await Promise.all([world(), mkdtemp(join(tmpdir(), 'quorate-'))]);
   for (const [user, group] of [['hana', 'hr'], ['sam', 'shop']]) {
@@ -31,7 +34,8 @@ before(async () => {
 after(() => Promise.all([am.close(), rm(home, { recursive: true })]));
 
 const environment = () => ({ HOME: home, QUORATE_URL: `${am.base}/am` });
-const quorate = (...words) => execFileSync(process.env.QUORATE, words, { env: environment(), encoding: 'utf8', stdio: 'pipe' });
+/** @param {string[]} words */
+const quorate = (...words) => execFileSync(BINARY, words, { env: environment(), encoding: 'utf8', stdio: 'pipe' });
 
 test('an administrator creates a team', async () => {
   const page = await signedIn(am, '/teams', 'amAdmin', ADMIN, WIDE);
@@ -91,7 +95,7 @@ test('the command line logs in with a browser, and the console warns about what 
       tokenEndpointAuthMethod: 'none', grantTypes: ['urn:ietf:params:oauth:grant-type:device_code', 'refresh_token'],
     },
   });
-  const login = spawn(process.env.QUORATE, ['login'], { env: environment(), timeout: 60_000 });
+  const login = spawn(BINARY, ['login'], { env: environment(), timeout: 60_000 });
   let prompt = '';
   while (!prompt.includes('\n')) prompt += (await once(login.stderr, 'data'))[0];
   const [, address, code] = /Open (\S+) and enter the code (\S+)\./.exec(prompt) ?? assert.fail(prompt);
@@ -110,7 +114,7 @@ test('the command line logs in with a browser, and the console warns about what 
   const hana = at(page);
   await hana.click('Edit', 'link');
   await hana.fill('Description', 'Changed by hand');
-  page.once('dialog', (dialog) => dialog.dismiss());
+  page.once('dialog', (/** @type {import('playwright-core').Dialog} */ dialog) => dialog.dismiss());
   await hana.click('Save');
   await says(page, 'Nothing was changed.');
   quorate('drift', join(home, 'api.yaml'), '--source', 'acme/hr');

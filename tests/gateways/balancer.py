@@ -1,4 +1,4 @@
-"""Runs `plan`, `apply` and `drift` through deploy/haproxy.cfg in front of three nodes, as an administrator and as teams.
+"""Runs `plan`, `apply` and `drift` through deploy/haproxy.cfg and three nodes, as an administrator and as teams.
 
 Usage: python3 -m tests.gateways.balancer BINARY
 

@@ -1,0 +1,7 @@
+apiVersion: v2
+name: quorate
+description: A clustered authorization server for OAuth 2.0, OpenID Connect and policies
+type: application
+version: 0.4.0
+appVersion: "0.4.0"
+kubeVersion: ">=1.28.0-0"
