@@ -9,7 +9,16 @@ import { ADMIN, signIn, world } from './world.js';
 
 const NEW_PASSWORD = 'a password of her own';
 
-let [am, employer, smtp, page, admin] = [];
+/** @type {Awaited<ReturnType<typeof world>>} */
+let am;
+/** @type {typeof am} */
+let employer;
+/** @type {Awaited<ReturnType<typeof mailServer>>} */
+let smtp;
+/** @type {Awaited<ReturnType<typeof signedIn>>} */
+let page;
+/** @type {ReturnType<typeof at>} */
+let admin;
 before(async () => {
   // Browsers keep cookies by name of the host, whatever the port.
   [employer, smtp] = [await world(), await mailServer()];
@@ -39,7 +48,7 @@ test('a mail server is set up and tested', async () => {
   await says(page, 'Saved.');
   await admin.click('Send a test message');
   await says(page, 'has accepted a message to ops@example.com');
-  assert.match(smtp.messages.pop(), /can send email/);
+  assert.match(smtp.messages.pop() ?? '', /can send email/);
   await assertAccessible(page);
 });
 
@@ -51,7 +60,9 @@ test('an invited user sets a password, and an administrator edits her', async ()
   await admin.click('Create');
   await says(page, 'The invitation is on its way');
   const nora = await am.page();
-  await nora.goto(/href="([^"]+)"/.exec(await until('the invitation arrives', () => smtp.messages.pop()))[1]);
+  const link = /href="([^"]+)"/.exec(await until('the invitation arrives', () => smtp.messages.pop()));
+  assert.ok(link);
+  await nora.goto(link[1]);
   await assertAccessible(nora);
   for (const input of await nora.locator('input[type=password]').all()) await input.fill(NEW_PASSWORD);
   await nora.getByRole('button', { name: 'Save' }).click();
@@ -68,6 +79,7 @@ test('an invited user sets a password, and an administrator edits her', async ()
   await assertAccessible(page);
   await admin.click('Save');
   await says(page, 'nora is saved.');
+  /** @param {string} path */
   const read = async (path) => (await page.request.get(`${am.base}/am/json${path}`)).json();
   assert.deepEqual((await read('/users/nora')).telephoneNumber, ['+47 555 0100']);
   assert.deepEqual((await read('/groups/staff')).members.uniqueMember, ['nora']);
@@ -142,9 +154,9 @@ test('a single-page application from the wizard gets a token from its own origin
   await signIn(user);
   await user.getByRole('button', { name: 'Allow', exact: true }).click();
   await user.waitForURL(`${redirect_uri}*`);
-  const form = { grant_type: 'authorization_code', client_id: 'spa', redirect_uri, code: new URL(user.url()).searchParams.get('code'),
+  const form = { grant_type: 'authorization_code', client_id: 'spa', redirect_uri, code: new URL(user.url()).searchParams.get('code') ?? '',
     code_verifier: 'dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk' };
-  const tokens = await user.evaluate(async ([address, fields]) =>
-    (await fetch(address, { method: 'POST', body: new URLSearchParams(fields) })).json(), [`${am.base}/am/oauth2/access_token`, form]);
+  const tokens = await user.evaluate(async ({ address, fields }) =>
+    (await fetch(address, { method: 'POST', body: new URLSearchParams(fields) })).json(), { address: `${am.base}/am/oauth2/access_token`, fields: form });
   assert.equal(tokens.scope, 'openid');
 });

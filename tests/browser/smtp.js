@@ -3,7 +3,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 
-/** Returns the text of a message, whether it is quoted-printable or Base64. */
+/**
+ * Returns the text of a message, whether it is quoted-printable or Base64.
+ * @param {string} message
+ */
 function decoded(message) {
   const body = message.slice(message.indexOf('\n\n'));
   if (/^Content-Transfer-Encoding: base64/im.test(message)) return Buffer.from(body, 'base64').toString();
@@ -11,8 +14,10 @@ function decoded(message) {
 }
 
 export async function mailServer() {
+  /** @type {string[]} */
   const messages = [];
   const server = createServer((socket) => {
+    /** @type {string | null} */
     let message = null;
     socket.write('220 ready\r\n');
     createInterface(socket).on('error', () => socket.destroy()).on('line', (line) => {
