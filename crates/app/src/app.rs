@@ -9,6 +9,7 @@ pub mod difference;
 pub mod login_limits;
 pub mod memory;
 pub mod need;
+pub mod pace;
 pub mod published;
 pub mod realm_purge;
 pub mod retries;

@@ -1,6 +1,6 @@
 //! Removes the documents that remain of a deleted realm, in steps between which other requests are served (G8).
 
-use super::AppState;
+use super::{AppState, pace};
 use crate::state::consensus::Unavailable;
 use quorate_raft::{Command, Kind, Outcome, RealmPath};
 use std::time::Duration;
@@ -12,8 +12,8 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// Time for which a request that deletes or creates a realm takes steps itself.
 const IN_REQUEST: Duration = Duration::from_secs(3);
 
-/// Longest pause between two steps.
-const LONGEST_PAUSE: Duration = Duration::from_millis(20);
+/// Interval while documents remain.
+const BUSY_INTERVAL: Duration = Duration::from_millis(20);
 
 fn has_remains(app: &AppState, realm: &RealmPath) -> bool {
     *realm != RealmPath::root()
@@ -32,7 +32,7 @@ pub async fn advance(app: &AppState, realm: &RealmPath) -> Result<bool, Unavaila
         if started >= end || app.propose(Command::PurgeRealm(realm.clone())).await? != Outcome::Done {
             return Ok(false);
         }
-        sleep(started.elapsed().min(LONGEST_PAUSE)).await;
+        pace::after_step(started).await;
     }
     Ok(true)
 }
@@ -51,6 +51,6 @@ pub async fn run(app: AppState, leads: impl Fn() -> bool) {
                 Err(error) => tracing::debug!(%error, %realm, "removing a deleted realm is postponed"),
             }
         }
-        sleep(if is_busy { LONGEST_PAUSE } else { INTERVAL }).await;
+        sleep(if is_busy { BUSY_INTERVAL } else { INTERVAL }).await;
     }
 }

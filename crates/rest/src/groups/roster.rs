@@ -4,7 +4,7 @@
 //! that revision stands for the whole group, and of two concurrent changes only one succeeds.
 
 use quorate_app::{
-    app::{AppState, WriteError, delete, put},
+    app::{AppState, WriteError, delete, pace, put},
     state::{
         groups::{MEMBERS, documents, members, segment_id},
         views::StoredRows,
@@ -14,6 +14,7 @@ use quorate_crest::{Call, Object};
 use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write, documents::Change};
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
+use tokio::time::Instant;
 
 /// Size to which a log entry is filled, in bytes. It is well below the log's own limit (`MAX_PROPOSAL_BYTES`).
 const MAX_ENTRY: usize = 1 << 20;
@@ -145,15 +146,18 @@ impl GroupChange {
     /// # Errors
     /// The first refusal. Earlier entries stay in effect.
     pub async fn store(self, call: &Call<'_>) -> Result<LogPosition, WriteError> {
+        let at_once = if self.is_atomic() { SEGMENTS_AT_ONCE } else { 1 };
         let Self { mut own, segments } = self;
-        let mut entries = segments.chunks(SEGMENTS_AT_ONCE).map(<[Write]>::to_vec).peekable();
+        let mut entries = segments.chunks(at_once).map(<[Write]>::to_vec).peekable();
         loop {
+            let started = Instant::now();
             let entry = Self { own: own.clone(), segments: entries.next().unwrap_or_default() };
             let revision = call.write_all(entry.writes()).await?;
             if entries.peek().is_none() {
                 return Ok(revision);
             }
             own.when = Precondition::Revision(revision);
+            pace::after_step(started).await;
         }
     }
 }
