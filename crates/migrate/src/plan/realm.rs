@@ -2,8 +2,8 @@
 
 use super::{
     Choices, Mode, api_tests,
-    diff::{self, Line},
-    record::{Record, Removed, Scope},
+    diff::{self, Line, Sign},
+    record::{self, Record, Removed, Scope},
     report::{Action, ObjectReport, RealmReport, RealmResult},
 };
 use crate::{
@@ -29,6 +29,13 @@ use std::collections::HashSet;
 const ATTEMPTS: usize = 10;
 
 const VERSION: &str = "protocol=2.1,resource=1.0";
+
+/// Whether a file has an API as it is on the server, apart from access rules that it lacks. Such a file is an edited copy
+/// of the API's own file, and not that of another team.
+fn only_withdraws(item: &Item, report: &ObjectReport) -> bool {
+    let is_removed_rule = |line: &Line| line.sign == Sign::Goes && line.place.starts_with("access[");
+    item.kind.name == "api" && report.lines.iter().all(is_removed_rule)
+}
 
 /// Objects of one realm in the files.
 #[derive(Default)]
@@ -211,7 +218,10 @@ impl Run {
             };
             if self.choices.take_over {
                 record.take_over(item, &self.scope, is_whole);
+            } else if !is_whole && self.scope.is_unnamed_like(&other) && only_withdraws(item, report) {
+                record.assign(item, other);
             } else {
+                let other = record::describe(&other);
                 report.action = Action::Failed;
                 report.notes.push(format!(
                     "it was applied from {other}: rename it, name that with --source, or add --take-over"

@@ -18,7 +18,17 @@ use std::{
 };
 
 /// Source under which objects are recorded; `None` for files that describe the whole realm.
-type Owner = Option<String>;
+pub type Owner = Option<String>;
+
+/// Returns the words for a source in a report.
+pub fn describe(owner: &Owner) -> String {
+    owner.as_ref().map_or("the files of the whole realm".to_owned(), |name| format!("the source {name}"))
+}
+
+/// Whether a source is named by its path, as it is without `--source`.
+fn is_path(name: &str) -> bool {
+    Path::new(name).is_absolute()
+}
 
 /// Paths on the command line, with the names of their sources.
 #[derive(Clone, Debug, Default)]
@@ -28,6 +38,11 @@ impl Scope {
     /// Creates the scope of `paths`. Without a `name` for all of them, each is named by its absolute path.
     pub fn new(paths: &[PathBuf], name: Option<&str>) -> Self {
         Self(paths.iter().map(|path| (path.clone(), name.map_or_else(|| absolute(path), str::to_owned))).collect())
+    }
+
+    /// Whether neither these sources nor `other` have a name of their own.
+    pub fn is_unnamed_like(&self, other: &Owner) -> bool {
+        other.as_deref().is_some_and(is_path) && self.0.iter().all(|(_, name)| is_path(name))
     }
 
     fn source_of(&self, item: &Item) -> Option<String> {
@@ -111,20 +126,24 @@ impl Record {
         removed
     }
 
-    /// Returns a description of another source that has `item`.
-    pub fn other_source(&self, item: &Item, scope: &Scope, is_whole: bool) -> Option<String> {
+    /// Returns another source that has `item`.
+    pub fn other_source(&self, item: &Item, scope: &Scope, is_whole: bool) -> Option<Owner> {
         let (kind, id) = entry(item)?;
         let mut holders = self.0.iter().filter(|(_, objects)| objects.get(&kind).is_some_and(|ids| ids.contains(&id)));
         let is_own = |owner: &Owner| owner.as_ref().map_or(is_whole, |name| scope.0.iter().any(|(_, own)| own == name));
-        let (other, _) = holders.find(|(owner, _)| !is_own(owner))?;
-        Some(other.as_ref().map_or("the files of the whole realm".to_owned(), |name| format!("the source {name}")))
+        holders.find(|(owner, _)| !is_own(owner)).map(|(other, _)| other.clone())
     }
 
     /// Removes an object from all other sources than that of this run.
     pub fn take_over(&mut self, item: &Item, scope: &Scope, is_whole: bool) {
+        self.assign(item, scope.source_of(item).filter(|_| !is_whole));
+    }
+
+    /// Makes `owner` the only source of an object.
+    pub fn assign(&mut self, item: &Item, owner: Owner) {
         let Some(entry) = entry(item) else { return };
         self.release(&entry);
-        self.add(scope.source_of(item).filter(|_| !is_whole), entry);
+        self.add(owner, entry);
     }
 
     /// Puts a removed object back.

@@ -111,6 +111,22 @@ async fn one_file_leads_from_an_empty_server_to_a_token() {
 }
 
 #[actix_web::test]
+async fn a_copy_of_a_file_may_withdraw_access_and_change_nothing_else() {
+    let it = Described::new().await;
+    let original = it.save("stock.yaml", STOCK);
+    it.run_on(&original, &["apply"], 0);
+    let widened = it.save("widened.yaml", STOCK.replace("scopes: [read]", "scopes: [read, write]"));
+    has(&it.run_on(&widened, &["apply"], 1), &["stock.yaml: rename it"]);
+    let withdrawn = it.save("withdrawn.yaml", STOCK.replace("- {client: orders, scopes: [read]}", ""));
+    has(&it.run_on(&withdrawn, &["apply", "--source", "other"], 1), &["stock.yaml: rename it"]);
+    assert_eq!(it.granted().await, "read");
+    it.run_on(&withdrawn, &["apply"], 0);
+    assert_eq!(it.granted().await, "invalid_scope");
+    it.run_on(&original, &["apply"], 0);
+    assert_eq!(it.granted().await, "read");
+}
+
+#[actix_web::test]
 async fn teams_share_a_realm_without_affecting_each_other() {
     let it = Described::new().await;
     let platform = it.save("platform/till.json", json!({"application": {"till": {}}}).to_string());
