@@ -5,10 +5,7 @@
 
 use crate::{
     app::{AppState, WriteError, put, rings},
-    identity::{
-        base_url::{ClusterSettings, SETTINGS},
-        realms,
-    },
+    identity::base_url::{ClusterSettings, SETTINGS},
     state::{
         consensus::Unavailable,
         principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
@@ -41,7 +38,7 @@ fn has_keys(app: &AppState) -> bool {
 
 /// Returns the realms that are to have their own keys, and have none.
 pub fn realms_without_keys(views: &Views) -> Vec<RealmPath> {
-    let mut realms = realms::all(views);
+    let mut realms = views.realms();
     realms.retain(|realm| rings::has_own_keys(views, realm) && views.document(realm, Kind::Keys, RING).is_none());
     realms
 }

@@ -6,7 +6,6 @@ pub mod agent_secret;
 pub mod agents;
 pub mod base_url;
 pub mod caller;
-pub mod consents;
 pub mod issuers;
 pub mod mfa;
 pub mod names;

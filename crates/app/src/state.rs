@@ -7,6 +7,7 @@ pub mod applied;
 pub mod attributes;
 pub mod authentication;
 pub mod consensus;
+pub mod consents;
 pub mod credentials;
 pub mod email;
 pub mod groups;

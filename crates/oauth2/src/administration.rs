@@ -3,8 +3,8 @@
 //! | rule                                                                    | implemented in      |
 //! |-------------------------------------------------------------------------|---------------------|
 //! | only a client with such a scope in its own document gets or uses them   | [`is_administrative`] |
-//! | they have their own audience and no other scope; scripts do not run     | [`content`]         |
-//! | a user's token comes from a login at this server                        | [`content`]         |
+//! | they have their own audience and no other scope; scripts do not run     | `content`           |
+//! | a user's token comes from a login at this server                        | `content`           |
 //! | a workload's token ends with its binding                                | [`authenticate`]    |
 
 use crate::{

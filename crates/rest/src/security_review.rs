@@ -4,7 +4,7 @@ use crate::warnings;
 use quorate_app::{
     app::{AppState, site::Finding},
     identity::{
-        mfa, realms,
+        mfa,
         workloads::{self, config::IssuerConfig},
     },
     scripts::variables::{self, Stored},
@@ -40,7 +40,7 @@ impl Resource for SecurityReview {
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         let mut findings = call.app.site().findings.clone();
-        for realm in realms::all(call.app.views()) {
+        for realm in call.app.views().realms() {
             findings.extend(of_declarations(call.app, &realm));
             findings.extend(of_realm(call.app, &realm));
             actix_web::rt::task::yield_now().await;

@@ -17,7 +17,6 @@ mod payers;
 use super::{AppState, need::Need};
 use crate::{
     audit::context,
-    identity::realms,
     state::{
         consensus::{MemoryLimit, Unavailable},
         privileges,
@@ -291,8 +290,7 @@ impl AppState {
             Quota::new(limits.state_bytes, REALM_SHARE + 1, Some(limits.realm.alone.max(limits.state_bytes / 16 * 15)));
         let tenant = realm.as_str().split('/').nth(1).filter(|name| !name.is_empty() && total >= together.bytes);
         let tenant = tenant.map(|name| RealmPath::from(&*format!("/{name}")));
-        let of_tenant =
-            |tenant: RealmPath| realms::all(views).iter().filter(|it| it.is_within(&tenant)).map(bytes).sum();
+        let of_tenant = |tenant: RealmPath| views.realms().iter().filter(|it| it.is_within(&tenant)).map(bytes).sum();
         let is_reached = limits.realm.is_reached(bytes(realm), total, limits.state_bytes)
             || tenant.is_some_and(|tenant| together.is_reached(of_tenant(tenant), total, limits.state_bytes));
         is_reached.then_some(MemoryLimit::RealmBytes)

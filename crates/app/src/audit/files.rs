@@ -322,8 +322,8 @@ mod tests {
         let last = text.lines().last().expect("a line");
         assert_eq!((text.lines().count(), text.lines().next()), (2, Some("{\"torn\":")));
         let expected = "{\"_id\":\"00000000-0000-0000-0000-000000000007-1\",\"timestamp\":\"1970-01-01T00:00:00.000Z\",\
-                        \"eventName\":\"X\",\"transactionId\":\"t\",\"component\":\"Audit\",\"source\":\"audit\",\
-                        \"topic\":\"access\",\"level\":\"INFO\"}";
+                        \"eventName\":\"X\",\"transactionId\":\"t\",\"component\":\"Audit\",\"reported\":true,\
+                        \"source\":\"audit\",\"topic\":\"access\",\"level\":\"INFO\"}";
         assert_eq!(last, expected);
         // While the disk fails, events are lost and counted; afterwards they are written again.
         let mut writer = writer(directory.clone());

@@ -240,12 +240,6 @@ pub fn find(
     }
 }
 
-/// Returns all realms, starting with the top-level realm.
-pub fn all(views: &Views) -> Vec<RealmPath> {
-    let below = views.rows(&RealmPath::root(), Kind::Realm);
-    [RealmPath::root()].into_iter().chain(below.iter().map(|row| RealmPath(row.id.clone()))).collect()
-}
-
 /// Returns whether a realm is active, and its generation. Deactivating a realm permanently invalidates the sessions,
 /// codes and tokens issued in it.
 pub fn state(views: &Views, realm: &RealmPath) -> AccountState {

@@ -396,6 +396,12 @@ impl Views {
         }
     }
 
+    /// Returns all realms, starting with the top-level realm.
+    pub fn realms(&self) -> Vec<RealmPath> {
+        let below = self.rows(&RealmPath::root(), Kind::Realm);
+        [RealmPath::root()].into_iter().chain(below.iter().map(|row| RealmPath(row.id.clone()))).collect()
+    }
+
     /// Returns the documents of a kind in a realm that stay in memory. Costs only a lookup, see [`Ordered`].
     pub fn rows(&self, realm: &RealmPath, kind: Kind) -> Ordered {
         debug_assert!(!matches!(kind, Kind::User | Kind::Group), "use `stored_rows`");

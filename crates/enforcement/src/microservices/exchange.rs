@@ -21,7 +21,8 @@ use super::{
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::{
     decisions::{DecisionSubject, exchange::Exchange},
-    identity::{consents, mfa},
+    identity::mfa,
+    state::consents,
 };
 use quorate_oauth2::{
     client_auth::authenticated::AuthenticatedClient,

@@ -33,7 +33,8 @@ use crate::{
 use quorate_app::{
     app::WriteError,
     decisions::tokens::Login,
-    identity::{caller::Caller, consents, origin},
+    identity::{caller::Caller, origin},
+    state::consents,
 };
 use quorate_crypto::{
     secrets::{self, HandleKind, Minted},

@@ -35,7 +35,7 @@ use crate::{
         user_tokens::{self, UserTokens},
     },
 };
-use quorate_app::identity::consents;
+use quorate_app::state::consents;
 use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint};
 use quorate_raft::{
     DurationMs, FormatLevel, GrantId, LogPosition, OwnerId, grant_sets::Authorization, limits::PROPOSAL_WINDOW_MS,

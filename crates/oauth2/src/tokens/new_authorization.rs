@@ -1,6 +1,6 @@
 //! Authorizations that are granted without a redirect to the client.
 
-use quorate_app::{app::AppState, identity::consents};
+use quorate_app::{app::AppState, state::consents};
 use quorate_raft::{ClientId, LogPosition, OwnerId, RealmPath, grant_sets::Authorization};
 use std::sync::Arc;
 

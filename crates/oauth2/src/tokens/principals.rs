@@ -3,8 +3,8 @@
 use crate::settings::{client::Client, provider};
 use quorate_app::{
     app::AppState,
-    identity::{caller, consents},
-    state::{inheritance::AccountState, principal::user_key, views::Entry},
+    identity::caller,
+    state::{consents, inheritance::AccountState, principal::user_key, views::Entry},
 };
 use quorate_raft::{DocumentKey, GrantId, Kind, LogPosition, RealmPath};
 use std::sync::Arc;

@@ -10,9 +10,10 @@
 use crate::settings::provider;
 use quorate_app::{
     app::AppState,
-    identity::{consents, realms},
+    identity::realms,
     state::{
         consensus::Unavailable,
+        consents,
         principal::user_key,
         views::{Views, offload_administrative},
     },

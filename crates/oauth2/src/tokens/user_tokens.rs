@@ -30,7 +30,7 @@ use crate::{
     },
     settings::grant_type::GrantType,
 };
-use quorate_app::{identity::consents, state::views::Entry};
+use quorate_app::state::{consents, views::Entry};
 use quorate_crypto::{refresh::RefreshToken, secrets::grant_set_hint};
 use quorate_raft::{
     Command, DurationMs, Timestamp, TokenHash,

@@ -20,11 +20,9 @@ use actix_web::{
     http::{Method, StatusCode},
 };
 use quorate_app::{
-    identity::{
-        caller::{Accept, Caller},
-        consents,
-    },
+    identity::caller::{Accept, Caller},
     request::accepted_locales,
+    state::consents,
 };
 use quorate_pages::{Frame, consent::Consent, csrf, i18n::Text, redirect_page::onward};
 use quorate_raft::{DurationMs, Kind};

@@ -24,7 +24,7 @@ use crate::{
         principals, proof_of_possession,
     },
 };
-use quorate_app::identity::consents;
+use quorate_app::state::consents;
 use quorate_raft::{DurationMs, GrantId, LogPosition, OwnerId};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};

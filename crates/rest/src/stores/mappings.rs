@@ -4,7 +4,6 @@ use super::{ring, ring_key, unusable};
 use crate::agents::{fits, tag};
 use quorate_app::{
     app::{AppState, WriteError, put},
-    identity::realms,
     state::views::Entry,
 };
 use quorate_crest::{
@@ -158,7 +157,7 @@ async fn rotate(call: &Call<'_>, id: &str, content: &Object) -> Result<Value, Er
 /// If the key ring cannot be used, or without a decision.
 pub async fn advance(app: &AppState) -> Result<(), String> {
     advance_in(app, &RealmPath::root()).await?;
-    for realm in realms::all(app.views()).into_iter().filter(|realm| app.has_own_keys(realm)) {
+    for realm in app.views().realms().into_iter().filter(|realm| app.has_own_keys(realm)) {
         // Release 0.3 created these only here after a restore, and may have stopped before it did. If another
         // node creates them first, this write is rejected.
         if let Some(write) = super::own_keys(app, &realm, true).await.map_err(|error| error.message().to_owned())?

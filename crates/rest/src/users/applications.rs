@@ -16,9 +16,10 @@
 use super::{not_found, outranked, owner_or_administrator};
 use quorate_app::{
     app::AppState,
-    identity::{caller::account_state, consents},
+    identity::caller::account_state,
     state::{
         consensus::Unavailable,
+        consents,
         principal::{user_id, user_key},
         views::offload_administrative,
     },

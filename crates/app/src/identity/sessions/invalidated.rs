@@ -4,7 +4,7 @@
 use super::end_by_key;
 use crate::{
     app::AppState,
-    identity::{caller::account_state, realms},
+    identity::caller::account_state,
     state::{actors::sessions::SessionSelection, consensus::Unavailable},
 };
 use futures_util::future::try_join_all;
@@ -32,7 +32,7 @@ async fn end_invalid(app: &AppState, users: Option<Vec<DocumentKey>>) -> Result<
         Some(users) => users.into_iter().map(SessionSelection::Subject).collect(),
         None => {
             app.read_barrier().await?;
-            realms::all(app.views()).into_iter().map(SessionSelection::Realm).collect()
+            app.views().realms().into_iter().map(SessionSelection::Realm).collect()
         }
     };
     let is_invalid = |session: &Session| {

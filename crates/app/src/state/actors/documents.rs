@@ -1,8 +1,8 @@
 //! Actor of the documents.
 
 use super::{Freeze, Install, NextExpiration, policy_sets};
-use crate::identity::consents;
 use crate::state::{
+    consents,
     groups::{GroupSummary, group_id},
     login_names,
     privileges::Privileges,
