@@ -1,7 +1,7 @@
 """Measures the import of users in each format: python3 -m bench.import_users BINARY [USERS] [LOGINS]
 
-Each user has an own password and subject, and is in a group of all users and in one of 100 others. LOGINS users, spread
-over the file, then try their hash and their password.
+Each user has an own password and subject, and is in a group of all users and in one of 100 others. LOGINS users, one in
+500, then try their hash and their password.
 """
 
 import hashlib
@@ -20,16 +20,20 @@ from tests.harness.node import Node, environment, require
 
 SETTINGS = {"QUORATE_ADMIN_PASSWORD": "changeit-please", "QUORATE_ATTEMPTS_PER_ADDRESS": "1000000"}
 
+# Hashes with fewer iterations are wrapped in Argon2id, which would be measured instead of the import.
+ITERATIONS = 10_000
+# Only one user in so many has a hash that fits the password, because computing a million would take an hour.
+LOGIN_STEP = 500
+
 
 def salt_and_hash(n: int) -> list[str]:
     salt = n.to_bytes(15)
-    return [
-        b64encode(part).decode() for part in [salt, hashlib.pbkdf2_hmac("sha256", f"password {n}".encode(), salt, 1)]
-    ]
+    digest = hashlib.pbkdf2_hmac("sha256", f"password {n}".encode(), salt, 1 if n % LOGIN_STEP else ITERATIONS)
+    return [b64encode(part).decode() for part in [salt, digest]]
 
 
 def stored(n: int) -> str:
-    return "$".join(["$pbkdf2-sha256$i=1", *salt_and_hash(n)]).rstrip("=")
+    return "$".join([f"$pbkdf2-sha256$i={ITERATIONS}", *salt_and_hash(n)]).rstrip("=")
 
 
 def ldif(count: int) -> Iterator[str]:
@@ -62,7 +66,7 @@ def keycloak(count: int) -> Iterator[str]:
         password = {
             "type": "password",
             "secretData": secret,
-            "credentialData": '{"hashIterations": 1, "algorithm": "pbkdf2-sha256"}',
+            "credentialData": json.dumps({"hashIterations": ITERATIONS, "algorithm": "pbkdf2-sha256"}),
         }
         yield ("," if n else "") + json.dumps(
             {**profile(n), "id": f"id-{n}", "enabled": True, "credentials": [password]}
@@ -91,7 +95,7 @@ def main(binary: Path, count: int = 100_000, logins: int = 200) -> None:
             with file.open("w") as output:
                 output.writelines(generate(count))
             first = timed_import(binary, node, file, f"{count + 101} created")
-            for n in range(0, count, count // logins):
+            for n in range(0, count, LOGIN_STEP)[:logins]:
                 for password, status in [(stored(n), 401), (f"password {n}", 200)]:
                     headers = {"X-OpenAM-Username": f"u{n}", "X-OpenAM-Password": password, "X-Requested-With": "bench"}
                     require(

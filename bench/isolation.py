@@ -21,7 +21,7 @@ from typing import Any
 
 from tests.harness.node import Node, environment, free_ports, require, run
 
-from .import_users import stored
+from .import_users import LOGIN_STEP, stored
 
 PASSWORD = secrets.token_hex(16)
 BIG = "/realms/root/realms/big"
@@ -125,7 +125,7 @@ def administer(it: Benchmark, users: int) -> None:
         provider = {"advancedOAuth2Config": {"authenticationAttributes": ["uid", "employeeNumber"]}}
         it.send("PUT", f"{BIG}/realm-config/services/oauth-oidc", provider)
         # Failed attempts are limited for each name.
-        numbers = iter(range(users))
+        numbers = iter(range(0, users, LOGIN_STEP))
         it.wait_until("the index is complete", lambda: it.can_sign_in(f"e{(n := next(numbers))}", f"password {n}"))
     with it.measured(f"create a group of {len(members)}"):
         it.send("PUT", f"{BIG}/groups/all", {"members": {"uniqueMember": members}})

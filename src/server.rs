@@ -10,6 +10,7 @@ mod forwarded_trials;
 mod heap_trim;
 pub mod http;
 mod inquiries;
+mod master_key;
 pub mod node;
 pub mod operate;
 pub mod recovery;

@@ -117,6 +117,8 @@ pub struct Config {
     pub admin_password: Option<Secret>,
     /// Source of the master key.
     pub master_key: MasterKeySource,
+    /// Key that is to replace the master key.
+    pub next_master_key: Option<MasterKey>,
     /// Log settings.
     pub log: Log,
     /// Audit settings.
@@ -208,6 +210,7 @@ impl Config {
         let site = Site::read(reader);
         let admin_password = reader.secret("admin_password");
         let master_key = master_key(reader, data_dir.as_deref(), peers.as_ref());
+        let next_master_key = key(reader, "next_master_key");
         let log = log(reader);
         let audit = auditing::read(reader, data_dir.as_deref());
         reader.switch("compat.pre_encoded_passwords"); // only validated
@@ -250,6 +253,7 @@ impl Config {
             site: site?,
             admin_password: admin_password?,
             master_key: master_key?,
+            next_master_key: next_master_key?,
             log: log?,
             audit: audit?,
             compat: Compat {
@@ -301,15 +305,16 @@ fn collide(a: SocketAddr, b: SocketAddr) -> bool {
     a.port() != 0 && a.port() == b.port() && (ip == other || ip.is_unspecified() || other.is_unspecified())
 }
 
+/// Reads a master key; the outer `None` is for an invalid one.
+#[expect(clippy::option_option, reason = "the convention of `Reader`")]
+fn key(reader: &mut Reader<'_>, name: &'static str) -> Option<Option<MasterKey>> {
+    let parsed = reader.secret(name)?.map(|secret| MasterKey::parse(&secret)).transpose();
+    parsed.map_err(|problem| reader.reject(name, problem)).ok()
+}
+
 fn master_key(reader: &mut Reader<'_>, data_dir: Option<&Path>, peers: Option<&Peers>) -> Option<MasterKeySource> {
-    if let Some(secret) = reader.secret("master_key")? {
-        return match MasterKey::parse(&secret) {
-            Ok(key) => Some(MasterKeySource::Given(key)),
-            Err(problem) => {
-                reader.reject("master_key", problem);
-                None
-            }
-        };
+    if let Some(key) = key(reader, "master_key")? {
+        return Some(MasterKeySource::Given(key));
     }
     if peers?.several() {
         reader.reject(

@@ -1,7 +1,7 @@
 //! Data that only one node has, and that administrators read through any node: audit files, usage of APIs,
-//! trials, version, disk space.
+//! trials, version, disk space, the id of the next master key.
 
-use super::{forwarded_trials::ForwardedTrials, operate};
+use super::{forwarded_trials::ForwardedTrials, master_key, operate};
 use futures_util::future::join;
 use quorate_app::{
     app::usage::{self, UsageInquiry},
@@ -31,12 +31,16 @@ pub fn respond(
     audit: &Audit,
     views: &Views,
     trials: &ForwardedTrials,
+    next_key_id: Option<&str>,
     question: &[u8],
     space: Space,
 ) -> Option<Vec<u8>> {
     let question: Value = serde_json::from_slice(question).ok()?;
     if question == "facts" {
         return serde_json::to_vec(&facts(space)).ok();
+    }
+    if question == master_key::INQUIRY {
+        return serde_json::to_vec(&next_key_id).ok();
     }
     if let Some(inquiry) = question.get(usage::INQUIRY) {
         let inquiry: UsageInquiry = serde_json::from_value(inquiry.clone()).ok()?;

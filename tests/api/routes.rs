@@ -116,6 +116,23 @@ async fn every_rest_route_rejects_a_user_without_privileges_unless_it_is_listed(
 }
 
 #[actix_web::test]
+async fn every_route_treats_a_session_without_the_required_factor_as_none_unless_it_is_listed() {
+    let server = setup().await;
+    server.create_user("", "operator").await;
+    server.create_group("", "operators", &["operator"], &["RealmAdmin"]).await;
+    let probes = inventory::probes(&server).await;
+    let policy = json!({"general": {"mfaPolicy": "required"}});
+    assert_eq!(server.admin_send("PUT", "/realm-config/authentication", policy).await.status, 200);
+    let mut walk = Walk::new(Exceptions::read("without-factor.txt").or(Exceptions::read("anonymous.txt")));
+    for probe in &probes {
+        // A new one each time, because some routes end it.
+        let session = server.session(&"/".into(), quorate_raft::Kind::User, "operator").await;
+        walk.check(probe, &probe.request(&server).session(&session).session_cookie(&session).send().await);
+    }
+    walk.finish();
+}
+
+#[actix_web::test]
 async fn every_described_action_has_a_right_that_a_realm_administrator_can_have() {
     let server = setup().await;
     server.create_user("", "operator").await;

@@ -17,6 +17,7 @@
 //! | `lifecycle`      | graceful shutdown, second start on the same data, restart                           |
 //! | `logout`         | a client is told of a logout                                                        |
 //! | `logs`           | log messages in normal operation, after node failures and for wrong secrets         |
+//! | `master_key`     | rotation of the master key while nodes are killed; backups of both keys             |
 //! | `memory`         | quotas of users, clients and realms; budgets of the state and of anonymous callers  |
 //! | `monitoring`     | nodes serve what alerts and dashboards ask for                                      |
 //! | `pushed`         | an authorization request pushed at one node, and answered by all at once            |
@@ -47,6 +48,7 @@ mod journeys;
 mod lifecycle;
 mod logout;
 mod logs;
+mod master_key;
 mod memory;
 mod monitoring;
 mod party;

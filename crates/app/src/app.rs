@@ -3,6 +3,7 @@
 //! Rule (G2): a handler that makes a security decision calls [`AppState::read_barrier`] once, before it reads
 //! views. The result, [`Consistent`](consistent::Consistent), is required to authenticate a caller.
 
+pub mod account_changes;
 pub mod client_documents;
 pub mod consistent;
 pub mod difference;
@@ -28,9 +29,11 @@ use crate::{
             sessions::{ListSessions, Listed, PIECE, SessionSelection},
         },
         consensus::{Consensus, Unavailable},
+        master_key,
         views::{Entry, Ordered, Views},
     },
 };
+use account_changes::AccountChanges;
 use actix::MailboxError;
 use client_documents::ClientDocuments;
 use login_limits::LoginLimits;
@@ -106,6 +109,8 @@ pub struct Parts {
     pub client_documents: Arc<ClientDocuments>,
     /// Sends mail.
     pub mailer: Mailer,
+    /// Changes of accounts that wait for their mail.
+    pub account_changes: AccountChanges,
     /// Asks LDAP directories.
     pub directories: Directories,
 }
@@ -158,6 +163,7 @@ impl AppState {
             web_client: web_client.clone(),
             client_documents: self.0.client_documents.clone(),
             mailer: Mailer::mute(),
+            account_changes: AccountChanges::default(),
             directories: directories.clone(),
         }))
     }
@@ -187,6 +193,11 @@ impl AppState {
         &self.0.mailer
     }
 
+    /// Returns the changes of accounts that this node writes.
+    pub fn account_changes(&self) -> &AccountChanges {
+        &self.0.account_changes
+    }
+
     /// Returns what asks LDAP directories.
     pub fn directories(&self) -> &Directories {
         &self.0.directories
@@ -213,8 +224,11 @@ impl AppState {
         self.passwords().forget(|key| views.entry(key).map(|entry| entry.document.revision));
     }
 
-    /// Returns the service that encrypts signing keys.
+    /// Returns the service that encrypts secrets, with the master key that this node's state names.
     pub fn keys(&self) -> &KeyRing {
+        if let Some((_, rotation)) = master_key::rotation(self.views()) {
+            self.0.keys.master().follow(&rotation);
+        }
         &self.0.keys
     }
 
@@ -258,10 +272,14 @@ impl AppState {
     /// also if the change cannot be recorded and the settings require that.
     pub async fn propose(&self, command: Command) -> Result<Outcome, Unavailable> {
         let pending = self.0.audit.observe(&self.0.views, &command).map_err(|_| Unavailable::Overloaded)?;
+        let account_changes = self.0.account_changes.of(&self.0.views, &command);
         let (command, reached) = self.apply_limits(command)?;
         let outcome = memory::check_outcome(self.0.consensus.propose(command).await?, reached)?;
         if let Some(pending) = pending {
             pending.record(&outcome);
+        }
+        if matches!(outcome, Outcome::Written(_)) {
+            self.0.account_changes.publish(account_changes);
         }
         Ok(outcome)
     }

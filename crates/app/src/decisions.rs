@@ -30,7 +30,7 @@ use self::{
 use crate::{
     app::{AppState, consistent::Consistent},
     audit::{DecisionEvent as Event, Full, Principal, Purpose, context},
-    identity::caller::Caller,
+    identity::{caller::Caller, mfa},
     state::{
         consensus::Unavailable,
         principal::{named_user, universal_id},
@@ -146,7 +146,8 @@ fn session(app: &AppState, owner: &Caller, address: Option<IpAddr>) -> Session {
         services: service.into_iter().collect(),
         realms: vec![realm],
         address: address.or(started_at),
-        authenticated_at: millis(owner.session.created),
+        authenticated_at: millis(mfa::auth_time(&owner.session)),
+        has_second_factor: mfa::has_second_factor(data),
         properties: data.properties.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
         is_record: false,
     }

@@ -7,6 +7,8 @@ pub mod agents;
 pub mod base_url;
 pub mod caller;
 pub mod issuers;
+pub mod look_alikes;
+pub mod methods;
 pub mod mfa;
 pub mod names;
 pub mod origin;

@@ -11,6 +11,9 @@ pub mod testing;
 // The first documents of a cluster.
 pub mod bootstrap;
 
+// Background work on stored documents.
+pub mod maintenance;
+
 // Requests to the policy engine.
 pub mod decisions;
 

@@ -15,6 +15,7 @@ pub mod history;
 pub mod inheritance;
 pub mod layers;
 pub mod login_names;
+pub mod master_key;
 pub mod owners;
 pub mod principal;
 pub mod privileges;

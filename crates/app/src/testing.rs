@@ -177,6 +177,7 @@ pub async fn app_of(
         scripts: Engine::new(Launch::Thread),
         web_client: WebClient::new(RootCertStore::empty(), EgressPolicy::Anywhere, ""),
         mailer: Mailer::new(mailer_settings(), RootCertStore::empty()),
+        account_changes: Default::default(),
         directories: Directories::new(directory_settings(), RootCertStore::empty()),
     });
     // Generating an RSA key takes as long as a whole test, so all tests share the first key ring.

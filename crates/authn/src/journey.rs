@@ -101,6 +101,27 @@ pub async fn authenticate(
     handle(state, realm, request, JourneyRequest::of(state, realm, request, params), body).await
 }
 
+/// Asks the current step of an enrolment again, with the same key. A browser that reloads a page needs that.
+///
+/// # Errors
+/// As [`authenticate`]; the journey has expired if it is not enrolling an authenticator app.
+pub async fn repeat_enrolment_step(
+    app: &AppState,
+    realm: &RealmPath,
+    request: &HttpRequest,
+    params: Params,
+    auth_id: &str,
+) -> Result<Reply, Failure> {
+    let app = &app.read_barrier().await?;
+    let request = &JourneyRequest::of(*app, realm, request, params);
+    let (settings, now) = (AuthenticationSettings::of(app, realm), app.views().now());
+    let opened = auth_id::open(app, realm, auth_id, now)?;
+    if opened.journey.enrolment_uri.is_none() {
+        return Err(Failure::timed_out(false));
+    }
+    run(&JourneyContext { app, realm, request, settings, now }, opened.spend(app).await?, Vec::new()).await
+}
+
 /// Starts or continues a journey.
 async fn handle(
     state: Consistent<'_>,
@@ -165,12 +186,12 @@ fn existing(context: &JourneyContext<'_>, request: &HttpRequest) -> Result<Optio
     }
     let (caller, token) = match &context.request.upgrade_token {
         Some(token) => {
-            let caller = context.app.lookup_session(token);
+            let caller = context.app.lookup_incomplete_session(token);
             (Some(caller.ok_or_else(|| Failure::bad_request("Invalid SSO token to upgrade"))?), token.to_owned())
         }
         None => {
             let token = context.app.presented_token(request).unwrap_or_default();
-            (context.app.authenticate(request, Accept::Session), token)
+            (context.app.authenticate(request, Accept::IncompleteSession), token)
         }
     };
     Ok(caller.filter(|caller| caller.realm() == context.realm).map(|caller| (caller, token)))
@@ -184,15 +205,21 @@ async fn begin(context: &JourneyContext<'_>, request: &HttpRequest, body: &Objec
     let enrolment = params.get(Enrolment::PARAMETER).and_then(Enrolment::parse);
     let is_too_weak =
         existing.as_ref().is_some_and(|(caller, _)| !mfa::is_satisfied(context.app.views(), &caller.session.data));
-    let forced = params.get("ForceAuth") == Some("true") || enrolment.is_some() || is_too_weak;
+    let (is_forced, wants_second_factor) =
+        (params.get("ForceAuth") == Some("true"), params.get(mfa::PARAMETER) == Some("true"));
+    let lacks_wanted_factor = wants_second_factor
+        && existing.as_ref().is_some_and(|(caller, _)| !mfa::has_second_factor(&caller.session.data));
+    let forced = is_forced || enrolment.is_some() || is_too_weak || lacks_wanted_factor;
     // It becomes a session property, which scripts read.
     let in_body =
         || body.get("goto")?.as_str().filter(|url| RequestFilter::new(*context.app, context.realm).allows(url));
     let goto = context.valid_goto(params.get("goto").or_else(in_body));
     let (wanted, transaction) = match wanted {
-        RequestedService::Transaction(id) => (confirm::required_service(context, &id, existing.as_ref())?, Some(id)),
+        RequestedService::Transaction(id) => {
+            (confirm::required_service(context, &id, existing.as_ref().filter(|_| !is_too_weak))?, Some(id))
+        }
         RequestedService::Resource(url) => {
-            let caller = existing.as_ref().map(|(caller, _)| caller);
+            let caller = existing.as_ref().filter(|_| !is_too_weak).map(|(caller, _)| caller);
             (RequestedService::for_resource(context, &url, caller).await?, None)
         }
         other => (other, None),
@@ -223,6 +250,10 @@ async fn begin(context: &JourneyContext<'_>, request: &HttpRequest, body: &Objec
         account: None,
         required_step: None,
         enrolment,
+        enrolment_uri: None,
+        wants_second_factor,
+        is_forced,
+        counted_failure: None,
         confirmed_addresses: Vec::new(),
         attribution: Attribution::default(),
         elsewhere: ProviderState::default(),

@@ -31,6 +31,7 @@ pub mod providers;
 pub mod questions;
 pub mod settings;
 pub mod things;
+pub mod wrong_codes;
 pub mod zero_page;
 
 use crate::attempts::{Attempt, AttemptError};
@@ -147,7 +148,11 @@ pub async fn verify_password(
 /// next login tries again.
 async fn rehash(app: &AppState, key: &DocumentKey, outdated: &str, password: &str) {
     let Ok(hash) = app.passwords().rehash(password).await else { return };
-    let Ok(replaced) = app.passwords().rehash(outdated).await else { return };
+    let replaced = match quorate_crypto::passwords::is_wrapped(outdated) {
+        true => Ok(outdated.to_owned()),
+        false => app.passwords().rehash(outdated).await,
+    };
+    let Ok(replaced) = replaced else { return };
     let written = profile::amend(app, key, |user| {
         if user_profile::PASSWORD.hash(user) != Some(outdated) {
             return profile::Amended::Kept(());

@@ -5,9 +5,11 @@
 //! | the realm's mail server, AM's service `email` | [`settings`]   |
 //! | texts in the language of the user             | [`templates`]  |
 //! | nobody can flood a mailbox                    | [`limits`]     |
+//! | notices of changed credentials                | [`notices`]    |
 //! | retries that outlive a node, no mail twice    | [`outbox`]     |
 
 pub mod limits;
+pub mod notices;
 pub mod outbox;
 pub mod settings;
 pub mod templates;

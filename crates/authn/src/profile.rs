@@ -7,7 +7,7 @@ use quorate_app::{
     app::{AppState, WriteError, put},
     state::principal::ADMINISTRATOR_ID,
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection, Write};
 use serde_json::{Map, Value};
 
 pub use quorate_app::state::credentials::{BOUND_DEVICES, OATH_DEVICES, WEBAUTHN_DEVICES};
@@ -58,6 +58,19 @@ pub fn device_id(device: &Value) -> Option<&str> {
 pub async fn amend<T>(
     app: &AppState,
     key: &DocumentKey,
+    change: impl FnMut(&mut Map<String, Value>) -> Amended<T>,
+) -> Result<Option<T>, WriteError> {
+    amend_with(app, key, &[], change).await
+}
+
+/// Like [`amend`], with further writes in the same log entry. These are not retried.
+///
+/// # Errors
+/// As [`amend`], or if one of the further writes is rejected.
+pub async fn amend_with<T>(
+    app: &AppState,
+    key: &DocumentKey,
+    further: &[Write],
     mut change: impl FnMut(&mut Map<String, Value>) -> Amended<T>,
 ) -> Result<Option<T>, WriteError> {
     let mut refused = None;
@@ -70,10 +83,13 @@ pub async fn amend<T>(
         };
         let when = Precondition::Revision(entry.document.revision);
         let write = put(key.clone(), when, &Value::Object(body), entry.document.references.clone(), ends);
-        match app.write(vec![write]).await {
+        match app.write([&[write], further].concat()).await {
             Ok(_) => return Ok(Some(value)),
             // This node has applied the refusal as well, so it sees the newer revision in the next attempt.
-            Err(WriteError::Rejected(rejection @ Rejection::Stale { .. })) => refused = Some(rejection),
+            Err(WriteError::Rejected(rejection)) if matches!(&rejection, Rejection::Stale { key: stale, .. } if stale == key) =>
+            {
+                refused = Some(rejection);
+            }
             Err(WriteError::Rejected(Rejection::Missing(_))) => return Ok(None),
             Err(error) => return Err(error),
         }

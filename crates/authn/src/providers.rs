@@ -125,6 +125,12 @@ pub struct Profile {
 }
 
 impl Profile {
+    /// Returns the mail address, unless the provider says that it is not verified. Company directories say nothing.
+    pub fn reported_mail(&self) -> Option<&str> {
+        let is_doubted = self.claims.get("email_verified").is_some_and(|said| *said == false || *said == "false");
+        self.claims.get("email")?.as_str().filter(|_| !is_doubted)
+    }
+
     /// Returns the mail address if it may identify a user: the provider has verified it, and the realm accepts that.
     pub fn trusted_mail(&self, app: &AppState, realm: &RealmPath) -> Option<&str> {
         // Some providers write booleans as text.

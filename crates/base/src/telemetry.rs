@@ -297,7 +297,8 @@ pub const METRICS: &[Metric] = &[
         Kind::Counter,
         Unit::Count,
         "Gateway checks, by outcome: allowed, reported, no_token, invalid_token, other_audience, invalid_proof, \
-         unbound_token, insufficient_scope, too_many_groups, no_route, ambiguous_request, unknown_request, unknown_api, \
+         unbound_token, insufficient_scope, insufficient_user_authentication, too_many_groups, \
+         no_route, ambiguous_request, unknown_request, unknown_api, \
          unavailable",
     ),
     metric(

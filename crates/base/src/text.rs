@@ -10,6 +10,7 @@ pub mod locales;
 pub mod network;
 pub mod percent;
 pub mod spelling;
+pub mod typed_code;
 pub mod uri;
 pub mod web;
 pub mod xml;

@@ -107,12 +107,21 @@ async fn respond(app: &AppState, request: &HttpRequest, routed: Routed<'_>) -> H
             written: Cell::default(),
         };
         let asked = RequestedOperation { verb: &verb, put: head.is_put(), media_type: head.media_type.as_ref() };
-        let answer = run(resource, &call, place, asked).await?;
+        let answer = run(resource, &call, place, asked).await.map_err(|error| explain_rejection(&call, error))?;
         Ok::<_, Error>((answer, call.written.get()))
     };
     match answer.await {
         Ok((answer, written)) => response::write(answer, ResponseFormat { written, ..manner }),
         Err(error) => response::fail(&error, manner),
+    }
+}
+
+/// Tells a caller whose session lacks only the second factor what to do.
+fn explain_rejection(call: &Call<'_>, error: Error) -> Error {
+    let state = call.consistent.filter(|_| error.code() == 401 && call.caller.is_none());
+    match state.and_then(|state| state.authenticate(call.request, Accept::PassiveSession)) {
+        Some(_) => Error::new(401, "The realm requires a second factor, and this session has none. Sign in again."),
+        None => error,
     }
 }
 

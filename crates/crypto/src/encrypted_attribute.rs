@@ -24,7 +24,8 @@ pub struct EncryptedAttribute<'p> {
 }
 
 impl EncryptedAttribute<'_> {
-    fn label(&self) -> String {
+    /// Returns the label that binds a secret to this location.
+    pub fn label(&self) -> String {
         let DocumentKey { realm, kind, id } = self.key;
         format!("configuration {kind:?} {realm} {id} {}", self.attribute)
     }

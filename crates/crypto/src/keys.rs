@@ -10,6 +10,7 @@ mod derived;
 pub mod encrypted_jwt;
 pub mod issuer;
 pub mod key_id;
+pub mod master;
 pub mod ring;
 pub mod rotation;
 mod signing;
@@ -21,13 +22,13 @@ pub use signing::{MAX_JWT_BYTES, SigningKey, derive, signing_key, verify};
 
 use crate::jose::jwe::DecryptionKey;
 use aws_lc_rs::{
-    aead::{AES_256_GCM, Aad, NONCE_LEN, Nonce, RandomizedNonceKey},
     encoding::{AsDer, Pkcs8V1Der},
-    hkdf, hmac, rand,
+    rand,
     rsa::KeySize,
     signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, RsaKeyPair},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
+use master::MasterKeys;
 use quorate_base::host;
 use quorate_raft::RealmPath;
 use ring::{Label, Mappings, RSA_DECRYPTION};
@@ -79,9 +80,7 @@ impl StoredKey {
 /// Encrypts and decrypts with the master key; cheap to clone.
 #[derive(Clone)]
 pub struct KeyRing {
-    master: Arc<RandomizedNonceKey>,
-    /// Key for the digests of client secrets, derived from the master key.
-    digests: Arc<hmac::Key>,
+    master: Arc<MasterKeys>,
     /// Whether the last attempt to load a key ring failed.
     failed: Arc<AtomicBool>,
 }
@@ -92,15 +91,20 @@ impl KeyRing {
     /// # Errors
     /// Never for 32 bytes.
     pub fn new(master: &[u8; 32]) -> Result<Self, KeyError> {
-        let extracted = hkdf::Salt::new(hkdf::HKDF_SHA256, &[]).extract(master);
-        let digests = extracted.expand(&[b"quorate client secret digests"], hmac::HMAC_SHA256)?.into();
-        let master = RandomizedNonceKey::new(&AES_256_GCM, master)?;
-        Ok(Self { master: Arc::new(master), digests: Arc::new(digests), failed: Arc::default() })
+        Self::with_next(master, None)
     }
 
-    /// Returns a digest of a client secret and its hash, which only a holder of the master key can compute.
-    pub fn secret_digest(&self, verifier: &str, secret: &str) -> [u8; 32] {
-        crate::passwords::keyed_digest(&self.digests, verifier, secret)
+    /// Like [`new`](Self::new), with the key that is to replace the master key.
+    ///
+    /// # Errors
+    /// Never for 32 bytes.
+    pub fn with_next(master: &[u8; 32], next: Option<&[u8; 32]>) -> Result<Self, KeyError> {
+        Ok(Self { master: Arc::new(MasterKeys::new(master, next)?), failed: Arc::default() })
+    }
+
+    /// Returns the master keys.
+    pub fn master(&self) -> &MasterKeys {
+        &self.master
     }
 
     /// Encrypts `secret`, bound to `label`. Returns base64.
@@ -108,11 +112,7 @@ impl KeyRing {
     /// # Errors
     /// [`KeyError::Crypto`].
     pub fn encrypt(&self, label: &str, secret: &[u8]) -> Result<String, KeyError> {
-        let mut encrypted = secret.to_vec();
-        let nonce = self.master.seal_in_place_append_tag(Aad::from(label.as_bytes()), &mut encrypted)?;
-        let mut bytes = nonce.as_ref().to_vec();
-        bytes.append(&mut encrypted);
-        Ok(STANDARD.encode(bytes))
+        self.master.encrypt(label, secret)
     }
 
     /// Decrypts the output of [`encrypt`](Self::encrypt) for the same label.
@@ -120,14 +120,7 @@ impl KeyRing {
     /// # Errors
     /// [`KeyError::WrongMasterKey`] if it was encrypted with another key or label, or is damaged.
     pub fn decrypt(&self, label: &str, encrypted: &str) -> Result<Zeroizing<Vec<u8>>, KeyError> {
-        let bytes = STANDARD.decode(encrypted).map_err(|_| KeyError::WrongMasterKey)?;
-        let (nonce, body) = bytes.split_at_checked(NONCE_LEN).ok_or(KeyError::WrongMasterKey)?;
-        let nonce = Nonce::try_assume_unique_for_key(nonce).map_err(|_| KeyError::WrongMasterKey)?;
-        let mut body = Zeroizing::new(body.to_vec());
-        let decrypted = self.master.open_in_place(nonce, Aad::from(label.as_bytes()), &mut body);
-        let length = decrypted.map_err(|_| KeyError::WrongMasterKey)?.len();
-        body.truncate(length);
-        Ok(body)
+        self.master.decrypt(label, encrypted).ok_or(KeyError::WrongMasterKey)
     }
 
     /// Creates a key ring with one signing key per algorithm and one key that decrypts, as the document to store.

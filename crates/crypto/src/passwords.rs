@@ -8,9 +8,11 @@
 mod argon;
 mod stored;
 mod workers;
+mod wrapped;
 
 pub use stored::UnusableHash;
 pub use workers::Queue;
+pub use wrapped::{is_weak, is_wrapped};
 
 use crate::{password_schemes, secrets};
 use argon2::password_hash::phc::{Output, PasswordHash, Salt};
@@ -29,6 +31,7 @@ use std::{
 use stored::StoredHash;
 use tokio::sync::oneshot;
 use workers::Workers;
+use wrapped::{Recipe, Wrapped};
 use zeroize::Zeroizing;
 
 /// Maximum length of a password or secret, in bytes. The time for hashing grows with the length.
@@ -300,6 +303,7 @@ impl Passwords {
     }
 
     /// Whether `sent` is a hash that a user has, or had until a login replaced it. `replaced` is the hash of that hash.
+    /// Both may be wrapped.
     ///
     /// # Errors
     /// [`Overloaded`] if the queue is full.
@@ -311,9 +315,21 @@ impl Passwords {
     ) -> Result<bool, Overloaded> {
         let sent = sent.trim();
         let is_stored = stored.is_some_and(|stored| secrets::equal(stored.as_bytes(), sent.as_bytes()));
-        let Some(replaced) = replaced.filter(|_| !is_stored && is_verifier(sent)) else { return Ok(is_stored) };
+        if is_stored || !is_verifier(sent) {
+            return Ok(is_stored);
+        }
+        let (verifier, password) = match stored.into_iter().chain(replaced).find_map(Wrapped::parse) {
+            Some(wrapped) => match Recipe::of(sent) {
+                Some((recipe, weak)) if recipe == wrapped.recipe => (wrapped.outer, weak),
+                _ => return Ok(false),
+            },
+            None => match replaced {
+                Some(replaced) => (replaced, Zeroizing::new(sent.to_owned())),
+                None => return Ok(false),
+            },
+        };
         let (result, verified) = oneshot::channel();
-        let job = Job::Verify { verifier: replaced.to_owned(), password: Zeroizing::new(sent.to_owned()), result };
+        let job = Job::Verify { verifier: verifier.to_owned(), password, result };
         self.of_files.as_ref().map_or(&self.jobs, |(threads, _)| threads).submit(Queue::Administrators, job)?;
         verified.await.map_err(|_| Overloaded)
     }
@@ -373,6 +389,16 @@ impl Passwords {
         };
         StoredHash::parse(password.trim()).map_err(|cause| NewPasswordError::Unusable(scheme, cause))?;
         Ok(password.trim().to_owned())
+    }
+
+    /// Wraps a [weak](is_weak) hash in Argon2id; `None` for other hashes.
+    ///
+    /// # Errors
+    /// [`Overloaded`] if the queue is full.
+    pub async fn wrap(&self, verifier: &str) -> Result<Option<String>, Overloaded> {
+        let Some((recipe, weak)) = Recipe::of(verifier) else { return Ok(None) };
+        let outer = self.compute_hash(Queue::Administrators, &weak).await?;
+        Ok(Some(Wrapped { recipe, outer: &outer }.to_string()))
     }
 
     /// Whether a stored hash has another scheme or cost than new hashes.

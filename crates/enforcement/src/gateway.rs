@@ -93,7 +93,8 @@ async fn check(
     context::in_realm(realm);
     let caller = Caller::of(state, realm, api, original).await;
     let reached = routes::reached(api, original);
-    let decided = decision::decide(&reached, caller.scopes()).and_then(|()| identity::allow(app, realm, api, &caller));
+    let decided =
+        decision::decide(app, api, &reached, &caller).and_then(|()| identity::allow(app, realm, api, &caller));
     let record = Record { app, realm, api, original, caller: &caller, reached: reached.as_ref().ok() };
     match decided {
         Ok(response) => {

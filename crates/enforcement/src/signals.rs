@@ -20,7 +20,10 @@ mod poll;
 pub mod push;
 mod reader;
 mod receiver;
+mod reencryption;
 mod settings;
+
+pub use reencryption::reencrypt;
 
 pub use management::{close, overview};
 

@@ -25,6 +25,7 @@ use quorate_app::{
     identity::{
         access_token::{TokenRights, VerifiedToken},
         caller::Caller,
+        mfa,
         workloads::Workload,
     },
     state::{inheritance, principal::user_key, settings::SettingsGroup},
@@ -121,6 +122,9 @@ fn verify(app: &AppState, token: &ActiveToken) -> Option<VerifiedToken> {
         true => user_key(app.views(), &realm, metadata.owner),
         false => DocumentKey::new(&realm, Kind::OAuth2Client, client),
     };
+    if token.subject().login().is_some_and(|login| !mfa::is_satisfied_by(app.views(), &subject, login.methods)) {
+        return None;
+    }
     let grant = secrets::hash(HandleKind::ForeignJwt, &format!("administration {}", token.auth_grant_id()));
     Some(VerifiedToken { subject, name: metadata.owner.into(), grant, rights, tracking_id: tracking_id.into() })
 }

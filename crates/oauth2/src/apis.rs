@@ -17,6 +17,7 @@ pub mod claim;
 pub mod consent;
 pub mod decision;
 pub mod issuance;
+pub mod step_up;
 pub mod target;
 pub mod usage;
 pub mod withdrawal;

@@ -164,7 +164,7 @@ async fn check(
     };
     let key = DocumentKey::new(realm, Kind::OAuth2Client, &presented.id);
     let entry = app.views().entry(&key);
-    let client = entry.as_deref().map(|entry| Client::of(app.views(), realm, entry));
+    let client = entry.as_deref().map(|entry| Client::of(app.views(), realm, &presented.id, entry));
     let client = client.or_else(|| unstored_client::find(http, &presented.id));
     if presented.proof.can_be_guessed() {
         let revision = entry.as_ref().map_or(LogPosition(0), |entry| entry.document.revision);

@@ -265,8 +265,10 @@ impl ClientOrigins {
             {
                 return former.origins.clone();
             }
-            let active =
-                clients.iter().map(|row| Client::of(app.views(), realm, &row.entry).0).filter(|client| client.active);
+            let active = clients
+                .iter()
+                .map(|row| Client::of(app.views(), realm, &row.id, &row.entry).0)
+                .filter(|client| client.active);
             let origins: BTreeSet<String> = active.flat_map(|client| client.javascript_origins.clone()).collect();
             let origins = Rc::new(origins);
             if known.len() >= MAX_REALMS {

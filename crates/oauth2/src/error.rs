@@ -107,6 +107,8 @@ pub enum Code {
     /// An essential authentication context class cannot be reached (OpenID Connect Core Unmet Authentication
     /// Requirements 1.0 §2).
     UnmetAuthenticationRequirements,
+    /// RFC 9470 §3.
+    InsufficientUserAuthentication,
 }
 
 impl Code {
@@ -150,6 +152,7 @@ impl Code {
             Self::UnsupportedGrantType => "unsupported_grant_type",
             Self::UnsupportedResponseType => "unsupported_response_type",
             Self::UnmetAuthenticationRequirements => "unmet_authentication_requirements",
+            Self::InsufficientUserAuthentication => "insufficient_user_authentication",
         }
     }
 
@@ -210,6 +213,7 @@ impl Code {
             Self::UnsupportedGrantType => "Grant type is not supported",
             Self::UnsupportedResponseType => "Response type is not supported.",
             Self::UnmetAuthenticationRequirements => "The request requires an authentication that is not available.",
+            Self::InsufficientUserAuthentication => "The request requires a stronger or more recent login.",
         }
     }
 }

@@ -6,6 +6,7 @@ pub mod basis;
 pub mod client_credentials;
 pub mod device_code;
 pub mod jwt_bearer;
+pub mod login_policy;
 pub mod password;
 pub mod reassessment;
 pub mod redeem;

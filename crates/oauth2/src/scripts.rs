@@ -23,13 +23,10 @@ pub mod selection;
 use crate::{
     error::Error,
     request::Request,
-    settings::{
-        client::{Client, RESERVED},
-        config::client::AdvancedClientConfig,
-    },
+    settings::{client::Client, config::client::AdvancedClientConfig, privileged::may_be_granted},
 };
 use quorate_app::{
-    identity::{caller::Accept, request_filter::RequestFilter},
+    identity::{caller::Accept, mfa, request_filter::RequestFilter},
     scripts::{NoResult, Runner, identities, sessions},
     state::{consensus::Unavailable, principal::user_key},
 };
@@ -102,6 +99,7 @@ fn input(request: &Request<'_>, id: &str, owner: Option<&str>) -> Map<String, Va
 /// Returns the session of a request as scripts see it, if it is the session of `owner`.
 fn session(request: &Request<'_>, owner: &DocumentKey) -> Value {
     let caller = request.reads.consistent().and_then(|state| state.authenticate(request.http, Accept::PassiveSession));
+    let caller = caller.filter(|caller| mfa::is_satisfied(request.app.views(), &caller.session.data));
     let caller = caller.filter(|caller| caller.session.data.subject == *owner);
     caller.map_or(Value::Null, |caller| sessions::session(&caller, request.app.views().now()))
 }
@@ -183,10 +181,10 @@ pub fn script_error(error: &NoResult, otherwise: Error) -> Error {
 }
 
 /// Returns the scopes of a script's result. Scopes that grant a privilege only come from the client's profile.
-fn scopes(names: &Value, client: &Client) -> Vec<Arc<str>> {
+fn scopes(request: &Request<'_>, names: &Value, client: &Client) -> Vec<Arc<str>> {
     let names = names.as_array().into_iter().flatten().filter_map(Value::as_str);
     let allowed =
-        |name: &&str| crate::scope::is_scope(name) && (!RESERVED.contains(name) || client.scope(name).is_some());
+        |name: &&str| crate::scope::is_scope(name) && may_be_granted(request.app, &request.realm, client, name);
     let mut scopes: Vec<Arc<str>> = Vec::new();
     for name in names.filter(allowed).take(crate::scope::MAX_SCOPES) {
         if !scopes.iter().any(|known| **known == *name) {

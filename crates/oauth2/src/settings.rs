@@ -21,6 +21,7 @@ pub mod overrides;
 pub mod par;
 pub mod persistent_claims;
 pub mod plugins;
+pub mod privileged;
 pub mod protection;
 pub mod provider;
 pub mod refresh;

@@ -22,6 +22,7 @@ pub mod details;
 pub mod dpop;
 pub mod draft;
 pub mod issue;
+pub mod login_claim;
 pub mod macaroon;
 pub mod modification;
 pub(crate) mod new_authorization;

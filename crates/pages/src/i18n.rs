@@ -342,6 +342,7 @@ texts! {
     SignedOutTitle "signed-out-title"
     SignedOutAdvice "signed-out-advice"
     SignInAgain "sign-in-again"
+    FactorTooOld "factor-too-old"
     ChooseFactor "choose-factor"
     ChooseEnrolment "choose-enrolment"
     ScanCode "scan-code"

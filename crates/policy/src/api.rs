@@ -15,6 +15,7 @@ mod test_case;
 mod tests;
 mod void_routes;
 
+pub use crate::login::{LoginRequirement, MAX_AGE};
 pub use field::{InvalidApi, MAX_NAME, MAX_SCOPES, MAX_TEXT};
 pub use gateway::{
     Enforcement, ForwardedGroups, GatewaySettings, MAX_BASE_SEGMENTS, MAX_HOSTS, SenderConstraint, base_paths_overlap,
@@ -32,7 +33,7 @@ pub use void_routes::VoidRoute;
 
 use crate::{
     audience::GRANT,
-    condition::{Condition, Leaf, time::Expiry},
+    condition::{Condition, Leaf, session::LoginStrength, time::Expiry},
     model::{Audit, Policy, built_in::OAUTH2_SCOPE},
     subject::{SubjectTree, UniversalId},
 };
@@ -130,6 +131,8 @@ pub struct AccessRule {
     pub subject: RuleSubject,
     /// Granted scopes; never empty.
     pub scopes: Vec<Arc<str>>,
+    /// What the user's login must have.
+    pub login: LoginRequirement,
     /// Time from which it grants nothing.
     pub expires: Option<Timestamp>,
     /// Why it was granted.
@@ -220,7 +223,7 @@ impl Api {
             resources: rule.scopes.iter().map(|scope| self.qualified(scope)).collect(),
             action_values: [(GRANT.to_owned(), true)].into(),
             subject: SubjectTree::And(subject),
-            condition: rule.expires.map(|end| Condition::Leaf(Leaf::Expiry(Expiry(end)))),
+            condition: rule.condition(),
             resource_attributes: None,
             audit,
         }
@@ -249,6 +252,15 @@ impl Api {
         Value::Object(json)
     }
 
+    /// Whether a rule or route requires a second factor.
+    pub fn requires_mfa(&self) -> bool {
+        self.login_requirements().any(|login| login.mfa)
+    }
+
+    fn login_requirements(&self) -> impl Iterator<Item = LoginRequirement> {
+        self.access.iter().map(|rule| rule.login).chain(self.routes.iter().map(|route| route.login))
+    }
+
     /// Whether release 0.3 can read the declaration. Its nodes would ignore the whole API otherwise.
     pub fn is_readable_by_release_0_3(&self) -> bool {
         let is_old =
@@ -256,6 +268,7 @@ impl Api {
         self.routes.len() <= 500
             && self.routes.iter().all(is_old)
             && self.gateway == GatewaySettings::default()
+            && self.login_requirements().all(LoginRequirement::is_empty)
             && self.tests.is_empty()
             && self.owners.is_none()
             && self.access.iter().all(|rule| rule.expires.is_none() && rule.reason.is_none())
@@ -264,6 +277,12 @@ impl Api {
 }
 
 impl AccessRule {
+    fn condition(&self) -> Option<Condition> {
+        let expiry = self.expires.map(|end| Condition::Leaf(Leaf::Expiry(Expiry(end))));
+        let login = (!self.login.is_empty()).then_some(Condition::Leaf(Leaf::LoginStrength(LoginStrength(self.login))));
+        expiry.into_iter().chain(login).reduce(|one, other| Condition::And(vec![one, other]))
+    }
+
     /// Returns the rule as a sentence.
     pub fn description(&self) -> String {
         let client = match &self.client {
@@ -277,7 +296,8 @@ impl AccessRule {
             RuleSubject::Group(name) => format!("members of group {name}"),
         };
         let until = self.expires.map(|end| format!(" until {end}")).unwrap_or_default();
-        format!("{client}, acting for {subject}, may have{until}: {}", self.scopes.join(", "))
+        let after = if self.login.is_empty() { String::new() } else { format!(" after {}", self.login.description()) };
+        format!("{client}, acting for {subject}{after}, may have{until}: {}", self.scopes.join(", "))
     }
 
     /// Returns the rule as it is declared.
@@ -295,6 +315,6 @@ impl AccessRule {
         let expires = self.expires.map(|end| ("expires", json!(end.to_string())));
         let reason = self.reason.as_deref().map(|reason| ("reason", json!(reason)));
         let members = [Some(client), subject, Some(("scopes", texts(&self.scopes))), expires, reason];
-        members.into_iter().flatten().collect()
+        members.into_iter().flatten().chain(self.login.members()).collect()
     }
 }

@@ -37,7 +37,7 @@ use outside::{Legacy, Script, Transaction};
 use resource_env_ip::ResourceEnvIp;
 use scope::OAuth2Scope;
 use serde_json::{Value, json};
-use session::{SessionAge, SessionProperty};
+use session::{LoginStrength, SessionAge, SessionProperty};
 use share::ShareLimit;
 use std::{
     cell::RefCell,
@@ -181,6 +181,8 @@ pub enum Leaf {
     Transaction(Transaction),
     /// The end of an access rule. Stored policies cannot have it.
     Expiry(Expiry),
+    /// What an access rule requires of the login. Stored policies cannot have it.
+    LoginStrength(LoginStrength),
 }
 
 /// Runs the same expression for every leaf type.
@@ -205,6 +207,7 @@ macro_rules! each {
             Leaf::SimpleTime($it) => $what,
             Leaf::Transaction($it) => $what,
             Leaf::Expiry($it) => $what,
+            Leaf::LoginStrength($it) => $what,
         }
     };
 }
@@ -374,6 +377,7 @@ impl Leaf {
             | Self::SessionProperty(_)
             | Self::Share(_)
             | Self::Expiry(_)
+            | Self::LoginStrength(_)
             | Self::SimpleTime(_) => false,
         }
     }

@@ -47,6 +47,7 @@ pub mod explain;
 pub mod fault;
 mod index;
 mod logic;
+mod login;
 mod members;
 pub mod model;
 pub mod properties;

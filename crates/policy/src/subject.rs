@@ -111,6 +111,8 @@ pub struct Session {
     pub address: Option<IpAddr>,
     /// Authentication time in epoch milliseconds.
     pub authenticated_at: i64,
+    /// Whether the user has passed a second factor.
+    pub has_second_factor: bool,
     /// Session properties by case-sensitive name. Multiple values are separated by `|`.
     pub properties: BTreeMap<String, String>,
     /// Whether this is only the record of a login. Then `properties` are unknown, and so are `services` if empty.
@@ -165,6 +167,7 @@ impl Session {
             realms: Vec::new(),
             address: None,
             authenticated_at: 0,
+            has_second_factor: false,
             properties: BTreeMap::new(),
             is_record: false,
         }

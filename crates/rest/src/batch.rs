@@ -17,7 +17,12 @@ pub struct Options {
     pub dry_run: bool,
     /// Whether users, groups and memberships that were removed here are created again.
     pub restore_deleted: bool,
+    /// Whether the request has so few items that slow work can be done for each.
+    pub is_small: bool,
 }
+
+/// Maximum number of items of a [small](Options::is_small) request.
+const SMALL: usize = 100;
 
 /// What an item needs.
 pub struct Planned {
@@ -65,7 +70,8 @@ pub async fn run(
     let items = items.ok_or_else(|| Error::invalid_value("items"))?;
     Error::at_most("items", items.len(), MAX_ITEMS, "items")?;
     let flag = |name| content.get(name).map_or(Some(false), Value::as_bool).ok_or_else(|| Error::invalid_value(name));
-    let options = Options { dry_run: flag("dryRun")?, restore_deleted: flag("restoreDeleted")? };
+    let options =
+        Options { dry_run: flag("dryRun")?, restore_deleted: flag("restoreDeleted")?, is_small: items.len() <= SMALL };
     let (mut results, mut bundles, mut keys) = (Vec::new(), Vec::new(), HashSet::<DocumentKey>::new());
     let failed = |message: &str| json!({ "result": "failed", "message": message });
     for item in items {

@@ -433,6 +433,8 @@ impl Resource for Realms {
             ));
         }
         check_aliases_free(call, &path, &fields.aliases)?;
+        let inherits_choice = !create.content.contains_key(OWN_KEYS) && call.app.has_own_keys(&fields.parent);
+        let fields = Fields { own_keys: fields.own_keys || inherits_choice, ..fields };
         let body = fields.body();
         let write = put(key(&path), Precondition::Absent, &Value::Object(body.clone()), fields.references(), false);
         // The realm and its built-in objects are created in one log entry.

@@ -7,8 +7,12 @@ use quorate_app::{
         mfa,
         workloads::{self, config::IssuerConfig},
     },
+    maintenance::weak_hashes,
     scripts::variables::{self, Stored},
-    state::authentication::{CommonPasswords, MfaPolicy},
+    state::{
+        authentication::{CommonPasswords, MfaPolicy},
+        master_key,
+    },
 };
 use quorate_authn::{
     journey::{model, nodes},
@@ -40,6 +44,8 @@ impl Resource for SecurityReview {
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         let mut findings = call.app.site().findings.clone();
+        findings.extend(of_master_key(call.app));
+        findings.extend(of_password_hashes(call.app).await);
         for realm in call.app.views().realms() {
             findings.extend(of_declarations(call.app, &realm));
             findings.extend(of_realm(call.app, &realm));
@@ -56,6 +62,39 @@ fn naming(text: &str, names: impl Iterator<Item = impl ToString>) -> Option<Stri
         "and others".clone_into(last);
     }
     (!names.is_empty()).then(|| format!("{text}: {}.", names.join(", ")))
+}
+
+/// Returns the step at which a rotation of the master key stands.
+fn of_master_key(app: &AppState) -> Option<Finding> {
+    let master = app.keys().master();
+    let last = master_key::rotation(app.views()).filter(|(_, rotation)| rotation.key_id == master.current_id());
+    let (risk, fix) = if last.is_some_and(|(_, rotation)| !rotation.is_complete) {
+        ("Some secrets are still encrypted with the former master key.", "Wait until the rotation is complete.")
+    } else if master.next_id()? == master.current_id() {
+        (
+            "The master key is rotated, and this node is still configured with the former one.",
+            "Set master_key to the new key, remove next_master_key, and restart the nodes in turn.",
+        )
+    } else {
+        (
+            "The rotation of the master key has not started.",
+            "Start every member with the same next_master_key, and complete the upgrade of the cluster.",
+        )
+    };
+    Some(Finding { setting: "next_master_key", realm: None, risk: risk.to_owned(), fix })
+}
+
+async fn of_password_hashes(app: &AppState) -> Option<Finding> {
+    let user = weak_hashes::example(app).await?;
+    Some(Finding {
+        setting: "userPassword",
+        realm: Some(user.realm.to_string()),
+        risk: format!(
+            "Imported users, such as {}, have a weak password hash that is not wrapped in Argon2id.",
+            user.id
+        ),
+        fix: "Wait until the leader has wrapped them, and then take a new backup. It starts once the upgrade is complete.",
+    })
 }
 
 /// Names the services that take a password alone although the default journey has a second factor.
@@ -124,10 +163,14 @@ fn of_realm(app: &AppState, realm: &RealmPath) -> impl Iterator<Item = Finding> 
     let (security, is_top) = (AuthenticationSettings::of(app, realm).security, *realm == RealmPath::root());
     let (provider, clients) = (Provider::of(app, realm), app.rows(realm, Kind::OAuth2Client));
     let with_old_grants = clients.iter().filter(|row| {
-        let (client, _) = Client::of(app.views(), realm, &row.entry);
+        let (client, _) = Client::of(app.views(), realm, &row.id, &row.entry);
         [GrantType::Password, GrantType::Implicit]
             .into_iter()
             .any(|grant| provider.grant_types.contains(grant) && client.grant_types.contains(grant))
+    });
+    let with_default_classes = clients.iter().filter(|row| {
+        let (client, _) = Client::of(app.views(), realm, &row.id, &row.entry);
+        !client.openid.default_classes.is_empty() && client.openid.accepted_classes.is_empty()
     });
     let secrets = variables::all(app, realm).into_iter();
     let shared =
@@ -168,6 +211,14 @@ fn of_realm(app: &AppState, realm: &RealmPath) -> impl Iterator<Item = Finding> 
             "grantTypes",
             naming("These clients have the password or implicit grant", with_old_grants.map(|row| &row.id)),
             "Move them to the authorization code grant with PKCE.",
+        ),
+        (
+            "acceptedAcrValues",
+            naming(
+                "A request can replace the default ACR values of these clients",
+                with_default_classes.map(|row| &row.id),
+            ),
+            "Set acceptedAcrValues on those that need a strong login.",
         ),
         (
             "shared",

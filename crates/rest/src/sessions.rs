@@ -68,6 +68,8 @@ fn by_handle(handle: &str) -> Option<TokenHash> {
 struct Target {
     /// The live session, if there is one.
     owner: Option<Caller>,
+    /// The session, even if it lacks the second factor that the realm requires. It can only be described and ended.
+    incomplete: Option<Caller>,
     /// Whether the request named a token at all.
     named: bool,
 }
@@ -78,7 +80,9 @@ impl Target {
         if let Some((state, token)) = call.consistent.zip(token) {
             state.load_session(token).await;
         }
-        Self { owner: token.and_then(|token| call.consistent?.lookup_session(token)), named: token.is_some() }
+        let owner = token.and_then(|token| call.consistent?.lookup_session(token));
+        let incomplete = owner.clone().or_else(|| call.consistent?.lookup_incomplete_session(token?));
+        Self { owner, incomplete, named: token.is_some() }
     }
 
     /// Uses `tokenId` in the body, else the token that the request carries.

@@ -17,7 +17,7 @@
 //! It shows whether a secret is the stored one. So only administrators of the top-level realm may use it for everything;
 //! owners, and the administrators of other realms, are limited to what API files declare.
 //!
-//! Callers with any administrative privilege in the top-level realm may start a dry run. Within a trial they have the same
+//! Callers with any administrative privilege or team may start a dry run. Within a trial they have the same
 //! privileges as outside. Only the session that started a trial can use it, through any node
 //! ([`forwarding`]).
 

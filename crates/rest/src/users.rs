@@ -43,6 +43,7 @@ use profile::{Changes, PASSWORD, Profiles, is_administrator, own, shown};
 use quorate_app::{
     app::{WriteError, delete, put},
     identity::{caller::Role, mfa, names, origin},
+    maintenance::weak_hashes,
     state::{
         attributes::stamped,
         credentials,
@@ -71,6 +72,9 @@ use serde_json::{Value, json};
 
 /// Header with the current password, needed to change protected attributes.
 const CURRENT_PASSWORD: &str = "currentpassword";
+
+/// Message for a change of credentials that needs a more recent second factor.
+pub const FACTOR_TOO_OLD: &str = "This change needs a second factor from the last 15 minutes. Sign in again with it.";
 
 /// Current password that a page asked for. In the extensions of a request, it replaces the header.
 pub struct Confirmation(pub String);
@@ -230,6 +234,7 @@ impl Users {
                  '{new}'"
             ))
         };
+        check_recent_factor(call)?;
         let given = current_password(call).ok_or_else(wrong)?;
         if is_password(call, stored, &given).await? { Ok(()) } else { Err(wrong()) }
     }
@@ -249,24 +254,31 @@ fn current_password(call: &Call<'_>) -> Option<String> {
     typed.or(header.map(str::to_owned)).filter(|given| is_secret(given))
 }
 
+/// Checks that a caller whose credentials a second factor guards has verified it recently.
+fn check_recent_factor(call: &Call<'_>) -> Result<(), Error> {
+    let (views, session) = (call.app.views(), &call.signed_in()?.session);
+    match mfa::has_recent_factor(views, session) || !mfa::guards_changes(views, &session.data.subject) {
+        true => Ok(()),
+        false => Err(Error::new(403, FACTOR_TOO_OLD)),
+    }
+}
+
 /// Checks that callers may change their own second factors or linked accounts. This needs the current password or a
-/// session with a second factor, and the latter if the realm's MFA policy applies to them.
+/// recent second factor, and the latter if it [guards changes](mfa::guards_changes).
 ///
 /// # Errors
 /// 400 for a wrong password, 401 without a session, 403 without either proof, 429 after too many attempts.
 pub async fn confirm(call: &Call<'_>) -> Result<(), Error> {
-    let session = &call.signed_in()?.session.data;
-    if !mfa::is_satisfied(call.app.views(), session) {
-        return Err(Error::new(403, "Sign in with a second factor first."));
-    }
+    check_recent_factor(call)?;
+    let session = &call.signed_in()?.session;
     match current_password(call) {
         Some(given) => {
-            match is_password(call, &find(call, &session.subject.id).await.ok_or_else(not_found)?, &given).await? {
+            match is_password(call, &find(call, &session.data.subject.id).await.ok_or_else(not_found)?, &given).await? {
                 true => Ok(()),
                 false => Err(Error::bad_request("Old password is incorrect.")),
             }
         }
-        None if mfa::has_second_factor(session) => Ok(()),
+        None if mfa::has_recent_factor(call.app.views(), session) => Ok(()),
         None => Err(Error::new(403, "Send the header currentpassword, or sign in with a second factor.")),
     }
 }
@@ -332,7 +344,8 @@ impl Resource for Users {
         }
         call.administrator()?; // a PUT of one's own, just deleted profile also comes here
         let user = NewUser::of(call, create.id, create.content).await?;
-        let user = user.ok_or_else(|| create.taken(call, "Resource already exists"))?;
+        let mut user = user.ok_or_else(|| create.taken(call, "Resource already exists"))?;
+        weak_hashes::wrap_in(call.app, &mut user.body).await?;
         let revision = call.write_all(user.writes()).await.map_err(|error| match error {
             WriteError::Rejected(Rejection::Exists(rival)) if rival != user.key => creation::name_taken(user.name()),
             error => create.refused(call, error, "Resource already exists"),
@@ -400,6 +413,7 @@ impl Resource for Users {
                 }
             } else if !passwords.is_unchanged(hash, password).await? {
                 credentials::replace_password(&mut body, verifier(call, password).await?);
+                weak_hashes::wrap_in(call.app, &mut body).await?;
                 body.extend(temporary.map(|flag| (user_profile::PASSWORD_RESET.name.to_owned(), flag)));
                 new_generation = true;
             }

@@ -24,7 +24,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
     app::{AppState, consistent::Consistent},
     identity::{
-        caller::{Caller, Role, SessionStorage},
+        caller::{Accept, Caller, Role, SessionStorage},
         mfa,
         sessions::{self, properties, settings::SessionSettings},
     },
@@ -96,6 +96,12 @@ pub async fn change(app: web::Data<AppState>, http: HttpRequest, payload: web::P
             .insert_header(("Location", format!("{}?{DONE}={}", mine.path(), change.name())))
             .insert_header(("Cache-Control", "no-store"))
             .finish(),
+        Err(error) if error.message() == users::FACTOR_TOO_OLD => {
+            let query = [("ForceAuth", "true"), (mfa::PARAMETER, "true"), ("goto", &mine.path())];
+            let login = mine.visit.link("UI/Login", &query);
+            let again = Some((frame.say(Text::SignInAgain), login.as_str()));
+            frame.note(StatusCode::FORBIDDEN, Text::AccountTitle, Text::FactorTooOld, again)
+        }
         Err(error) => mine.page(Some((false, mine.explain(&error))), Vec::new()).await,
     }
 }
@@ -189,16 +195,17 @@ impl<'a> AccountVisit<'a> {
     /// Recognizes the user. `Err` leads to the login.
     async fn of(app: &'a web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
         let visit = Visit::of(app.clone(), http).await?;
-        match signed_in(app, &visit.http).await {
-            Ok(Some((_, caller))) if !mfa::is_satisfied(app.views(), &caller.session.data) => {
-                Err(to_login(&visit.of_caller(&caller)))
-            }
+        match signed_in(app, &visit.http, Accept::Session).await {
             Ok(Some((state, caller))) if caller.role != Role::Agent => {
                 // A query for everything.
                 let params = Params::parse("_queryFilter=true").unwrap_or_default();
                 Ok(Self { state, visit: visit.of_caller(&caller), caller, params })
             }
-            Ok(_) => Err(to_login(&visit)),
+            // A session that lacks a second factor still tells the realm.
+            Ok(_) => Err(match signed_in(app, &visit.http, Accept::PassiveSession).await {
+                Ok(Some((_, caller))) if caller.role != Role::Agent => to_login(&visit.of_caller(&caller)),
+                _ => to_login(&visit),
+            }),
             Err(unavailable) => Err(visit.unavailable(unavailable)),
         }
     }
@@ -404,7 +411,7 @@ impl<'a> AccountVisit<'a> {
             enrolments: self.enrolments(),
             linked_accounts: self.linked_accounts(),
             is_mfa_off: mfa::policy(app.views(), self.caller.realm()) == MfaPolicy::Off,
-            needs_password: !mfa::has_second_factor(&self.caller.session.data),
+            needs_password: !mfa::has_recent_factor(app.views(), &self.caller.session),
             applications,
             codes,
             sign_out: self.visit.link("UI/Logout", &[]),

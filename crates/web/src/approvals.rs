@@ -2,7 +2,11 @@
 
 use super::{Fields, Visit, signed_in, unavailable_page};
 use actix_web::{HttpRequest, HttpResponse, http::StatusCode, web};
-use quorate_app::{app::AppState, identity::caller::Caller, request::accepted_locales};
+use quorate_app::{
+    app::AppState,
+    identity::caller::{Accept, Caller},
+    request::accepted_locales,
+};
 use quorate_crypto::keys::KeyError;
 use quorate_oauth2::{
     authorization::{authorization_details, consent, requirements::Requirements},
@@ -53,7 +57,7 @@ pub async fn answer(app: web::Data<AppState>, http: HttpRequest, payload: web::P
         Err(page) => return page,
     };
     let account = format!("{}/account", visit.app.site().context_path);
-    let caller = match signed_in(&visit.app, &visit.http).await {
+    let caller = match signed_in(&visit.app, &visit.http, Accept::Session).await {
         Ok(Some((_, caller))) => caller,
         Ok(None) => return visit.leave(&account),
         Err(unavailable) => return visit.unavailable(unavailable),

@@ -109,8 +109,11 @@ pub async fn home(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 async fn console(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
     let context = &app.site().context_path;
     // Without a session, the console asks for a login. If the session cannot be checked, it says so.
-    let is_for_caller =
-        signed_in(&app, &http).await.ok().flatten().is_none_or(|(_, caller)| caller.has_duties(app.views()));
+    let is_for_caller = signed_in(&app, &http, Accept::Session)
+        .await
+        .ok()
+        .flatten()
+        .is_none_or(|(_, caller)| caller.has_duties(app.views()));
     if app.site().console && is_for_caller {
         console::page(context)
     } else {
@@ -164,12 +167,16 @@ async fn logo(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 }
 
 /// Authenticates the user of a browser. A request without a token costs no read barrier.
-async fn signed_in<'a>(app: &'a AppState, http: &HttpRequest) -> Result<Option<(Consistent<'a>, Caller)>, Unavailable> {
+async fn signed_in<'a>(
+    app: &'a AppState,
+    http: &HttpRequest,
+    accept: Accept<'_>,
+) -> Result<Option<(Consistent<'a>, Caller)>, Unavailable> {
     if !caller::has_token(app, http) {
         return Ok(None);
     }
     let state = app.read_barrier().await?.with_caller(http).await;
-    Ok(state.authenticate(http, Accept::Session).map(|caller| (state, caller)))
+    Ok(state.authenticate(http, accept).map(|caller| (state, caller)))
 }
 
 /// Name and value pairs of a query or a form.

@@ -6,6 +6,7 @@
 //! | too many attempts                       | when to try again                                 | `Login::refuse` |
 //! | the page was open for too long          | nothing: the first answers go into a new journey  | `Login::resend` |
 //! | a step is sent again (Back, two clicks) | the first step again                              | `Login::failed` |
+//! | an enrolment's page is reloaded         | the same key again                                | [`answer()`]    |
 //! | the proof of the form is missing or old | the first step again; no answer is used           | [`answer()`]    |
 //! | somebody is signed in already           | where they wanted to go                           | `Login::show`   |
 //! | a link was sent by mail, or followed    | what to do next                                   | `suspended`     |
@@ -25,6 +26,7 @@ use quorate_app::{
     app::{AppState, consistent::Consistent},
     identity::{
         caller::Accept,
+        mfa,
         request_filter::WAITING_COOKIE,
         sessions::{self, cookies},
     },
@@ -34,6 +36,7 @@ use quorate_authn::journey::{
     callback::{Kind, Purpose, SentCallback, filled},
     failure::Failure,
     finish::{BrowserLogin, Success},
+    nodes::oath::key_callback,
     nodes::providers::NOT_SIGNED_IN,
     objects::write::NAME_TAKEN,
     prompt::Prompt,
@@ -120,6 +123,11 @@ pub async fn answer(app: web::Data<AppState>, http: HttpRequest, payload: web::P
     match auth_id::open(app, realm, auth_id, app.views().now()) {
         Ok(opened) => {
             let reply = login.send(auth_id, &opened.journey.asked, &form).await;
+            if reply.as_ref().is_err_and(|failure| code(failure) == Some("110"))
+                && let Some(repeated) = Box::pin(login.repeat_enrolment(&opened.journey)).await
+            {
+                return Box::pin(login.show(repeated, None, None)).await;
+            }
             login.react(reply, Some(&opened.journey), &form).await
         }
         Err(_) => login.resend(&form).await,
@@ -172,7 +180,7 @@ impl<'a> Login<'a> {
             .await;
         let Visit { app, http, query, .. } = &visit;
         let destination = query.get("goto").and_then(|goto| Destination::of(app, http, goto, query.get("locale")));
-        let created = || Some(state.authenticate(http, Accept::PassiveSession)?.session.created);
+        let created = || Some(mfa::auth_time(&state.authenticate(http, Accept::PassiveSession)?.session));
         // A client that wants a new login gets one. Its owner may be somebody else than before.
         let is_due = destination.as_ref().and_then(|it| it.after).is_some_and(|after| created() <= Some(after));
         let is_fresh = is_due || query.get("arg") == Some("newsession");
@@ -204,6 +212,16 @@ impl<'a> Login<'a> {
         let (journey, auth_id) = cookies::values(http, WAITING_COOKIE).find_map(open)?;
         let waits = journey.asked.iter().any(|asked| asked.kind() == Kind::PollingWait.name());
         waits.then_some((auth_id, journey))
+    }
+
+    /// Repeats the step of an enrolment that follows `sent`. A reload sends the step before it again, which is used up.
+    async fn repeat_enrolment(&self, sent: &Journey) -> Option<Reply> {
+        let Visit { app, http, realm, .. } = &self.visit;
+        let is_same = |auth_id: &String| {
+            auth_id::open(app, realm, auth_id, app.views().now()).is_ok_and(|it| it.journey.started == sent.started)
+        };
+        let auth_id = cookies::values(http, WAITING_COOKIE).find(is_same)?;
+        journey::repeat_enrolment_step(app, realm, http, self.params.clone(), &auth_id).await.ok()
     }
 
     /// Returns the address of the page with its parameters. A link that was followed leads nowhere any more.
@@ -332,6 +350,11 @@ impl<'a> Login<'a> {
         let journey = auth_id::open(app, realm, auth_id, app.views().now()).ok().map(|opened| opened.journey);
         let username = journey.as_ref().and_then(Journey::visible_username);
         let asked = questions(prompt);
+        let enrolment = journey.as_ref().and_then(|journey| journey.enrolment_uri.as_deref());
+        let mut shown = prompt.clone();
+        if prompt.callbacks.iter().any(|callback| callback.purpose() == Purpose::OneTimeCode) {
+            shown.callbacks.extend(enrolment.map(key_callback));
+        }
         let mut fields = vec![("authId", auth_id), ("csrf", &csrf), ("asked", &asked)];
         if journey.as_ref().and_then(Journey::username).is_none() {
             fields.push(("first", "true"));
@@ -347,7 +370,7 @@ impl<'a> Login<'a> {
         let step = Step {
             action,
             fields,
-            prompt,
+            prompt: &shown,
             client: destination.map(|destination| destination.client.as_str()),
             username,
             name: name.or(destination.and_then(|destination| destination.hint.as_deref())),
@@ -357,7 +380,8 @@ impl<'a> Login<'a> {
             cancel: destination.and_then(|destination| destination.cancel.as_deref()),
         };
         let mut response = self.with_proof(step.page(frame));
-        let waiting = waits.then(|| {
+        let is_enrolling = enrolment.is_some() && auth_id.len() <= MAX_WAITING_BYTES;
+        let waiting = (waits || is_enrolling).then(|| {
             let cookie = Cookie::build(WAITING_COOKIE, auth_id.to_owned()).path(http.path().to_owned()).http_only(true);
             cookie.same_site(SameSite::Strict).secure(cookies::is_secure(app, http)).finish()
         });

@@ -6,7 +6,7 @@ use quorate_app::{
     app::AppState,
     identity::{
         base_url::BaseUrl,
-        caller::Caller,
+        caller::{Accept, Caller},
         sessions::{self, cookies},
     },
 };
@@ -81,7 +81,7 @@ impl LogoutVisit {
     /// out, because another site has sent it here.
     async fn of(app: web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
         let visit = Visit::of(app.clone(), http).await?;
-        match signed_in(&app, &visit.http).await {
+        match signed_in(&app, &visit.http, Accept::IncompleteSession).await {
             Ok(Some((_, caller))) => Ok(Self { visit: visit.of_caller(&caller), caller }),
             Ok(None) => Err(signed_out(&visit)),
             Err(unavailable) => Err(visit.unavailable(unavailable)),

@@ -5,9 +5,9 @@ use crate::server::operate::summary;
 use actix::Arbiter;
 use quorate_app::{
     bootstrap, clock,
-    state::{actors::Actors, views::Views},
+    state::{actors::Actors, master_key, views::Views},
 };
-use quorate_base::{host, secret::MasterKey};
+use quorate_base::host;
 use quorate_cluster::{
     ClusterId, Node, Peer, Security, Settings,
     backup::{self, NewCluster},
@@ -37,23 +37,22 @@ type Failure = Box<dyn Error>;
 ///
 /// # Errors
 /// The step that failed, and why.
-pub async fn run(
-    file: &Path,
-    data_dir: &Path,
-    key: &MasterKey,
-    raft: &Handle,
-    passed: fn(&str),
-) -> Result<(), Failure> {
+pub async fn run(file: &Path, data_dir: &Path, keys: &KeyRing, raft: &Handle, passed: fn(&str)) -> Result<(), Failure> {
     let (ring_key, mut ring) = (DocumentKey::new(&RealmPath::root(), Kind::Keys, RING), None);
+    let mut rotation = None;
     let content = backup::read(file, |key, document| {
         if key == ring_key {
             ring = Some(document);
+        } else if key == *master_key::KEY {
+            rotation = Some(document);
         }
     })?;
     passed(&summary("whole", &content));
 
     let ring = serde_json::from_slice(&ring.ok_or("the backup is from an uninitialized cluster")?.body)?;
-    let keys = KeyRing::new(key.expose())?;
+    if let Some(rotation) = rotation {
+        keys.master().follow(&serde_json::from_slice(&rotation.body)?);
+    }
     if let Err(error) = keys.load_watched(&ring) {
         return Err(format!("{}: a restored cluster could not read its secrets", error.reason()).into());
     }
@@ -71,7 +70,7 @@ pub async fn run(
     let node = raft.spawn(quorate_cluster::start(settings, Arc::new(actors))).await??;
     let checked = async {
         passed(&serves(&node, &views, file).await?);
-        passed(&signs(&node, &views, &keys).await?);
+        passed(&signs(&node, &views, keys).await?);
         Ok(())
     }
     .await;

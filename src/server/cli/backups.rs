@@ -12,7 +12,8 @@ use crate::server::{
 };
 use clap::Subcommand;
 use quorate_app::clock;
-use quorate_base::secret::MasterKeySource;
+use quorate_base::secret::{MasterKey, MasterKeySource};
+use quorate_crypto::keys::KeyRing;
 use std::{
     error::Error,
     path::{Path, PathBuf},
@@ -154,14 +155,15 @@ async fn practise(config: &Config, name: Option<Name>, file: Option<&Path>, work
     if matches!(&config.master_key, MasterKeySource::KeyFile { path, .. } if !path.exists()) {
         return Err("there is no master key, and a restore needs it: set master_key or master_key_file".into());
     }
-    let key = config.master_key.open()?;
+    let next = config.next_master_key.as_ref().map(MasterKey::expose);
+    let keys = KeyRing::with_next(config.master_key.open()?.expose(), next)?;
     let work = tempfile::Builder::new().prefix("quorate-drill-").tempdir_in(work_dir)?;
     let fetched = work.path().join("backup");
     let steps = async {
         if file.is_none() {
             fetch(&place(config)?, name, &fetched).await?;
         }
-        drill::run(file.unwrap_or(&fetched), &work.path().join("data"), &key, raft, |step| println!("{step}")).await
+        drill::run(file.unwrap_or(&fetched), &work.path().join("data"), &keys, raft, |step| println!("{step}")).await
     };
     tokio::select! {
         done = steps => done?,

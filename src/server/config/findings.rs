@@ -1,7 +1,10 @@
 //! The unsafe settings of a node, for `quorate doctor` and the console.
 
 use super::{Config, MasterKeySource};
-use quorate_app::app::site::{Compat, CookieSecure, Finding};
+use quorate_app::{
+    app::site::{Compat, CookieSecure, Finding},
+    audit::{Share, Topic, WhenFull},
+};
 
 const TURN_OFF: &str = "Set it to false once no client depends on it.";
 
@@ -17,6 +20,7 @@ impl Config {
             cross_realm_rights,
         } = self.compat;
         let has_variables = std::env::vars_os().any(|(name, _)| name.as_encoded_bytes().starts_with(b"ESV_"));
+        let audit = self.audit.topics.as_ref();
         let checks = [
             (
                 !self.base_url().starts_with("https:"),
@@ -47,6 +51,24 @@ impl Config {
                 "backups.place",
                 "No backups are scheduled.",
                 "Set it to a directory or an S3 bucket.",
+            ),
+            (
+                audit.is_none_or(|audit| audit.topics.len() < Topic::ALL.len() || audit.access_share != Share::ALL),
+                "audit.topics",
+                "The audit log does not record every issued token, login and change.",
+                "Enable it with the topics access, activity, authentication and config, and audit.access_share = all.",
+            ),
+            (
+                audit.is_some_and(|audit| audit.when_full == WhenFull::Drop),
+                "audit.when_full",
+                "Requests succeed without an audit event while the queue is full or the disk fails.",
+                "Set it to refuse.",
+            ),
+            (
+                audit.is_some_and(|audit| !audit.stdout && audit.directory.as_ref().is_some_and(|it| !it.fsync)),
+                "audit.fsync",
+                "A crash of the machine can lose audit events that were written.",
+                "Set it to true, or send events to a collector with audit.stdout.",
             ),
             (
                 self.outbound.private_networks,

@@ -171,6 +171,13 @@ pub const SETTINGS: &[Setting] = &[
         "key that encrypts private keys in the replicated state: 32 bytes in base64, the same on every node; unset on a single node: kept in the file <data_dir>.key",
     ),
     setting(
+        "next_master_key",
+        Secret,
+        None,
+        None,
+        "key that replaces master_key: 32 bytes in base64; the rotation starts once every node has the same one",
+    ),
+    setting(
         "http_workers",
         Number,
         Some("0"),

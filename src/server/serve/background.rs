@@ -7,7 +7,7 @@ use crate::server::{
     config::Config,
     forwarded_trials::ForwardedTrials,
     http::connections::Connections,
-    inquiries, recovery,
+    inquiries, master_key, recovery,
     tasks::{Stop, Tasks},
     upgrade,
 };
@@ -17,10 +17,11 @@ use quorate_app::{
         usage::{self, Changes},
     },
     identity::{secret_digests, sessions},
+    maintenance::weak_hashes,
     scripts::http::HttpClient,
     state::actors::Actors,
 };
-use quorate_authn::mail::outbox;
+use quorate_authn::mail::{notices, outbox};
 use quorate_base::telemetry::Metrics;
 use quorate_cluster::Node;
 use quorate_enforcement::signals;
@@ -46,11 +47,14 @@ pub(super) fn start_workers(
         move || node.leader() == Some(node.id())
     };
     tasks.spawn("mail outbox", Stop::AfterDrain, outbox::run(app.clone(), leads.clone()));
+    tasks.spawn("security notices", Stop::AfterDrain, notices::run(app.clone()));
     tasks.spawn("secret digests", Stop::AfterDrain, secret_digests::run(app.clone(), leads.clone()));
     tasks.spawn("invalidated sessions", Stop::AfterDrain, sessions::invalidated::run(app.clone(), leads.clone()));
     tasks.spawn("deleted realms", Stop::BeforeDrain, realm_purge::run(app.clone(), leads.clone()));
     tasks.spawn("ended grants", Stop::BeforeDrain, sweep::run(app.clone(), leads.clone()));
     tasks.spawn("unused clients", Stop::BeforeDrain, registration::expiry::run(app.clone(), leads.clone()));
+    tasks.spawn("master key rotation", Stop::BeforeDrain, master_key::run(app.clone(), leads.clone()));
+    tasks.spawn("weak password hashes", Stop::BeforeDrain, weak_hashes::run(app.clone(), leads.clone()));
     tasks.spawn("shared signals", Stop::AfterDrain, signals::push::run(app.clone(), leads.clone()));
 
     // Every node notices the end of a session; only the leader records a timeout.
@@ -68,7 +72,10 @@ pub(super) fn start_workers(
     let trials = ForwardedTrials::start(tasks, in_process.clone());
     tasks.spawn("CIBA", Stop::AfterDrain, backchannel::worker::run(app.clone(), Some(in_process), Rc::new(leads)));
     let (audit, views) = (app.audit().clone(), app.views().clone());
-    node.respond_with(move |question, space| inquiries::respond(&audit, &views, &trials, question, space));
+    let next_key = app.keys().master().next_id().map(str::to_owned);
+    node.respond_with(move |question, space| {
+        inquiries::respond(&audit, &views, &trials, next_key.as_deref(), question, space)
+    });
 }
 
 /// Starts the tasks that maintain the node and the cluster, once the ports are bound.

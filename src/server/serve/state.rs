@@ -24,6 +24,7 @@ use quorate_app::{
     clock,
     state::{actors::Actors, views::Views},
 };
+use quorate_base::secret::MasterKey;
 use quorate_base::{host, text::egress::EgressPolicy};
 use quorate_cluster::{Node, Security, StartError};
 use quorate_crypto::{
@@ -111,7 +112,7 @@ pub(super) fn build(
         actors: replica.actors.clone(),
         views: replica.views.clone(),
         passwords: Passwords::start(cores(), HashCost::PRODUCTION).during("starting password threads")?,
-        keys: KeyRing::new(master_key)?,
+        keys: KeyRing::with_next(master_key, config.next_master_key.as_ref().map(MasterKey::expose))?,
         audit: Audit::start(config.audit.clone(), config.log.format)
             .during("starting to record events (audit.directory, audit.enabled)")?,
         rules: EvaluationState::new(&config.decisions),
@@ -134,6 +135,7 @@ pub(super) fn build(
         web_client: WebClient::with_options(for_supplied_urls(config, egress, EgressPolicy::Outside)),
         client_documents: Arc::new(ClientDocuments::new(egress.clone(), config.compat)),
         mailer: Mailer::new(config.mail.servers.clone(), mail_authorities),
+        account_changes: Default::default(),
         directories: Directories::new(config.directories.servers.clone(), directory_authorities),
     }))
 }

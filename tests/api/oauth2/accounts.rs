@@ -6,7 +6,11 @@ mod email;
 mod flows;
 mod imports;
 mod mfa;
+mod names;
+mod notices;
 mod requirements;
+mod second_factor;
+mod step_up;
 mod tenants;
 
 use super::{
@@ -149,6 +153,17 @@ impl Realm {
     async fn otp(&self, secret: &[u8]) -> String {
         self.advance_clock(30).await;
         totp(secret, self.app.views().now().unix_secs() / 30)
+    }
+
+    /// Signs in with the password and the authenticator app, and returns the session.
+    async fn with_code(&self, query: &str, secret: &[u8]) -> String {
+        let code = self.otp(secret).await;
+        token(&self.answer(&self.with_password(query).await, &[&code]).await)
+    }
+
+    async fn refresh(&self, tokens: &Response) -> Response {
+        let pairs = [("grant_type", "refresh_token"), ("refresh_token", &tokens.field("refresh_token"))];
+        self.as_client("access_token", &pairs).await
     }
 
     /// Requires MFA, and enrols an authenticator app at the next login. Returns its secret, and the session.

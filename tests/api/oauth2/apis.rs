@@ -1,5 +1,6 @@
 //! Tests of tokens for declared APIs: the fixture here, requests and withdrawal in the modules.
 
+mod derived;
 mod exchange;
 mod requests;
 mod withdrawal;

@@ -261,3 +261,19 @@ async fn an_administrator_stops_one_client_or_all() {
     assert_eq!(server.admin_send("PUT", &client_path(&unused), inactive).await.status, 201);
     assert_eq!((realm.authorize(&unused, &[]).await.status, host.fetches.get()), (400, 1));
 }
+
+#[actix_web::test]
+async fn lists_of_hosts_apply_to_every_document_and_its_tokens() {
+    let (realm, host) = setup().await;
+    let (id, with_query) = (host.publish("/client", json!({})), host.publish("/client?x=1", json!({})));
+    let name = reqwest::Url::parse(&id).expect("a URL").host_str().expect("a host").to_owned();
+    let tokens = realm.sign_in(&id, &[]).await;
+    for (list, entry, is_allowed) in
+        [("denied", &*name, false), ("allowed", "*.example.org", false), ("allowed", &name, true)]
+    {
+        let lists = json!({"clientDynamicRegistrationConfig": {(format!("{list}MetadataDocumentHosts")): [entry]}});
+        realm.configure(merged(allowing(true), &lists)).await;
+        assert_eq!(realm.server.is_active("notes", &tokens.field("access_token")).await, is_allowed, "{lists}");
+        assert_eq!(realm.authorize(&with_query, &[]).await.status == 200, is_allowed, "{lists}");
+    }
+}

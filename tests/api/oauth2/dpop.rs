@@ -80,6 +80,8 @@ async fn each_proof_is_checked_and_counts_once() {
         assert_eq!(ask(&server, "c", &proof).await.oauth2_error(), error(400, "invalid_dpop_proof", says));
     }
     let pairs = [("grant_type", "client_credentials"), ("client_id", "c"), ("client_secret", SECRET)];
+    let fraction: Value = format!("{now}.25").parse().expect("a number");
+    assert_eq!(ask(&server, "c", &proof(&json!({ "iat": fraction }))).await.status, 200);
     let twice = server.form_request(&format!("{ALPHA}/access_token"), &pairs);
     let twice = twice.append_header("DPoP", proof(&json!({}))).append_header("DPoP", proof(&json!({})));
     assert_eq!(twice.send().await.oauth2_error().1, "invalid_dpop_proof");

@@ -101,7 +101,8 @@ async fn the_service_learns_what_a_self_registered_client_requests_of_an_api() {
         "access": [{ "selfRegistered": true, "user": "*", "scopes": ["read"] }] });
     let created = company.server.admin_send("PUT", "/realms/root/realms/alpha/apis/notes", api).await;
     assert_eq!(created.status, 201, "{}", created.text);
-    let asked = company.asked("api://notes/read", &[]).await;
+    let asked =
+        company.asked("api://notes/read", &[("code_challenge", CHALLENGE), ("code_challenge_method", "S256")]).await;
     assert_eq!(asked["scopes"], json!({ "api://notes/read": "notes: Read your notes" }));
     let shown = json!([asked["client_verified"], asked["redirect_uri"], asked["save_consent_enabled"]]);
     assert_eq!(shown, json!([false, CALLBACK, false]));

@@ -40,7 +40,10 @@ async fn a_digest_replaces_the_slow_hash() {
     assert_eq!(status(&server, SECRET).await, 200);
 
     let other_master_key = quorate_crypto::keys::KeyRing::new(&[8; 32]).expect("a key");
-    assert_ne!(other_master_key.secret_digest(verifier, SECRET), server.app.keys().secret_digest(verifier, SECRET));
+    assert_ne!(
+        other_master_key.master().secret_digest(verifier, SECRET),
+        server.app.keys().master().secret_digest(verifier, SECRET)
+    );
 }
 
 #[actix_web::test]

@@ -351,3 +351,36 @@ async fn device_and_backchannel_pages_describe_the_scopes_of_an_api() {
     let poll = [("grant_type", backchannel::GRANT), ("auth_req_id", &started.field("auth_req_id"))];
     assert_eq!(send("access_token", &poll).await.field("scope"), "openid read");
 }
+
+#[actix_web::test]
+async fn the_scopes_of_an_api_need_oauth_2_1() {
+    let provider = json!({"advancedOAuth2Config": {"grantTypes": ["authorization_code", "refresh_token", "implicit"],
+        "responseTypeClasses": ["code|a", "token|b"]}});
+    let realm = Realm::open(provider).await;
+    let plain_http = "http://agent.example.org/cb";
+    let lenient = json!({"coreOAuth2ClientConfig": {"redirectionUris": [LOOPBACK, plain_http]},
+        "advancedOAuth2ClientConfig": {"grantTypes": ["authorization_code", "implicit"], "responseTypes": ["code", "token"]}});
+    realm.server.client("/alpha", "tool", merged(registered(json!({})), &lenient)).await;
+    assert_eq!(realm.authorize("tool", &[]).await.status, 200);
+    for (more, needed) in [
+        (&[("response_type", "token")][..], "response_type=code"),
+        (&[("redirect_uri", plain_http)], "a redirect URI with https"),
+        (&[("code_challenge", ""), ("code_challenge_method", "")], "PKCE"),
+    ] {
+        let uri = more.iter().find(|(name, _)| *name == "redirect_uri").map_or(LOOPBACK, |(_, uri)| uri);
+        let response = realm.authorize("tool", more).await.redirected(uri);
+        assert!(response["error_description"].contains(needed), "{response:?}");
+    }
+}
+
+#[actix_web::test]
+async fn no_list_offers_a_privileged_scope_for_registration() {
+    let scopes = ["openid", "introspect", "trade", "uma_protection", "am-introspect-all-tokens", "ssf.manage"];
+    let realm = Realm::open(json!({"advancedOAuth2Config": {"supportedScopes": scopes}})).await;
+    realm.server.write("/alpha", Kind::Service, "microservices", json!({"exchangeScope": "trade"})).await;
+    for scope in scopes {
+        let registered = realm.register(json!({"scope": scope})).await.json();
+        let has_it = registered["scope"].as_str().is_some_and(|all| all.split(' ').any(|one| one == scope));
+        assert_eq!(has_it, scope == "openid", "{registered}");
+    }
+}

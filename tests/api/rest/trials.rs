@@ -126,6 +126,8 @@ async fn trials_are_few_and_their_owners_own() {
     assert_eq!(server.admin_get(&sets).await.error(), (404, ENDED), "it is hers");
     assert_eq!(server.rest("GET", &sets).send().await.status, 401);
     assert_eq!(server.admin("DELETE", &trial).send().await.error(), (404, ENDED));
+    assert_eq!(create(cleo.clone()).await.status, 201);
+    // Lesser administrators cannot take the dry runs of amAdmin.
     begin(&server).await;
     let third = server.session(&RealmPath::root(), Kind::User, "ann").await;
     let full = server.rest("POST", "/global-config/trials?_action=create").session(&third).json(json!({})).send().await;

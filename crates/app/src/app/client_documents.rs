@@ -195,6 +195,11 @@ impl ClientDocuments {
         }
     }
 
+    /// Returns its HTTP client, which connects to public addresses only.
+    pub const fn client(&self) -> &WebClient {
+        &self.client
+    }
+
     /// Returns a document from the cache, or fetches it.
     ///
     /// # Errors

@@ -12,7 +12,7 @@ mod credentials;
 pub use credentials::Credentials;
 use metrics::{counter, gauge};
 use quorate_base::telemetry::{WORKLOAD_KEY_FETCHES, WORKLOAD_KEYS_STALE, label, log::LogLimiter};
-use quorate_outbound::web_client::cache_seconds;
+use quorate_outbound::web_client::{WebClient, cache_seconds};
 use std::{
     fmt,
     sync::{
@@ -57,6 +57,25 @@ pub const KEY_SETS: Format<KeySet> = Format {
     advice: "public keys cannot be fetched",
 };
 
+/// Addresses that a URL may lead to. They depend on who has named it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reach {
+    /// Those that the settings `outbound.*` allow: an administrator has named the URL, or vouches for who did.
+    Configured,
+    /// Only public ones: anybody could have named it.
+    Public,
+}
+
+impl Reach {
+    /// Returns the client that connects to these addresses only.
+    pub fn client(self, app: &AppState) -> &WebClient {
+        match self {
+            Self::Configured => app.web_client(),
+            Self::Public => app.client_documents().client(),
+        }
+    }
+}
+
 /// The cache time in a SPIFFE bundle, in seconds.
 #[derive(serde::Deserialize)]
 struct RefreshHint {
@@ -75,6 +94,7 @@ pub struct Published<T: 'static> {
     url: Url,
     format: &'static Format<T>,
     credentials: Credentials,
+    reach: Reach,
     max_age: Duration,
     /// Shortest time between two fetches.
     pause: Duration,
@@ -101,6 +121,7 @@ impl<T> Published<T> {
             url,
             format,
             credentials: Credentials::NONE,
+            reach: Reach::Configured,
             max_age,
             pause,
             fetched: RwLock::default(),
@@ -114,6 +135,12 @@ impl<T> Published<T> {
     #[must_use]
     pub fn with_credentials(self, credentials: Credentials) -> Self {
         Self { credentials, ..self }
+    }
+
+    /// Sets the addresses from which the document may be fetched.
+    #[must_use]
+    pub fn within(self, reach: Reach) -> Self {
+        Self { reach, ..self }
     }
 
     /// Counts its fetches in the metrics. Only for URLs that administrators choose, because the URL is a label.
@@ -173,7 +200,7 @@ impl<T> Published<T> {
             return Err("only https is allowed".into());
         }
         let response =
-            self.credentials.fetch(app.web_client(), self.url.as_str(), self.format.accept, MAX_BYTES).await?;
+            self.credentials.fetch(self.reach.client(app), self.url.as_str(), self.format.accept, MAX_BYTES).await?;
         let document = (self.format.parse)(response.body()).ok_or(self.format.unreadable)?;
         let hint = serde_json::from_slice(response.body()).map(|hint: RefreshHint| hint.spiffe_refresh_hint);
         let allowed = cache_seconds(response.headers(), u64::MAX).min(hint.unwrap_or(u64::MAX));

@@ -11,6 +11,12 @@ use std::sync::Arc;
 /// Field of a realm that gives it its own keys.
 pub const OWN_KEYS: &str = "ownKeys";
 
+/// Time for which the cluster's keys still count in a realm that has got its own, in seconds.
+const TRANSITION_SECS: u64 = 24 * 3600;
+
+/// Time from the creation of a realm's keys until all nodes sign with them, with the error of their clocks, in seconds.
+const SKEW_SECS: u64 = 300;
+
 /// Whether a realm has its own keys.
 pub fn has_own_keys(views: &Views, realm: &RealmPath) -> bool {
     views.document(&RealmPath::root(), Kind::Realm, realm.as_str()).is_some_and(|entry| entry.json()[OWN_KEYS] == true)
@@ -38,15 +44,29 @@ impl AppState {
         if self.has_own_keys(realm) { self.stored_ring(realm) } else { self.ring() }
     }
 
-    /// Returns the claims of a token that the cluster's keys have signed, or those of the realm in its claim `realm`.
+    /// Returns the claims of a token that the keys of the realm in its claim `realm` have signed. After a realm has got
+    /// its own keys, those of the cluster count for a day, for earlier tokens.
     ///
     /// # Errors
     /// As [`ring`](Self::ring).
     pub fn verify_token(&self, purpose: Purpose, jws: &str) -> Result<Option<Value>, KeyError> {
-        Ok(self.ring()?.verify(purpose, jws).or_else(|| {
+        Ok(self.ring()?.verify(purpose, jws).filter(|claims| self.accepts_cluster_keys(claims)).or_else(|| {
             let realm = key_id::realm_of_jws(jws)?;
             self.stored_ring(&realm).ok()?.verify(purpose, jws).filter(|claims| claims["realm"] == realm.as_str())
         }))
+    }
+
+    fn accepts_cluster_keys(&self, claims: &Value) -> bool {
+        let realm = RealmPath::from(claims["realm"].as_str().unwrap_or("/"));
+        // Only this cluster reads a refresh token, and the log decides whether it is valid.
+        if !self.has_own_keys(&realm) || claims["tokenName"] == "refresh_token" {
+            return true;
+        }
+        let Some(ring) = self.document(&realm, Kind::Keys, RING) else { return false };
+        let keys = ring.json()["keys"].as_array().into_iter().flatten();
+        let since = keys.filter_map(|key| key["made"].as_u64()).min().unwrap_or_default();
+        self.views().now().unix_secs() < since + TRANSITION_SECS
+            && claims["iat"].as_u64().is_some_and(|issued| issued < since + SKEW_SECS)
     }
 
     /// Whether a key id may be that of a key of the cluster or of one of its realms.

@@ -60,6 +60,8 @@ struct Shared {
     /// Slots for the plans and applies of all others.
     team_slots: Arc<Semaphore>,
     dry_run_slots: Arc<Semaphore>,
+    /// Dry runs of callers who do not administer the top-level realm. They cannot occupy those of its administrators.
+    delegate_dry_run_slots: Arc<Semaphore>,
 }
 
 /// Use of a trial.
@@ -138,7 +140,13 @@ impl Default for StagingCopies {
     fn default() -> Self {
         let slots = || Arc::new(Semaphore::new(MOST));
         let team_slots = Arc::new(Semaphore::new(MOST_OF_TEAMS));
-        Self(Arc::new(Shared { running: Mutex::default(), file_slots: slots(), team_slots, dry_run_slots: slots() }))
+        Self(Arc::new(Shared {
+            running: Mutex::default(),
+            file_slots: slots(),
+            team_slots,
+            dry_run_slots: slots(),
+            delegate_dry_run_slots: slots(),
+        }))
     }
 }
 
@@ -173,7 +181,7 @@ impl StagingCopies {
                 // A session holds one dry run.
                 self.running()
                     .retain(|_, trial| trial.authority.key != owner || trial.state.purpose != Purpose::DryRun);
-                &self.0.dry_run_slots
+                if authority.is_global { &self.0.dry_run_slots } else { &self.0.delegate_dry_run_slots }
             }
         };
         let slot = slots.clone().try_acquire_owned().map_err(|_| NotBegun::Full)?;

@@ -4,7 +4,7 @@
 use super::{DecisionSubject, HOST, SERVICE, groups, profile};
 use crate::{
     app::AppState,
-    identity::caller::Caller,
+    identity::{caller::Caller, methods::Methods, mfa},
     state::principal::{universal_id, user_key},
 };
 use quorate_policy::{
@@ -26,23 +26,45 @@ pub struct Login<'a> {
     pub address: Option<IpAddr>,
     /// Journey that authenticated the user.
     pub journey: Option<&'a str>,
+    /// Methods of the login; `None` if they were not recorded.
+    pub methods: Option<Methods>,
+    /// Authentication context class that the login has reached.
+    pub class: Option<&'a str>,
+    /// Client that the user has authorized on a consent page, or would have if it needed consent.
+    pub authorized_client: Option<&'a str>,
+    /// Whether it is known from a token that was exchanged. The request then does not come from the user.
+    pub is_exchanged: bool,
 }
 
 impl<'a> Login<'a> {
-    /// Creates a login whose address and journey are unknown.
+    /// Creates a login of which nothing else is known.
     pub const fn new(level: i32, time: u64) -> Self {
-        Self { level, time, address: None, journey: None }
+        Self {
+            level,
+            time,
+            address: None,
+            journey: None,
+            methods: None,
+            class: None,
+            authorized_client: None,
+            is_exchanged: false,
+        }
     }
 
     /// Returns the login of a session, as [`DecisionSubject::session`] shows it to policies.
     pub fn of(owner: &'a Caller, address: Option<IpAddr>) -> Self {
         let data = &owner.session.data;
         Self {
-            level: data.auth_level,
-            time: owner.session.created.unix_secs(),
             address: address.or_else(|| data.properties.get(HOST)?.parse().ok()),
             journey: data.properties.get(SERVICE).map(|name| &**name),
+            methods: Some(Methods::of(data)),
+            ..Self::new(data.auth_level, mfa::auth_time(&owner.session).unix_secs())
         }
+    }
+
+    /// Whether the login is known to have a second factor.
+    pub fn has_second_factor(&self) -> bool {
+        self.methods.is_some_and(|methods| methods.contains(Methods::MFA))
     }
 }
 
@@ -56,6 +78,7 @@ impl DecisionSubject {
             realms: vec![realm.to_string()],
             address: login.address,
             authenticated_at: i64::try_from(login.time.saturating_mul(1000)).unwrap_or(i64::MAX),
+            has_second_factor: login.has_second_factor(),
             is_record: true,
             ..Session::new(UniversalId::new(universal_id(realm, &key)), groups(app, &key))
         };

@@ -39,7 +39,7 @@ impl StoredSecret {
 }
 
 /// Returns the label that binds an encrypted secret to its hash.
-fn label(verifier: &str) -> String {
+pub fn label(verifier: &str) -> String {
     format!("client secret {verifier}")
 }
 

@@ -2,7 +2,7 @@
 //! name.
 //!
 //! A session is valid while it has not expired in log time, its subject's document exists with the same generation as
-//! at login, and that subject is active (G3). Only [`Consistent`] can validate one, so no caller is authenticated from
+//! at login, that subject is active (G3), and it meets the realm's MFA policy (G13). Only [`Consistent`] can validate one, so no caller is authenticated from
 //! stale views (G2):
 //!
 //! ```text
@@ -15,7 +15,7 @@ use crate::{
     audit::context,
     identity::{
         access_token::TokenRights,
-        realms,
+        mfa, realms,
         sessions::{self, client_based, settings::touch_after, token},
     },
     state::{
@@ -203,6 +203,10 @@ pub fn account_state(views: &Views, key: &DocumentKey, entry: &Entry) -> Account
     own.with(realms::state(views, &key.realm))
 }
 
+fn is_unbound(caller: &Caller) -> bool {
+    !caller.session.data.properties.contains_key(BOUND_TO)
+}
+
 /// Returns the tokens of a request: from headers with the name of the session cookie, or else from cookies.
 fn presented(app: &AppState, request: &HttpRequest) -> Vec<String> {
     let name = app.site().cookie_name.as_str();
@@ -234,9 +238,13 @@ pub enum Accept<'a> {
     Session,
     /// Like [`Session`](Self::Session), if the session meets a condition of the endpoint.
     SessionIf(&'a dyn Fn(&Caller) -> bool),
-    /// Like [`Session`](Self::Session), for a request that ends, replaces or only inspects the session. This is not
-    /// recorded as a use, and the audit record does not name the session's owner as the caller.
+    /// Like [`Session`](Self::Session), for a request that ends or replaces the session. It may lack the second factor
+    /// that the realm requires. This is not recorded as a use, and the audit record does not name the session's owner
+    /// as the caller.
     PassiveSession,
+    /// Like [`PassiveSession`](Self::PassiveSession), for a login that upgrades the session or for the logout page.
+    /// This is recorded.
+    IncompleteSession,
     /// Like [`Session`](Self::Session), even if the session is bound to a key ([`BOUND_TO`]). The endpoint has verified
     /// that the request is signed with that key.
     SignedSession,
@@ -281,7 +289,8 @@ impl Consistent<'_> {
         let caller = match accept {
             Accept::Session => self.lookup_session(&token()?),
             Accept::SessionIf(condition) => self.lookup_session(&token()?).filter(condition),
-            Accept::PassiveSession => return self.lookup_session(&token()?),
+            Accept::PassiveSession => return self.lookup_incomplete_session(&token()?),
+            Accept::IncompleteSession => self.lookup_incomplete_session(&token()?),
             Accept::SignedSession => self.lookup_bound_session(&token()?),
             Accept::Token(token) => self.lookup_session(token),
         }?;
@@ -293,14 +302,21 @@ impl Consistent<'_> {
     /// Returns the valid session of a token that a request merely names, such as the subject of a policy decision.
     /// Nothing is recorded. A session that is bound to a key is not found, because its token alone proves nothing.
     pub fn lookup_session(self, token: &str) -> Option<Caller> {
-        self.lookup_bound_session(token).filter(|caller| !caller.session.data.properties.contains_key(BOUND_TO))
+        self.lookup_bound_session(token).filter(is_unbound)
+    }
+
+    /// Like [`lookup_session`](Self::lookup_session), even if the session lacks the second factor that the realm
+    /// requires. Use it only to upgrade, describe or end the session.
+    pub fn lookup_incomplete_session(self, token: &str) -> Option<Caller> {
+        let (hash, session, kept) = self.open_session(token)?;
+        self.caller(hash, session, kept, None).filter(is_unbound)
     }
 
     /// Like [`lookup_session`](Self::lookup_session), even if the session is bound to a key. Use it to find the key
     /// that must have signed the request, then authenticate with [`Accept::SignedSession`].
     pub fn lookup_bound_session(self, token: &str) -> Option<Caller> {
         let (hash, session, kept) = self.open_session(token)?;
-        self.caller(hash, session, kept, None)
+        self.caller(hash, session, kept, None).filter(|caller| mfa::is_satisfied(self.views(), &caller.session.data))
     }
 
     /// Returns the caller with this session, if its subject is unchanged and active.
@@ -347,7 +363,8 @@ impl Consistent<'_> {
     pub fn presented_token(self, request: &HttpRequest) -> Option<String> {
         let mut tokens = presented(&self, request);
         if tokens.len() > 1 {
-            let created = |(at, token): (usize, &String)| Some((self.lookup_session(token)?.session.created, at));
+            let created =
+                |(at, token): (usize, &String)| Some((self.lookup_incomplete_session(token)?.session.created, at));
             let newest = tokens.iter().enumerate().filter_map(created).max();
             tokens.swap(0, newest.map_or(0, |(_, at)| at));
         }

@@ -60,7 +60,7 @@ pub fn absent(key: &DocumentKey) -> Write {
     Write { key: key.clone(), when: Precondition::Absent, change: Change::Keep }
 }
 
-fn reservation_key(realm: &RealmPath, prefix: &str, name: &str) -> DocumentKey {
+pub(super) fn reservation_key(realm: &RealmPath, prefix: &str, name: &str) -> DocumentKey {
     let digest = hex::encode(&sha256(user_id(name).as_bytes()));
     DocumentKey::new(realm, Kind::Settings, &format!("{prefix}{digest}"))
 }
@@ -76,10 +76,31 @@ pub fn tombstone(user: &DocumentKey, profile: &impl Document) -> Write {
     put(tombstone_key(user), Precondition::Any, &body, Vec::new(), false)
 }
 
-/// Whether self-registration must reject a name because a deleted user had it. The name is the claim `sub`, which is
-/// never reassigned (OpenID Connect Core §2). A thing may register again under the name of a deleted thing.
+fn agent_tombstone_key(realm: &RealmPath, name: &str) -> DocumentKey {
+    reservation_key(realm, &format!("{DELETED_USER_PREFIX}agent/"), name)
+}
+
+/// Returns the write that accompanies the deletion of a client or agent. Policies may still name it as a subject.
+pub fn agent_tombstone(agent: &DocumentKey) -> Write {
+    put(agent_tombstone_key(&agent.realm, &agent.id), Precondition::Any, &json!({}), Vec::new(), false)
+}
+
+/// Whether self-registration must reject a name because a deleted user, client or agent had it. The name is the claim
+/// `sub`, which is never reassigned (OpenID Connect Core §2). A thing may register again under the name of a deleted
+/// thing.
 pub fn is_retired(views: &Views, user: &DocumentKey, is_thing: bool) -> bool {
     views.entry(&tombstone_key(user)).is_some_and(|tombstone| !is_thing || tombstone.json()["thing"] != true)
+        || views.entry(&agent_tombstone_key(&user.realm, &user.id)).is_some()
+}
+
+/// Returns the conditions under which a name is not [retired](is_retired).
+pub fn not_retired(user: &DocumentKey) -> [Write; 2] {
+    [absent(&tombstone_key(user)), absent(&agent_tombstone_key(&user.realm, &user.id))]
+}
+
+/// Returns the key of the document that every write changes with which a user verifies `address`.
+pub fn address_key(realm: &RealmPath, address: &str) -> DocumentKey {
+    reservation_key(realm, &format!("{SUBJECT_PREFIX}address/"), address)
 }
 
 fn subject_key(realm: &RealmPath, subject: &str) -> DocumentKey {

@@ -16,7 +16,7 @@ pub use config::{KeyLocation, PublicKeyConfig, has_no_private_key, is_public_jwk
 use crate::{
     app::{
         AppState,
-        published::{Format, KEY_SETS, Published},
+        published::{Format, KEY_SETS, Published, Reach},
     },
     state::{
         inheritance,
@@ -52,6 +52,11 @@ pub enum PartyKeys {
 impl PartyKeys {
     /// Returns the keys that `config` selects.
     pub fn compile(config: &PublicKeyConfig) -> Self {
+        Self::compile_with(config, Reach::Configured)
+    }
+
+    /// Like [`compile`](Self::compile), for a party whose URL may only lead to these addresses.
+    pub fn compile_with(config: &PublicKeyConfig, reach: Reach) -> Self {
         let registered = |keys: Option<KeySet>| Self::Registered(Arc::new(keys.unwrap_or_default()));
         let stored_set = || registered(config.jwk_set.as_deref().and_then(parsed));
         let url = config.jwks_uri.as_deref().and_then(|url| Url::parse(url).ok());
@@ -66,7 +71,7 @@ impl PartyKeys {
             (Some(KeyLocation::JwksUri) | None, Some(url)) => {
                 let max_age = Duration::from_millis(config.jwks_cache_timeout);
                 let pause = Duration::from_millis(config.jwk_store_cache_miss_cache_time);
-                Self::Published(Arc::new(Published::new(url, &KEYS, max_age, pause)))
+                Self::Published(Arc::new(Published::new(url, &KEYS, max_age, pause).within(reach)))
             }
             (Some(KeyLocation::JwksUri), None) => registered(None),
         }

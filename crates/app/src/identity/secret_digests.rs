@@ -5,7 +5,10 @@
 //! the secret. It is a document of its own, so that storing it changes neither the client's revision nor its history.
 
 use super::agent_secret::{FORMER, StoredSecret};
-use crate::app::{AppState, WriteError, delete, put};
+use crate::{
+    app::{AppState, WriteError, delete, put},
+    state::master_key,
+};
 use quorate_base::{telemetry::trace, text::hex};
 use quorate_crypto::{passwords::Overloaded, secrets};
 use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write};
@@ -20,6 +23,9 @@ const BATCH: usize = 1000;
 /// Intervals at which new digests are stored, and unused ones deleted.
 const SAVE_EVERY: Duration = Duration::from_millis(200);
 const DELETE_EVERY: Duration = Duration::from_secs(3600);
+
+/// Time after a rotation of the master key in which clients replace the digests of the former key by using their secrets.
+const FORMER_KEY_SECS: u64 = 24 * 3600;
 
 /// Returns the id of the digest for a PHC string: its salt.
 fn id_of(verifier: &str) -> &str {
@@ -38,11 +44,20 @@ pub fn confirms(app: &AppState, verifier: &str, secret: &str) -> bool {
     };
     let _span = trace::child_span!("check password", "internal");
     let stored = entry.json().get("digest").and_then(Value::as_str).unwrap_or_default();
-    secrets::equal(stored.as_bytes(), digest(app, verifier, secret).as_bytes())
+    let is_stored = |digest: [u8; 32]| secrets::equal(stored.as_bytes(), hex::encode(&digest).as_bytes());
+    let master = app.keys().master();
+    if is_stored(master.secret_digest(verifier, secret)) {
+        return true;
+    }
+    let is_of_former_key = master.former_secret_digest(verifier, secret).is_some_and(is_stored);
+    if is_of_former_key {
+        remember(app, verifier, secret);
+    }
+    is_of_former_key
 }
 
 fn digest(app: &AppState, verifier: &str, secret: &str) -> String {
-    hex::encode(&app.keys().secret_digest(verifier, secret))
+    hex::encode(&app.keys().master().secret_digest(verifier, secret))
 }
 
 /// Queues the digest of a secret that is known to match `verifier`, for the next [`save`].
@@ -99,7 +114,8 @@ pub async fn save(app: &AppState) -> Result<(), WriteError> {
     write_in_batches(app, app.passwords().take_digests().into_iter().map(store).collect()).await
 }
 
-/// Deletes the digests of secrets that no client or agent has any more. A mistake costs only one slow verification.
+/// Deletes the digests of secrets that no client or agent has any more, and those of a former master key. A mistake costs
+/// only one slow verification.
 ///
 /// # Errors
 /// If the log did not accept the deletion.
@@ -115,6 +131,11 @@ pub async fn delete_unused(app: &AppState) -> Result<(), WriteError> {
                 }
             }
         }
+    }
+    if let Some((revision, rotation)) = master_key::rotation(app.views())
+        && rotation.started + FORMER_KEY_SECS < app.views().now().unix_secs()
+    {
+        unused.extend(stored.iter().filter(|row| row.entry.document.revision < revision).map(|row| &*row.id));
     }
     write_in_batches(app, unused.into_iter().map(|id| delete(key(id), Precondition::Any)).collect()).await
 }

@@ -21,7 +21,7 @@ pub mod settings;
 pub mod token;
 
 use self::{
-    properties::{AUTH_TYPE, joined_auth_types},
+    properties::{AUTH_TYPE, FACTOR_TIME, joined_auth_types},
     settings::{OwnLimits, SessionSettings},
 };
 use super::mfa;
@@ -39,7 +39,7 @@ use crate::{
 use quorate_base::text::hex;
 use quorate_crypto::secrets::{HandleKind, Minted};
 use quorate_raft::{
-    Command, DocumentKey, DurationMs, Kind, Outcome, RealmPath, Rejection, SessionData, Timestamp, TokenHash,
+    Command, DocumentKey, DurationMs, Kind, Outcome, RealmPath, Rejection, Session, SessionData, Timestamp, TokenHash,
     blacklist::BlacklistJti,
     events::{Ending, Event, Fact, Revocation, Whose},
     formats::FormatLevel,
@@ -78,7 +78,14 @@ pub struct New {
 impl New {
     /// Whether the session takes this property from the one that it replaces.
     fn inherits(&self, property: &str) -> bool {
-        !self.is_reauthentication || property.starts_with(properties::LOGOUT_CLIENT)
+        (!self.is_reauthentication && property != FACTOR_TIME) || property.starts_with(properties::LOGOUT_CLIENT)
+    }
+
+    /// Returns the session whose second factor this one takes over, unless the user has just verified one.
+    fn inherited_factor(&self) -> Option<&Session> {
+        let is_verified = self.properties.get(AUTH_TYPE).is_some_and(|passed| mfa::includes_second_factor(passed));
+        let former = &*self.upgraded.as_ref().filter(|_| !self.is_reauthentication && !is_verified)?.session;
+        mfa::has_second_factor(&former.data).then_some(former)
     }
 }
 
@@ -359,6 +366,16 @@ fn describe(app: &AppState, new: &New, settings: &SessionSettings) -> SessionDat
         Some(address) => drop(properties.insert("Host".into(), address.to_canonical().to_string().into())),
         None => drop(properties.remove("Host")),
     }
+    let mut max_life = limits.max_life.or(new.max_life).unwrap_or(settings.max_life);
+    properties.remove(FACTOR_TIME);
+    if let Some(inherited) = new.inherited_factor() {
+        properties.insert(FACTOR_TIME.into(), mfa::auth_time(inherited).0.to_string().into());
+        // Otherwise a stolen session and the password would last for ever.
+        if mfa::is_required(app.views(), key) {
+            let end = inherited.created + inherited.data.max_life;
+            max_life = max_life.min(DurationMs(end.0.saturating_sub(now(app).0)));
+        }
+    }
     SessionData {
         realm: new.realm.clone(),
         generation: caller::account_state(app.views(), key, &new.entry).generation,
@@ -366,7 +383,7 @@ fn describe(app: &AppState, new: &New, settings: &SessionSettings) -> SessionDat
         universal_id: universal_id(&new.realm, key).into(),
         subject: key.clone(),
         auth_level: former.map_or(new.auth_level, |former| former.auth_level.max(new.auth_level)),
-        max_life: limits.max_life.or(new.max_life).unwrap_or(settings.max_life),
+        max_life,
         max_idle: limits.max_idle.or(new.max_idle).unwrap_or(settings.max_idle),
         properties,
     }

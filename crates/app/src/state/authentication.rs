@@ -195,6 +195,9 @@ settings_group! {
         /// Whether the session cookie has SameSite=Lax while the node's cookie_same_site is unset. New realms start
         /// with true.
         same_site_lax: bool = false => "sameSiteLax", "SameSite=Lax on the Session Cookie";
+        /// Whether self-registration accepts a user name in the form of an email address only after that address was
+        /// confirmed. New realms start with true.
+        address_names_need_proof: bool = false => "addressNamesNeedProof", "Addresses as User Names Need Proof";
         /// Whether scripts of all realms can read a new secret of the top-level realm unless it says otherwise. New
         /// clusters start with false.
         share_new_secrets: bool = true => "shareNewSecrets", "Share New Secrets with Other Realms";

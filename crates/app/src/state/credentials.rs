@@ -1,6 +1,8 @@
 //! A user's password, second factors and linked provider accounts, as the user's document stores them.
 
 use super::user_profile::{ALIASES, Document, PASSWORD, PASSWORD_RESET};
+use quorate_crypto::passwords;
+use quorate_raft::DocumentKey;
 use serde_json::{Map, Value, json};
 
 /// Registered devices for one-time passwords.
@@ -33,6 +35,23 @@ pub const FACTOR_REQUIRED: &str = "_secondFactorRequired";
 /// Whether the user has a second factor that is required even in a realm without an MFA policy.
 pub fn has_required_factor(user: &impl Document) -> bool {
     user.field(FACTOR_REQUIRED).is_some() && is_enrolled(user)
+}
+
+/// Member with the number of consecutive wrong codes of each kind.
+pub const WRONG_CODES: &str = "_wrongCodes";
+
+/// Number of consecutive wrong codes after which no further one of that kind is verified.
+pub const MAX_WRONG_CODES: u64 = 100;
+
+/// Whether some kind of code has reached [`MAX_WRONG_CODES`].
+pub fn is_any_code_blocked(user: &impl Document) -> bool {
+    let counts = user.field(WRONG_CODES).and_then(Value::as_object).into_iter().flat_map(Map::values);
+    counts.filter_map(Value::as_u64).any(|count| count >= MAX_WRONG_CODES)
+}
+
+/// Returns the label that binds the encrypted secret of an authenticator app to its user and device.
+pub fn oath_label(user: &DocumentKey, device: &str) -> String {
+    format!("oath {} {} {device}", user.realm, user.id)
 }
 
 /// Whether the user must replace the password at the next login.
@@ -77,12 +96,21 @@ pub(super) fn unlink_if(user: &mut Map<String, Value>, has_ended: impl Fn(&Map<S
     }
 }
 
+/// Member with the fingerprints of the attributes of the last import, separated by spaces.
+pub const IMPORTED: &str = "_imported";
+
 /// Member that is present while a later import may replace the password, because it was not changed or rehashed here.
 pub const IMPORTED_PASSWORD: &str = "_importedPassword";
 
 /// Member with the Argon2id hash of the imported hash that a login has replaced. A file that still has that hash then
 /// changes nothing.
 pub const REPLACED_HASH: &str = "_replacedHash";
+
+/// Whether a user's password has a [weak](passwords::is_weak) hash. The document is not parsed.
+pub fn has_weak_hash(user: &quorate_raft::Document) -> bool {
+    let rest = str::from_utf8(&user.body).ok().and_then(|body| body.split_once(&format!("\"{}\":\"", PASSWORD.name)));
+    rest.and_then(|(_, rest)| rest.split_once('"')).is_some_and(|(hash, _)| passwords::is_weak(hash))
+}
 
 /// Stores another hash of the same password, and the value of [`REPLACED_HASH`].
 pub fn rehash(user: &mut Map<String, Value>, hash: String, replaced: Option<String>) {

@@ -167,6 +167,8 @@ pub struct Views {
     pub apis: Apis,
     /// Streams and their events, by realm. Subscribers learn of each change.
     pub feeds: watch::Sender<Feeds>,
+    /// Whether a search has found no user with a weak password hash, and none was stored since it began.
+    pub is_free_of_weak_hashes: std::sync::atomic::AtomicBool,
     log_time: AtomicU64,
     /// Time at which log time was reached, in milliseconds of [`uptime`].
     reached: AtomicU64,

@@ -159,6 +159,7 @@ fn reset_results(journey: &mut Journey, before: &Snapshot, previous: &str) {
     }
     journey.persistent.retain(|cookie| !before.persistent.contains(cookie));
     journey.logins = 0;
+    journey.enrolment_uri = None;
     // A registration that tries another name still needs its attributes, so they are only marked here.
     journey.attribution.inherited = before.collected.keys().cloned().collect();
     if collected(&journey.state, USER_NAME)

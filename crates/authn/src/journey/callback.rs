@@ -14,8 +14,8 @@ use super::failure::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-/// Longest value of one input, bytes.
-pub const MAX_ANSWER_BYTES: usize = 16 << 10;
+/// Longest value of one input, bytes. AM's format of a passkey's attestation takes up to five bytes for each of its own.
+pub const MAX_ANSWER_BYTES: usize = 48 << 10;
 
 /// Largest number of callbacks in one step.
 pub const MAX_CALLBACKS: usize = 64;

@@ -73,7 +73,7 @@ impl Verifier {
         match self {
             Self::Users => Ok(matches!(credentials::check(visit, Identities::Users).await?, Checked::Right)),
             Self::Directory(source) => {
-                Ok(matches!(ldap::check(visit, source).await?, directory::DirectoryVerdict::Right(..)))
+                Ok(matches!(Box::pin(ldap::check(visit, source)).await?, directory::DirectoryVerdict::Right(..)))
             }
             Self::Provider => Err(NodeError::of("another provider gets no passwords from here")),
         }

@@ -37,7 +37,7 @@ pub struct JourneyRequest {
     /// Run of the server itself, if there is no caller.
     pub(super) unattended: Option<Unattended>,
     /// Preferred languages.
-    locales: Locales,
+    pub(crate) locales: Locales,
 }
 
 impl JourneyRequest {
@@ -64,18 +64,14 @@ impl JourneyRequest {
         self.choose(texts).unwrap_or(default)
     }
 
-    /// Returns the best of `texts`, which are keyed by locale; that of `last` if none is wanted.
-    pub fn choose_or<'t>(&self, texts: &'t Map<String, Value>, last: &str) -> Option<&'t str> {
-        choose(&self.locales.clone().or(last), texts)
-    }
-
     /// Returns the best of `texts`, which are keyed by locale.
     pub fn choose<'t>(&self, texts: &'t Map<String, Value>) -> Option<&'t str> {
         choose(&self.locales, texts)
     }
 }
 
-fn choose<'t>(locales: &Locales, texts: &'t Map<String, Value>) -> Option<&'t str> {
+/// Returns the best of `texts`, which are keyed by locale.
+pub(crate) fn choose<'t>(locales: &Locales, texts: &'t Map<String, Value>) -> Option<&'t str> {
     let texts: Vec<_> = texts.iter().filter_map(|(locale, text)| Some((locale.as_str(), text.as_str()?))).collect();
     locales.choose(&texts).filter(|text| !text.is_empty())
 }

@@ -30,7 +30,8 @@ use futures_util::future::join;
 use quorate_app::{
     identity::{
         caller::{self, Accept, Caller},
-        sessions::{self, New, NotStarted, Started, settings},
+        methods::Methods,
+        sessions::{self, New, NotStarted, Started, properties::AUTH_TYPE, settings},
     },
     state::{
         email,
@@ -109,7 +110,7 @@ fn failure_url(context: &JourneyContext<'_>, journey: &Journey) -> Option<String
 fn upgraded(context: &JourneyContext<'_>, journey: &Journey) -> Result<Option<Caller>, NotStarted> {
     match &journey.upgrades {
         None => Ok(None),
-        Some(token) => context.app.lookup_session(token).map(Some).ok_or(NotStarted::Ended),
+        Some(token) => context.app.lookup_incomplete_session(token).map(Some).ok_or(NotStarted::Ended),
     }
 }
 
@@ -194,7 +195,8 @@ pub async fn succeed(context: &JourneyContext<'_>, journey: Journey) -> Result<S
     if journey.no_session {
         cookies.clear();
     }
-    let identity = Identified { key, entry, level: journey.level };
+    let methods = Methods::of_auth_type(journey.properties.get(AUTH_TYPE).map_or("", String::as_str));
+    let identity = Identified { key, entry, level: journey.level, methods };
     Ok(Success { identity, session: started, success_url: url, details: journey.success_details, cookies })
 }
 
@@ -317,7 +319,11 @@ pub async fn fail(context: &JourneyContext<'_>, journey: &Journey) -> Failure {
     let mut failure = base(journey);
     let rules = &context.settings.accountlockout;
     if let Some(key) = journey.identity(context.app.views(), context.realm) {
-        match lockout::failed(context.app, rules, &key, context.now).await {
+        let counted = match journey.counted_failure {
+            Some(counted) => Ok(counted),
+            None => lockout::failed(context.app, rules, &key, context.now).await,
+        };
+        match counted {
             Ok(Counted::Quietly) => {}
             Ok(Counted::Warn(left)) => {
                 let warning = format!("Warning: You will be locked out after {left} more failure(s).");
@@ -351,4 +357,6 @@ pub struct Identified {
     pub entry: Arc<Entry>,
     /// Authentication level that was reached.
     pub level: i32,
+    /// Methods that the journey has used.
+    pub methods: Methods,
 }

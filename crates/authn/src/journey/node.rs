@@ -15,6 +15,8 @@ use super::{
 use crate::{
     Identities,
     attempts::{self, Attempt, AttemptError},
+    lockout,
+    wrong_codes::{self, Code},
 };
 use quorate_app::state::{
     principal::{is_administrator, universal_id},
@@ -102,24 +104,34 @@ impl NodeContext<'_, '_> {
         identity.ok_or_else(|| NodeError::of("no user name is known yet"))
     }
 
-    /// Verifies a second factor, unless too many attempts have failed before. Second factors have their own failure
-    /// counter. Otherwise a correct password would reset it, and attackers who know the password could guess the second
-    /// factor without limit.
+    /// Verifies a code, unless too many attempts have failed before. Codes have their own failure counters. Otherwise a
+    /// correct password would reset them, and attackers who know the password could guess codes without limit. A wrong
+    /// code also counts towards the account lockout, whatever the journey does next.
     ///
     /// # Errors
-    /// If attempts are blocked, or no decision was possible.
-    pub async fn guarded(&self, verify: impl Future<Output = Result<bool, NodeError>>) -> Result<bool, NodeError> {
-        let attempt = Attempt::second_factor(&self.subject()?, self.context.request.from);
-        let app = self.context.app;
+    /// If attempts are paused, or no decision was possible.
+    pub async fn guarded(
+        &mut self,
+        code: Code,
+        verify: impl Future<Output = Result<bool, NodeError>>,
+    ) -> Result<bool, NodeError> {
+        let (context, user) = (self.context, self.subject()?);
+        let (app, attempt) = (context.app, Attempt::second_factor(&user, context.request.from));
         if let Some(pause) = attempts::blocked(app, &attempt) {
             return Err(AttemptError::Paused(pause).into());
         }
-        let right = verify.await?;
-        match right {
-            true => attempts::succeeded(app, &attempt).await?,
-            false => attempts::failed(app, &attempt).await?,
+        let is_locked = self.profile()?.is_some_and(|entry| lockout::is_locked(&entry, context.now));
+        if !is_locked && wrong_codes::admit(app, &user, code).await? && verify.await? {
+            attempts::succeeded(app, &attempt).await?;
+            wrong_codes::succeeded(app, &user, code).await?;
+            return Ok(true);
         }
-        Ok(right)
+        attempts::failed(app, &attempt).await?;
+        if code != Code::Enrolment {
+            let counted = lockout::failed(app, &context.settings.accountlockout, &user, context.now).await?;
+            self.journey.counted_failure = Some(counted);
+        }
+        Ok(false)
     }
 
     /// Notes whether a second factor was right: it shows that the caller is the user of this journey.

@@ -200,7 +200,7 @@ impl NodeContext<'_, '_> {
     /// Whether the caller has proved to be this user: in this journey, or with the session that it is to renew.
     pub fn is_verified(&self, key: &DocumentKey) -> bool {
         let (app, journey) = (self.context.app, &self.journey);
-        let session = || app.lookup_session(journey.upgrades.as_ref()?);
+        let session = || app.lookup_incomplete_session(journey.upgrades.as_ref()?);
         journey.subject.as_ref().is_some_and(|(kind, id)| *kind == key.kind && **id == *key.id)
             || session().is_some_and(|caller| caller.session.data.subject == *key)
     }

@@ -16,6 +16,7 @@ use super::{
     prompt::Prompt,
     state::{Inputs, Journey},
 };
+use crate::lockout::Counted;
 use quorate_app::state::credentials::{self, OATH_DEVICES, WEBAUTHN_DEVICES};
 use serde_json::{Value, json};
 use step::{Enrolment, RequiredStep};
@@ -46,6 +47,9 @@ pub async fn run(
         let answers = std::mem::take(&mut answers);
         let mut visit = NodeContext { context, journey, id: NODE_ID, answers: &answers };
         match visit_step(&mut visit, step).await? {
+            Step::Outcome(_) if journey.counted_failure == Some(Counted::Locked) => {
+                return Err(NodeError::of("wrong codes have locked the account"));
+            }
             Step::Outcome(outcome) => journey.required_step = next(journey, step, &outcome)?,
             Step::Ask(prompt) => {
                 journey.asked = prompt.callbacks.iter().map(Callback::asked).collect();
@@ -89,7 +93,7 @@ async fn visit_step(visit: &mut NodeContext<'_, '_>, step: RequiredStep) -> Resu
             // Only a stored device counts here.
             visit.journey.state.remove(oath::POSTPONED);
             let basis = apps.first().and_then(|app| app.pointer("/algorithm/basis"));
-            ("OathTokenVerifierNode", json!({"algorithm": basis, "isRecoveryCodeAllowed": true}))
+            ("OathTokenVerifierNode", json!({"algorithm": basis, "isRecoveryCodeAllowed": true, "totpTimeSteps": 1}))
         }
         RequiredStep::VerifyPasskey => {
             ("WebAuthnAuthenticationNode", json!({"asScript": false, "isRecoveryCodeAllowed": true}))
@@ -120,7 +124,7 @@ fn choose(visit: &NodeContext<'_, '_>, prompt: &str) -> Result<Step, NodeError> 
     }
 }
 
-/// Returns the step that follows an outcome. Wrong codes are rate limited by their nodes.
+/// Returns the step that follows an outcome. Wrong codes are limited by their nodes.
 fn next(journey: &mut Journey, step: RequiredStep, outcome: &str) -> Result<Option<RequiredStep>, NodeError> {
     use RequiredStep::*;
     Ok(Some(match (step, outcome) {

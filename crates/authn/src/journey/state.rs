@@ -9,6 +9,7 @@ use super::{
     callback::SentCallback,
     required::step::{Enrolment, RequiredStep},
 };
+use crate::lockout::Counted;
 use crate::providers::Request;
 use quorate_app::{
     identity::sessions::properties::{AUTH_TYPE, joined_auth_types},
@@ -280,6 +281,9 @@ pub struct ProviderState {
     pub accounts: Vec<String>,
     /// Mail address that a provider has verified, if the realm accepts that as a proof.
     pub mail: Option<String>,
+    /// Mail address that a provider has reported. It may become the name of a new user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reported_mail: Option<String>,
 }
 
 /// Complete state of a journey. Any node of the cluster can continue with it.
@@ -324,6 +328,18 @@ pub struct Journey {
     /// Second factor that the user wants to add after the login.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enrolment: Option<Enrolment>,
+    /// Key of the authenticator app that is being enrolled, as `otpauth` URI. Pages show it until a code confirms it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub enrolment_uri: Option<String>,
+    /// Whether the caller has asked for a second factor, whatever the realm's policy.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub wants_second_factor: bool,
+    /// Whether the caller has asked to authenticate again. A factor of the upgraded session does not count then.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_forced: bool,
+    /// Result of counting this request's wrong code towards the account lockout.
+    #[serde(skip)]
+    pub counted_failure: Option<Counted>,
     /// User to whom the results so far belong.
     #[serde(default)]
     pub attribution: Attribution,

@@ -7,15 +7,16 @@
 //! | `{{object.name}}` stands for a value; other expressions are left out  | `filled`           |
 //! | values are texts: escaped in HTML, without line breaks, and short     | `value`            |
 //!
-//! Values may be what a stranger typed into a form for somebody else's address. So built-in templates repeat only data
-//! of accounts, and no value is long enough for a letter of its own.
+//! Values may be what a stranger typed into a form for somebody else's address. So built-in templates repeat only user
+//! names, and no value is long enough for a letter of its own.
 
 use super::settings::{MailSettings, SERVICE};
-use crate::journey::context::JourneyRequest;
+use crate::journey::context::{JourneyRequest, choose};
 use quorate_app::{
     app::AppState,
     state::{layers::realm_key, views::Object},
 };
+use quorate_base::text::locales::Locales;
 use quorate_raft::RealmPath;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -97,7 +98,13 @@ impl Template {
 
     /// Fills in the values of `object`, in the language of `reader`.
     pub fn fill(&self, reader: &JourneyRequest, object: &Object) -> Text {
-        let choose = |texts| reader.choose_or(texts, &self.default_locale).unwrap_or_default();
+        self.fill_in(&reader.locales, object)
+    }
+
+    /// Fills in the values of `object`, in one of these languages.
+    pub fn fill_in(&self, locales: &Locales, object: &Object) -> Text {
+        let locales = locales.clone().or(&self.default_locale);
+        let choose = |texts| choose(&locales, texts).unwrap_or_default();
         let text = filled(choose(&self.text), object, self.is_html);
         let styles = match self.styles.is_empty() || !self.is_html {
             true => String::new(),
@@ -231,7 +238,12 @@ mod tests {
         let object = object(json!({"resumeURI": "https://link", "userName": "demo", "givenName": "Zyx"}));
         let languages = ["en", "de", "fr", "es", "ar"];
         for (name, has_link, has_name) in [
-            ("registration", true, false),
+            ("registration", true, true),
+            ("addressInUse", false, true),
+            ("passwordChanged", false, true),
+            ("factorChanged", false, true),
+            ("addressChanged", false, true),
+            ("codesBlocked", false, true),
             ("resetPassword", true, false),
             ("forgottenUsername", true, true),
             ("welcome", false, true),

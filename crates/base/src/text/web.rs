@@ -89,6 +89,18 @@ pub fn is_token(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(legal)
 }
 
+/// Whether `text` is a host name in ASCII, or `*.` and such a name for its subdomains.
+pub fn is_host_pattern(text: &str) -> bool {
+    let is_label = |label: &str| !label.is_empty() && label.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-');
+    text.strip_prefix("*.").unwrap_or(text).split('.').all(is_label)
+}
+
+/// Whether a [pattern](is_host_pattern) matches a host. Letter case is ignored.
+pub fn matches_host(pattern: &str, host: &str) -> bool {
+    let (pattern, host) = (pattern.to_ascii_lowercase(), host.to_ascii_lowercase());
+    pattern.strip_prefix('*').map_or(pattern == host, |suffix| host.ends_with(suffix))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

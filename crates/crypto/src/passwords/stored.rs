@@ -1,8 +1,8 @@
 //! Password hashes that can be verified: our own, and those of systems from which users are imported.
 //!
-//! A hash is stored as its system wrote it. Its cost is checked before it is stored, and again before each use.
+//! A hash is stored as its system wrote it, unless it is [weak](super::wrapped). Its cost is checked before it is stored, and again before each use.
 
-use super::argon;
+use super::{argon, wrapped::Wrapped};
 use argon2::{Params, password_hash::phc::PasswordHash};
 use aws_lc_rs::{digest, pbkdf2};
 use base64::{Engine, engine::general_purpose::STANDARD_NO_PAD};
@@ -38,6 +38,7 @@ pub(super) enum StoredHash<'t> {
     Bcrypt(&'t str),
     Pbkdf2 { algorithm: pbkdf2::Algorithm, iterations: NonZeroU32, salt: Vec<u8>, hash: Vec<u8> },
     Sha { algorithm: &'static digest::Algorithm, salt: Vec<u8>, hash: Vec<u8> },
+    Wrapped(Wrapped<'t>, Box<Self>),
 }
 
 /// Decodes Base64 with or without padding, also in the variant of OpenLDAP and Passlib that has `.` for `+`.
@@ -52,7 +53,7 @@ fn hash_and_salt(text: &str, algorithm: &digest::Algorithm) -> Result<(Vec<u8>, 
     Ok((hash.to_vec(), salt.to_vec()))
 }
 
-fn algorithms(name: &str) -> Result<(&'static digest::Algorithm, pbkdf2::Algorithm), UnusableHash> {
+pub(super) fn algorithms(name: &str) -> Result<(&'static digest::Algorithm, pbkdf2::Algorithm), UnusableHash> {
     match name.replace(['-', '_'], "").trim_start_matches("hmac") {
         "" | "sha" | "sha1" => Ok((&digest::SHA1_FOR_LEGACY_USE_ONLY, pbkdf2::PBKDF2_HMAC_SHA1)),
         "sha256" => Ok((&digest::SHA256, pbkdf2::PBKDF2_HMAC_SHA256)),
@@ -69,6 +70,11 @@ impl<'t> StoredHash<'t> {
             return Self::crypt(text);
         };
         match scheme.to_ascii_lowercase().as_str() {
+            "wrapped" => {
+                let wrapped = Wrapped::parse(text).ok_or(UnusableHash::Malformed)?;
+                let outer = Self::argon2(wrapped.outer)?;
+                Ok(Self::Wrapped(wrapped, Box::new(outer)))
+            }
             "crypt" | "bcrypt" | "blf-crypt" | "argon2" | "argon2i" | "argon2id" => Self::crypt(value),
             scheme if scheme.starts_with("pbkdf2") => Self::pbkdf2(scheme, value, decode),
             scheme if scheme.starts_with("sha") || scheme.starts_with("ssha") => {
@@ -134,6 +140,7 @@ impl<'t> StoredHash<'t> {
             Self::Argon2(parsed) => argon::compute(parsed, password)
                 .zip(parsed.hash)
                 .is_some_and(|(computed, stored)| crate::secrets::equal(computed.as_bytes(), stored.as_bytes())),
+            Self::Wrapped(wrapped, outer) => outer.matches(wrapped.recipe.apply(password).as_bytes()),
             Self::Bcrypt(text) => bcrypt::verify(password, text).unwrap_or(false),
             Self::Pbkdf2 { algorithm, iterations, salt, hash } => {
                 pbkdf2::verify(*algorithm, *iterations, salt, password, hash).is_ok()

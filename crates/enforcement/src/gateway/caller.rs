@@ -9,6 +9,7 @@ use quorate_app::{
     state::views::DeclaredApi,
 };
 use quorate_oauth2::{
+    apis::step_up,
     bearer,
     settings::provider,
     tokens::{
@@ -18,9 +19,9 @@ use quorate_oauth2::{
         proof_of_possession,
     },
 };
-use quorate_policy::api::{Api, SenderConstraint};
+use quorate_policy::api::SenderConstraint;
 use quorate_raft::RealmPath;
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 /// The sender of a request.
 pub(super) enum Caller {
@@ -43,7 +44,7 @@ impl Caller {
             Ok(found) => found,
             Err(denial) => return Self::Rejected(denial, None),
         };
-        let token = match Self::with_token(app, realm, &api.api, standing) {
+        let token = match Self::with_token(app, realm, api, standing) {
             Self::Accepted(token) => token,
             rejected => return rejected,
         };
@@ -63,13 +64,20 @@ impl Caller {
     }
 
     /// Returns a caller with this token, who is assumed to hold its key.
-    pub fn with_token(app: &AppState, realm: &RealmPath, api: &Api, standing: Standing) -> Self {
+    pub fn with_token(app: &AppState, realm: &RealmPath, declared: &DeclaredApi, standing: Standing) -> Self {
+        let api = &declared.api;
         let is_of_realm = |token: &ActiveToken| token.metadata().realm == realm.as_str();
         let token = match standing {
             Standing::Active(token) if is_of_realm(&token) => token,
             Standing::Active(_) => return Self::Rejected(Denial::OtherAudience, None),
-            Standing::Withdrawn(token) => return Self::Rejected(Denial::InvalidToken, Some(token).filter(is_of_realm)),
-            Standing::Inactive => return Self::Rejected(Denial::InvalidToken, None),
+            Standing::Withdrawn(token) if is_of_realm(&token) => {
+                // Its login may only have become too old for the rules.
+                let scopes: Vec<&str> = token.metadata().scope.iter().map(|scope| &**scope).collect();
+                let wanted = step_up::for_token(app, declared, &token, &scopes);
+                let denial = wanted.map_or(Denial::InvalidToken, |wanted| Denial::StepUp(wanted, BTreeSet::new()));
+                return Self::Rejected(denial, Some(token));
+            }
+            Standing::Withdrawn(_) | Standing::Inactive => return Self::Rejected(Denial::InvalidToken, None),
         };
         let denial = if provider::check(app.views(), realm).is_err() {
             Denial::InvalidToken

@@ -1,13 +1,41 @@
 //! The decision on a request, from its routes and its caller. Checks and explanations share it.
 
-use super::{denial::Denial, path, routes::Reached};
+use super::{caller::Caller, denial::Denial, path, routes::Reached};
+use quorate_app::{app::AppState, state::views::DeclaredApi};
+use quorate_oauth2::apis::step_up;
 use quorate_policy::api::{Api, Enforcement};
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
-/// Decides whether a request may pass. `granted` has the scopes of its token, or why no token counts.
+/// Decides whether the request of a caller may pass: by its scopes, and by its user's login (RFC 9470).
+pub(super) fn decide(
+    app: &AppState,
+    api: &DeclaredApi,
+    reached: &Result<Reached<'_>, Denial>,
+    caller: &Caller,
+) -> Result<(), Denial> {
+    let of_routes = reached.as_ref().map(Reached::login).unwrap_or_default();
+    match (decide_by_scope(reached, caller.scopes()), caller) {
+        (Ok(()), Caller::Accepted(token)) if !of_routes.is_empty() => {
+            let age = app.views().now().unix_secs().saturating_sub(token.auth_time());
+            let is_met = token.subject().login().is_some_and(|it| of_routes.is_met_by(it.has_second_factor(), age));
+            if is_met { Ok(()) } else { Err(Denial::StepUp(of_routes, BTreeSet::new())) }
+        }
+        (Err(Denial::InsufficientScope(required)), Caller::Accepted(token)) => {
+            let scopes: Vec<&str> = required.iter().map(|scope| &**scope).collect();
+            Err(match step_up::for_token(app, api, token, &scopes) {
+                Some(of_rules) => Denial::StepUp(of_rules.and(of_routes), required),
+                None => Denial::InsufficientScope(required),
+            })
+        }
+        (Err(Denial::StepUp(of_rules, scopes)), _) => Err(Denial::StepUp(of_rules.and(of_routes), scopes)),
+        (decided, _) => decided,
+    }
+}
+
+/// Like [`decide`], for a login that meets all requirements. `granted` has the scopes of its token, or why no token counts.
 ///
 /// A caller without a valid token does not learn what is wrong with the path.
-pub(super) fn decide(
+pub(super) fn decide_by_scope(
     reached: &Result<Reached<'_>, Denial>,
     granted: Result<&[Arc<str>], &Denial>,
 ) -> Result<(), Denial> {

@@ -10,12 +10,13 @@ use actix_web::{
         header::{self, HeaderValue},
     },
 };
+use quorate_app::identity::mfa;
 use quorate_base::text::web::is_token;
 use quorate_oauth2::{
     bearer,
     error::{Code, Error},
 };
-use quorate_policy::api::SenderConstraint;
+use quorate_policy::api::{LoginRequirement, SenderConstraint};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Reason why a request may not pass.
@@ -34,6 +35,8 @@ pub(super) enum Denial {
     Unbound(SenderConstraint),
     /// Holds all scopes that the request needs.
     InsufficientScope(BTreeSet<Arc<str>>),
+    /// The user must sign in again as required (RFC 9470). Holds the scopes that the new token needs, if it lacks some.
+    StepUp(LoginRequirement, BTreeSet<Arc<str>>),
     /// The user's groups do not fit into their header.
     TooManyGroups,
     NoRoute,
@@ -77,6 +80,7 @@ impl Denial {
             Self::OtherAudience => "other_audience",
             Self::NotHeld { .. } | Self::InvalidProof(_) => "invalid_proof",
             Self::InsufficientScope(_) => "insufficient_scope",
+            Self::StepUp(..) => "insufficient_user_authentication",
             Self::Unbound(_) => "unbound_token",
             Self::TooManyGroups => "too_many_groups",
             Self::NoRoute | Self::OutsideBasePath => "no_route",
@@ -133,6 +137,10 @@ impl Denial {
                 };
                 (StatusCode::FORBIDDEN, Error::new(Code::InsufficientScope, description))
             }
+            Self::StepUp(wanted, _) => {
+                let description = format!("The request requires {}.", wanted.description());
+                (StatusCode::UNAUTHORIZED, Error::new(Code::InsufficientUserAuthentication, description))
+            }
             Self::NoRoute => forbidden("No route of the API matches the method and path."),
             Self::Unbound(SenderConstraint::Dpop) => {
                 unauthorized("The API requires a token that is bound to a DPoP key.")
@@ -171,7 +179,15 @@ impl Denial {
             add("error", error.code().name());
             add("error_description", error.description());
         }
-        if let Self::InsufficientScope(scopes) = self {
+        if let Self::StepUp(wanted, _) = self {
+            if wanted.mfa {
+                add("acr_values", mfa::CLASS);
+            }
+            wanted.max_age.into_iter().for_each(|seconds| add("max_age", &seconds.to_string()));
+        }
+        if let Self::InsufficientScope(scopes) | Self::StepUp(_, scopes) = self
+            && !scopes.is_empty()
+        {
             add("scope", &joined(scopes));
         }
         metadata.into_iter().for_each(|url| add("resource_metadata", url));

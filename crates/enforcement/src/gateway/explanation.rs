@@ -46,10 +46,12 @@ pub fn explain<'a>(
     let path = target.split('?').next();
     let reached = Reached::find(api, Some(method), path, iter::empty());
     let (caller, no_token);
+    let mut by_token = None;
     let (granted, cause) = match credentials {
         Credentials::Token(standing) => {
             let is_withdrawn = matches!(standing, Standing::Withdrawn(_));
-            caller = Caller::with_token(app, realm, &api.api, standing);
+            caller = Caller::with_token(app, realm, api, standing);
+            by_token = Some(decision::decide(app, api, &reached, &caller));
             (caller.scopes(), is_withdrawn.then_some("The access of this token was withdrawn."))
         }
         Credentials::Scopes(scopes) if !scopes.is_empty() => (Ok(scopes), None),
@@ -59,7 +61,7 @@ pub fn explain<'a>(
             (Err(&no_token), is_client.then_some("No rule or policy gives this caller a scope, so it gets no token."))
         }
     };
-    let decided = decision::decide(&reached, granted);
+    let decided = by_token.unwrap_or_else(|| decision::decide_by_scope(&reached, granted));
     let (granted, known) = (granted.unwrap_or_default(), reached.as_ref().ok());
     let mut seen = BTreeSet::new();
     let routes: Vec<_> = known.iter().flat_map(|it| it.routes()).filter(|(index, _)| seen.insert(*index)).collect();
@@ -70,6 +72,7 @@ pub fn explain<'a>(
         Ok(()) if known.is_some_and(Reached::is_public) => vec!["The request passes without a token.".to_owned()],
         Ok(()) => vec!["The request passes.".to_owned()],
         Err(Denial::InsufficientScope(_)) => vec![format!("The caller lacks the scope {}.", missing.join(" and "))],
+        Err(denial @ Denial::StepUp(..)) => vec![denial.description()],
         Err(denial) => vec![cause.map_or_else(|| denial.description(), str::to_owned)],
     };
     sentences.extend(routes.iter().enumerate().map(|(position, (index, route))| describe(*index, route, position > 0)));
@@ -92,6 +95,10 @@ fn describe(index: usize, route: &Route, is_other_reading: bool) -> String {
         _ if alternatives.is_empty() => "is public".to_owned(),
         scopes if scopes.is_empty() => "accepts any token for the API".to_owned(),
         scopes => format!("requires {scopes}"),
+    };
+    let requirement = match route.login.is_empty() {
+        true => requirement,
+        false => format!("{requirement}, after {}", route.login.description()),
     };
     match is_other_reading {
         false => format!("Its route is routes[{index}], {}, which {requirement}.", route.name),

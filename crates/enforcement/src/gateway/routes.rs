@@ -9,7 +9,7 @@ use super::{
     path::{self, RequestPath},
 };
 use quorate_app::state::views::DeclaredApi;
-use quorate_policy::api::{Requirement, Route};
+use quorate_policy::api::{LoginRequirement, Requirement, Route};
 use std::{collections::BTreeSet, iter, sync::Arc};
 
 /// The routes that decide on a request.
@@ -129,6 +129,11 @@ impl<'a> Reached<'a> {
     pub fn is_public(&self) -> bool {
         let is_public = |(_, route): (usize, &Route)| route.requirement == Requirement::Public;
         self.is_preflight || (!self.indexes.is_empty() && self.routes().all(is_public))
+    }
+
+    /// Returns what the routes require of the user's login.
+    pub fn login(&self) -> LoginRequirement {
+        self.routes().map(|(_, route)| route.login).fold(LoginRequirement::default(), LoginRequirement::and)
     }
 
     /// Returns scopes with which the request would pass. Among alternatives, these are the closest to `granted`.

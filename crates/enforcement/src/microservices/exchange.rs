@@ -21,7 +21,6 @@ use super::{
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::{
     decisions::{DecisionSubject, exchange::Exchange},
-    identity::mfa,
     state::consents,
 };
 use quorate_oauth2::{
@@ -33,6 +32,7 @@ use quorate_oauth2::{
         presented::{self, Presented},
         record::ExchangeRecord,
     },
+    grants::login_policy,
     oidc::id_token,
     request::Request,
     response,
@@ -42,10 +42,7 @@ use quorate_oauth2::{
     },
     scripts::scope::Purpose,
     settings::{
-        client::{Client, RESERVED},
-        exchange::TokenType,
-        grant_type::GrantType,
-        provider::Provider,
+        client::Client, exchange::TokenType, grant_type::GrantType, privileged::may_be_granted, provider::Provider,
     },
     tokens::{
         active,
@@ -53,6 +50,7 @@ use quorate_oauth2::{
         admission::TokenRequest,
         audience_claim::Audience,
         issue::{self, Grant},
+        login_claim::LoginClaim,
         modification::{Content, Modification},
         proof_of_possession::{Binding, authorized},
     },
@@ -140,6 +138,7 @@ pub async fn decide(
     let subject = presented(request, "subject_token").await?;
     let subject = subject.ok_or_else(|| Error::invalid_request("Missing parameter, 'subject_token'"))?;
     let subject = subject.map_err(refused)?;
+    login_policy::check(request.app, &request.realm, profile, subject.token.subject()).map_err(refused)?;
     let actor = presented(request, "actor_token").await?.transpose().map_err(refused)?;
     let of_actor = actor.as_ref().map(|actor| &actor.token);
     record.parties(&subject.token, of_actor);
@@ -162,9 +161,6 @@ async fn presented(
     if let Some(caller) = session.filter(|caller| caller.session.data.realm == *realm) {
         if caller.session.data.subject.kind != Kind::User {
             return Ok(Some(Err("the session is not that of a user")));
-        }
-        if !mfa::is_satisfied(app.views(), &caller.session.data) {
-            return Ok(Some(Err("the session lacks the second factor that the realm requires")));
         }
         let claims =
             Map::from_iter([("sub".to_owned(), json!(caller.name())), ("realm".to_owned(), json!(realm.as_str()))]);
@@ -253,7 +249,7 @@ impl Exchanger<'_> {
             return Err(self.record.reject("a policy does not name the one who acts among the allowed actors"));
         }
         let mut scope: Vec<Arc<str>> = terms.scopes().iter().map(|scope| (&**scope).into()).collect();
-        scope.retain(|scope| !RESERVED.contains(&&**scope) || profile.scope(scope).is_some());
+        scope.retain(|scope| may_be_granted(request.app, &request.realm, profile, scope));
         let scope = self.restricted(scope).await?;
         let mut audiences = terms.audiences().iter().map(|name| Arc::from(&**name));
         let aud = audiences.next().map(|first| Audience::one(first).and(&audiences.collect::<Vec<_>>()));
@@ -333,7 +329,9 @@ impl Exchanger<'_> {
         mut fields: Map<String, Value>,
     ) -> Content {
         fields.extend(spellings(self.client, &scope));
-        let modification = Modification { aud, fields, session: self.subject.token.session, ..Modification::default() };
+        let (Request { app, realm, .. }, token) = (self.request, &self.subject.token);
+        let login = token.subject().login().and_then(|login| LoginClaim::for_token(app, realm, &token.sub, login));
+        let modification = Modification { aud, fields, session: token.session, login, ..Modification::default() };
         Content { scope, modification, ttl, ..Content::default() }
     }
 }

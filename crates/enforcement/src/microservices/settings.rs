@@ -8,6 +8,7 @@ use quorate_app::{
 };
 use quorate_crest::{Call, Error, Object, schema::Attribute as A};
 use quorate_js::Failure;
+use quorate_oauth2::settings::privileged;
 use quorate_policy::exchange::{
     attributes::Names,
     opa::{Api, Input},
@@ -174,14 +175,15 @@ impl MicroserviceSettings {
     fn compile(document: &Value) -> Self {
         let own = Attributes::of(document);
         let names = |name: &str| own.list(name).unwrap_or_default();
+        let [introspect_scope, exchange_scope] = privileged::of_microservices(document).map(Into::into);
         Self {
             issuer: own.text("issuer").map(Into::into),
             exchange_issuer: own.text("exchangeIssuer").or(own.text("issuer")).map(Into::into),
             audience: names("audience").into_iter().map(Into::into).collect(),
             lifetime: DurationMs::from_secs(own.number("tokenLifetime").unwrap_or(LIFETIME)),
             additional_claims: names("additionalClaims").into_iter().map(Into::into).collect(),
-            introspect_scope: own.text("introspectScope").unwrap_or("introspect").into(),
-            exchange_scope: own.text("exchangeScope").unwrap_or("exchange").into(),
+            introspect_scope,
+            exchange_scope,
             policies: policies(own),
         }
     }

@@ -64,7 +64,7 @@ impl Receiver {
                 key.kind == Kind::IdentityGateway && matches!(introspects, Some("Realm" | "Realm_Subs"));
             return Some(Self { key, client: None, sees_all_tokens, sees_sessions: true, sees_policies: true });
         }
-        let (client, _) = Client::of(views, &key.realm, &entry);
+        let (client, _) = Client::of(views, &key.realm, &key.id, &entry);
         let has = |scopes: &[&str]| scopes.iter().any(|scope| client.scope(scope).is_some());
         let (sees_all, sees_policies) = (has(&[INTROSPECT_ALL, INTROSPECT_ANY_REALM]), has(&[EVALUATE]));
         has(&[MANAGE_STREAMS, READ_STREAMS]).then(|| Self {

@@ -57,6 +57,12 @@ impl Destination {
         Ok(opened.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
     }
 
+    /// Encrypts the header with the current master key. Returns whether it had a former one.
+    pub fn reencrypt(&mut self, app: &AppState) -> std::result::Result<bool, KeyError> {
+        let Some(header) = &mut self.authorization else { return Ok(false) };
+        Ok(app.keys().master().reencrypt(LABEL, header)?.map(|encrypted| *header = encrypted).is_some())
+    }
+
     /// Reads the member `delivery`. The header is never shown, so it stays as long as the address does.
     fn read(app: &AppState, delivery: &Value, former: Option<&Self>) -> Result<Option<Self>> {
         match delivery["method"].as_str() {

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// Order of the members of rules and routes.
-const ORDER: [&str; 8] = ["client", "user", "group", "methods", "path", "public", "scopes", "anyOf"];
+const ORDER: [&str; 10] = ["client", "user", "group", "methods", "path", "public", "scopes", "anyOf", "mfa", "maxAge"];
 
 /// Returns a text as a YAML scalar, in quotes unless every reader takes it for text, also within brackets.
 pub(super) fn scalar(text: &str) -> String {

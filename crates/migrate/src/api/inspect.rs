@@ -87,12 +87,21 @@ pub(super) fn show(realm: &mut RealmClient, named: &Named) -> Result<Output> {
         ("USER", "user"),
         ("GROUP", "group"),
         ("SCOPES", "scopes"),
+        ("MFA", "mfa"),
+        ("MAX AGE", "maxAge"),
         ("EXPIRES", "expires"),
         ("REASON", "reason"),
     ];
     text += &section("Access rules", &rules, &columns);
-    let columns =
-        [("METHODS", "methods"), ("PATH", "path"), ("SCOPES", "scopes"), ("ANY OF", "anyOf"), ("PUBLIC", "public")];
+    let columns = [
+        ("METHODS", "methods"),
+        ("PATH", "path"),
+        ("SCOPES", "scopes"),
+        ("ANY OF", "anyOf"),
+        ("PUBLIC", "public"),
+        ("MFA", "mfa"),
+        ("MAX AGE", "maxAge"),
+    ];
     text += &section("Routes", &api["routes"], &columns);
     Ok(Output::new(api, text))
 }

@@ -3,6 +3,7 @@
 
 use super::target::api_of;
 use crate::{
+    authorization::redirect,
     error::{Code, Error, Result},
     grants::basis::Approval,
     settings::{client::Client, grant_type::GrantType},
@@ -21,15 +22,34 @@ pub fn is_required(app: &AppState, realm: &RealmPath, client: &Client, scope: &[
 /// # Errors
 /// `invalid_scope`.
 pub fn check_grant(client: &Client, grant_type: GrantType, approval: &Approval) -> Result<()> {
-    use GrantType::{AuthorizationCode, Backchannel, ClientCredentials, Device, Implicit, RefreshToken};
-    let was_asked = matches!(grant_type, AuthorizationCode | Implicit | Device | Backchannel | RefreshToken)
-        && *approval == Approval::Consent;
+    use GrantType::{AuthorizationCode, Backchannel, ClientCredentials, Device, RefreshToken};
+    let was_asked =
+        matches!(grant_type, AuthorizationCode | Device | Backchannel | RefreshToken) && *approval == Approval::Consent;
     if !client.is_self_registered || grant_type == ClientCredentials || was_asked {
         return Ok(());
     }
     let description =
         "A self-registered client needs the user's consent for the scopes of an API. Use the authorization code grant.";
     Err(Error::new(Code::InvalidScope, description))
+}
+
+/// Checks that an authorization request follows OAuth 2.1, if it needs consent by [`is_required`]: nobody reviews such
+/// clients. `is_code_bound` tells whether PKCE, or the nonce of a confidential client, protects the code.
+///
+/// # Errors
+/// `invalid_request`.
+pub fn check_authorization(redirect_uri: &str, has_token_in_url: bool, is_code_bound: bool) -> Result<()> {
+    let is_plain_http = redirect_uri.get(..5).is_some_and(|scheme| scheme.eq_ignore_ascii_case("http:"));
+    let needed = if has_token_in_url {
+        "response_type=code"
+    } else if is_plain_http && redirect::loopback(redirect_uri).is_none() {
+        "a redirect URI with https or on loopback"
+    } else if !is_code_bound {
+        "PKCE"
+    } else {
+        return Ok(());
+    };
+    Err(Error::invalid_request(format!("A self-registered client must use {needed} for the scopes of an API.")))
 }
 
 /// Returns the text that users see for a qualified scope: the name of the API, and the API's description of the scope.

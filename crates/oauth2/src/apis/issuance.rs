@@ -9,12 +9,18 @@ use super::{
 use crate::{
     error::{Code, Error, Result},
     request::Request,
-    settings::client::Client,
+    settings::{client::Client, openid::NOT_REACHED},
     tokens::{audience_claim::Audience, modification::Content, token_subject::TokenSubject},
 };
-use quorate_app::{app::AppState, identity::origin, state::views::DeclaredApi};
+use quorate_app::{
+    app::AppState,
+    decisions::tokens::Login,
+    identity::{mfa, origin},
+    state::views::DeclaredApi,
+};
 use quorate_policy::api::IDENTITY_SCOPES;
 use quorate_raft::{DurationMs, RealmPath};
+use serde_json::{Value, json};
 use std::sync::Arc;
 
 /// A client that requests access for a subject.
@@ -34,6 +40,15 @@ pub struct ApiGrant {
     /// Scope of the token: the granted scopes in short form, and those of OpenID Connect.
     pub scope: Vec<Arc<str>>,
     claim: ApiClaim,
+    /// The claims `acr` and `amr`, if the user's login is known.
+    authentication: Option<[(&'static str, Value); 2]>,
+}
+
+/// Returns the claims with which an API checks the strength of a login itself (RFC 9470 §6).
+fn authentication_claims(login: Login<'_>) -> Option<[(&'static str, Value); 2]> {
+    let default = if login.has_second_factor() { mfa::CLASS } else { NOT_REACHED };
+    let class = login.class.filter(|class| *class != NOT_REACHED).unwrap_or(default);
+    Some([("acr", class.into()), ("amr", json!(login.methods?))])
 }
 
 /// Whether denials appear in the usage of the API.
@@ -57,7 +72,9 @@ impl AccessRequest<'_> {
         let Request { app, http, realm, .. } = self.request;
         let (client, profile) = self.client;
         let login = self.subject.login();
-        let address = login.and_then(|login| login.address).or_else(|| origin::address(app, http));
+        // A service that exchanges a token is not where the token's subject is.
+        let is_exchanged = login.map_or(self.subject.name() != client, |login| login.is_exchanged);
+        let address = login.and_then(|it| it.address).or_else(|| origin::address(app, http).filter(|_| !is_exchanged));
         let (is_self_registered, subject) = (profile.is_self_registered, self.subject);
         let question = ApiQuestion { app, realm, api: &api, client, is_self_registered, subject, address };
         let requested: Vec<&str> = scope.iter().filter_map(|scope| short_form(&api, scope)).collect();
@@ -75,7 +92,8 @@ impl AccessRequest<'_> {
         };
         let journey = login.and_then(|login| login.journey).map(Into::into);
         let claim = ApiClaim { name: api.api.name.clone(), ip: address, journey, scripts };
-        Ok(ApiGrant { scope: scope.iter().filter_map(in_token).collect(), api, claim })
+        let authentication = login.and_then(authentication_claims);
+        Ok(ApiGrant { scope: scope.iter().filter_map(in_token).collect(), api, claim, authentication })
     }
 
     /// Returns `scope` without the scopes of APIs that would be denied now.
@@ -124,6 +142,9 @@ impl ApiGrant {
     pub fn apply_to(self, mut content: Content) -> Content {
         content.modification.aud = Some(Audience::one(self.claim.name.clone()));
         content.modification.policy_result = None;
+        for (name, value) in self.authentication.into_iter().flatten() {
+            content.modification.fields.entry(name).or_insert(value);
+        }
         content.modification.api = Some(self.claim);
         Content { scope: self.scope, api: Some(self.api), ..content }
     }
@@ -131,7 +152,8 @@ impl ApiGrant {
 
 /// Checks the audiences of a token that no API's policies have decided. An API that only verifies the signature would
 /// accept it if it named that API, whether by a script, an exchange policy or a client's choice of its id. The exception
-/// is the client that stands for the API, whose tokens have its own id as their audience.
+/// is the client that stands for the API, whose tokens have its own id as their audience, as long as `scope` has none of
+/// the API's scopes.
 ///
 /// # Errors
 /// `invalid_target`.
@@ -140,10 +162,13 @@ pub fn check_other_audiences<'a>(
     realm: &RealmPath,
     (id, client): (&str, &Client),
     mut audiences: impl Iterator<Item = &'a str>,
+    scope: &[Arc<str>],
 ) -> Result<()> {
-    let apis = &app.views().apis;
-    let is_own = |audience: &str| audience == id && !client.is_self_registered;
-    match audiences.find_map(|audience| (!is_own(audience)).then(|| apis.for_audience(realm, audience)).flatten()) {
+    let is_harmless = |audience: &str, declared: &DeclaredApi| {
+        audience == id && !client.is_self_registered && !scope.iter().any(|it| declared.api.scopes.contains_key(it))
+    };
+    let addressed = |audience| app.views().apis.for_audience(realm, audience).filter(|api| !is_harmless(audience, api));
+    match audiences.find_map(addressed) {
         None => Ok(()),
         Some(api) => {
             let name = &api.api.name;

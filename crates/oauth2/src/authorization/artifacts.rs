@@ -164,7 +164,7 @@ fn authorization(
         dpop_jkt: key.transpose().map_err(|_| Error::invalid_request("Invalid parameter: dpop_jkt"))?,
         exchanged: Exchanged::addressed(checked.audience.clone()).map(Box::new),
         authorized: granted.details.clone(),
-        ..Details::by(&asked.provider, owner, &granted.scope)
+        ..Details::by(asked.request.app, &asked.provider, owner, &granted.scope)
     };
     let details = match &checked.signer {
         Some(signer) => Details {
@@ -196,7 +196,7 @@ fn authorization(
         details: None,
         acr: granted.acr.as_deref().map(Into::into),
         auth_level: owner.session.data.auth_level,
-        auth_time: owner.session.created.unix_secs(),
+        auth_time: login.time,
     };
     Ok(ParsedAuthorization::new(authorization, details)?)
 }

@@ -26,7 +26,7 @@ use crate::{
 use actix_web::{HttpResponse, cookie::Cookie, http::StatusCode};
 use quorate_app::{
     app::AppState,
-    identity::{caller::Caller, sessions::cookies},
+    identity::{caller::Caller, mfa, sessions::cookies},
 };
 use quorate_base::text::percent;
 use quorate_crypto::keys::{self, Algorithm};
@@ -105,7 +105,8 @@ pub fn redirect(request: &Request<'_>, provider: &Provider, requirements: &Requi
     };
     let location = match &provider.openid.login_url {
         None => {
-            let chosen = locale.map(|locale| ("locale", locale)).into_iter().chain(journey);
+            let factor = requirements.need_second_factor().then_some((mfa::PARAMETER, "true"));
+            let chosen = locale.map(|locale| ("locale", locale)).into_iter().chain(journey).chain(factor);
             let all = [("realm", request.realm.as_str())].into_iter().chain(chosen).chain([("goto", &*goto)]);
             response::with_query(format!("{}/UI/Login", request.base_url().deployment()), all)
         }
@@ -114,7 +115,7 @@ pub fn redirect(request: &Request<'_>, provider: &Provider, requirements: &Requi
             let variables = [
                 ("goto", Some(&*goto)),
                 ("gotoUrl", Some(&*goto)),
-                ("acrValues", sent("acr_values")),
+                ("acrValues", requirements.need_second_factor().then_some(mfa::CLASS).or_else(|| sent("acr_values"))),
                 ("realm", Some(request.realm.as_str())),
                 ("module", chosen("module")),
                 ("service", chosen("service")),

@@ -113,8 +113,11 @@ async fn fetch(app: &AppState, client: &Client, uri: &str) -> Result<String> {
     if !is_registered || !is_secure {
         return Err(Error::new(Code::InvalidRequestUri, "The client has not registered this request_uri."));
     }
-    let fetched =
-        app.web_client().fetch(&document(uri), "application/oauth-authz-req+jwt, application/jwt", MAX_BYTES).await;
+    let fetched = client
+        .reach
+        .client(app)
+        .fetch(&document(uri), "application/oauth-authz-req+jwt, application/jwt", MAX_BYTES)
+        .await;
     let object = fetched.map(|object| String::from_utf8_lossy(&object).trim().to_owned());
     object.map_err(|cause| {
         let host = Url::parse(uri).ok().and_then(|url| url.host_str().map(str::to_owned));

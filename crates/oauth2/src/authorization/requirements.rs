@@ -8,23 +8,23 @@
 //! | AM                 | `loaMapping` maps classes to journeys; the first match counts |
 //! | OIDC Core §5.5.1.1 | an essential class that cannot be reached is an error         |
 //! | AM                 | `acr` is the class that was reached, or `0`                   |
-//! | G13                | the session meets the realm's MFA policy                      |
+//! | RFC 9470 §4        | the built-in class [`mfa::CLASS`] needs a second factor       |
+//! | G13                | only classes that the client accepts count                    |
 
 use super::{login::journey, prompt::Prompt};
 use crate::{
     error::{Code, Error, Result},
     oidc::claims::ClaimsRequest,
     params::Params,
-    settings::{client::Client, provider::Provider},
+    settings::{client::Client, openid::NOT_REACHED, provider::Provider},
 };
 use quorate_app::{
     app::AppState,
     identity::{caller::Caller, mfa},
 };
+use quorate_policy::api::LoginRequirement;
+use quorate_raft::{FormatLevel, Timestamp};
 use serde::{Deserialize, Serialize};
-
-/// Value of `acr` if no requested class was reached (ISO/IEC 29115).
-const NOT_REACHED: &str = "0";
 
 /// Requirements for a login. Device and CIBA requests store them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,7 +45,7 @@ impl Requirements {
     ///
     /// # Errors
     /// `invalid_request` for a malformed parameter; `unmet_authentication_requirements` if no login can meet them.
-    pub fn resolve(params: &Params<'_>, client: &Client, provider: &Provider) -> Result<Self> {
+    pub fn resolve(app: &AppState, params: &Params<'_>, client: &Client, provider: &Provider) -> Result<Self> {
         let max_age = params.get("max_age").map(str::parse::<u64>).transpose();
         let max_age =
             max_age.map_err(|_| Error::invalid_request("Invalid parameter: max_age"))?.or(client.default_max_age);
@@ -57,41 +57,62 @@ impl Requirements {
         let defaults =
             [&client.openid.default_classes, &provider.openid.default_classes].into_iter().find(|it| !it.is_empty());
 
-        let mapping = |class: &str| provider.openid.classes.iter().find(|(name, _)| **name == *class);
+        let accepted = &client.openid.accepted_classes;
+        // A class with its journey. Nodes of earlier releases would report the built-in class without checking it.
+        let mapping = |class: &str| {
+            let mapped = provider.openid.classes.iter().find(|(name, _)| **name == *class);
+            let built_in = (class == mfa::CLASS && app.format_level() >= FormatLevel::L5).then_some((mfa::CLASS, None));
+            let known = mapped.map(|(name, journey)| (&**name, Some(&**journey))).or(built_in);
+            known.filter(|_| accepted.is_empty() || accepted.iter().any(|it| **it == *class))
+        };
         let by_request = requested.iter().flatten().find_map(|class| mapping(class));
-        if is_essential && by_request.is_none() {
+        // Users can edit the request, so an unknown class in it does not switch the defaults off.
+        let by_default = defaults.into_iter().flatten().chain(accepted).find_map(|class| mapping(class));
+        let chosen = by_request.or(by_default);
+        if (is_essential && by_request.is_none()) || (!accepted.is_empty() && chosen.is_none()) {
             return Err(Error::of(Code::UnmetAuthenticationRequirements));
         }
-        // Users can edit the request, so an unknown class in it does not switch the defaults off.
-        let by_default = defaults.into_iter().flatten().find_map(|class| mapping(class));
-        let chosen = by_request.or(by_default);
         let needs_new_login = Prompt::parse(params.get("prompt"))?.login || is_essential || max_age == Some(0);
+        let max_age = max_age.map(|seconds| seconds.max(provider.min_max_age));
         Ok(Self {
-            max_age: if needs_new_login { Some(0) } else { max_age.map(|seconds| seconds.max(provider.min_max_age)) },
-            journey: chosen.map(|(_, journey)| journey.to_string()),
-            acr: (requested.is_some() || defaults.is_some())
+            max_age: if needs_new_login { Some(0) } else { max_age.into_iter().chain(provider.max_grant_age).min() },
+            journey: chosen.and_then(|(_, journey)| journey).map(str::to_owned),
+            acr: (requested.is_some() || defaults.is_some() || chosen.is_some())
                 .then(|| chosen.map_or(NOT_REACHED, |(class, _)| class).to_owned()),
             is_voluntary: !is_essential && by_default.is_none(),
         })
     }
 
-    /// Whether a session meets the requirements. `is_fresh` tells whether it started after the request.
+    /// Returns the requirements of the login with which an API would grant more. They only lead to the login page.
+    #[must_use]
+    pub fn with_step_up(self, wanted: LoginRequirement) -> Self {
+        let max_age = self.max_age.into_iter().chain(wanted.max_age).min();
+        Self { max_age, acr: if wanted.mfa { Some(mfa::CLASS.to_owned()) } else { self.acr }, ..self }
+    }
+
+    /// Whether the login must have a second factor, whatever the realm's policy.
+    pub fn need_second_factor(&self) -> bool {
+        self.acr.as_deref() == Some(mfa::CLASS)
+    }
+
+    /// Whether a session meets the requirements. `is_fresh` tells whether its login was after the request.
     pub fn are_met(&self, app: &AppState, caller: &Caller, is_fresh: bool) -> bool {
-        let age = app.views().now().secs().saturating_sub(caller.session.created.secs());
+        let age = app.views().now().secs().saturating_sub(mfa::auth_time(&caller.session).secs());
         (is_fresh || self.max_age.is_none_or(|max_age| age < max_age))
             && self.journey.as_deref().is_none_or(|wanted| journey(caller) == wanted)
-            && mfa::is_satisfied(app.views(), &caller.session.data)
+            && (!self.need_second_factor() || mfa::has_second_factor(&caller.session.data))
     }
 
     /// Whether the login page must ignore an existing session. For the MFA policy alone, it upgrades the session.
-    pub const fn need_new_session(&self) -> bool {
-        self.max_age.is_some() || self.journey.is_some()
+    pub fn need_new_session(&self) -> bool {
+        self.max_age.is_some() || self.journey.is_some() || self.need_second_factor()
     }
 
     /// Returns the parameters with which the login page meets the requirements.
     pub fn login_parameters(&self) -> impl Iterator<Item = (&str, &str)> {
         let service = self.journey.as_deref().map(|journey| ("service", journey));
-        service.into_iter().chain(self.need_new_session().then_some(("arg", "newsession")))
+        let factor = self.need_second_factor().then_some((mfa::PARAMETER, "true"));
+        service.into_iter().chain(factor).chain(self.need_new_session().then_some(("arg", "newsession")))
     }
 
     /// Handles a user who returns from the login page. If the login used another journey, a voluntary class is reported
@@ -100,10 +121,18 @@ impl Requirements {
     /// # Errors
     /// `unmet_authentication_requirements` for every other class.
     pub fn after_login(self, caller: &Caller) -> Result<Self> {
+        if self.need_second_factor() && !mfa::has_second_factor(&caller.session.data) {
+            return Err(Error::of(Code::UnmetAuthenticationRequirements));
+        }
         match self.journey.as_deref().is_some_and(|wanted| journey(caller) != wanted) {
             false => Ok(self),
             true if self.is_voluntary => Ok(Self { journey: None, acr: Some(NOT_REACHED.to_owned()), ..self }),
             true => Err(Error::of(Code::UnmetAuthenticationRequirements)),
         }
     }
+}
+
+/// Whether the user of a session has passed all its factors after this time.
+pub fn is_login_after(caller: &Caller, time: Timestamp) -> bool {
+    mfa::auth_time(&caller.session) > time
 }

@@ -12,6 +12,7 @@ use super::{
     response_type::ResponseTypes,
 };
 use crate::{
+    apis::consent,
     error::{Code, Error, Result},
     oidc::{claims::ClaimsRequest, signer::Signer},
     scope,
@@ -88,6 +89,10 @@ pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Resu
     let scope = scope::requested(asked.request, profile, &asked.settings, Purpose::Authorization).await?;
     let openid = scope.iter().any(|scope| **scope == *"openid");
     types.check(&asked.client, openid, nonce)?;
+    if consent::is_required(asked.request.app, &asked.request.realm, &asked.client, &scope) {
+        let is_code_bound = challenge.is_some() || (openid && nonce.is_some() && !asked.client.public);
+        consent::check_authorization(asked.target.uri.as_str(), types.token || !types.code, is_code_bound)?;
+    }
     let mut claims = match params.get("claims").filter(|_| openid && asked.provider.openid.claims_parameter) {
         // A script may know claims that the server does not.
         Some(sent) if asked.settings.claims.script(asked.request).is_some() => ClaimsRequest::parse_all(sent)?,
@@ -107,6 +112,6 @@ pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Resu
         // A subject that cannot be issued must not fail later, after a code exists.
         asked.client.subject(asked.request.app, &asked.request.realm, "")?;
     }
-    let requirements = Requirements::resolve(params, &asked.client, &asked.provider)?;
+    let requirements = Requirements::resolve(asked.request.app, params, &asked.client, &asked.provider)?;
     Ok(ValidatedRequest { requirements, types, scope, claims, challenge, details, audience, nonce, signer, prompt })
 }

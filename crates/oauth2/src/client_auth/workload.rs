@@ -30,7 +30,7 @@ pub(super) async fn verify(
     let identified =
         workloads::identify(app, realm, token, wanted, |audience| is_own_issuer(app, realm, audience)).await;
     let (workload, id, entry) = identified.map_err(RejectionReason::Workload)?;
-    let (client, generation) = Client::of(app.views(), realm, &entry);
+    let (client, generation) = Client::of(app.views(), realm, &id, &entry);
     if !client.active {
         return Err(RejectionReason::Inactive);
     }

@@ -38,7 +38,9 @@
 //! [`scope::resolve`]: crate::scope::resolve
 
 use crate::{
+    apis::step_up,
     apis::{self, issuance::AccessRequest},
+    authorization::requirements::is_login_after,
     authorization::{
         artifacts::{self, Granted},
         authorize_request::AuthorizeRequest,
@@ -174,7 +176,7 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
     // The login page sends the browser back without `prompt=login`. If the parameter is present, the user has yet to
     // log in.
     let returned_after = if prompt.login { None } else { Marker::read(asked.request) };
-    let is_fresh = |owner: &Caller| was_checked || returned_after.is_some_and(|after| owner.session.created > after);
+    let is_fresh = |owner: &Caller| was_checked || returned_after.is_some_and(|after| is_login_after(owner, after));
     let (hint, owner) = (hint(asked)?, session(asked));
     let mut requirements = checked.requirements.clone();
     // On return from the login page, `prompt=login` is gone, but the marker remains.
@@ -197,6 +199,13 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
     let who = scope_policy::PolicySubject::Owner(&owner, address);
     let subject = TokenSubject::User(owner.name(), Login::of(&owner, address));
     let access = AccessRequest { request: asked.request, client, subject };
+    // Once only, and not for a decision: scopes that are still denied are left out.
+    if let Some(wanted) = step_up::for_request(&access, &checked.scope)
+        && !(prompt.none || is_fresh(&owner) || decision.is_some())
+    {
+        return login::redirect(asked.request, &asked.provider, &requirements.with_step_up(wanted))
+            .map_err(Failure::Page);
+    }
     let mut requested = access.allowed(std::mem::take(&mut checked.scope)).await?;
     // Claims that are requested by name need the same decisions as their scope.
     let has = |scopes: &[Arc<str>], name: &str| scopes.iter().any(|scope| **scope == *name);

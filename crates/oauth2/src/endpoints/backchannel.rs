@@ -106,7 +106,7 @@ async fn contents(request: &Request<'_>, provider: &Provider, asker: &Authentica
     }
     let user = hint::user(request, provider, asker).await?;
     let account_state = app.views().entry(&user).map(|entry| caller::account_state(app.views(), &user, &entry));
-    let Requirements { acr, journey, max_age, .. } = Requirements::resolve(params, client, provider)?;
+    let Requirements { acr, journey, max_age, .. } = Requirements::resolve(app, params, client, provider)?;
     Ok(Contents {
         user: user.id.to_string(),
         user_generation: account_state

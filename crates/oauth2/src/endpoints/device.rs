@@ -80,7 +80,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let wishes = DeviceParameters {
         scope: scope::requested(request, profile, &settings, Purpose::Authorization).await?,
         resources: resources::named(request, &client.client, &settings, &[Parameter::Resource])?,
-        requirements: Requirements::resolve(params, &client.client, &provider)?,
+        requirements: Requirements::resolve(request.app, params, &client.client, &provider)?,
         nonce: nonce.map(str::to_owned),
         challenge: challenge.map(|challenge| URL_SAFE_NO_PAD.encode(challenge.0)),
         issuer: request.issuer().into(),

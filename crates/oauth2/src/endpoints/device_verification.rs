@@ -10,6 +10,8 @@
 
 use crate::{
     apis::issuance::AccessRequest,
+    apis::step_up,
+    authorization::requirements::is_login_after,
     authorization::{
         consent,
         device_request::{self, DeviceParameters},
@@ -36,6 +38,7 @@ use actix_web::{
 use quorate_app::{
     app::{AppState, consistent::Consistent},
     decisions::tokens::Login,
+    identity::mfa,
     identity::{
         caller::{Accept, Caller},
         origin,
@@ -50,6 +53,7 @@ use quorate_pages::{
     device::{self as page, Problem, Waiting},
     redirect_page::onward,
 };
+use quorate_policy::api::LoginRequirement;
 use quorate_raft::{
     DocumentKey, Kind, OwnerId, TokenHash,
     grant_sets::{
@@ -99,7 +103,8 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let Some(wishes) = DeviceParameters::of(&device.request) else {
         return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
     };
-    if !wishes.requirements.are_met(app, &caller, caller.session.created > device.opened) {
+    let is_fresh = is_login_after(&caller, device.opened);
+    if !wishes.requirements.are_met(app, &caller, is_fresh) {
         return Ok(login(request, &wishes.requirements));
     }
     let address = origin::address(app, request.http);
@@ -107,6 +112,11 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let settings = provider.settings(&client);
     let (named, subject) = ((client_id, &*client), TokenSubject::User(caller.name(), Login::of(&caller, address)));
     let access = AccessRequest { request, client: named, subject };
+    // A session from after the request may lack the factor only because the login page did not know the device yet.
+    let is_due = |wanted: &LoginRequirement| !is_fresh || (wanted.mfa && !mfa::has_second_factor(&caller.session.data));
+    if let Some(wanted) = step_up::for_request(&access, &wishes.scope).filter(is_due) {
+        return Ok(login(request, &wishes.requirements.with_step_up(wanted)));
+    }
     let scope = match access.allowed(wishes.scope.clone()).await {
         // The device learns of the denial from the token endpoint.
         Err(error) if error.code() == Code::InvalidScope => wishes.scope.clone(),
@@ -142,7 +152,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let basis =
         Basis::new(app, &request.realm, (&client, &settings), Approval::Consent, Login::of(&caller, address), &scope);
     let exchanged = Exchanged::addressed(wishes.resources.clone()).map(Box::new);
-    let details = Details { basis, exchanged, ..Details::by(&provider, &caller, &scope) }.to_text()?;
+    let details = Details { basis, exchanged, ..Details::by(app, &provider, &caller, &scope) }.to_text()?;
     if allows && scope.iter().any(|scope| **scope == *"openid") {
         logout_token::remember(app, &caller, client_id, client.openid.backchannel.as_ref(), &wishes.issuer).await?;
     }
@@ -223,7 +233,7 @@ fn authorize(
             (request.client.clone(), request.client_generation),
             (OwnerId::from(caller.name()), caller.session.data.generation),
             scope,
-            (caller.session.data.auth_level, caller.session.created.unix_secs()),
+            (caller.session.data.auth_level, mfa::auth_time(&caller.session).unix_secs()),
         )
     }
 }

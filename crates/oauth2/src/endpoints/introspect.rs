@@ -17,6 +17,7 @@ use crate::{
     apis::issuance::AccessRequest,
     client_auth::{authenticate, authenticated::AuthenticatedClient},
     error::{Code, Error, Result},
+    grants::login_policy,
     request::Request,
     response, scope,
     settings::{
@@ -47,7 +48,7 @@ use quorate_app::{app::AppState, identity::names};
 use quorate_crypto::secrets;
 use quorate_raft::{RealmPath, grant_sets::refresh::StoredRefresh};
 use serde::Serialize;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use std::sync::Arc;
 
 #[derive(Serialize)]
@@ -89,6 +90,12 @@ pub struct IntrospectionResponse<'t> {
     cnf: Option<Confirmation>,
     #[serde(rename = "policyResult", skip_serializing_if = "Option::is_none")]
     policy_result: Option<bool>,
+    /// Time of the user's login, in the tokens of a declared API (RFC 9470 §6.2).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    auth_time: Option<u64>,
+    /// Name of the declared API whose policies have granted the token.
+    #[serde(rename = "quorate_api", skip_serializing_if = "Option::is_none")]
+    api: Option<Value>,
     /// Fields that a script has added.
     #[serde(flatten)]
     fields: Map<String, Value>,
@@ -197,6 +204,8 @@ pub fn of_access_token<'t>(app: &AppState, provider: &Provider, token: &'t Activ
         act: modification.act,
         cnf: modification.cnf,
         policy_result: modification.policy_result,
+        auth_time: (facts.is_user && modification.api.is_some()).then(|| token.auth_time()),
+        api: modification.api.map(|claim| json!({"name": claim.name})),
         fields: modification.fields,
     }
 }
@@ -222,7 +231,8 @@ async fn refresh_token(
     Ok(valid.zip(authorization).map(|(stored, authorization)| (stored, authorization, caveats)))
 }
 
-/// Returns the scope of a refresh token without what declared APIs no longer grant (G11); `None` if they grant nothing.
+/// Returns the scope of a refresh token without what declared APIs no longer grant (G11); `None` if they grant nothing,
+/// or if its login is no longer enough.
 async fn refreshable_scope(
     request: &Request<'_>,
     authorization: &ParsedAuthorization,
@@ -231,6 +241,9 @@ async fn refreshable_scope(
     let (realm, id) = (&authorization.realm, authorization.client.as_str());
     let Some((client, _)) = Client::find(request.app, realm, id) else { return Ok(None) };
     let (mut scope, basis) = (caveats.scope(&authorization.scope), &authorization.details().basis);
+    if login_policy::check(request.app, realm, &client, TokenSubject::of(authorization, basis)).is_err() {
+        return Ok(None);
+    }
     let had_scope = !scope.is_empty();
     scope.retain(|scope| !basis.is_of_deleted_api(request.app, realm, scope));
     let request = &Request { realm: realm.clone(), ..*request };
@@ -270,6 +283,8 @@ fn of_refresh_token<'t>(
         act: None,
         cnf: caveats.cnf,
         policy_result: None,
+        auth_time: None,
+        api: None,
         fields: Map::new(),
     }
 }

@@ -8,6 +8,7 @@
 //! | 8693 §2.1   | `audience`, `resource`: only those that the client may name      | [`resources::named`]  |
 //! |             | scope: at most the one of the subject's token                    | `scope`               |
 //! | ADR 42      | for a declared API, its access rules say who may act, and for what | `is_left_to_api`   |
+//! | G13         | the user's login is still enough, and the user has consented     | [`login_policy`], `scope_for_api` |
 //! | G3          | what comes of a token ends with it                               | [`Exchanged`]         |
 //! | RFC 8705 §3 | a client proves the key of a token of its own                    | [`Presented::key_of`] |
 
@@ -20,9 +21,12 @@ use super::{
 };
 use crate::{
     apis::target,
-    authorization::resources::{self, Parameter},
+    authorization::{
+        resources::{self, Parameter},
+        saved_consent,
+    },
     error::{Code, Error, Result},
-    grants::basis::Approval,
+    grants::{basis::Approval, login_policy},
     request::Request,
     scope::{
         self as scopes,
@@ -36,6 +40,7 @@ use crate::{
     },
     tokens::{owner::Owner, proof_of_possession},
 };
+use quorate_app::state::principal::user_key;
 use std::sync::Arc;
 
 /// Request for an exchange.
@@ -87,6 +92,8 @@ impl ExchangeRequest<'_> {
         }
         let actor = self.presented(["actor_token", "actor_token_type"]).await?.map(|(_, actor)| actor);
         record.parties(&subject, actor.as_ref());
+        login_policy::check(request.app, &request.realm, client, subject.subject())
+            .map_err(|cause| record.reject(cause))?;
         let for_api = scopes::for_apis(request, self.client, settings, Purpose::AccessToken).await?;
         if for_api.is_some() && wanted != TokenType::Access {
             return Err(record.reject("it requested scopes of an API in a token that is no access token"));
@@ -193,12 +200,27 @@ impl ExchangeRequest<'_> {
 
     /// Returns the requested scopes of an API, which the subject's token need not have, and the others that it has.
     fn scope_for_api(&self, subject: &Presented, mut scope: Vec<Arc<str>>) -> Result<Vec<Arc<str>>> {
-        let Self { request, client: (_, profile), record, .. } = *self;
+        let Self { request, client: (id, profile), provider, settings, record } = *self;
         if profile.is_self_registered {
             return Err(record.reject("a self-registered client needs the user's consent for the scopes of an API"));
         }
         let is_of_api = |scope: &str| target::api_of(request.app, &request.realm, scope).is_some();
         scope.retain(|scope| is_of_api(scope) || profile.exchange.widens_scope || subject.scope.contains(scope));
+        // The client that the user has authorized gets no more than the user has consented to.
+        if settings.asks_consent && subject.login().authorized_client == Some(id) {
+            let views = request.app.views();
+            let saved_in = saved_consent::usable_attribute(provider.openid.consent_attribute.as_deref(), id);
+            let saved = saved_in.zip(views.entry(&user_key(views, &request.realm, &subject.sub)));
+            let is_saved = |scope: &Arc<str>| {
+                let scope = std::slice::from_ref(scope);
+                saved.as_ref().is_some_and(|(attribute, user)| saved_consent::covers(user.json(), attribute, id, scope))
+            };
+            scope.retain(|scope| !is_of_api(scope) || subject.has_api_scope(scope) || is_saved(scope));
+            if !scope.iter().any(|scope| is_of_api(scope)) {
+                let description = "The user has not consented to this scope. Send an authorization request for it.";
+                return Err(Error::new(Code::InvalidScope, description));
+            }
+        }
         Ok(scope)
     }
 

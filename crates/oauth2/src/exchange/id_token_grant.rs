@@ -6,7 +6,7 @@ use super::origin::Origin;
 use crate::{
     oidc::session_reference::SessionReference,
     settings::{client::Client, provider::Provider},
-    tokens::details::Details,
+    tokens::{details::Details, login_claim::LoginClaim},
 };
 use quorate_app::app::AppState;
 use quorate_crypto::{
@@ -45,6 +45,9 @@ pub struct IdTokenGrant {
     /// Tokens that it came from.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub origins: Vec<Origin>,
+    /// Record of the user's login.
+    #[serde(default)]
+    pub login: LoginClaim,
 }
 
 impl IdTokenGrant {
@@ -97,6 +100,7 @@ pub fn seal(ring: &Ring, authorization: &Authorization, details: &Details) -> Re
         auth_level: authorization.auth_level,
         session: details.ends_with,
         origins: details.exchanged.as_ref().map(|exchanged| exchanged.origins.clone()).unwrap_or_default(),
+        login: LoginClaim::of(details.basis.login(authorization)),
     };
     aead::encrypt(ring, LABEL, &serde_json::to_vec(&behind).unwrap_or_default())
 }

@@ -1,7 +1,7 @@
 //! Tokens that others came from. What was exchanged for a token ends when that token ends (G3), in the moment in which
 //! its end is true: this is looked up whenever the later token is used, so nothing has to be found and revoked.
 
-use crate::{oidc::session_reference::SessionReference, tokens::principals};
+use crate::{apis::claim::ApiAccess, oidc::session_reference::SessionReference, tokens::principals};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::app::AppState;
 use quorate_crypto::{
@@ -31,6 +31,9 @@ pub struct Origin {
     /// Whether it only proved who acts.
     #[serde(default)]
     pub is_of_actor: bool,
+    /// Access that a declared API has granted with it. Its withdrawal reaches the later tokens (G11).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub api: Option<Box<ApiAccess>>,
 }
 
 /// Id under which a token is revoked.

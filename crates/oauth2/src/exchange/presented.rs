@@ -6,17 +6,19 @@ use super::{
     origin::{self, Origin, Revocable},
 };
 use crate::{
+    apis::withdrawal,
     error::Result,
     oidc::{id_token, session_reference::SessionReference},
     request::Request,
     settings::exchange::TokenType,
     tokens::{
-        active, active_token::ActiveToken, audience_claim::Audience, confirmation::Confirmation, owner::Owner,
-        token_subject::TokenSubject,
+        active, active_token::ActiveToken, audience_claim::Audience, confirmation::Confirmation,
+        login_claim::LoginClaim, owner::Owner, token_subject::TokenSubject,
     },
 };
 use quorate_app::{app::AppState, decisions::tokens::Login, identity::caller::Caller};
 use quorate_crypto::{jose::RegisteredClaims, secrets::grant_generation};
+use quorate_policy::api::split_scope;
 use quorate_raft::{ClientId, RealmPath, Timestamp};
 use serde_json::{Map, Value};
 use std::sync::Arc;
@@ -40,6 +42,8 @@ pub struct Presented {
     pub auth_level: i32,
     /// Authentication context class of the login.
     pub acr: Option<Arc<str>>,
+    /// What else is known about the login.
+    pub login: LoginClaim,
     /// Who may act for the owner.
     pub may_act: Option<Value>,
     /// Who acts for the owner now.
@@ -93,7 +97,7 @@ impl Presented {
             (modification.session, modification.origins) = hidden.ok_or(ENDED)?;
         }
         let own = Origin { session: modification.session, ..token.origin().ok_or(ENDED)? };
-        let mut origins = modification.origins;
+        let (mut origins, login) = (modification.origins, token.subject().login());
         origins.push(own.clone());
         Ok(Self {
             owner: match own.owner {
@@ -106,7 +110,8 @@ impl Presented {
             expires: facts.expires,
             auth_time: token.auth_time(),
             auth_level: modification.auth_level.unwrap_or_default(),
-            acr: None,
+            acr: login.and_then(|login| login.class).map(Into::into),
+            login: login.map(LoginClaim::of).unwrap_or_default(),
             may_act: modification.fields.remove(super::may_act::CLAIM),
             act: modification.act,
             cnf: modification.cnf,
@@ -117,7 +122,7 @@ impl Presented {
 
     /// Reads the session of a user, which has no scope, and lets nobody act.
     pub fn of_session(caller: &Caller) -> Self {
-        let data = &caller.session.data;
+        let (data, login) = (&caller.session.data, Login::of(caller, None));
         let client = Audience::one(data.realm.as_str());
         let (owner, session) = (Some((caller.name().into(), data.generation)), Some(SessionReference::of(caller)));
         Self {
@@ -126,14 +131,22 @@ impl Presented {
             scope: Vec::new(),
             aud: client,
             expires: caller.session.created + data.max_life,
-            auth_time: caller.session.created.unix_secs(),
+            auth_time: login.time,
             auth_level: data.auth_level,
             acr: None,
+            login: LoginClaim::of(login),
             may_act: None,
             act: None,
             cnf: None,
             session,
-            origins: vec![Origin { token: Revocable::Session, client: None, owner, session, is_of_actor: false }],
+            origins: vec![Origin {
+                token: Revocable::Session,
+                client: None,
+                owner,
+                session,
+                is_of_actor: false,
+                api: None,
+            }],
         }
     }
 
@@ -162,16 +175,20 @@ impl Presented {
             owner: Some((id_token_grant.owner.clone(), id_token_grant.owner_generation)),
             session: id_token_grant.session,
             is_of_actor: false,
+            api: None,
         };
         let mut origins = id_token_grant.origins;
         origins.push(own);
-        if !origin::are_live(&origins, app, &request.realm) {
+        if !origin::are_live(&origins, app, &request.realm)
+            || withdrawal::is_any_withdrawn(app, &request.realm, &origins)
+        {
             return Err(ENDED);
         }
         Ok(Self {
             sub: id_token_grant.owner.as_str().to_owned(),
             auth_time: number("auth_time").unwrap_or_else(|| now.unix_secs()),
             acr: text("acr").map(Into::into),
+            login: id_token_grant.login,
             owner: Owner::User(id_token_grant.owner, id_token_grant.owner_generation),
             scope: id_token_grant.scope,
             aud: Audience::one(client.as_str()),
@@ -194,8 +211,15 @@ impl Presented {
     }
 
     /// Returns what the token says about the owner's login.
-    pub const fn login(&self) -> Login<'static> {
-        Login::new(self.auth_level, self.auth_time)
+    pub fn login(&self) -> Login<'_> {
+        self.login.over(Login { is_exchanged: true, ..Login::new(self.auth_level, self.auth_time) })
+    }
+
+    /// Whether the token has a scope of a declared API, given in its qualified form.
+    pub fn has_api_scope(&self, qualified: &str) -> bool {
+        let api = self.origins.last().and_then(|own| own.api.as_ref()).map(|access| &*access.claim.name);
+        let short = split_scope(qualified).filter(|(name, _)| Some(*name) == api).map(|(_, short)| short);
+        self.scope.iter().any(|scope| **scope == *short.unwrap_or(qualified))
     }
 
     /// Returns the key to which it is bound, if it was issued to `client`, which then has to prove that it holds it. The
@@ -233,6 +257,7 @@ impl Presented {
             auth_time: 0,
             auth_level: 0,
             acr: None,
+            login: LoginClaim::default(),
             may_act: None,
             act: None,
             cnf: None,

@@ -31,7 +31,7 @@ use quorate_app::audit::authentication::FailureReason;
 use quorate_crypto::secrets::{HandleKind, Presented};
 use quorate_raft::{
     Outcome, RealmPath, Rejection, TokenHash,
-    grant_sets::{Authorization, RedeemCode, redemption::Redemption},
+    grant_sets::{Code as CodeState, RedeemCode, StoredCode, redemption::Redemption},
 };
 use std::sync::Arc;
 
@@ -55,14 +55,23 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         return Err(Error::of(Code::RedirectUriMismatch));
     }
     let presented = Presented::parse(HandleKind::Code, code).ok_or_else(|| refused(asked, UNKNOWN))?;
-    let authorization = ParsedAuthorization::parse(peek(asked, &request.realm, &presented.hash)?)?;
+    let stored = peek(asked, &request.realm, &presented.hash)?;
+    let authorization = ParsedAuthorization::parse(stored.authorization.clone())?;
     let expected = authorization.details().dpop_jkt;
     if expected.is_some() && expected != Proof::of(request.http).map(Proof::key) {
         return Err(refused(asked, "it did not prove the key that the authorization request named"));
     }
-    let user = user_tokens::owner(asked, &authorization).await.map_err(|cause| refused(asked, cause))?;
-    let scope = authorization.scope.clone();
-    let tokens = UserTokens::prepare(asked, &authorization, user, scope).await?;
+    let prepared = async {
+        let user = user_tokens::owner(asked, &authorization).await.map_err(|cause| refused(asked, cause))?;
+        UserTokens::prepare(asked, &authorization, user, authorization.scope.clone()).await
+    };
+    let tokens = match (prepared.await, &stored.state) {
+        (Err(_), CodeState::Spent { expires, .. }) => {
+            redeem::revoke_replayed(request, &authorization, *expires).await?;
+            return Err(refused(asked, REPLAYED));
+        }
+        (prepared, _) => prepared?,
+    };
     let redeem = RedeemCode {
         hint: presented.hint,
         code: presented.hash,
@@ -92,19 +101,20 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     tokens.finish(issued, Some(code), refresh_token)
 }
 
-/// Returns the authorization behind a code, as this node's views show it. This is enough to prepare the tokens; the log
+/// Returns a code as this node's views show it. This is enough to prepare the tokens; the log
 /// decides whether the code is valid. Codes of another client or realm fail here, so that no client can consume or
 /// revoke another's code.
-fn peek(asked: &TokenRequest<'_>, realm: &RealmPath, hash: &TokenHash) -> Result<Arc<Authorization>> {
+fn peek(asked: &TokenRequest<'_>, realm: &RealmPath, hash: &TokenHash) -> Result<Arc<StoredCode>> {
     let stored = asked.http.app.views().code(hash).ok_or_else(|| refused(asked, UNKNOWN))?;
     let authorization = &stored.authorization;
     if authorization.client != asked.client.id || authorization.realm != *realm {
         return Err(refused(asked, OF_OTHERS));
     }
-    Ok(authorization.clone())
+    Ok(stored)
 }
 
 const UNKNOWN: &str = "it sent a code that does not exist or has expired";
+const REPLAYED: &str = "it sent a code a second time, or one that is revoked: what the code bought is revoked, too";
 const OF_OTHERS: &str = "it sent a code that was issued to another client";
 
 /// Returns the reason for a refusal, for audit and log; `None` if the client did nothing wrong.
@@ -112,9 +122,7 @@ const fn cause(rejection: &Rejection) -> Option<&'static str> {
     Some(match rejection {
         Rejection::UnknownCode | Rejection::Expired => UNKNOWN,
         Rejection::OtherClient => OF_OTHERS,
-        Rejection::Replayed => {
-            "it sent a code a second time, or one that is revoked: what the code bought is revoked, too"
-        }
+        Rejection::Replayed => REPLAYED,
         Rejection::OtherRedirect => "it sent a code with another redirect_uri than it was issued for",
         Rejection::MissingVerifier | Rejection::WrongVerifier => {
             "it sent a code without the code_verifier that belongs to it"

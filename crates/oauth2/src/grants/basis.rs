@@ -2,7 +2,7 @@
 //! token requests can repeat the decision.
 
 use crate::settings::{client::Client, plugins::Plugin, provider::TokenSettings};
-use quorate_app::{app::AppState, decisions::tokens::Login};
+use quorate_app::{app::AppState, decisions::tokens::Login, identity::methods::Methods};
 use quorate_policy::api::split_scope;
 use quorate_raft::{Kind, LogPosition, RealmPath, grant_sets::Authorization};
 use serde::{Deserialize, Serialize};
@@ -42,6 +42,12 @@ pub struct Basis {
     /// Journey of the login, if policies decide for the client.
     #[serde(skip_serializing_if = "Option::is_none")]
     journey: Option<Box<str>>,
+    /// Methods of the login. Releases before 0.4 did not store them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    amr: Option<Methods>,
+    /// After an exchange, the client that the user has authorized.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    authorized_client: Option<Box<str>>,
     /// Scopes that were not in the client's profile, if a script validated the scope.
     #[serde(skip_serializing_if = "Option::is_none")]
     by_script: Option<Vec<Arc<str>>>,
@@ -67,7 +73,9 @@ impl Basis {
             |scope: &str| split_scope(scope).is_some_and(|(name, _)| app.views().apis.named(realm, name).is_some());
         let apis = scope.iter().filter(|scope| is_of_api(scope)).filter_map(|scope| split_scope(scope));
         let apis: BTreeSet<Box<str>> = apis.map(|(name, _)| name.into()).collect();
-        let has_policies = !apis.is_empty()
+        // A service may exchange any token for one of an API.
+        let has_policies = !app.rows(realm, Kind::Api).is_empty()
+            || !client.openid.accepted_classes.is_empty()
             || settings.scope_policy_set.is_some()
             || settings.modify_access == Plugin::Policy
             || client.exchange.may_act_policy_set.is_some();
@@ -80,8 +88,15 @@ impl Basis {
             apis,
             address: login.address.filter(|_| has_policies),
             journey: login.journey.filter(|_| has_policies).map(Into::into),
+            amr: login.methods,
+            authorized_client: login.authorized_client.map(Into::into),
             by_script: matches!(settings.validate_scope, Plugin::Script(_)).then(unlisted),
         }
+    }
+
+    /// Creates the basis of an authorization that a trusted issuer has asserted.
+    pub fn asserted() -> Self {
+        Self { amr: Some(Methods::ASSERTED), ..Self::default() }
     }
 
     /// Whether there is nothing to store.
@@ -90,9 +105,20 @@ impl Basis {
     }
 
     /// Returns the login that the authorization goes back to.
-    pub fn login(&self, authorization: &Authorization) -> Login<'_> {
-        let (level, time) = (authorization.auth_level, authorization.auth_time);
-        Login { level, time, address: self.address, journey: self.journey.as_deref() }
+    pub fn login<'a>(&'a self, authorization: &'a Authorization) -> Login<'a> {
+        Login {
+            level: authorization.auth_level,
+            time: authorization.auth_time,
+            address: self.address,
+            journey: self.journey.as_deref(),
+            methods: self.amr,
+            class: authorization.acr.as_deref(),
+            authorized_client: match self.approval {
+                Approval::Consent | Approval::Journey => Some(authorization.client.as_str()),
+                Approval::Direct | Approval::Exchange { .. } => self.authorized_client.as_deref(),
+            },
+            is_exchanged: matches!(self.approval, Approval::Exchange { .. }),
+        }
     }
 
     /// Whether the policy `name` of `set`, as it is now, was evaluated with the user's session when the user consented.

@@ -9,7 +9,10 @@
 use crate::{
     error::{Code, Error, Result},
     external_jwt,
-    grants::trusted_issuer::{AssertedUser, TrustedIssuer},
+    grants::{
+        basis::Basis,
+        trusted_issuer::{AssertedUser, TrustedIssuer},
+    },
     tokens::{
         admission::TokenRequest,
         details::{Details, ParsedAuthorization},
@@ -18,7 +21,12 @@ use crate::{
         user_tokens::UserTokens,
     },
 };
-use quorate_app::{app::AppState, decisions::tokens::Login, identity::caller, state::views::Entry};
+use quorate_app::{
+    app::AppState,
+    decisions::tokens::Login,
+    identity::{caller, methods::Methods},
+    state::views::Entry,
+};
 use quorate_crypto::{jose::UnverifiedJwt, keys::Algorithm};
 use quorate_raft::{DocumentKey, OwnerId};
 use std::sync::Arc;
@@ -48,7 +56,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
 
 /// Returns the login that an assertion stands for: it happens now, and has no authentication level.
 pub fn login(app: &AppState) -> Login<'static> {
-    Login::new(0, app.views().now().unix_secs())
+    Login { methods: Some(Methods::ASSERTED), ..Login::new(0, app.views().now().unix_secs()) }
 }
 
 /// Issues tokens for `scope`, to which the user has consented in some other way. There is no refresh token.
@@ -72,6 +80,7 @@ pub async fn issue(
         scope.clone(),
         (login.level, login.time),
     );
-    let authorization = ParsedAuthorization::new(authorization, Details::default())?;
+    let authorization =
+        ParsedAuthorization::new(authorization, Details { basis: Basis::asserted(), ..Details::default() })?;
     UserTokens::prepare(asked, &authorization, entry, scope).await?.issue().await
 }

@@ -49,11 +49,11 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let profile = (client.id.as_str(), &*client.client);
     let scope = scope::requested(request, profile, settings, Purpose::AccessToken).await?;
     let identified = direct::identify(app, realm, request.http, service, credentials).await;
-    let Identified { key, entry, level } = identified
+    let Identified { key, entry, level, methods } = identified
         .map_err(|failure| failed(&failure, provider.password_messages))?
         .ok_or_else(|| Error::new(Code::ServerError, "The journey asks for more than a user name and a password"))?;
     let name = entry.user_name(&key.id);
-    let login = Login::new(level, app.views().now().unix_secs());
+    let login = Login { methods: Some(methods), ..Login::new(level, app.views().now().unix_secs()) };
     let asker = scope_policy::PolicySubject::User(name, login);
     let scope = scope_policy::without_consent(app, request.http, realm, profile, settings, scope, asker).await?;
 

@@ -5,7 +5,7 @@
 use crate::{error::Result, exchange::id_token_grant, request::Request, tokens::revocation};
 use quorate_crypto::secrets::grant_set_hint;
 use quorate_raft::{
-    Command, FormatLevel, Outcome, Rejection,
+    Command, FormatLevel, Outcome, Rejection, Timestamp,
     grant_sets::{
         Authorization,
         redemption::{Redeem, Redemption},
@@ -33,4 +33,17 @@ pub async fn propose(request: &Request<'_>, authorization: &Authorization, redem
         Box::pin(revocation::grant(request, (client, owner), (hint, *grant), until)).await?;
     }
     Ok(outcome)
+}
+
+/// Revokes the grant of a code or refresh token that was used before, although the request has failed for another
+/// reason. That reason may pass, such as a withdrawal, and a thief's tokens would then work again.
+///
+/// # Errors
+/// 503 if the cluster reaches no decision.
+pub async fn revoke_replayed(request: &Request<'_>, authorization: &Authorization, until: Timestamp) -> Result<()> {
+    let Authorization { realm, client, owner, grant, .. } = authorization;
+    if request.app.views().revoked.pin().contains_key(grant) {
+        return Ok(());
+    }
+    Box::pin(revocation::grant(request, (client, owner), (grant_set_hint(realm, client, owner), *grant), until)).await
 }

@@ -68,11 +68,24 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
         refused(asked, OF_OTHERS);
         return Err(of_another_client());
     }
-    let authorization = ParsedAuthorization::parse(authorization.clone()).map_err(|_| refused(asked, UNREADABLE))?;
-    let user = user_tokens::owner(asked, &authorization).await.map_err(|cause| refused(asked, cause))?;
-    let scope = scope_of(asked, &caveats.scope(&authorization.scope)).await?;
-    let mut tokens = UserTokens::prepare(asked, &authorization, user, scope).await?;
-    tokens.add_claims_of(&token)?;
+    let prepared = async {
+        let parsed = ParsedAuthorization::parse(authorization.clone()).map_err(|_| refused(asked, UNREADABLE))?;
+        let user = user_tokens::owner(asked, &parsed).await.map_err(|cause| refused(asked, cause))?;
+        let scope = scope_of(asked, &caveats.scope(&parsed.scope)).await?;
+        let mut tokens = UserTokens::prepare(asked, &parsed, user, scope).await?;
+        tokens.add_claims_of(&token)?;
+        Ok::<_, Error>((parsed, tokens))
+    };
+    let in_grace = |(former, at)| former == token.hash() && app.views().now() < at + settings.refresh.grace;
+    let is_replay =
+        request.reads.are_confirmed() && stored.token != token.hash() && !stored.former.is_some_and(in_grace);
+    let (authorization, tokens) = match prepared.await {
+        Err(_) if is_replay => {
+            redeem::revoke_replayed(request, authorization, stored.access_until).await?;
+            return Err(refused(asked, REUSED));
+        }
+        prepared => prepared?,
+    };
 
     let next = if settings.refresh.replaced { Some(token.next(app.ring()?.as_ref())?) } else { None };
     let command = Refresh {

@@ -14,7 +14,7 @@
 
 use crate::{
     error::Result,
-    settings::client::{Client, RESERVED},
+    settings::{client::Client, privileged},
     tokens::{audience_claim::Audience, modification::Modification, token_subject::TokenSubject},
 };
 use actix_web::HttpRequest;
@@ -59,7 +59,7 @@ pub async fn modify(
         return Ok((allowed, Modification { policy_result: Some(false), ..Modification::default() }));
     };
     let mut permissions = granted(app, http, realm, &first, asker).await?.unwrap_or_default();
-    permissions.retain(|permission| !RESERVED.contains(&&**permission) || client.scope(permission).is_some());
+    permissions.retain(|permission| privileged::may_be_granted(app, realm, client, permission));
     let aud = (!permissions.is_empty()).then(|| Audience::one(first.provider));
     let policy_result = Some(aud.is_some());
     Ok((permissions, Modification { aud, policy_result, ..Modification::default() }))

@@ -65,7 +65,7 @@ pub async fn validate(
         }
         error => script_error(error, failed()),
     })?;
-    let mut granted = scopes(&result, client.1);
+    let mut granted = scopes(request, &result, client.1);
     if !requested.is_empty() {
         granted.retain(|scope| requested.contains(&&**scope));
     }

@@ -14,10 +14,7 @@ use super::{
     client_secret::{self, Secrets},
     config::{
         client::{AdvancedClientConfig, CoreClientConfig, OidcClientConfig, SigningClientConfig, UmaClientConfig},
-        values::{
-            ANY_ALGORITHM, AccessTokenProfile, ClientType, METADATA_DOCUMENT, REGISTRATION, REGISTRATION_SCOPE,
-            Registrant, Status,
-        },
+        values::{ANY_ALGORITHM, AccessTokenProfile, ClientType, METADATA_DOCUMENT, REGISTRATION, Registrant, Status},
     },
     exchange::ExchangeSettings,
     grant_type::GrantTypes,
@@ -31,7 +28,7 @@ use super::{
 };
 use crate::error::Result;
 use quorate_app::{
-    app::AppState,
+    app::{AppState, published::Reach},
     identity::{names, party_keys::PartyKeys, realms},
     state::{
         inheritance,
@@ -41,7 +38,6 @@ use quorate_app::{
 };
 use quorate_base::text::{locales::Locales, uri::redirect_uri};
 use quorate_crypto::jose::{SignatureAlgorithm, UnverifiedJwt, jwe::Encryption};
-use quorate_policy::api::{READ_SCOPE, WRITE_SCOPE};
 use quorate_raft::{Kind, LogPosition, RealmPath};
 use serde_json::{Map, Value};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
@@ -58,17 +54,6 @@ pub const EVALUATE: &str = "am-evaluate-policies";
 pub const MANAGE_STREAMS: &str = "ssf.manage";
 /// Scope that allows a client to read its streams, and to change nothing.
 pub const READ_STREAMS: &str = "ssf.read";
-/// Scopes that grant a privilege. Only the client's profile can grant them.
-pub const RESERVED: [&str; 8] = [
-    READ_SCOPE,
-    WRITE_SCOPE,
-    INTROSPECT_ALL,
-    INTROSPECT_ANY_REALM,
-    REGISTRATION_SCOPE,
-    EVALUATE,
-    MANAGE_STREAMS,
-    READ_STREAMS,
-];
 
 /// A registered client. It proves nothing about the caller: the caller may not be authenticated.
 #[derive(Clone, Debug)]
@@ -165,6 +150,8 @@ pub struct Client {
     pub is_self_registered: bool,
     /// Whether its id is the URL of the document from which its settings come.
     pub has_metadata_document: bool,
+    /// Addresses that its URLs may lead to.
+    pub reach: Reach,
     /// Settings for OpenID Connect only.
     pub openid: OpenIdClient,
     /// Encryption of ID tokens.
@@ -189,7 +176,7 @@ impl Client {
     /// Returns an active client and its generation. The client is not authenticated.
     pub fn find(app: &AppState, realm: &RealmPath, id: &str) -> Option<(Arc<Self>, LogPosition)> {
         let entry = app.document(realm, Kind::OAuth2Client, id)?;
-        let (client, generation) = Self::of(app.views(), realm, &entry);
+        let (client, generation) = Self::of(app.views(), realm, id, &entry);
         client.active.then_some((client, generation))
     }
 
@@ -221,6 +208,9 @@ impl Client {
         // An update can remove the attribute, but not the record. An export has only the attribute.
         let (origin, record) = (origin(document), &document[REGISTRATION]);
         let is_self_registered = origin.is_some() || record.is_object();
+        let is_unknown = advanced.dynamic_registration == Some(Registrant::Anyone) || origin == Some(METADATA_DOCUMENT);
+        let has_metadata_document = origin == Some(METADATA_DOCUMENT) || record.get(METADATA_DOCUMENT).is_some();
+        let reach = if is_unknown || has_metadata_document { Reach::Public } else { Reach::Configured };
         // 0 means "inherit".
         let own = |seconds: u64| (seconds > 0).then_some(seconds);
         Self {
@@ -237,7 +227,7 @@ impl Client {
             grant_types: advanced.grant_types,
             response_types: advanced.response_types.iter().map(|combination| words(combination)).collect(),
             auth_method: advanced.token_endpoint_auth_method,
-            keys: PartyKeys::compile(&signing.keys),
+            keys: PartyKeys::compile_with(&signing.keys, reach),
             certificate: CertificateSettings::compile(&signing),
             assertion_algorithms: assertion_algorithms(
                 signing.token_endpoint_auth_signing_algorithm.as_deref(),
@@ -276,9 +266,10 @@ impl Client {
             default_max_age: oidc.default_max_age_enabled.then_some(oidc.default_max_age),
             may_act: may_act::claim(&advanced.may_act_clients, &advanced.may_act_subjects),
             exchange: ExchangeSettings::compile(&advanced),
-            is_unknown: advanced.dynamic_registration == Some(Registrant::Anyone) || origin == Some(METADATA_DOCUMENT),
+            is_unknown,
             is_self_registered,
-            has_metadata_document: origin == Some(METADATA_DOCUMENT) || record.get(METADATA_DOCUMENT).is_some(),
+            has_metadata_document,
+            reach,
             openid: OpenIdClient::compile(&advanced, &oidc),
             overrides: Overrides::compile(document),
             redirect_uris: core.redirection_uris,
@@ -290,11 +281,11 @@ impl Client {
 
     /// Returns a stored client of `realm` with inherited settings, and the generation that applies to it: the newest of
     /// its own, its group's, its realm's and its provider's.
-    pub fn of(views: &Views, realm: &RealmPath, entry: &Entry) -> (Arc<Self>, LogPosition) {
+    pub fn of(views: &Views, realm: &RealmPath, id: &str, entry: &Entry) -> (Arc<Self>, LogPosition) {
         let (client, generation) = Self::compiled(views, entry);
         let outer = realms::state(views, realm).with(provider::state(views, realm));
         let is_stopped =
-            client.has_metadata_document && !Provider::in_views(views, realm).registration.allows_documents;
+            client.has_metadata_document && !Provider::in_views(views, realm).registration.allows_document(id);
         let client = if is_stopped { Arc::new(Self { active: false, ..Self::clone(&client) }) } else { client };
         (client, generation.max(outer.generation))
     }

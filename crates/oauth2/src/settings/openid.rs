@@ -17,6 +17,9 @@ use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
 pub use super::config::values::SubjectType;
 
+/// Value of `acr` if no requested class was reached (ISO/IEC 29115).
+pub const NOT_REACHED: &str = "0";
+
 /// Salt of AM's default configuration. Subjects made with it can be computed by anybody.
 const WELL_KNOWN_SALT: &str = "changeme";
 
@@ -66,6 +69,8 @@ pub struct OpenIdClient {
     pub subject_type: SubjectType,
     /// Authentication context classes that apply if the request names none.
     pub default_classes: Vec<Box<str>>,
+    /// Classes of which a login must have one; empty for any login.
+    pub accepted_classes: Vec<Box<str>>,
     /// Names of claims on the consent page.
     pub claim_texts: Texts,
     /// URIs to which a logout may lead.
@@ -137,6 +142,7 @@ impl OpenIdClient {
         Self {
             subject_type: advanced.subject_type,
             default_classes: non_empty(&oidc.default_acr_values),
+            accepted_classes: non_empty(&oidc.accepted_acr_values),
             claim_texts: Texts::of_scopes(&oidc.claims),
             claim_mappings: oidc.claim_mappings.iter().filter_map(|row| ClaimMapping::parse(row)).collect(),
             has_scope_claims: oidc.scope_claims_in_id_token,

@@ -168,6 +168,8 @@ pub struct Provider {
     pub openid: OpenIdProvider,
     /// Smallest accepted `max_age`, seconds.
     pub min_max_age: u64,
+    /// Age of the user's login from which a grant gets no more tokens, seconds.
+    pub max_grant_age: Option<u64>,
     /// Whether policies decide on scope.
     uses_scope_policies: bool,
     /// Policy set that does.
@@ -232,6 +234,7 @@ impl Provider {
             registration: RegistrationSettings::compile(config),
             openid: OpenIdProvider::compile(config),
             min_max_age: advanced_oidc.min_max_age.max(1),
+            max_grant_age: Some(config.core.max_grant_lifetime).filter(|seconds| *seconds > 0),
             uses_scope_policies: core.use_policy_engine_for_scope,
             scope_policy_set: core.scopes_policy_set.clone(),
             authorization_details_types: advanced.authorization_details_types.clone(),

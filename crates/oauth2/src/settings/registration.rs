@@ -2,8 +2,10 @@
 
 use super::{config::provider::ProviderConfig, texts::entry_name};
 use quorate_app::app::AppState;
+use quorate_base::text::web::matches_host;
 use quorate_raft::{DurationMs, FormatLevel};
 use std::sync::Arc;
+use url::Url;
 
 pub use super::config::values::Registrant;
 
@@ -14,6 +16,10 @@ pub struct RegistrationSettings {
     pub open: bool,
     /// Whether clients can have a client ID metadata document instead of a registration.
     pub allows_documents: bool,
+    /// Hosts whose documents are accepted; empty for all.
+    allowed_hosts: Vec<Box<str>>,
+    /// Hosts whose documents are rejected.
+    denied_hosts: Vec<Box<str>>,
     /// Whether clients that register without a token get one with which they can change their registration.
     pub issues_tokens: bool,
     /// Scope that allows to register clients.
@@ -40,6 +46,18 @@ impl RegistrationSettings {
         self.allows_documents && app.format_level() >= FormatLevel::L4
     }
 
+    /// Whether the realm's settings allow the metadata document at this URL.
+    pub fn allows_document(&self, url: &str) -> bool {
+        if self.allowed_hosts.is_empty() && self.denied_hosts.is_empty() {
+            return self.allows_documents;
+        }
+        let Some(host) = Url::parse(url).ok().and_then(|url| url.host_str().map(str::to_owned)) else { return false };
+        let is_in = |patterns: &[Box<str>]| patterns.iter().any(|pattern| matches_host(pattern, &host));
+        self.allows_documents
+            && !is_in(&self.denied_hosts)
+            && (self.allowed_hosts.is_empty() || is_in(&self.allowed_hosts))
+    }
+
     /// Whether anyone can add a client.
     pub const fn admits_anyone(&self) -> bool {
         self.open || self.allows_documents
@@ -51,6 +69,8 @@ impl RegistrationSettings {
         Self {
             open: registration.allow_dynamic_registration,
             allows_documents: registration.allow_client_id_metadata_documents,
+            allowed_hosts: registration.allowed_metadata_document_hosts.clone(),
+            denied_hosts: registration.denied_metadata_document_hosts.clone(),
             issues_tokens: registration.generate_registration_access_tokens,
             scope: registration.dynamic_client_registration_scope.clone(),
             needs_statement: registration.dynamic_client_registration_software_statement_required,

@@ -5,13 +5,14 @@ use super::{
     client_based::{self, AccessClaims},
     confirmation::Confirmation,
     modification::Modification,
+    token_subject::TokenSubject,
 };
 use crate::{
-    apis::claim::ApiClaim,
+    apis::claim::{ApiAccess, ApiClaim},
     exchange::origin::{Origin, Revocable},
     settings::grant_type::GrantType,
 };
-use quorate_app::app::AppState;
+use quorate_app::{app::AppState, decisions::tokens::Login};
 use quorate_crypto::secrets;
 use quorate_raft::{AccessToken, Timestamp};
 use std::sync::Arc;
@@ -66,6 +67,7 @@ impl ActiveToken {
                     owner: template.owner_generation.map(|generation| (template.owner.clone(), generation)),
                     session: None,
                     is_of_actor: false,
+                    api: self.api_access(),
                 }
             }
             Self::ClientBased(claims) => {
@@ -76,9 +78,22 @@ impl ActiveToken {
                     owner: claims.owner_generation().map(|generation| (claims.owner().into(), generation)),
                     session: None,
                     is_of_actor: false,
+                    api: self.api_access(),
                 }
             }
         })
+    }
+
+    /// Returns the access that a declared API has granted with this token.
+    fn api_access(&self) -> Option<Box<ApiAccess>> {
+        let (record, login) = (self.api_record()?, self.subject().login());
+        Some(Box::new(ApiAccess {
+            claim: record.claim.clone(),
+            audience: record.aud.map(|aud| aud.first().into()).unwrap_or_default(),
+            scope: self.metadata().scope.to_vec(),
+            subject: self.metadata().owner.into(),
+            login: login.map(|login| (login.level, login.time, login.methods)),
+        }))
     }
 
     /// Returns `authGrantId`.
@@ -112,6 +127,7 @@ impl ActiveToken {
                 act: claims.act.clone(),
                 cnf: claims.cnf.clone(),
                 api: claims.api.clone(),
+                login: claims.login.clone(),
                 fields: claims.fields.clone(),
                 ..Modification::default()
             },
@@ -120,11 +136,24 @@ impl ActiveToken {
 
     /// Returns the record of the decision behind the token, if it is for a declared API.
     pub fn api_record(&self) -> Option<ApiRecord<'_>> {
-        let (claim, aud, auth_level) = match self {
-            Self::Opaque(_, fields) => (&fields.api, fields.aud.as_ref(), fields.auth_level),
-            Self::ClientBased(claims) => (&claims.api, Some(&claims.aud), claims.auth_level),
+        let (claim, aud) = match self {
+            Self::Opaque(_, fields) => (&fields.api, fields.aud.as_ref()),
+            Self::ClientBased(claims) => (&claims.api, Some(&claims.aud)),
         };
-        Some(ApiRecord { claim: claim.as_ref()?, aud, auth_level: auth_level.unwrap_or_default() })
+        Some(ApiRecord { claim: claim.as_ref()?, aud })
+    }
+
+    /// Returns the subject of the token. That of a user has what the token records of the login.
+    pub fn subject(&self) -> TokenSubject<'_> {
+        let metadata = self.metadata();
+        let (record, api, level) = match self {
+            _ if !metadata.is_user => return TokenSubject::Client(metadata.owner),
+            Self::Opaque(_, fields) => (&fields.login, &fields.api, fields.auth_level),
+            Self::ClientBased(claims) => (&claims.login, &claims.api, claims.auth_level),
+        };
+        let (address, journey) = api.as_ref().map_or((None, None), |api| (api.ip, api.journey.as_deref()));
+        let login = Login { address, journey, ..Login::new(level.unwrap_or_default(), self.auth_time()) };
+        TokenSubject::User(metadata.owner, record.as_ref().map_or(login, |record| record.over(login)))
     }
 
     /// Whether the token has a scope that gives a privilege at this server. The scopes of a declared API never do,
@@ -195,8 +224,6 @@ pub struct ApiRecord<'t> {
     pub claim: &'t ApiClaim,
     /// Name or resource indicator of the API.
     pub aud: Option<&'t Audience>,
-    /// Authentication level of the owner's session.
-    pub auth_level: i32,
 }
 
 /// Data that both kinds of token have.

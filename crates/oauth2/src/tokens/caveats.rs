@@ -9,6 +9,7 @@
 //! | others  | make the token invalid, because a restriction is never ignored              |
 
 use super::{active_token::ActiveToken, audience_claim::Audience, confirmation::Confirmation};
+use quorate_policy::api::split_scope;
 use quorate_raft::Timestamp;
 use serde::Deserialize;
 use std::sync::Arc;
@@ -60,9 +61,23 @@ impl Caveats {
         self.scopes.iter().all(|list| list.split(' ').any(|kept| kept == scope))
     }
 
-    /// Returns the rest of a token's scope.
+    /// Returns the rest of a token's scope. A caveat may name an API's scope in its short or its qualified form.
     pub fn scope(&self, issued: &[Arc<str>]) -> Vec<Arc<str>> {
-        issued.iter().filter(|scope| self.keeps(scope)).cloned().collect()
+        self.scope_for(None, issued)
+    }
+
+    /// Like [`scope`](Self::scope), for a token that may be addressed to `api`, and so has the short forms.
+    fn scope_for(&self, api: Option<&str>, issued: &[Arc<str>]) -> Vec<Arc<str>> {
+        let means = |kept: &str, scope: &str| match (api, split_scope(scope)) {
+            _ if kept == scope => true,
+            (Some(api), _) => split_scope(kept) == Some((api, scope)),
+            // A scope of exactly that name has precedence.
+            (None, qualified) => {
+                qualified.is_some_and(|(_, short)| short == kept) && issued.iter().all(|it| **it != *kept)
+            }
+        };
+        let is_kept = |scope: &&Arc<str>| self.scopes.iter().all(|list| list.split(' ').any(|kept| means(kept, scope)));
+        issued.iter().filter(is_kept).cloned().collect()
     }
 
     /// Returns the end of a token that was issued to end at `issued`.
@@ -85,7 +100,7 @@ impl Caveats {
                 let copy = Arc::make_mut(stored);
                 copy.expires = self.expires(copy.expires);
                 let template = Arc::make_mut(&mut copy.template);
-                template.scope = self.scope(&template.scope);
+                template.scope = self.scope_for(fields.api.as_ref().map(|api| &*api.name), &template.scope);
                 if !self.audiences.is_empty() {
                     let issued = fields.aud.take().unwrap_or_else(|| Audience::one(template.client.as_str()));
                     fields.aud = Some(self.audience(&issued)?);
@@ -96,7 +111,7 @@ impl Caveats {
                 let claims = Arc::make_mut(claims);
                 claims.exp = self.expires(claims.expires()).unix_secs();
                 claims.expires_in = claims.exp.saturating_sub(claims.iat);
-                claims.scope = self.scope(&claims.scope).into();
+                claims.scope = self.scope_for(claims.api.as_ref().map(|api| &*api.name), &claims.scope).into();
                 if !self.audiences.is_empty() {
                     let narrowed = self.audience(&claims.aud)?;
                     claims.issued_aud = Some(std::mem::replace(&mut claims.aud, narrowed));

@@ -12,7 +12,7 @@
 //! releases also have, holds the client to which the token was issued. The token becomes invalid when that client is
 //! disabled.
 
-use super::{audience_claim::Audience, confirmation::Confirmation, verified_cache::CacheKey};
+use super::{audience_claim::Audience, confirmation::Confirmation, login_claim::LoginClaim, verified_cache::CacheKey};
 use crate::{
     apis::claim::ApiClaim,
     exchange::origin::{self, Origin},
@@ -124,6 +124,9 @@ pub struct AccessClaims<'a> {
     /// Decision of the declared API that the token is for.
     #[serde(rename = "quorate_api", default, skip_serializing_if = "Option::is_none")]
     pub api: Option<ApiClaim>,
+    /// Record of the user's login.
+    #[serde(rename = "quorate_login", default, skip_serializing_if = "Option::is_none")]
+    pub login: Option<LoginClaim>,
     /// Fields that a script has added. [`read`] collects them.
     #[serde(flatten, skip_deserializing)]
     pub fields: Map<String, Value>,
@@ -255,7 +258,11 @@ pub fn read(app: &AppState, jwt: &str) -> Result<Option<Read>, KeyError> {
         Some(claims) => claims,
         None => match parse(app, jwt)? {
             Some(Read::Access(claims)) => {
-                key.insert(claims.clone());
+                // The transition to a realm's own keys ends with time, which the cache would not notice.
+                let realm = RealmPath::from(&*claims.realm);
+                if !app.has_own_keys(&realm) || keys::key_id::realm_of_jws(jwt).is_some() {
+                    key.insert(claims.clone());
+                }
                 claims
             }
             other => return Ok(other),

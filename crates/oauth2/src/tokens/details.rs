@@ -15,7 +15,8 @@ use crate::{
 };
 use quorate_app::{
     app::AppState,
-    identity::{caller::Caller, sessions::properties::AUTH_TYPE},
+    identity::{caller::Caller, methods::Methods, mfa, sessions::properties::AUTH_TYPE},
+    state::authentication::MfaPolicy,
 };
 use quorate_crypto::thumbprint::Thumbprint;
 use quorate_raft::{RealmPath, Timestamp, grant_sets::Authorization};
@@ -64,15 +65,21 @@ pub struct Details {
 
 impl Details {
     /// Creates the details of an authorization for `scope` by `owner`, who is signed in.
-    pub fn by(provider: &Provider, owner: &Caller, scope: &[Arc<str>]) -> Self {
+    pub fn by(app: &AppState, provider: &Provider, owner: &Caller, scope: &[Arc<str>]) -> Self {
         let has = |name: &str| scope.iter().any(|scope| **scope == *name);
         let session = Some(SessionReference::of(owner));
         let property = |name: &str| owner.session.data.properties.get(name).map_or("", |value| &**value);
         let used = property(AUTH_TYPE).split('|').chain([journey(owner)]).filter(|name| !name.is_empty());
+        let methods = Methods::of(&owner.session.data);
+        let has_mfa = methods.contains(Methods::MFA) || mfa::policy(app.views(), owner.realm()) != MfaPolicy::Off;
+        let amr = match provider.openid.methods.is_empty() && has_mfa {
+            true => methods.names().map(Into::into).collect(),
+            false => provider.openid.methods_of(&used.collect::<Vec<_>>()),
+        };
         Self {
             session: session.filter(|_| has("openid")),
             ends_with: session.filter(|_| provider.tokens_end_with_session && !has("offline_access")),
-            amr: if has("openid") { provider.openid.methods_of(&used.collect::<Vec<_>>()) } else { Vec::new() },
+            amr: if has("openid") { amr } else { Vec::new() },
             ..Self::default()
         }
     }

@@ -147,7 +147,7 @@ fn check(
     let now = app.views().now().unix_secs();
     let claims = signed.registered_claims();
     let is_new = |issued: u64| issued <= now + SKEW && now <= issued + LIFETIME;
-    if !claims.iat.integer().is_some_and(is_new) {
+    if !claims.iat.seconds().value().is_some_and(is_new) {
         return Err("The proof is too old, or from the future (`iat`).");
     }
     if !claims.jti.value().is_some_and(|id| (1..=256).contains(&id.len())) {

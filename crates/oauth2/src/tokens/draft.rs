@@ -10,6 +10,7 @@
 //! | RFC 6749 | a plugin that fails, or is not supported, fails the request          | [`AccessTokenDraft::modify`] |
 
 use super::{
+    login_claim::LoginClaim,
     modification::{Content, Modification},
     token_subject::TokenSubject,
 };
@@ -62,14 +63,19 @@ impl AccessTokenDraft<'_> {
     /// # Errors
     /// `invalid_scope` if an API grants nothing; `server_error` if a script fails, or the client is configured with a plugin that is not supported.
     pub async fn modify(self) -> Result<Content> {
-        if self.scope.iter().any(|scope| administration::is_scope(scope)) {
-            return administration::content(&self);
-        }
         let Self { request, client, settings, subject, grant_type, .. } = self;
+        let login =
+            subject.login().and_then(|login| LoginClaim::for_token(request.app, &request.realm, subject.name(), login));
+        if self.scope.iter().any(|scope| administration::is_scope(scope)) {
+            let mut content = administration::content(&self)?;
+            content.modification.login = login;
+            return Ok(content);
+        }
         let mut content = match target::only_api(request.app, &request.realm, &self.scope)? {
             Some(api) => self.for_api(api).await?,
             None => self.decide().await?,
         };
+        content.modification.login = login;
         if let Some(user) = subject.user() {
             add_configured(
                 &mut content.modification.fields,

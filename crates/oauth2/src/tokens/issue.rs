@@ -25,6 +25,7 @@ use crate::{
     scope,
     settings::{
         grant_type::GrantType,
+        privileged,
         provider::{Format, Provider, TokenSettings},
     },
     single_use,
@@ -198,7 +199,10 @@ impl Grant<'_> {
             let (id, named) = (self.client.id.as_str(), self.content.modification.aud.as_ref());
             let default = (named.is_none() && format != Format::Opaque).then_some(id);
             let audiences = named.into_iter().flat_map(Audience::iter).chain(default);
-            check_other_audiences(self.app, self.realm, (id, &self.client.client), audiences)?;
+            check_other_audiences(self.app, self.realm, (id, &self.client.client), audiences, &self.content.scope)?;
+        }
+        if self.content.api.is_none() {
+            privileged::check_client(self.app, self.realm, &self.client.client, &self.content.scope)?;
         }
         // Also for a JWT, which is read with the same types and limits.
         let fields = self.stored_fields()?;
@@ -376,6 +380,7 @@ impl Grant<'_> {
             cnf: self.admission.confirmation().cloned(),
             origins: None,
             api: self.content.modification.api.clone(),
+            login: self.content.modification.login.clone(),
             fields: self.content.modification.fields.clone(),
         }
     }

@@ -1,6 +1,6 @@
 //! The content of an access token, and its fields that differ from the usual ones.
 
-use super::{audience_claim::Audience, confirmation::Confirmation, stored_json};
+use super::{audience_claim::Audience, confirmation::Confirmation, login_claim::LoginClaim, stored_json};
 use crate::{
     apis::claim::ApiClaim,
     exchange::origin::Origin,
@@ -42,6 +42,9 @@ pub struct Modification {
     /// Decision of the declared API that the token is for.
     #[serde(rename = "quorate_api", default, skip_serializing_if = "Option::is_none")]
     pub api: Option<ApiClaim>,
+    /// Record of the user's login.
+    #[serde(rename = "quorate_login", default, skip_serializing_if = "Option::is_none")]
+    pub login: Option<LoginClaim>,
     /// Fields that a script has added.
     #[serde(flatten)]
     pub fields: Map<String, Value>,

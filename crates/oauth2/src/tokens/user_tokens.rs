@@ -3,6 +3,7 @@
 //! | source             | requirement                                               | implemented in          |
 //! |--------------------|-----------------------------------------------------------|-------------------------|
 //! | G3                 | client and user are still the ones that the grant is from | [`owner`]               |
+//! | G13                | the login is still enough                                 | [`login_policy`]        |
 //! | RFC 6749 §3.3      | nothing that would be rejected today                      | `reassess`              |
 //! | AM                 | policies decide on audience scopes for each token anew    | [`UserTokens::prepare`] |
 //! | RFC 8707 §2.2      | the services that the client names                        | [`resources::of_token`] |
@@ -22,8 +23,8 @@ use super::{
 use crate::{
     apis::target::{Targets, only_api},
     authorization::{authorization_details, resources},
-    error::Result,
-    grants::reassessment::reassess,
+    error::{Code, Error, Result},
+    grants::{login_policy, reassessment::reassess},
     oidc::{
         id_token::{self, IdToken},
         signer::Signer,
@@ -94,6 +95,9 @@ impl<'t> UserTokens<'t> {
         let TokenRequest { http: request, client, provider, settings, .. } = asked;
         let profile = (client.id.as_str(), &*client.client);
         let grant_type = asked.grant_type();
+        let subject = TokenSubject::of(authorization, &authorization.details().basis);
+        login_policy::check(request.app, &request.realm, &client.client, subject)
+            .map_err(|reason| Error::new(Code::InvalidGrant, reason))?;
         let stored = authorization.stored().clone();
         let (authorization, scope) = match grant_type {
             // This request has decided on the scope.

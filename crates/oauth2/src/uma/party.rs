@@ -10,6 +10,7 @@ use crate::{
     authorization::pkce,
     error::{Code, Error, Result},
     exchange::{chain, exchanged::Exchanged, presented::Presented},
+    grants::login_policy,
     oidc::session_reference::SessionReference,
     settings::{
         exchange::TokenType,
@@ -74,7 +75,10 @@ impl RequestingParty {
             return Ok(stands.then(|| gathered.party.clone()));
         }
         let proof = if settings.gathers_claims { persisted(asked).await? } else { pushed(asked).await? };
-        Ok(proof.filter(|proof| proof.aud.has(client.0)).and_then(Self::proved_by))
+        let is_enough = |proof: &Presented| {
+            login_policy::check(request.app, &request.realm, &asked.client.client, proof.subject()).is_ok()
+        };
+        Ok(proof.filter(|proof| proof.aud.has(client.0) && is_enough(proof)).and_then(Self::proved_by))
     }
 
     fn proved_by(proof: Presented) -> Option<Self> {

@@ -60,7 +60,9 @@ pub async fn of_server(app: &AppState, client: &DocumentKey) -> Result<(), Unava
     let (store, views) = (UmaStore::of(app, &client.realm), app.views());
     let ids = store.ids(Relation::Server, &client.id);
     let serves = || {
-        views.entry(client).is_some_and(|entry| Client::of(views, store.realm, &entry).0.scope(pat::SCOPE).is_some())
+        views
+            .entry(client)
+            .is_some_and(|entry| Client::of(views, store.realm, &client.id, &entry).0.scope(pat::SCOPE).is_some())
     };
     if client.kind != Kind::OAuth2Client || ids.is_empty() || serves() {
         return Ok(());

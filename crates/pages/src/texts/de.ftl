@@ -209,6 +209,7 @@ logout-stay = Angemeldet bleiben
 signed-out-title = Sie sind abgemeldet
 signed-out-advice = In diesem Browser. Andere Geräte bleiben angemeldet.
 sign-in-again = Wieder anmelden
+factor-too-old = Es wurde nichts geändert. Melden Sie sich erneut mit Ihrem zweiten Faktor an und wiederholen Sie dann die Änderung.
 choose-factor = Wählen Sie einen zweiten Faktor
 choose-enrolment = Richten Sie einen zweiten Faktor ein, um fortzufahren
 scan-code = Fügen Sie das Konto Ihrer Authenticator-App hinzu und fahren Sie dann fort.

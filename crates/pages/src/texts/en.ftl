@@ -209,6 +209,7 @@ logout-stay = Stay signed in
 signed-out-title = You are signed out
 signed-out-advice = On this browser. Other devices stay signed in.
 sign-in-again = Sign in again
+factor-too-old = Nothing was changed. Sign in again with your second factor, and then repeat the change.
 choose-factor = Choose a second factor
 choose-enrolment = Set up a second factor to continue
 scan-code = Add the account to your authenticator app, then continue.

@@ -209,6 +209,7 @@ logout-stay = Seguir conectado
 signed-out-title = Ha cerrado la sesión
 signed-out-advice = En este navegador. Los demás dispositivos siguen conectados.
 sign-in-again = Iniciar sesión de nuevo
+factor-too-old = No se ha cambiado nada. Inicie sesión de nuevo con su segundo factor y repita el cambio.
 choose-factor = Elija un segundo factor
 choose-enrolment = Configure un segundo factor para continuar
 scan-code = Añada la cuenta a su aplicación de autenticación y continúe.

@@ -209,6 +209,7 @@ logout-stay = Rester connecté
 signed-out-title = Vous êtes déconnecté
 signed-out-advice = Sur ce navigateur. Les autres appareils restent connectés.
 sign-in-again = Se reconnecter
+factor-too-old = Rien n’a été modifié. Reconnectez-vous avec votre second facteur, puis refaites la modification.
 choose-factor = Choisissez un second facteur
 choose-enrolment = Configurez un second facteur pour continuer
 scan-code = Ajoutez le compte à votre application d’authentification, puis continuez.

@@ -4,6 +4,7 @@ use super::{
     AccessRule, Api, DEFAULT_LIFETIME, GatewaySettings, IDENTITY_SCOPES, Owner, Route, RuleClient, RuleSubject,
     TestCase, TokenFormat, audience_key,
     field::{Field, MAX_NAME, MAX_SCOPES, Result, Scopes, distinct, is_name},
+    route::login_requirement,
     test_case::MAX_TESTS,
 };
 use jiff::{Timestamp, civil::Date, tz::TimeZone};
@@ -163,7 +164,8 @@ fn token_lifetime(field: &Field<'_>) -> Result<u64> {
 }
 
 fn rule(field: &Field<'_>, scopes: &Scopes) -> Result<AccessRule> {
-    let members = field.object(&["client", "selfRegistered", "user", "group", "scopes", "expires", "reason"], &[])?;
+    let members = field
+        .object(&["client", "selfRegistered", "user", "group", "scopes", "mfa", "maxAge", "expires", "reason"], &[])?;
     // An empty `user:` or `group:` in a file must not turn the rule into one for the client itself.
     let name = |member: &str| members.contains_key(member).then(|| field.member(member).name()).transpose();
     let self_registered = field.member("selfRegistered");
@@ -191,12 +193,17 @@ fn rule(field: &Field<'_>, scopes: &Scopes) -> Result<AccessRule> {
     if scopes.is_empty() {
         return granted.invalid("must name at least one scope");
     }
+    let login = login_requirement(field)?;
+    if subject == RuleSubject::Client && !login.is_empty() {
+        return field.member(if login.mfa { "mfa" } else { "maxAge" }).invalid("requires `user` or `group`");
+    }
     let expires = field.restriction("expires", "grant access without an end")?.optional();
     let reason = field.member("reason").optional().map(|field| field.text()).transpose()?;
     Ok(AccessRule {
         client,
         subject,
         scopes,
+        login,
         expires: expires.as_ref().map(instant).transpose()?,
         reason: reason.map(Arc::from),
     })

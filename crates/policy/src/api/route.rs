@@ -4,6 +4,7 @@ use super::{
     field::{Field, Result, Scopes, distinct, is_name, texts},
     pattern::Pattern,
 };
+use crate::login::{LoginRequirement, MAX_AGE};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -89,6 +90,8 @@ pub struct Route {
     pub pattern: Pattern,
     /// What the requests need.
     pub requirement: Requirement,
+    /// What the login of the token's user must have.
+    pub login: LoginRequirement,
     /// Methods and path, such as `GET,HEAD /items/{id}`. Unlike its index, this stays when other routes change.
     pub name: Arc<str>,
 }
@@ -104,7 +107,14 @@ impl Route {
         requirement: Requirement,
     ) -> std::result::Result<Self, &'static str> {
         let name = if methods.is_empty() { path.into() } else { format!("{} {path}", methods.join(",")).into() };
-        Ok(Self { pattern: Pattern::parse(path)?, path: path.into(), methods, requirement, name })
+        Ok(Self {
+            pattern: Pattern::parse(path)?,
+            path: path.into(),
+            methods,
+            requirement,
+            login: LoginRequirement::default(),
+            name,
+        })
     }
 
     /// Whether the route is for this method.
@@ -113,7 +123,7 @@ impl Route {
     }
 
     pub(super) fn parse(field: &Field<'_>, scopes: &Scopes) -> Result<Self> {
-        field.object(&["methods", "path", "scopes", "anyOf", "public"], &[])?;
+        field.object(&["methods", "path", "scopes", "anyOf", "public", "mfa", "maxAge"], &[])?;
         let method = |field: &Field<'_>| match field.text()? {
             name if is_name(name, "-") => Ok(name.to_ascii_uppercase().into_boxed_str()),
             _ => field.invalid("must be an HTTP method; leave out `methods` to match all"),
@@ -124,7 +134,18 @@ impl Route {
             return listed.invalid("must not be empty; leave it out to match all methods");
         }
         let path = field.member("path");
-        Self::new(methods, path.text()?, Requirement::parse(field, scopes)?).or_else(|problem| path.invalid(problem))
+        let (text, requirement) = (path.text()?, Requirement::parse(field, scopes)?);
+        let login = login_requirement(field)?;
+        if requirement == Requirement::Public && !login.is_empty() {
+            return field.member("public").invalid("cannot be combined with `mfa` or `maxAge`; remove one of the two");
+        }
+        let route = Self::new(methods, text, requirement).or_else(|problem| path.invalid(problem))?;
+        Ok(Self { login, ..route })
+    }
+
+    /// Whether some request meets what this route requires, but not what `other` does.
+    pub fn is_weaker_than(&self, other: &Self) -> bool {
+        self.requirement.is_weaker_than(&other.requirement) || self.login.and(other.login) != self.login
     }
 
     /// Returns the route as it is declared.
@@ -135,6 +156,21 @@ impl Route {
             Requirement::AllOf(scopes) => ("scopes", texts(scopes)),
             Requirement::AnyOf(alternatives) => ("anyOf", alternatives.iter().map(|scopes| texts(scopes)).collect()),
         };
-        [methods, Some(("path", json!(&*self.path))), Some(requirement)].into_iter().flatten().collect()
+        [methods, Some(("path", json!(&*self.path))), Some(requirement)]
+            .into_iter()
+            .flatten()
+            .chain(self.login.members())
+            .collect()
+    }
+}
+
+/// Reads the members `mfa` and `maxAge` of a rule or route.
+pub(super) fn login_requirement(field: &Field<'_>) -> Result<LoginRequirement> {
+    let mfa = field.restriction("mfa", "require no second factor")?.flag()?;
+    let age = field.restriction("maxAge", "accept a login of any age")?;
+    match age.value.as_u64() {
+        max_age @ Some(1..=MAX_AGE) => Ok(LoginRequirement { mfa, max_age }),
+        None if age.value.is_null() => Ok(LoginRequirement { mfa, max_age: None }),
+        _ => age.invalid(format!("must be a number of seconds from 1 to {MAX_AGE}")),
     }
 }

@@ -82,7 +82,7 @@ fn shadowed(route: &Route, earlier: &[(usize, &Route)]) -> Option<(String, bool)
     let problem = |method: &str, index: usize| {
         format!("never decides for {method}, because routes[{index}] matches first; move it before that route")
     };
-    let is_weaker = |other: &Route| other.requirement.is_weaker_than(&route.requirement);
+    let is_weaker = |other: &Route| other.is_weaker_than(route);
     let mut taken = rivals.iter().filter_map(|(method, rival)| rival.map(|(index, other)| (*method, index, other)));
     match taken.clone().find(|(.., other)| is_weaker(other)) {
         Some((method, index, _)) => Some((problem(method, index), true)),

@@ -4,12 +4,14 @@
 //! |---------------------------------------------|---------------------|
 //! | maximum age in minutes, advice, termination | [`SessionAge`]      |
 //! | every property has a listed value           | [`SessionProperty`] |
+//! | second factor and age, for access rules     | [`LoginStrength`]   |
 
 use super::{ConditionInput, Outcome, same_letters};
 use crate::{
     circumstances::Effect,
     error::Error,
     fault::Fault,
+    login::LoginRequirement,
     members::{Members, WrongType},
     subject::within_limit,
     trace::{Comparison, Observer},
@@ -125,5 +127,30 @@ impl SessionProperty {
             }
         }
         Ok(Outcome::plain(true))
+    }
+}
+
+/// Satisfied if the login of a session, or the record of it, meets the requirement of an access rule.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LoginStrength(pub LoginRequirement);
+
+impl LoginStrength {
+    pub(super) const fn kind(&self) -> &'static str {
+        "LoginStrength"
+    }
+
+    pub(super) fn members(&self) -> Value {
+        self.0.members().collect()
+    }
+
+    pub(super) fn evaluate(&self, input: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+        let session = input.subject.session.as_ref().ok_or(Fault::NoSession(self.kind()))?;
+        let age =
+            u64::try_from(input.circumstances.now.saturating_sub(session.authenticated_at)).unwrap_or_default() / 1000;
+        observer.compared(|| {
+            Comparison::new("login", self.members(), json!({"mfa": session.has_second_factor, "age": age}))
+        });
+        let outcome = Outcome::plain(self.0.is_met_by(session.has_second_factor, age));
+        Ok(if self.0.max_age.is_some() { Outcome { ttl: 0, ..outcome } } else { outcome })
     }
 }

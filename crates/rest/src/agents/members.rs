@@ -9,7 +9,7 @@ use quorate_app::{
     app::{WriteError, delete, put},
     identity::{
         agents::{TYPE, marker_key},
-        names::Named,
+        names::{self, Named},
     },
     state::{
         inheritance::{self, INHERITED},
@@ -25,7 +25,10 @@ use quorate_crest::{
     schema::{AttributePath, InheritingContent, Read, Schema},
 };
 use quorate_oauth2::{
-    settings::{config::values::REGISTRATION, overrides::set_am_defaults},
+    settings::{
+        config::values::{REGISTRATION, Registrant},
+        overrides::set_am_defaults,
+    },
     uma::removal,
 };
 use quorate_policy::api::Owner;
@@ -439,6 +442,11 @@ impl Resource for Agents {
         let revision = Precondition::Revision(stored.entry.document.revision);
         let mut writes = vec![delete(stored.key.clone(), revision)];
         writes.extend(self.markers(call, id, Some(stored.entry.json()), None));
+        // Clients that anybody can add get no tokens of their own, and must not leave anything behind.
+        let record = &stored.entry.json()[REGISTRATION];
+        if !record.is_object() || record["by"] == Registrant::Authorized.name() {
+            writes.push(names::agent_tombstone(&stored.key));
+        }
         call.write_all(writes).await?;
         removal::of_server(call.app, &stored.key).await?;
         Ok(self.shown(call, id, &stored))

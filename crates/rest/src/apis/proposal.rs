@@ -54,8 +54,15 @@ pub(super) async fn propose(call: &Call<'_>, api: &DeclaredApi) -> Result<Value,
         } else {
             let subject = user.map_or(RuleSubject::Client, |name| RuleSubject::User(name.clone()));
             rules.push(
-                AccessRule { expires: None, reason: None, client: RuleClient::Named(client.clone()), subject, scopes }
-                    .to_json(),
+                AccessRule {
+                    login: Default::default(),
+                    expires: None,
+                    reason: None,
+                    client: RuleClient::Named(client.clone()),
+                    subject,
+                    scopes,
+                }
+                .to_json(),
             );
         }
     }

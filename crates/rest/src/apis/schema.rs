@@ -2,7 +2,7 @@
 
 use quorate_crest::{ActionDescription, Description, Operation, Shape};
 use quorate_policy::api::{
-    DEFAULT_LIFETIME, MAX_ALTERNATIVES, MAX_HOSTS, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_OWNERS, MAX_RESOURCES,
+    DEFAULT_LIFETIME, MAX_AGE, MAX_ALTERNATIVES, MAX_HOSTS, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_OWNERS, MAX_RESOURCES,
     MAX_ROUTES, MAX_RULES, MAX_SCOPES, MAX_TESTS,
 };
 use serde_json::{Value, json};
@@ -101,6 +101,8 @@ fn rule() -> Value {
         "user": text("User for whom the client may act, or `*` for all users"),
         "group": text("Group for whose members the client may act"),
         "scopes": texts("Granted scopes"),
+        "mfa": flag("Whether the user's login must have a second factor"),
+        "maxAge": max_age(),
         "expires": text("Date or time from which the rule grants nothing"),
         "reason": text("Why it was granted"),
     }})
@@ -119,7 +121,13 @@ fn route() -> Value {
         "scopes": texts("Required scopes, all of them"),
         "anyOf": list("Instead of `scopes`: sets of which one is required", &texts("Scopes"), MAX_ALTERNATIVES),
         "public": flag("Instead of `scopes`: requests pass without a token"),
+        "mfa": flag("Whether the user's login must have a second factor"),
+        "maxAge": max_age(),
     }})
+}
+
+fn max_age() -> Value {
+    json!({"type": "integer", "minimum": 1, "maximum": MAX_AGE, "description": "Maximum age of the login, in seconds"})
 }
 
 fn test_case() -> Value {

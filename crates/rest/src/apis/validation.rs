@@ -7,10 +7,9 @@ use quorate_app::state::{
     principal::{user_id, user_key},
 };
 use quorate_crest::{Call, Error};
-use quorate_enforcement::microservices::settings::MicroserviceSettings;
-use quorate_oauth2::settings::provider::Provider;
+use quorate_oauth2::settings::privileged::is_privileged;
 use quorate_policy::{
-    api::{Api, InvalidApi, MAX_KIB, PRIVILEGED_SCOPES, RuleClient, RuleSubject},
+    api::{Api, InvalidApi, MAX_KIB, RuleClient, RuleSubject},
     error::excerpt,
 };
 use quorate_raft::{DocumentKey, FormatLevel, Kind};
@@ -48,11 +47,8 @@ pub(super) fn check_storable(call: &Call<'_>, api: &Api, body: &Value) -> Result
 /// Rejects new scopes that grant a privilege at this server. A scope that the API already has stays valid when the
 /// realm's settings reserve it later, so that access can always be withdrawn.
 pub(super) fn check_scopes(call: &Call<'_>, api: &Api, former: Option<&Api>) -> Result<(), Error> {
-    let (provider, services) = (Provider::of(call.app, call.realm), MicroserviceSettings::of(call.app, call.realm));
-    let mut reserved = [&PRIVILEGED_SCOPES[..], &[&*provider.registration.scope]].concat();
-    reserved.extend(services.iter().flat_map(|services| [&*services.introspect_scope, &*services.exchange_scope]));
     let is_new = |scope: &str| former.is_none_or(|former| !former.scopes.contains_key(scope));
-    match reserved.into_iter().find(|scope| api.scopes.contains_key(*scope) && is_new(scope)) {
+    match api.scopes.keys().find(|scope| is_new(scope) && is_privileged(call.app, call.realm, scope)) {
         Some(scope) => {
             let problem = "is reserved, because it grants a privilege at this server; choose another name";
             Err(invalid(format!("scopes.{scope}"), problem))
@@ -127,15 +123,4 @@ pub(super) fn references(call: &Call<'_>, api: &Api, owners: Vec<DocumentKey>) -
         add(format!("introspectors[{index}]"), "client", id, client(id))?;
     }
     Ok(keys.into_iter().collect())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::PRIVILEGED_SCOPES;
-    use quorate_oauth2::{settings::client::RESERVED, uma::pat};
-
-    #[test]
-    fn every_scope_with_a_privilege_is_reserved() {
-        assert!(RESERVED.iter().chain([&pat::SCOPE]).all(|scope| PRIVILEGED_SCOPES.contains(scope)));
-    }
 }

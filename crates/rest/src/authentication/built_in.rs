@@ -143,6 +143,7 @@ fn safer_defaults(realm: &RealmPath) -> Value {
     let mut security = json!({
         (Security::common_passwords().name()): CommonPasswords::RejectForUsers.name(),
         (Security::same_site_lax().name()): true,
+        (Security::address_names_need_proof().name()): true,
     });
     if *realm == RealmPath::root() {
         security[Security::share_new_secrets().name()] = false.into();

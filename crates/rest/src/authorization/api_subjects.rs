@@ -3,6 +3,7 @@
 use super::now;
 use quorate_app::{
     decisions::{DecisionSubject, tokens::Login},
+    identity::methods::Methods,
     state::{
         principal::user_key,
         privileges::{Endpoint, Right},
@@ -63,10 +64,15 @@ impl<'r> TokenRequester<'r> {
     fn question<'q>(&'q self, call: &'q Call<'_>, api: &'q DeclaredApi) -> ApiQuestion<'q> {
         let (app, realm, client, address) = (call.app, call.realm, self.client, self.address);
         let is_self_registered = Client::find(app, realm, client).is_some_and(|(found, _)| found.is_self_registered);
-        let login = Login { address, ..Login::new(0, now().cast_unsigned() / 1000) };
+        let login = Login { address, ..assumed_login() };
         let subject = self.user.as_deref().map_or(TokenSubject::Client(client), |name| TokenSubject::User(name, login));
         ApiQuestion { app, realm, api, client, is_self_registered, subject, address }
     }
+}
+
+/// Returns the login of a user in an explanation: a new one with a second factor, which a step-up would give.
+fn assumed_login() -> Login<'static> {
+    Login { methods: Some(Methods::MFA), ..Login::new(0, now().cast_unsigned() / 1000) }
 }
 
 /// Otherwise response attributes would show any user's profile to a caller who may only manage policies.
@@ -79,7 +85,7 @@ fn visible(call: &Call<'_>, who: DecisionSubject) -> DecisionSubject {
 pub(super) fn user(call: &Call<'_>, claims: &Claims) -> Option<DecisionSubject> {
     claims.get("subject_type").filter(|kind| **kind == "user")?;
     let name = user_name(call, claims.get("sub")?.as_str()?)?;
-    let user = TokenSubject::User(&name, Login::new(0, now().cast_unsigned() / 1000));
+    let user = TokenSubject::User(&name, assumed_login());
     Some(visible(call, user.for_policies(call.app, call.realm, claims.clone())))
 }
 

@@ -46,7 +46,7 @@ impl Accepted {
         }
         let mut profile = Profile::read(&given, &known, by, app)?;
         rules::complete(provider, &mut profile);
-        rules::check(provider, &profile, &former, by)?;
+        rules::check(request, provider, &profile, &former, by)?;
         sector::check(app, &profile, &former).await?;
         Ok(Self { profile, former, statement, unstored_scopes })
     }

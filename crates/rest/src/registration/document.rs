@@ -84,7 +84,7 @@ enum State {
 impl State {
     fn of(request: &Request<'_>, id: &str) -> Self {
         let Some(entry) = request.app.document(&request.realm, Kind::OAuth2Client, id) else { return Self::Absent };
-        let (client, _) = Client::of(request.app.views(), &request.realm, &entry);
+        let (client, _) = Client::of(request.app.views(), &request.realm, id, &entry);
         if !client.active || !client.has_metadata_document {
             return Self::Fixed;
         }
@@ -110,6 +110,9 @@ pub fn resolve<'r>(request: &'r Request<'r>) -> LocalBoxFuture<'r, Result<()>> {
             State::Fixed => return Ok(()),
         };
         let url = DocumentUrl::parse(id).map_err(|rule| invalid(format!("The client_id {rule}.")))?;
+        if !provider.registration.allows_document(id) {
+            return Err(invalid("This realm accepts no metadata documents from that host. Ask its administrator."));
+        }
         // The id is the audience of the client's ID tokens.
         if app.views().apis.for_audience(&request.realm, id).is_some() {
             return Err(invalid("The client_id identifies an API. Publish the document at another URL."));
@@ -169,7 +172,7 @@ async fn apply(request: &Request<'_>, provider: &Provider, url: &DocumentUrl, fe
             }
             State::Stored(_) | State::Fixed => return Ok(()),
         };
-        let (body, trusted) = read(provider, url, &fetched.body)?;
+        let (body, trusted) = read(request, provider, url, &fetched.body)?;
         let members = known.as_ref().map(|known| Profile::show(&known.content)).unwrap_or_default();
         let Accepted { mut profile, former, statement, .. } =
             Accepted::of(request, provider, &body, (&members, trusted), Registrant::Anyone).await?;
@@ -233,7 +236,7 @@ fn user(request: &Request<'_>) -> Option<Caller> {
 }
 
 /// Returns the members of a document as a registration request, and those that open registration would not accept.
-fn read(provider: &Provider, url: &DocumentUrl, body: &[u8]) -> Result<(Object, Object)> {
+fn read(request: &Request<'_>, provider: &Provider, url: &DocumentUrl, body: &[u8]) -> Result<(Object, Object)> {
     let mut members = crest::body::object(body).map_err(|_| invalid("It must be a JSON object."))?;
     rules::remove_empty(&mut members);
     if members.get("client_id").and_then(Value::as_str) != Some(url.as_str()) {
@@ -243,7 +246,7 @@ fn read(provider: &Provider, url: &DocumentUrl, body: &[u8]) -> Result<(Object, 
         return Err(invalid(format!("It is public, so it must not contain {name}.")));
     }
     members.entry("token_endpoint_auth_method").or_insert_with(|| "none".into());
-    rules::limit_to_realm(provider, &mut members);
+    rules::limit_to_realm(request, provider, &mut members);
     let mut trusted = Object::new();
     if let Some(keys) = members.get("jwks_uri") {
         if !keys.as_str().is_some_and(|keys| url.shares_host_with(keys)) {

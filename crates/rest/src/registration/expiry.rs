@@ -87,7 +87,7 @@ async fn in_realm(app: &AppState, realm: &RealmPath, lifetime: DurationMs) -> Re
 fn survey(app: &AppState, realm: &RealmPath, lifetime: DurationMs) -> (Vec<Write>, Vec<Due>) {
     let (views, mut writes, mut due) = (app.views(), Vec::new(), Vec::new());
     for row in app.rows(realm, Kind::OAuth2Client).iter() {
-        let (client, _) = Client::of(views, realm, &row.entry);
+        let (client, _) = Client::of(views, realm, &row.id, &row.entry);
         if !client.is_unknown || !client.active || views.apis.has_rule_for(realm, &row.id) {
             continue;
         }

@@ -55,7 +55,7 @@ pub fn admit(app: &AppState, realm: &RealmPath, applicant: Applicant<'_>) -> Res
     let counts =
         |client: &Client| client.is_unknown && client.has_metadata_document == matches!(applicant, Applicant::User(_));
     let clients = app.rows(realm, Kind::OAuth2Client);
-    let open = clients.iter().filter(|row| counts(&Client::of(app.views(), realm, &row.entry).0));
+    let open = clients.iter().filter(|row| counts(&Client::of(app.views(), realm, &row.id, &row.entry).0));
     if open.take(rules.max_clients).count() == rules.max_clients {
         return full(PERIOD.0 / 1000, "Too many clients have registered in this realm: try again later");
     }

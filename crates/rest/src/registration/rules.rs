@@ -20,12 +20,14 @@ use quorate_oauth2::{
     scope::{MAX_SCOPES, OFFLINE_ACCESS},
     settings::{
         backchannel,
-        client::{AuthMethod, Client, RESERVED},
+        client::{AuthMethod, Client},
         grant_type::GrantType,
+        privileged::is_privileged,
         protection::Protection,
         provider::Provider,
         registration::Registrant,
     },
+    uma::pat,
 };
 use quorate_policy::api::IDENTITY_SCOPES;
 use quorate_raft::Kind;
@@ -93,9 +95,9 @@ pub fn limit_grant_types(given: &mut Object, former: &Profile) {
 
 /// Limits the `scope` of a client ID metadata document, which is written for all servers, to what this realm offers.
 /// If nothing is left, the client may request the scopes of OpenID Connect.
-pub fn limit_to_realm(provider: &Provider, members: &mut Object) {
+pub fn limit_to_realm(request: &Request<'_>, provider: &Provider, members: &mut Object) {
     let listed = discovery::scopes(provider);
-    let is_offered = |name: &&str| listed.contains(*name) && !is_privilege(provider, name);
+    let is_offered = |name: &&str| listed.contains(*name) && !is_privileged(request.app, &request.realm, name);
     let named = members.get("scope").and_then(Value::as_str).unwrap_or_default().split_ascii_whitespace();
     let mut scope: Vec<&str> = named.filter(is_offered).collect();
     if scope.is_empty() {
@@ -103,10 +105,6 @@ pub fn limit_to_realm(provider: &Provider, members: &mut Object) {
     }
     let scope = scope.join(" ");
     members.insert("scope".into(), scope.into());
-}
-
-fn is_privilege(provider: &Provider, scope: &str) -> bool {
-    RESERVED.contains(&scope) || scope == &*provider.registration.scope
 }
 
 /// Sets the scopes of a client that names none.
@@ -120,12 +118,21 @@ pub fn complete(provider: &Provider, profile: &mut Profile) {
 ///
 /// # Errors
 /// `invalid_client_metadata`.
-pub fn check(provider: &Provider, profile: &Profile, former: &Profile, by: Registrant) -> Result<()> {
+pub fn check(
+    request: &Request<'_>,
+    provider: &Provider,
+    profile: &Profile,
+    former: &Profile,
+    by: Registrant,
+) -> Result<()> {
     let listed = discovery::scopes(provider);
+    // Resource servers of UMA register themselves, with an access token.
+    let is_open = |scope: &str| {
+        !is_privileged(request.app, &request.realm, scope) || (scope == pat::SCOPE && by == Registrant::Authorized)
+    };
     for (place, member) in [(SCOPES, "scopes"), (DEFAULT_SCOPES, "default_scopes")] {
         let known = [former.list(SCOPES), former.list(DEFAULT_SCOPES)].concat();
-        let may_have =
-            |scope: &String| known.contains(scope) || listed.contains(scope.as_str()) && !is_privilege(provider, scope);
+        let may_have = |scope: &String| known.contains(scope) || listed.contains(scope.as_str()) && is_open(scope);
         if !profile.list(place).iter().all(may_have) {
             return Err(invalid(member));
         }

@@ -70,7 +70,8 @@ async fn get_info(call: &Call<'_>, content: &Object, reset: bool) -> Result<Valu
         _ if call.caller.is_some() => Ok(json!({ "valid": false })),
         _ => Err(Error::unauthenticated()),
     };
-    let Some(owner) = Target::read(call, content).await?.owner else {
+    let target = Target::read(call, content).await?;
+    let Some(owner) = (if reset { target.owner } else { target.incomplete }) else {
         return dead();
     };
     if reset && !reset_idle(call, &owner).await? {
@@ -111,7 +112,7 @@ pub(super) fn seconds_left(app: &AppState, owner: &Caller) -> u64 {
 /// cookie.
 pub(super) async fn logout(call: &Call<'_>, target: &Target) -> Result<Value, Error> {
     let expired = || Ok(json!({ "result": "Token has expired" }));
-    let Some(owner) = &target.owner else {
+    let Some(owner) = &target.incomplete else {
         return if target.named { expired() } else { Err(Error::unauthenticated()) };
     };
     if call.caller.is_none_or(|asking| asking.hash == owner.hash) {

@@ -173,7 +173,7 @@ impl StoredToken {
         let expires = expires.map(|at| at.strftime("%b %-d, %Y %-I:%M %p").to_string());
         content.insert("expireTime".into(), expires.as_deref().unwrap_or("Indefinitely").into());
         if let Some(entry) = app.document(self.realm(), Kind::OAuth2Client, self.client().as_str()) {
-            let (client, _) = Client::of(app.views(), self.realm(), &entry);
+            let (client, _) = Client::of(app.views(), self.realm(), self.client().as_str(), &entry);
             let texts = self.scope().iter().map(|scope| client.scope_texts.find(scope, locales).unwrap_or(scope));
             content.insert("scopes".into(), texts.filter(|text| !text.is_empty()).collect::<Vec<_>>().join(",").into());
             content.insert("display_name".into(), client.names.find("", locales).unwrap_or_default().into());

@@ -11,7 +11,7 @@
 //! | `invite`                                | administrators | `invite`           |
 //! | `template`, `schema`, from version 4    | administrators | `schema`           |
 
-use super::{Stored, check_password, find, lockout, memberships, not_found, outranked};
+use super::{Stored, check_password, check_recent_factor, find, lockout, memberships, not_found, outranked};
 use crate::users::profile::{PASSWORD, text};
 use futures_util::TryFutureExt;
 use quorate_app::{
@@ -74,6 +74,9 @@ async fn change_password(call: &Call<'_>, id: &str, content: &Object) -> Result<
     let (new, old) = (given(PASSWORD)?, given("currentpassword")?);
     let Stored { key, revision, mut body } = find(call, id).await.ok_or_else(not_found)?;
     outranked(call, &key)?;
+    if call.is_user(&key.id) {
+        check_recent_factor(call)?;
+    }
     let verifier = user_profile::PASSWORD.hash(&body);
     let attempt = Attempt::new(key.clone(), origin::address(call.app, call.request));
     if !attempts::guarded(call.state()?, &attempt, call.app.passwords().verify(verifier, old).err_into()).await? {

@@ -118,7 +118,7 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
         let client = stands.entry(issued.client.clone()).or_insert_with(|| {
             let client = DocumentKey::new(&key.realm, Kind::OAuth2Client, issued.client.as_str());
             let entry = views.entry(&client)?;
-            let (client, generation) = Client::of(views, &key.realm, &entry);
+            let (client, generation) = Client::of(views, &key.realm, &key.id, &entry);
             client.active.then_some(generation)
         });
         if *client != Some(issued.client_generation) {

@@ -18,9 +18,10 @@ use factors::Factors;
 use quorate_app::{
     app::put,
     identity::names,
+    maintenance::weak_hashes,
     state::{
         attributes,
-        credentials::{self, IMPORTED_PASSWORD},
+        credentials::{self, IMPORTED, IMPORTED_PASSWORD},
         email::Source,
         principal::user_key,
         user_profile::{self, MAIL, PASSWORD_RESET, STATUS, SUBJECT, Status, UNVERIFIED_MAIL, USERNAME},
@@ -33,15 +34,12 @@ use quorate_crypto::{password_schemes, secrets};
 use quorate_raft::Precondition;
 use serde_json::{Value, json};
 
-/// Member with the fingerprints of the attributes of the last import, separated by spaces.
-const IMPORTED: &str = "_imported";
-
 pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
     batch::run(call, content, async |item, options| {
         let mut item = item.clone();
         let factors = Factors::take(call, &mut item)?;
         match find(call, USERNAME.get(&item).unwrap_or_default()).await {
-            Some(stored) => update(call, stored, item, &factors).await,
+            Some(stored) => update(call, stored, item, &factors, options).await,
             None => create(call, &item, &factors, options).await,
         }
     })
@@ -66,6 +64,14 @@ fn mark_imported(user: &mut Object, item: &Object) {
     user.insert(IMPORTED.into(), all.join(" ").into());
 }
 
+/// Wraps a weak hash. For a large request, the leader does that afterwards.
+async fn wrap_hash(call: &Call<'_>, user: &mut Object, options: Options) -> Result<(), Error> {
+    if options.is_small && !options.dry_run {
+        weak_hashes::wrap_in(call.app, user).await?;
+    }
+    Ok(())
+}
+
 fn exists() -> Error {
     Error::new(409, "A user with this name exists and was not imported: rename or delete one of the two")
 }
@@ -78,6 +84,7 @@ async fn create(call: &Call<'_>, item: &Object, factors: &Factors, options: Opti
         return Ok(Planned::deleted());
     }
     let mut user = NewUser::of(call, None, item).await?.ok_or_else(exists)?;
+    wrap_hash(call, &mut user.body, options).await?;
     mark_imported(&mut user.body, item);
     user.body.insert(IMPORTED_PASSWORD.into(), true.into());
     factors.apply(call, &user.key, &mut user.body)?;
@@ -86,7 +93,13 @@ async fn create(call: &Call<'_>, item: &Object, factors: &Factors, options: Opti
     Ok(Planned::create(writes))
 }
 
-async fn update(call: &Call<'_>, stored: Stored, mut item: Object, factors: &Factors) -> Result<Planned, Error> {
+async fn update(
+    call: &Call<'_>,
+    stored: Stored,
+    mut item: Object,
+    factors: &Factors,
+    options: Options,
+) -> Result<Planned, Error> {
     let Stored { key, revision, body: former } = stored;
     let known = former.get(IMPORTED).and_then(Value::as_str).ok_or_else(exists)?;
     // A user without a password in the file keeps the stored one.
@@ -110,6 +123,7 @@ async fn update(call: &Call<'_>, stored: Stored, mut item: Object, factors: &Fac
     {
         check_password(call, &key, password, ChosenBy::Administrator)?;
         credentials::replace_password(&mut body, verifier(call, password).await?);
+        wrap_hash(call, &mut body, options).await?;
         body.insert(IMPORTED_PASSWORD.into(), true.into());
         changed.extend(PASSWORD_RESET.stored(item).map(|flag| (PASSWORD_RESET.name.to_owned(), flag.clone())));
     }

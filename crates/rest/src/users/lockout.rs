@@ -1,7 +1,11 @@
 //! `users/{user}?_action=lockout` and `unlock`: what keeps an active user out after failed logins. AM has no such API.
 
 use super::{Stored, change, find, not_found};
-use quorate_app::{audit::topic::timestamp, identity::sessions};
+use quorate_app::{
+    audit::topic::timestamp,
+    identity::sessions,
+    state::credentials::{self, WRONG_CODES},
+};
 use quorate_authn::{
     attempts::Attempt,
     lockout::locked_until,
@@ -27,16 +31,20 @@ pub(super) async fn read(call: &Call<'_>, id: &str, content: &Object) -> Result<
     let attempts = places.flat_map(|from| [Attempt::new(key.clone(), from), Attempt::second_factor(&key, from)]);
     let pause = attempts.filter_map(|attempt| attempt.pause(call.app)).max();
     let told = |until: Option<Timestamp>| Some(timestamp(until?.unix_millis().try_into().ok()?));
-    Ok(json!({
+    let mut state = json!({
         "lockedUntil": told(locked_until(body.get(INVALID_ATTEMPTS), sessions::now(call.app))),
         "pausedUntil": told(pause.map(|pause| call.app.views().log_time() + pause)),
-    }))
+    });
+    if credentials::is_any_code_blocked(&body) {
+        state["codesBlocked"] = true.into();
+    }
+    Ok(state)
 }
 
 /// Ends the realm's lockout, and forgets the failures that journeys have counted. Pauses end only with their time.
 pub(super) async fn unlock(call: &Call<'_>, id: &str) -> Result<Value, Error> {
     change(call, id, |stored| {
-        stored.body.retain(|name, _| ![INVALID_ATTEMPTS, RETRIES, WRONG_ANSWERS].contains(&name.as_str()));
+        stored.body.retain(|name, _| ![INVALID_ATTEMPTS, RETRIES, WRONG_ANSWERS, WRONG_CODES].contains(&name.as_str()));
         Ok(())
     })
     .await?;

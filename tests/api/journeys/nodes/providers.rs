@@ -306,11 +306,11 @@ async fn older_nodes_bring_their_provider_along() {
     let kim = |verified: bool| json!({ "sub": "8", "email": "kim@example.com", "email_verified": verified });
     server.store_user("lee", json!({ "mail": ["lee@example.com"] })).await;
     let lee = json!({ "sub": "10", "email": "lee@example.com", "email_verified": true });
-    assert_eq!(name(&server, &arrive(lee).await), "lee@example.com", "a new user: the realm trusts no address");
+    assert_eq!(arrive(lee).await.status, 401, "the realm trusts no address, and that of lee is nobody's name");
     let service = "/realm-config/services/SocialIdentityProviders";
     assert_eq!(server.admin_send("PUT", service, json!({ "acceptVerifiedMail": true })).await.status, 201);
     assert_eq!(name(&server, &arrive(kim(true)).await), "kim");
-    assert_eq!(name(&server, &arrive(kim(false)).await), "kim@example.com", "a new user, not kim");
+    assert_eq!(arrive(kim(false)).await.status, 401, "neither kim, nor a new user with her address as the name");
     tree(json!({ "nickname": "uid" })).await;
     assert_eq!(arrive(json!({ "sub": "9", "nickname": "demo" })).await.status, 401);
 }

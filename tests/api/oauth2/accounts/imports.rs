@@ -116,3 +116,30 @@ async fn an_imported_second_factor_is_required() {
     token(&realm.with_password("").await);
     assert_eq!(realm.import("users", &with_app(b"short"), false).await["result"], "failed");
 }
+
+#[actix_web::test]
+async fn weak_hashes_are_wrapped_and_a_repeated_import_recognizes_them() {
+    use base64::{Engine, engine::general_purpose::STANDARD};
+    let realm = Realm::new().await;
+    let weak = format!("{{SHA256}}{}", STANDARD.encode(quorate_crypto::secrets::sha256(PASSWORD.as_bytes())));
+    let is_stored_weak = |name: &str| {
+        realm.app.document(&"/alpha".into(), Kind::User, name).unwrap().json().to_string().contains(&weak[8..40])
+    };
+    let is_reported = async || realm.admin_get("/global-config/security-review").await.text.contains("weak password");
+    let ann = ann(json!({"userpassword": weak}));
+    assert_eq!(realm.import("users", &ann, false).await["result"], "created");
+    realm.set("users/bea", json!({"userpassword": weak})).await;
+    assert!(!is_stored_weak("ann") && !is_stored_weak("bea") && !is_reported().await);
+    assert_eq!(realm.import("users", &ann, false).await["result"], "unchanged");
+    let session = token(&realm.ann_signs_in().await);
+    realm.set("users/ann", json!({"userpassword": weak})).await;
+    assert!(realm.browser(&session).user().is_some(), "the same hash is no new password");
+
+    // A large import leaves the work to the leader.
+    let items: Vec<_> = (0..101).map(|n| json!({"username": format!("u{n}"), "userpassword": weak})).collect();
+    realm.admin_send("POST", "/alpha/users?_action=import", json!({"items": items})).await;
+    assert!(is_stored_weak("u7") && is_reported().await);
+    quorate_app::maintenance::weak_hashes::wrap_all(&realm.app).await.unwrap();
+    assert!((0..101).all(|n| !is_stored_weak(&format!("u{n}"))) && !is_reported().await);
+    token(&realm.sign_in("/alpha", "ldapService", "u7", PASSWORD).await);
+}

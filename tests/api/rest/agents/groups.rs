@@ -29,7 +29,7 @@ fn inherited(value: Value) -> Value {
 fn effective(server: &TestServer, id: &str) -> (Vec<String>, bool, LogPosition) {
     let key = DocumentKey::new(&RealmPath::from("/alpha"), Kind::OAuth2Client, id);
     let entry = server.app.views().entry(&key).expect("stored");
-    let (client, generation) = Client::of(server.app.views(), &key.realm, &entry);
+    let (client, generation) = Client::of(server.app.views(), &key.realm, id, &entry);
     let account_state = caller::account_state(server.app.views(), &key, &entry);
     assert_eq!(
         (client.active, generation),

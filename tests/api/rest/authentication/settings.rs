@@ -11,7 +11,8 @@ fn recorded() -> Value {
             "userAttributeSessionMapping": [], "loginFailureUrl": []},
         "security": {"zeroPageLoginEnabled": false, "zeroPageLoginReferrerWhiteList": [],
             "zeroPageLoginAllowedWithoutReferrer": true, "moduleBasedAuthEnabled": true, "sharedSecret": null,
-            "addClearSiteDataHeader": true, "commonPasswords": "allow", "sameSiteLax": false, "shareNewSecrets": true},
+            "addClearSiteDataHeader": true, "commonPasswords": "allow", "sameSiteLax": false, "shareNewSecrets": true,
+            "addressNamesNeedProof": false},
         "trees": {"suspendedAuthenticationTimeout": 5, "authenticationSessionsStateManagement": "JWT",
             "authenticationSessionsMaxDuration": 5, "authenticationTreeCookieHttpOnly": true,
             "authenticationSessionsWhitelist": false},
@@ -30,6 +31,7 @@ fn of_new_realm() -> Value {
     let mut settings = recorded();
     settings["security"]["commonPasswords"] = json!("rejectForUsers");
     settings["security"]["sameSiteLax"] = json!(true);
+    settings["security"]["addressNamesNeedProof"] = json!(true);
     settings
 }
 
@@ -45,7 +47,9 @@ async fn a_new_realm_has_the_recorded_settings() {
     assert!(first.text.starts_with("{\"_id\":\"\",\"_rev\":\""), "{}", first.text);
     assert_eq!(
         stored(&server, Kind::Service, SETTINGS),
-        Some(json!({"security": {"commonPasswords": "rejectForUsers", "sameSiteLax": true}}))
+        Some(
+            json!({"security": {"commonPasswords": "rejectForUsers", "sameSiteLax": true, "addressNamesNeedProof": true}})
+        )
     );
 }
 
@@ -65,7 +69,7 @@ async fn a_put_changes_what_it_names() {
     assert_eq!(
         stored(&server, Kind::Service, SETTINGS),
         Some(json!({"core": {"orgConfig": "AgentLogin"}, "accountlockout": {"loginFailureLockoutMode": true},
-            "security": {"commonPasswords": "rejectForUsers", "sameSiteLax": true},
+            "security": {"commonPasswords": "rejectForUsers", "sameSiteLax": true, "addressNamesNeedProof": true},
             "userprofile": {"dynamicProfileCreation": "ignore"}})),
         "what was never said is not stored"
     );

@@ -61,6 +61,8 @@ async fn doctor_names_unsafe_settings_with_their_fix() {
     assert!(
         output.status.code() == Some(3)
             && text(&output).contains("mfaPolicy")
+            && text(&output).contains("does not record every issued token")
+            && text(&output).contains("audit.when_full")
             && text(&output).contains("Set an https base_url"),
         "{}",
         text(&output)

@@ -9,7 +9,10 @@
 
 use super::forwarded;
 use crate::app::AppState;
-use actix_web::{HttpMessage, HttpRequest, http::header::HeaderName};
+use actix_web::{
+    HttpMessage, HttpRequest,
+    http::header::{HeaderMap, HeaderName},
+};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_base::text::percent;
 use quorate_crypto::thumbprint::Thumbprint;
@@ -130,8 +133,22 @@ pub fn of(app: &AppState, http: &HttpRequest, forwarding: Option<&Forwarding>) -
             let (Some(client), None) = (clients.next(), clients.next()) else { return None };
             format.read(client)
         }
+        Format::UrlEncodedPem | Format::Base64 if header == "client-cert" => {
+            let own = format.read(line.as_bytes())?;
+            Some(with_chain(line.to_str().ok()?, http.headers()).unwrap_or(own))
+        }
         Format::UrlEncodedPem | Format::Base64 => format.read(line.as_bytes()),
     }
+}
+
+/// Reads the value of `Client-Cert` together with its issuers in `Client-Cert-Chain` (RFC 9440 §2.3). They are only
+/// candidates for a path to a trusted CA, so it does no harm if the client has sent that header itself.
+fn with_chain(own: &str, headers: &HeaderMap) -> Option<Certificate> {
+    let lines: Vec<&str> =
+        headers.get_all("client-cert-chain").map(|line| line.to_str().ok()).collect::<Option<_>>()?;
+    let issuers = lines.iter().flat_map(|line| line.split(',')).take(MAX_CHAIN);
+    let all: Vec<&str> = std::iter::once(own).chain(issuers).map(|one| one.trim().trim_matches(':')).collect();
+    from_base64(&all.join(","))
 }
 
 #[cfg(test)]

@@ -39,8 +39,11 @@ pub const AUTH_TYPE: &str = "AuthType";
 /// Prefix of the properties that name the clients which get a logout token when the session ends.
 pub const LOGOUT_CLIENT: &str = "am.protected.backchannel.";
 
+/// Property with the log time of a second factor that the session has inherited in an upgrade, in milliseconds.
+pub const FACTOR_TIME: &str = "am.protected.secondFactorTime";
+
 /// Further properties that cannot be set over REST.
-const INTERNAL: [&str; 3] = ["SessionHandle", "TokenRestriction", FIRST_SESSION];
+const INTERNAL: [&str; 4] = ["SessionHandle", "TokenRestriction", FIRST_SESSION, FACTOR_TIME];
 
 fn is_among(names: &[&str], name: &str) -> bool {
     names.iter().any(|known| known.eq_ignore_ascii_case(name))

@@ -232,7 +232,7 @@ impl Secret {
 }
 
 /// Returns the attribute to which the value of a version is bound.
-fn attribute(number: u64) -> String {
+pub fn attribute(number: u64) -> String {
     format!("version {number}")
 }
 

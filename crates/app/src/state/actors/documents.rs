@@ -2,7 +2,7 @@
 
 use super::{Freeze, Install, NextExpiration, policy_sets};
 use crate::state::{
-    consents,
+    consents, credentials,
     groups::{GroupSummary, group_id},
     login_names,
     privileges::Privileges,
@@ -14,6 +14,7 @@ use quorate_raft::{
     actors::{ActorState, Decided, Task, run},
     documents::{DocumentChange, DocumentCommand},
 };
+use std::sync::atomic::Ordering;
 use std::{
     collections::{HashMap, HashSet},
     sync::Arc,
@@ -94,6 +95,9 @@ impl DocumentsActor {
         // What was issued in a deleted realm is removed as a whole.
         let has_realm = |key: &DocumentKey| self.state.has_realm(&key.realm);
         for (key, user) in changed.iter().filter(|(key, _)| key.kind == Kind::User && has_realm(key)) {
+            if user.as_deref().is_some_and(credentials::has_weak_hash) {
+                self.views.is_free_of_weak_hashes.store(false, Ordering::Release);
+            }
             if before
                 .get(key)
                 .is_some_and(|former| user.as_ref().is_none_or(|user| user.generation != former.generation))
@@ -107,6 +111,7 @@ impl DocumentsActor {
     }
 
     fn publish_all_stored(&self) {
+        self.views.is_free_of_weak_hashes.store(false, Ordering::Release);
         let stored = self.state.stored();
         let realms = stored.collections().filter(|(_, kind, _)| *kind == Kind::Group);
         let groups = realms.flat_map(|(realm, kind, _)| stored.bodies(realm, kind));

@@ -4,7 +4,7 @@
 use quorate_raft::FormatLevel::{self, L3, L5};
 
 /// Attributes that release 0.2 does not have. `tests/released/upgrade.py` finds one that is missing here.
-const INTRODUCED: [(&str, FormatLevel); 15] = [
+const INTRODUCED: [(&str, FormatLevel); 20] = [
     ("allowClientIdMetadataDocuments", L3),
     ("claimMappings", L3),
     ("commonPasswords", L3),
@@ -15,6 +15,11 @@ const INTRODUCED: [(&str, FormatLevel); 15] = [
     ("sameSiteLax", L3),
     ("scopeClaimsInIdToken", L3),
     ("shareNewSecrets", L3),
+    ("acceptedAcrValues", L5),
+    ("addressNamesNeedProof", L5),
+    ("allowedMetadataDocumentHosts", L5),
+    ("deniedMetadataDocumentHosts", L5),
+    ("maxGrantLifetime", L5),
     ("maxOpenClients", L5),
     ("openRegistrationsPerHour", L5),
     ("passwordResetJourney", L5),

@@ -22,7 +22,8 @@ pub struct Row {
 }
 
 impl Row {
-    pub(super) fn new(id: Arc<str>, entry: Arc<Entry>) -> Self {
+    /// Creates the row of a document.
+    pub fn new(id: Arc<str>, entry: Arc<Entry>) -> Self {
         Self { folded: fold(&id), id, entry, members: OnceLock::new() }
     }
 

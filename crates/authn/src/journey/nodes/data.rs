@@ -74,7 +74,8 @@ impl Default for SessionData {
 
 impl Node for SessionData {
     async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
-        let caller = visit.journey.upgrades.as_ref().and_then(|token| visit.context.app.lookup_session(token));
+        let caller =
+            visit.journey.upgrades.as_ref().and_then(|token| visit.context.app.lookup_incomplete_session(token));
         let value =
             caller.as_ref().map(|caller| &caller.session).and_then(|session| match self.session_data_key.as_str() {
                 "UserToken" | "UserId" => Some(session.data.name.to_string()),

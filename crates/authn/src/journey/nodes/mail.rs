@@ -7,6 +7,7 @@
 //! | `EmailSuspendNode`              | the realm's        | no                 |
 
 use crate::{
+    email::users_with,
     journey::{
         callback::{Callback, Message},
         node::{Node, NodeContext, Step},
@@ -224,6 +225,12 @@ impl Node for EmailTemplate {
     }
 }
 
+/// Template with the link that confirms the address of a new user.
+const REGISTRATION: &str = "registration";
+
+/// Template that replaces it if the address belongs to an account.
+const ADDRESS_IN_USE: &str = "addressInUse";
+
 /// `EmailSuspendNode`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -239,7 +246,7 @@ pub struct EmailSuspend {
 impl Default for EmailSuspend {
     fn default() -> Self {
         Self {
-            email_template_name: "registration".to_owned(),
+            email_template_name: REGISTRATION.to_owned(),
             email_attribute: None,
             email_suspend_message: Map::new(),
             object_lookup: false,
@@ -255,7 +262,7 @@ impl Node for EmailSuspend {
         let settings = MailSettings::of(visit.context.app, visit.context.realm)?;
         let claimed = visit.typed_identity(&self.identity_attribute).unwrap_or_default();
         let attribute = self.email_attribute.as_deref().unwrap_or(&settings.address);
-        let (object, to) = match self.object_lookup {
+        let (mut object, to) = match self.object_lookup {
             // The person who follows the link has proved to be the owner of this mailbox, and nobody else.
             true => match visit.pinned_object(&self.identity_attribute).await? {
                 Some(user) => (attributes(visit, &user.key), user.text(attribute)),
@@ -267,6 +274,15 @@ impl Node for EmailSuspend {
                 (collected, to)
             }
         };
+        let mut template = self.email_template_name.clone();
+        // The owner of an address gets no link with which a stranger's account would have it, too.
+        if let Some(to) = to.as_deref().filter(|_| template == REGISTRATION && visit.user().is_none())
+            && let Some(owner) =
+                users_with(visit.context.app, visit.context.realm, user_profile::MAIL.name, to).await?.first()
+        {
+            template = ADDRESS_IN_USE.to_owned();
+            object = Object::from_iter([(USER_NAME.to_owned(), owner.entry.user_name(&owner.id).into())]);
+        }
         // The journey only goes on for whoever gets the link.
         if let Some(to) = &to {
             visit.confirm_mailbox(to);
@@ -277,7 +293,7 @@ impl Node for EmailSuspend {
             prompt: Prompt { callbacks: vec![callback], ..Prompt::default() },
             minutes: self.suspend_duration.filter(|minutes| *minutes > 0),
             uri: ResumeUri::new(visit.context),
-            link: Some(Link { settings, template: self.email_template_name.clone(), to, claimed, object }),
+            link: Some(Link { settings, template, to, claimed, object }),
         })))
     }
 }

@@ -20,12 +20,13 @@ use crate::{
         node_error::NodeError,
     },
     profile::{Amended, OATH_DEVICES, amend},
+    wrong_codes::{self, Code},
 };
 use aws_lc_rs::hmac;
-use quorate_app::app::AppState;
+use quorate_app::{app::AppState, state::credentials::oath_label};
 use quorate_base::{
     host,
-    text::{base32, percent},
+    text::{base32, percent, typed_code},
 };
 use quorate_crypto::{keys::KeyError, secrets::equal};
 use quorate_raft::DocumentKey;
@@ -172,13 +173,9 @@ struct Window {
     drift: u64,
 }
 
-fn label(key: &DocumentKey, device: &str) -> String {
-    format!("oath {} {} {device}", key.realm, key.id)
-}
-
 impl Device {
     fn secret(&self, app: &AppState, key: &DocumentKey) -> Result<Zeroizing<Vec<u8>>, KeyError> {
-        app.keys().decrypt(&label(key, &self.id), &self.sealed)
+        app.keys().decrypt(&oath_label(key, &self.id), &self.sealed)
     }
 
     /// Checks `code` at time `now` (seconds), and marks it as used. Returns whether it is currently valid and was not
@@ -273,7 +270,7 @@ impl OathRegistration {
         let mut secret = Zeroizing::new(vec![0; length]);
         host::fill_random(&mut secret);
         let id = format!("{:032x}", host::random_id());
-        let sealed = visit.context.app.keys().encrypt(&label(key, &id), &secret)?;
+        let sealed = visit.context.app.keys().encrypt(&oath_label(key, &id), &secret)?;
         let kind = if self.algorithm == Basis::Totp { "totp" } else { "hotp" };
         let account = match self.account_name.as_str() {
             "USERNAME" => visit.username()?,
@@ -303,15 +300,22 @@ impl Node for OathRegistration {
         let key = visit.subject()?;
         let pending = format!("{}.device", visit.id);
         if visit.answers.is_empty() {
-            let (device, uri) = self.device(visit, &key)?;
+            // A step that is repeated keeps its key, which the user may have added to the app already.
+            let waiting = visit.journey.state.get(&pending).and_then(|device| Device::deserialize(device).ok());
+            let waiting = waiting.filter(|device| device.secret(visit.context.app, &key).is_ok());
+            let (device, uri) = match waiting.zip(visit.journey.enrolment_uri.take()) {
+                Some(shown) => shown,
+                None => self.device(visit, &key)?,
+            };
             visit.journey.state.put_shared(&pending, json!(device));
+            visit.journey.enrolment_uri = Some(uri.clone());
             let message = visit
                 .context
                 .request
                 .localized(&self.scan_qr_code_message, "Add the account to your authenticator app, then go on");
             return Step::ask(vec![
                 Callback::text_output(Message::Information, message),
-                Callback::hidden_value("mfaDeviceRegistration", &uri),
+                key_callback(&uri),
                 Callback::confirmation("", &["Next".to_owned()], 0),
             ]);
         }
@@ -326,14 +330,21 @@ impl Node for OathRegistration {
             visit.journey.state.put_shared(POSTPONED, json!(device));
             return Step::to("successOutcome");
         }
+        visit.journey.enrolment_uri = None;
         Step::to(if store(visit.context.app, &key, &device).await? { "successOutcome" } else { "failureOutcome" })
     }
+}
+
+/// Returns the callback from which clients make the QR code of an `otpauth` URI.
+pub fn key_callback(uri: &str) -> Callback {
+    Callback::hidden_value("mfaDeviceRegistration", uri)
 }
 
 /// Stores a device and replaces earlier ones. Returns `false` if the user does not exist.
 async fn store(app: &AppState, key: &DocumentKey, device: &Device) -> Result<bool, NodeError> {
     let stored = amend(app, key, |body| {
         body.insert(OATH_DEVICES.into(), json!([device]));
+        wrong_codes::reset(body, Code::App);
         Amended::Changed { value: (), ends: false }
     });
     Ok(stored.await?.is_some())
@@ -379,9 +390,11 @@ impl OathTokenVerifier {
             visit.check_verified()?;
             let secret = device.secret(app, key)?;
             let accepted = device.accept(&secret, code, self.window(), now);
-            let fits = visit.guarded(async { Ok(accepted && store(app, key, &device).await?) }).await?;
+            let fits =
+                visit.guarded(Code::Enrolment, async { Ok(accepted && store(app, key, &device).await?) }).await?;
             if fits {
                 visit.journey.state.remove(POSTPONED);
+                visit.journey.enrolment_uri = None;
                 return Ok(true);
             }
             return Ok(false);
@@ -397,7 +410,7 @@ impl OathTokenVerifier {
             }
             Amended::Kept(false)
         });
-        let fits = visit.guarded(async { Ok(amended.await?.unwrap_or(false)) }).await?;
+        let fits = visit.guarded(Code::App, async { Ok(amended.await?.unwrap_or(false)) }).await?;
         Ok(visit.confirm(fits))
     }
 }
@@ -426,7 +439,7 @@ impl Node for OathTokenVerifier {
         if choice.choice() == 1 {
             return Step::to("recoveryCodeOutcome");
         }
-        let code: String = code.text().chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
+        let code = typed_code::normal(code.text());
         Step::to(if self.verify(visit, &key, &code).await? { "successOutcome" } else { "failureOutcome" })
     }
 }

@@ -35,6 +35,7 @@ fn draft(visit: &NodeContext<'_, '_>) -> ObjectChanges {
         values: state.members(COLLECTED),
         terms: state.shared("termsAccepted").cloned(),
         accounts: visit.journey.elsewhere.accounts.clone(),
+        reported_address: visit.journey.elsewhere.reported_mail.clone(),
         confirmed_addresses: visit
             .journey
             .confirmed_addresses
@@ -50,7 +51,7 @@ fn note(visit: &mut NodeContext<'_, '_>, written: Written) -> bool {
     match written {
         Written::Done { key, ends } => {
             // A new password has ended the session that this journey was to renew. A new one starts instead.
-            let session = |token: &String| visit.context.app.lookup_session(token);
+            let session = |token: &String| visit.context.app.lookup_incomplete_session(token);
             if ends && visit.journey.upgrades.as_ref().is_some_and(|token| session(token).is_none()) {
                 visit.journey.upgrades = None;
             }

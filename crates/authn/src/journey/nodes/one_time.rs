@@ -7,7 +7,8 @@ use crate::journey::{
     node_error::NodeError,
     state::Inputs,
 };
-use quorate_base::host;
+use crate::wrong_codes::Code;
+use quorate_base::{host, text::typed_code};
 use quorate_crypto::secrets::equal;
 use serde::Deserialize;
 use serde_json::Value;
@@ -76,10 +77,9 @@ impl Node for OneTimePasswordCollector {
             return Err(NodeError::of("no one-time password was made, or it was used"));
         };
         let live = visit.context.now.secs() < made.saturating_add(self.password_expiry_time.saturating_mul(60));
-        // People type the groups in which they read digits.
-        let typed: String = answer.text().chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
+        let typed = typed_code::normal(answer.text());
         let right = equal(expected.as_bytes(), typed.as_bytes()) && live;
-        let fits = visit.guarded(async { Ok(right) }).await?;
+        let fits = visit.guarded(Code::Mail, async { Ok(right) }).await?;
         if fits && let Some(address) = visit.journey.state.text(ADDRESS).map(str::to_owned) {
             visit.confirm_mailbox(&address);
         }

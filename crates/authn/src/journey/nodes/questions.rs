@@ -12,6 +12,7 @@ use crate::{
     },
     profile::{Amended, WRONG_ANSWERS, amend},
     questions::{QUESTIONS, normalize, verify},
+    wrong_codes::Code,
 };
 use quorate_app::state::user_profile;
 use quorate_base::host;
@@ -173,15 +174,16 @@ impl Node for KbaVerify {
             let ask = |text: &String| Callback::password(text).with_purpose(Purpose::SecurityAnswer);
             return Step::ask(texts.iter().map(ask).collect());
         }
+        let answers = visit.answers;
         let checked = async {
             let mut all = true;
-            for (question, answer) in asked.iter().zip(visit.answers) {
+            for (question, answer) in asked.iter().zip(answers) {
                 let stored = questions(&user).iter().find(|stored| without_answer(stored) == *question);
                 all &= verify(app.passwords(), stored.unwrap_or(&Value::Null), answer.text()).await?;
             }
             Ok(all)
         };
-        let is_right = visit.guarded(checked).await?;
+        let is_right = visit.guarded(Code::Answers, checked).await?;
         visit.confirm(is_right);
         let counted = amend(app, &user.key, |body| {
             let before = body.remove(WRONG_ANSWERS).and_then(|count| count.as_u64()).unwrap_or_default();

@@ -8,10 +8,14 @@ use crate::{
         state::Inputs,
     },
     profile::{Amended, OATH_DEVICES, WEBAUTHN_DEVICES, amend, device_id},
+    wrong_codes::Code,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use quorate_app::app::{AppState, WriteError};
-use quorate_base::{host, text::base32};
+use quorate_base::{
+    host,
+    text::{base32, typed_code},
+};
 use quorate_crypto::secrets::{self, equal};
 use quorate_raft::DocumentKey;
 use serde::{Deserialize, Serialize};
@@ -52,7 +56,7 @@ impl RecoveryCodes {
 
 /// Hashes a code. Codes have 80 random bits, so no slow hash is needed.
 fn hash(code: &str) -> String {
-    let normal: String = code.chars().filter(char::is_ascii_alphanumeric).collect();
+    let normal: String = typed_code::normal(code).chars().filter(char::is_ascii_alphanumeric).collect();
     BASE64.encode(secrets::sha256(format!("recovery {}", normal.to_ascii_uppercase()).as_bytes()))
 }
 
@@ -125,7 +129,7 @@ impl Node for RecoveryCodeCollector {
                 None => Amended::Kept(false),
             }
         });
-        let recovered = visit.guarded(async { Ok(amended.await?.unwrap_or(false)) }).await?;
+        let recovered = visit.guarded(Code::Recovery, async { Ok(amended.await?.unwrap_or(false)) }).await?;
         visit.confirm(recovered);
         Step::decided(recovered)
     }

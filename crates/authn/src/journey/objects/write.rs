@@ -20,7 +20,7 @@ use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, merged, settings::
 use crate::{
     journey::{context::JourneyContext, node_error::NodeError},
     password_policy::{self, ChosenBy},
-    profile::{Amended, MANAGED, TERMS_ACCEPTED, amend},
+    profile::{Amended, MANAGED, TERMS_ACCEPTED, amend_with},
     providers::accounts,
     questions::{self, MAX_QUESTIONS, QUESTIONS},
 };
@@ -28,6 +28,7 @@ use quorate_app::{
     app::{WriteError, put},
     identity::{
         caller::account_state,
+        look_alikes,
         names::{self, Named},
     },
     state::{
@@ -39,8 +40,9 @@ use quorate_app::{
         user_profile::{self, Status},
     },
 };
+use quorate_base::text::spelling;
 use quorate_crypto::passwords::NewPasswordError;
-use quorate_raft::{DocumentKey, Precondition, Rejection};
+use quorate_raft::{DocumentKey, Precondition, Rejection, Write};
 use serde_json::{Map, Value, json};
 
 /// Largest size of the members that are no attributes, bytes of JSON.
@@ -84,6 +86,8 @@ pub struct ObjectChanges {
     pub accounts: Vec<String>,
     /// Email addresses that the caller has proved to own.
     pub confirmed_addresses: Vec<String>,
+    /// Email address that a provider has reported for the caller.
+    pub reported_address: Option<String>,
 }
 
 /// Result of writing an object.
@@ -299,6 +303,47 @@ async fn verifier(
     }
 }
 
+/// Returns the draft without the confirmed addresses that identify another user, and the writes that reserve the new
+/// ones. Another user's address can still be written, but stays unverified.
+async fn with_own_addresses(
+    context: &JourneyContext<'_>,
+    user: &DocumentKey,
+    profile: Option<&Value>,
+    draft: &ObjectChanges,
+) -> Result<(ObjectChanges, Vec<Write>), NodeError> {
+    let (mut own, mut reservations) = (Vec::<String>::new(), Vec::new());
+    for address in &draft.confirmed_addresses {
+        if own.iter().any(|known| email::is_same(known, address)) {
+            continue;
+        }
+        if !profile.is_some_and(|profile| email::verified(profile).any(|known| email::is_same(known, address))) {
+            let Some(reservation) = crate::email::reserve(context.app, user, address).await? else { continue };
+            reservations.push(reservation);
+        }
+        own.push(address.clone());
+    }
+    Ok((ObjectChanges { confirmed_addresses: own, ..draft.clone() }, reservations))
+}
+
+/// Checks a new name that has the form of an email address, which applications take for that address.
+async fn check_address_as_name(
+    context: &JourneyContext<'_>,
+    user: &DocumentKey,
+    name: &str,
+    draft: &ObjectChanges,
+) -> Result<Result<(), &'static str>, NodeError> {
+    let name = spelling::compatible(name);
+    let is_address = name.split_once('@').is_some_and(|(_, domain)| domain.contains('.'));
+    let is_name = |address: &String| email::is_same(address, &name);
+    Ok(if !is_address || draft.confirmed_addresses.iter().any(is_name) {
+        Ok(())
+    } else if context.settings.security.address_names_need_proof && !draft.reported_address.iter().any(is_name) {
+        Err("A user name that is an email address must be the one that you have confirmed.")
+    } else {
+        crate::email::other_owner(context.app, user, &name).await?.map_or(Ok(()), |_| Err(NAME_TAKEN))
+    })
+}
+
 /// Changes the profile of a user. Nothing changes for inactive accounts, nor for the built-in administrator.
 ///
 /// # Errors
@@ -328,7 +373,9 @@ pub async fn patch(
     let generation = account_state(views, key, &user.entry).generation;
     let by_mailbox = email::verified(user.entry.json())
         .find(|own| draft.confirmed_addresses.iter().any(|it| email::is_same(own, it)));
-    let written = amend(context.app, key, |body| {
+    let (draft, reservations) = with_own_addresses(context, key, Some(user.entry.json()), draft).await?;
+    let draft = &draft;
+    let written = amend_with(context.app, key, &reservations, |body| {
         if user_profile::STATUS.get(body) != Status::Active {
             return Amended::Kept(Err("This account is not active.".to_owned()));
         }
@@ -372,11 +419,15 @@ pub async fn create(context: &JourneyContext<'_>, draft: &ObjectChanges) -> Resu
     };
     let views = context.app.views();
     let key = user_key(views, context.realm, name);
-    if views.entry(&key).is_some()
+    let is_taken = views.entry(&key).is_some()
         || names::is_taken(views, context.realm, name, Named::User)
-        || names::is_retired(views, &key, false)
-    {
+        || names::is_retired(views, &key, false);
+    let Some(look) = look_alikes::reserve(views, &key, name).await.filter(|_| !is_taken) else {
         return refused(NAME_TAKEN);
+    };
+    let (draft, reservations) = &with_own_addresses(context, &key, None, draft).await?;
+    if let Err(reason) = check_address_as_name(context, &key, name, draft).await? {
+        return refused(reason);
     }
     let mut body = attributes::of_new_user(new_name);
     if let Err(reason) = fill(&mut body, draft, &UserSettings::of(context.app, context.realm), true) {
@@ -393,10 +444,11 @@ pub async fn create(context: &JourneyContext<'_>, draft: &ObjectChanges) -> Resu
     stamped(&mut body);
     let mut writes = vec![put(key.clone(), Precondition::Absent, &Value::Object(body), Vec::new(), false)];
     writes.extend(names::rivals(context.realm, name, Named::User).iter().map(names::absent));
+    writes.extend(names::not_retired(&key).into_iter().chain([look]).chain(reservations.iter().cloned()));
     match context.app.write(writes).await {
         Ok(_) => Ok(Written::Done { key, ends: false }),
         // Somebody else was faster.
-        Err(WriteError::Rejected(Rejection::Exists(_))) => refused(NAME_TAKEN),
+        Err(WriteError::Rejected(Rejection::Exists(_) | Rejection::Stale { .. })) => refused(NAME_TAKEN),
         Err(error) => Err(error.into()),
     }
 }

@@ -10,7 +10,7 @@
 
 use super::stored::{BackchannelRequest, Milestone};
 use crate::{
-    authorization::requirements::Requirements,
+    authorization::requirements::{Requirements, is_login_after},
     error::Result,
     exchange::exchanged::Exchanged,
     grants::basis::{self, Basis},
@@ -23,7 +23,7 @@ use actix_web::HttpRequest;
 use quorate_app::{
     app::AppState,
     decisions::tokens::Login,
-    identity::{caller::Caller, origin},
+    identity::{caller::Caller, methods::Methods, mfa, origin},
 };
 use quorate_authn::journey::unattended::UserChannel;
 use quorate_raft::{Kind, OwnerId, Timestamp, grant_sets::Authorization};
@@ -60,9 +60,10 @@ impl<'a> Approval<'a> {
         let requirements = Requirements {
             journey: in_browser.map(|(_, name)| name.clone()),
             max_age: in_browser.map(|_| 0).or(contents.max_age),
+            acr: contents.acr.clone(),
             ..Requirements::default()
         };
-        let is_fresh = self.caller.session.created > self.request.record.opened;
+        let is_fresh = is_login_after(self.caller, self.request.record.opened);
         (!requirements.are_met(app, self.caller, is_fresh)).then_some(requirements)
     }
 
@@ -80,8 +81,9 @@ impl<'a> Approval<'a> {
         }
         let address = client.openid.backchannel.as_ref();
         logout_token::remember(app, caller, request.client_id(), address, &request.contents.issuer).await?;
-        let (level, at) = (caller.session.data.auth_level, caller.session.created);
-        Approver { name: caller.name(), level, at, session: Some(caller) }.allow(app, http, request).await
+        let (level, at) = (caller.session.data.auth_level, mfa::auth_time(&caller.session));
+        let methods = Methods::of(&caller.session.data);
+        Approver { name: caller.name(), level, at, methods, session: Some(caller) }.allow(app, http, request).await
     }
 }
 
@@ -92,6 +94,8 @@ pub(super) struct Approver<'a> {
     pub level: i32,
     /// Time of the authentication.
     pub at: Timestamp,
+    /// Methods of the authentication.
+    pub methods: Methods,
     /// Session; `None` if the server has run the journey.
     pub session: Option<&'a Caller>,
 }
@@ -112,7 +116,8 @@ impl Approver<'_> {
             }
             None => {
                 let journey = contents.journey.as_ref().map(|(_, name)| name.as_str());
-                let login = Login { journey, ..Login::new(self.level, self.at.unix_secs()) };
+                let login =
+                    Login { journey, methods: Some(self.methods), ..Login::new(self.level, self.at.unix_secs()) };
                 (PolicySubject::User(self.name, login), basis::Approval::Journey, login)
             }
         };
@@ -120,7 +125,7 @@ impl Approver<'_> {
         let scope =
             scope_policy::decide_scope(app, http, realm, (id, &client), &settings, scope, asker).await?.with_owner();
         let mut details = match self.session {
-            Some(caller) => Details::by(&provider, caller, &scope),
+            Some(caller) => Details::by(app, &provider, caller, &scope),
             None => Details { amr: provider.openid.methods_of(login.journey.as_slice()), ..Details::default() },
         };
         details.basis = Basis::new(app, realm, (&client, &settings), approval, login, &scope);

@@ -72,12 +72,12 @@ pub async fn run<'j>(job: &'j Job, mut state: Consistent<'j>, request: &Backchan
 
 /// Allows the request, if the journey has authenticated its user.
 async fn conclude(job: &Job, request: &BackchannelRequest, identity: &Identified) -> Result<()> {
-    let (app, Identified { key, entry, level }) = (&job.app, identity);
+    let (app, Identified { key, entry, level, methods }) = (&job.app, identity);
     if key.kind != Kind::User || key.realm != *request.realm() || *key.id != *request.contents.user {
         return fail(app, request, "the journey must authenticate the user whom the client has named").await;
     }
     let name = entry.user_name(&key.id);
-    let approver = Approver { name, level: *level, at: app.views().now(), session: None };
+    let approver = Approver { name, level: *level, at: app.views().now(), methods: *methods, session: None };
     match approver.allow(app, &job.http, request).await {
         Err(error) if !error.is_unavailable() => fail(app, request, error.description()).await,
         decided => decided.map(drop),

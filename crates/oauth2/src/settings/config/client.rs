@@ -253,6 +253,10 @@ settings_group! {
         /// Values of acr_values for requests without any.
         default_acr_values: Vec<Box<str>> = &[]
             => "defaultAcrValues", "Default ACR values";
+        /// Classes of which a user's login must have one, in every grant and whatever the request says. Empty accepts
+        /// any login.
+        accepted_acr_values: Vec<Box<str>> = &[]
+            => "acceptedAcrValues", "Accepted ACR values";
         /// Lifetime of ID tokens; 0 uses the provider's value.
         jwt_token_lifetime: u64 = 0
             => "jwtTokenLifetime", "OpenID Connect JWT Token Lifetime (seconds)";

@@ -18,6 +18,7 @@ use quorate_app::{
         settings::{EMPTY, EmptyMap, Pairs, SettingsGroup},
     },
 };
+use quorate_base::text::web::is_host_pattern as host_pattern;
 use quorate_base::{
     host,
     text::uri::{redirect_uri, web_url},
@@ -94,6 +95,9 @@ settings_group! {
         /// Lifetime of refresh tokens; -1 means that they do not expire.
         refresh_token_lifetime: Lifetime = 604_800
             => "refreshTokenLifetime", "Refresh Token Lifetime (seconds)";
+        /// Time after the user's login from which a grant gets no more tokens, by refresh or exchange; 0 means no limit.
+        max_grant_lifetime: u64 = 0
+            => "maxGrantLifetime", "Maximum Grant Lifetime (seconds)";
         /// Lifetime of access tokens.
         access_token_lifetime: u64 = 3600
             => "accessTokenLifetime", "Access Token Lifetime (seconds)";
@@ -301,6 +305,12 @@ settings_group! {
         /// stops those clients and their tokens.
         allow_client_id_metadata_documents: bool = false
             => "allowClientIdMetadataDocuments", "Allow Client ID Metadata Documents";
+        /// Hosts whose metadata documents are accepted, such as example.com or *.example.com. Empty accepts all.
+        allowed_metadata_document_hosts: Vec<Box<str>> = &[]
+            => "allowedMetadataDocumentHosts", "Allowed Hosts of Metadata Documents", check(host_pattern);
+        /// Hosts whose metadata documents are rejected. Their clients and tokens stop working.
+        denied_metadata_document_hosts: Vec<Box<str>> = &[]
+            => "deniedMetadataDocumentHosts", "Denied Hosts of Metadata Documents", check(host_pattern);
         /// Maximum number of clients that registered without a token, and of clients with a metadata document.
         max_open_clients: u64 = 1000
             => "maxOpenClients", "Maximum Number of Open Registrations", min(1);

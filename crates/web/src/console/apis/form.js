@@ -41,6 +41,19 @@ function scopeChoices(declaration) {
   };
 }
 
+/** The server explains what is wrong with a text that is not a number. @param {string} typed */
+const seconds = (typed) => (/^\d+$/.test(typed) ? Number(typed) : typed || undefined);
+
+/** Fields for what a rule or route requires of the user's login. @param {import('./rules.js').Login} [login] */
+function loginFields(login) {
+  const factor = select(login?.mfa ? 'mfa' : '', [['', 'Any'], ['mfa', 'With a second factor']]);
+  const age = idInput(login?.maxAge?.toString(), { placeholder: 'any, or 300' });
+  return {
+    mfa: part(field('Login', factor), () => factor.value === 'mfa' || undefined),
+    maxAge: part(field('Login age in seconds', age), () => seconds(age.value.trim())),
+  };
+}
+
 /** @param {ScopeChoice} scopeChoice @param {import('./rules.js').Rule} [rule] */
 function ruleRow(scopeChoice, rule) {
   const isAnyUser = rule?.user === '*';
@@ -53,6 +66,7 @@ function ruleRow(scopeChoice, rule) {
   const client = name('Client', picker(CLIENTS, rule?.client));
   const user = name('User', picker('users', isAnyUser ? '' : rule?.user));
   const group = name('Group', picker('groups', rule?.group));
+  const login = loginFields(rule);
   const row = members('div.cells', {
     caller: part(field('Caller', caller), () => undefined),
     client,
@@ -60,6 +74,7 @@ function ruleRow(scopeChoice, rule) {
     user,
     group,
     scopes: scopeChoice(rule?.scopes),
+    ...login,
     expires: optional('Expires', idInput(rule?.expires, { placeholder: 'never, or 2027-03-31' })),
     reason: optional('Reason', h('input', { value: rule?.reason ?? '' })),
   });
@@ -67,6 +82,7 @@ function ruleRow(scopeChoice, rule) {
     client.element.hidden = caller.value === 'any';
     user.element.hidden = subject.value !== 'user';
     group.element.hidden = subject.value !== 'group';
+    login.mfa.element.hidden = login.maxAge.element.hidden = !subject.value;
   };
   update();
   row.element.addEventListener('change', update);
@@ -82,15 +98,18 @@ function routeRow(scopeChoice, route) {
     [['', 'All ticked scopes'], ['anyOf', 'One of several sets'], ['public', 'No token']]);
   const scopes = scopeChoice(route?.scopes);
   const anyOf = part(field('Sets', alternatives), () => alternatives.value.split(',').map((all) => all.match(/\S+/g) ?? []));
+  const login = loginFields(route);
   const row = members('div.cells', {
     methods: part(field('Methods', methods), () => methods.value.match(/[^\s,]+/g) ?? undefined),
     path: text('Path', idInput(route?.path, { placeholder: '/items/{id}' })),
     public: part(field('Requires', kind), () => kind.value === 'public' || undefined),
     scopes,
     anyOf,
+    ...login,
   });
   const update = () => {
     [scopes.element.hidden, anyOf.element.hidden] = [kind.value !== '', kind.value !== 'anyOf'];
+    login.mfa.element.hidden = login.maxAge.element.hidden = kind.value === 'public';
   };
   update();
   kind.addEventListener('change', update);
@@ -104,8 +123,6 @@ function form(api) {
   const scopeChoice = scopeChoices(scopes.element);
   const resources = h('textarea.id', { value: api?.resources.join('\n') ?? '', spellcheck: 'false' });
   const lifetime = h('input.number', { inputmode: 'numeric', value: api?.tokenLifetime ?? 300 });
-  // The server explains what is wrong with a text that is not a number.
-  const seconds = (/** @type {string} */ typed) => (/^\d+$/.test(typed) ? Number(typed) : typed || undefined);
   const format = select(api?.tokenFormat ?? 'jwt', [['jwt', 'JWT (RFC 9068)'], ['opaque', 'Opaque']]);
   const [hosts, basePath] = [idInput(api?.hosts?.join(', ')), idInput(api?.basePath, { placeholder: '/v1' })];
   const preflight = h('input', { type: 'checkbox', checked: api?.allowPreflight });

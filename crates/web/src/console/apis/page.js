@@ -12,6 +12,7 @@ import { ownerTags } from '../teams/owners.js';
 import { calls, deniedChecks } from './checks.js';
 import { denials } from './denials.js';
 import { clientLink, grantsOf, lastUse, readUsage, subjectOf, usageWarning } from './grants.js';
+import { loginText } from './rules.js';
 import { snippets } from './snippets.js';
 import { why } from './why.js';
 
@@ -31,7 +32,7 @@ function routeList({ routes }) {
     load: async (text, from) => pageOf(routes.filter((route) => route.path.includes(text.trim())), from, 10),
     columns: [
       { title: 'Route', cell: (route) => h('span.id', `${route.methods?.join(', ') ?? 'Any method:'} ${route.path}`) },
-      { title: 'Requires', cell: requirement },
+      { title: 'Requires', cell: (route) => [requirement(route), h('div.hint', loginText(route))] },
     ],
   });
   element.prepend(h('h2.title', 'Routes'));
@@ -60,6 +61,9 @@ function declaration({ description, resources, scopes, tokenFormat, tokenLifetim
 const term = ({ caller: { expires = '', reason } }) =>
   [Date.parse(expires) < Date.now() && h('span.mark.no', 'Expired '), moment(expires), h('div.hint', reason)];
 
+/** @param {import('./grants.js').Grant} grant */
+const requiredLogin = ({ caller }) => loginText(caller);
+
 /** @param {Api} api @param {any} usage */
 function callers(api, usage) {
   const grants = grantsOf(api, usage.grants);
@@ -74,6 +78,7 @@ function callers(api, usage) {
       { title: 'Acts for', cell: subjectOf },
       { title: 'Scope', cell: ({ scope }) => h('span.id', scope) },
       { title: 'Last issued to the client', cell: lastUse },
+      ...api.access.some(loginText) ? [{ title: 'Requires', cell: requiredLogin }] : [],
       ...api.access.some(({ expires, reason }) => expires ?? reason) ? [{ title: 'Expires', cell: term }] : [],
     ],
   });

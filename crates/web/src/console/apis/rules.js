@@ -2,10 +2,11 @@
 // Access rules of an API: their shape, their wording, and changes of a single scope.
 import { ask, path, Refused } from '../api.js';
 
-/** @typedef {{ expires?: string, reason?: string }} Term */
+/** @typedef {{ mfa?: boolean, maxAge?: number }} Login */
+/** @typedef {{ expires?: string, reason?: string } & Login} Term */
 /** @typedef {{ client?: string, selfRegistered?: boolean, user?: string, group?: string } & Term} Caller */
 /** @typedef {Caller & { scopes: string[] }} Rule */
-/** @typedef {{ methods?: string[], path: string, scopes?: string[], anyOf?: string[][], public?: boolean }} Route */
+/** @typedef {{ methods?: string[], path: string, scopes?: string[], anyOf?: string[][], public?: boolean } & Login} Route */
 /**
  * @typedef {object} Api
  * @property {string} name
@@ -35,8 +36,13 @@ export function actsFor({ user, group }) {
   return user ? `user ${user}` : 'itself';
 }
 
-/** Returns a text that is equal for equal callers with the same expiry. @param {Caller} caller */
-export const callerKey = ({ client, user, group, expires }) => JSON.stringify([client, user, group, expires]);
+/** Returns a text that is equal for equal callers on the same terms. @param {Caller} caller */
+export const callerKey = ({ client, user, group, expires, mfa, maxAge }) =>
+  JSON.stringify([client, user, group, expires, mfa, maxAge]);
+
+/** Returns what is required of the user's login, in words. @param {Login} login */
+export const loginText = ({ mfa, maxAge }) =>
+  (mfa || maxAge ? `Login${mfa ? ' with a second factor' : ''}${maxAge ? ` within ${maxAge} s` : ''}` : '');
 
 /** Changes the current rules of an API. @param {string} name @param {(rules: Rule[]) => Rule[]} change */
 async function changeRules(name, change) {

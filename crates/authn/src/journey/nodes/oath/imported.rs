@@ -1,7 +1,7 @@
 //! Authenticator apps that users have set up with another system.
 
-use super::{Algorithm, Basis, Device, Digest, Length, MAX_SECRET_BYTES, RecoveryCodes, label};
-use quorate_app::app::AppState;
+use super::{Algorithm, Basis, Device, Digest, Length, MAX_SECRET_BYTES, RecoveryCodes};
+use quorate_app::{app::AppState, state::credentials::oath_label};
 use quorate_base::{host, text::base32};
 use quorate_crypto::keys::KeyError;
 use quorate_raft::DocumentKey;
@@ -84,7 +84,7 @@ impl ImportedDevice {
         let Self { basis, digest, length, interval, counter, .. } = *self;
         let (secret, id) =
             (self.check().map_err(NotStored::Invalid)?, format!("{ID_PREFIX}{:032x}", host::random_id()));
-        let sealed = app.keys().encrypt(&label(key, &id), &secret)?;
+        let sealed = app.keys().encrypt(&oath_label(key, &id), &secret)?;
         let algorithm = Algorithm { basis, digest, length, interval, offset: -1, checksum: false };
         let next = if basis == Basis::Hotp { counter } else { 0 };
         Ok(json!(Device { id, algorithm, sealed, next, drift: 0, recovery: RecoveryCodes::default() }))

@@ -225,8 +225,9 @@ pub(super) async fn signed_in(
         return Ok(true);
     }
     elsewhere.mail = profile.trusted_mail(app, realm).map(str::to_owned);
+    elsewhere.reported_mail = profile.reported_mail().map(str::to_owned);
     // A caller with a session is that user, and can get the account.
-    let session = visit.journey.upgrades.as_ref().and_then(|token| app.lookup_session(token));
+    let session = visit.journey.upgrades.as_ref().and_then(|token| app.lookup_incomplete_session(token));
     if let Some(caller) = session.filter(|caller| caller.session.data.subject.kind == Kind::User) {
         let id = caller.session.data.subject.id.to_string();
         visit.journey.identified = Some(id.clone());

@@ -126,7 +126,7 @@ impl Script<'_> {
             parameters.entry(name).or_default().push(value);
         }
         let cookies: BTreeMap<_, _> = context.request.cookies.iter().map(|(name, value)| (name, value)).collect();
-        let existing = journey.upgrades.as_ref().and_then(|token| context.app.lookup_session(token));
+        let existing = journey.upgrades.as_ref().and_then(|token| context.app.lookup_incomplete_session(token));
         let answered = visit.answers.iter().filter(|answer| !answer.script().is_empty());
         let callbacks = answered.map(|answer| {
             let mut callback = answer.script().clone();

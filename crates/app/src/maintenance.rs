@@ -1,0 +1,14 @@
+//! Background work that rewrites stored documents without changing their meaning.
+
+pub mod reencryption;
+mod users;
+pub mod weak_hashes;
+
+use crate::app::put;
+use quorate_raft::{Document, DocumentKey, Precondition, Write};
+use serde_json::Value;
+
+/// Returns the write that replaces the body of a document, unless somebody has changed it. It ends no session or token.
+fn rewrite(key: DocumentKey, former: &Document, body: &Value) -> Write {
+    put(key, Precondition::Revision(former.revision), body, former.references.clone(), false)
+}

@@ -1,0 +1,56 @@
+//! A search through the users of all realms, in steps that leave room for requests (G8).
+
+use crate::{
+    app::{AppState, pace},
+    state::views::offload_administrative,
+};
+use quorate_raft::{Document, DocumentKey, Kind, RealmPath};
+use std::sync::Arc;
+use tokio::time::Instant;
+
+/// Maximum number of users that one step reads.
+const STEP: usize = 2000;
+
+/// Position of a search.
+pub(super) struct Search {
+    /// Realms that remain; the last one is being read.
+    realms: Vec<RealmPath>,
+    /// Id at which the next step starts.
+    from: Arc<str>,
+    fits: fn(&Document) -> bool,
+}
+
+impl Search {
+    pub fn new(app: &AppState, fits: fn(&Document) -> bool) -> Self {
+        Self { realms: app.views().realms(), from: Arc::default(), fits }
+    }
+
+    /// Returns the next users that fit, at least one and at most `most`; `None` at the end.
+    pub async fn next(&mut self, app: &AppState, most: usize) -> Option<Vec<(DocumentKey, Arc<Document>)>> {
+        loop {
+            let (realm, started) = (self.realms.last()?.clone(), Instant::now());
+            let (rows, from, fits) = (app.views().stored_rows(&realm, Kind::User), self.from.clone(), self.fits);
+            let (found, next) = offload_administrative(move || {
+                let mut found = Vec::new();
+                for (count, row) in rows.since(&from).enumerate() {
+                    if count == STEP || found.len() == most {
+                        return (found, Some(row.id));
+                    }
+                    if fits(&row.entry.document) {
+                        found.push((DocumentKey::new(&realm, Kind::User, &row.id), row.entry.document.clone()));
+                    }
+                }
+                (found, None)
+            })
+            .await;
+            match next {
+                Some(_) => pace::after_step(started).await,
+                None => drop(self.realms.pop()),
+            }
+            self.from = next.unwrap_or_default();
+            if !found.is_empty() {
+                return Some(found);
+            }
+        }
+    }
+}

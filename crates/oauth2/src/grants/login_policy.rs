@@ -1,0 +1,39 @@
+//! Whether the login behind a grant or token is still enough for new tokens (G13). Every grant for a user, refresh and
+//! exchange asks this. The result can change back, so it revokes nothing.
+
+use crate::{
+    settings::{client::Client, provider::Provider},
+    tokens::token_subject::TokenSubject,
+};
+use quorate_app::{app::AppState, identity::mfa, state::principal::user_key};
+use quorate_raft::RealmPath;
+
+/// Checks a subject's login against the realm's MFA policy, the provider's lifetime of grants, and the classes that
+/// `client` accepts. A client as subject has no login.
+///
+/// # Errors
+/// The reason, as a sentence for the client.
+pub fn check(
+    app: &AppState,
+    realm: &RealmPath,
+    client: &Client,
+    subject: TokenSubject<'_>,
+) -> Result<(), &'static str> {
+    let TokenSubject::User(name, login) = subject else { return Ok(()) };
+    let (views, provider) = (app.views(), Provider::of(app, realm));
+    let has_class = |class: &str| match provider.openid.classes.iter().find(|(mapped, _)| **mapped == *class) {
+        _ if class == mfa::CLASS => login.has_second_factor(),
+        mapping => login.class == Some(class) || mapping.is_some_and(|(_, journey)| login.journey == Some(journey)),
+    };
+    let accepted = &client.openid.accepted_classes;
+    let is_unproven = login.class == Some(mfa::CLASS) && login.methods.is_some() && !login.has_second_factor();
+    if is_unproven || !mfa::is_satisfied_by(views, &user_key(views, realm, name), login.methods) {
+        Err("The user's login has no second factor, and one is required. Request a new authorization.")
+    } else if provider.max_grant_age.is_some_and(|most| views.now().unix_secs().saturating_sub(login.time) >= most) {
+        Err("The user's login is older than the maximum lifetime of a grant. Request a new authorization.")
+    } else if !accepted.is_empty() && !accepted.iter().any(|class| has_class(class)) {
+        Err("The user's login has none of the classes that the client accepts. Request a new authorization.")
+    } else {
+        Ok(())
+    }
+}

@@ -1,0 +1,62 @@
+//! Rotation of the master key (ADR 60). It starts when every member has the same `next_master_key`. All progress is in
+//! the replicated state, so another leader continues it.
+
+use quorate_app::{
+    app::{AppState, put},
+    maintenance::reencryption,
+    state::master_key::{self, KEY},
+};
+use quorate_crypto::keys::master::Rotation;
+use quorate_enforcement::signals;
+use quorate_raft::{FormatLevel, Precondition};
+use serde_json::json;
+use std::{error::Error, time::Duration};
+use tokio::time::sleep;
+
+/// Question for the id of another node's next key.
+pub const INQUIRY: &str = "next master key";
+
+/// Interval at which the leader looks for work.
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// Runs on every node, and acts on the leader.
+pub async fn run(app: AppState, leads: impl Fn() -> bool) {
+    loop {
+        sleep(INTERVAL).await;
+        if leads()
+            && let Err(error) = advance(&app).await
+        {
+            tracing::debug!(%error, "the rotation of the master key is postponed");
+        }
+    }
+}
+
+async fn advance(app: &AppState) -> Result<(), Box<dyn Error>> {
+    let (master, last) = (app.keys().master(), master_key::rotation(app.views()));
+    let when = last.as_ref().map_or(Precondition::Absent, |(revision, _)| Precondition::Revision(*revision));
+    let store =
+        async |rotation: Rotation| app.write(vec![put(KEY.clone(), when, &json!(rotation), Vec::new(), false)]).await;
+
+    if let Some((_, rotation)) = last.as_ref().filter(|(_, it)| !it.is_complete && it.key_id == master.current_id()) {
+        app.read_barrier().await?;
+        if reencryption::pass(app).await? + signals::reencrypt(app).await? == 0 {
+            let mut complete = Rotation::clone(rotation);
+            complete.is_complete = true;
+            store(complete).await?;
+            tracing::info!(key = rotation.key_id, "the master key is rotated: set master_key to the new key");
+        }
+        return Ok(());
+    }
+
+    let number = last.map_or(0, |(_, rotation)| rotation.number);
+    let Some(rotation) = master.start_rotation(number, app.views().now().unix_secs())? else { return Ok(()) };
+    // A node with a wrong master key would hand that down as the former one.
+    app.ring()?;
+    let others = app.ask_others(INQUIRY.into()).await;
+    if app.format_level() >= FormatLevel::L5 && others.iter().all(|(_, next)| *next == rotation.key_id) {
+        let key = rotation.key_id.clone();
+        store(rotation).await?;
+        tracing::info!(key, "every node has the next master key: secrets are being encrypted with it");
+    }
+    Ok(())
+}
