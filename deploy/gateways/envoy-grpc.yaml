@@ -123,8 +123,8 @@ static_resources:
               - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 9001}}}
               - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 9002}}}
               - endpoint: {address: {socket_address: {address: 127.0.0.1, port_value: 9003}}}
-      # Without a healthy node, requests get 503 at once.
-      common_lb_config: {healthy_panic_threshold: {value: 0}}
+      # If all health checks fail, which a pause of Envoy can cause, it still asks the nodes.
+      common_lb_config: {healthy_panic_threshold: {value: 1}}
       # When a node dies, all checks that it had are retried at once. The default allows only three.
       circuit_breakers:
         thresholds:
