@@ -189,7 +189,10 @@ impl State {
         let source = self.source.unwrap_or(Source { offset: reading.offset(), corrects: false });
         let day = reading.at(source.offset).in_era_of(now);
         if day > now && (source.corrects || !self.followed) {
-            self.set(day, reading.steady);
+            // A guess counts only once its entry is applied, because this node may not be the leader.
+            if source.corrects {
+                self.set(day, reading.steady);
+            }
             return day;
         }
         let slower = source.corrects && day < now && now <= day + MAX_STEERED;
@@ -404,6 +407,14 @@ mod tests {
         assert!(clock_estimate.compare(host(2000, HOUR), true, &[], 3).is_wrong());
         assert!(!clock_estimate.compare(host(3000, 0), true, &[], 3).is_wrong(), "it was set right meanwhile");
         assert_eq!(clock_estimate.compare(host(5_000_000, HOUR), true, &[], 3), Comparison::Undecided);
+    }
+
+    #[test]
+    fn a_guess_that_was_not_written_is_forgotten() {
+        let clock_estimate = ClockEstimate::default();
+        assert_eq!(clock_estimate.timestamp(host(1000, HOUR), day(0)), day(1000).plus(HOUR));
+        clock_estimate.compare(host(2000, HOUR), true, &[other(2000, 0), other(2000, 0)], 3);
+        assert!(clock_estimate.timestamp(host(2000, HOUR), day(0)) < day(2100));
     }
 
     #[test]

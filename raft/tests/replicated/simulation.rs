@@ -33,7 +33,7 @@ use std::{
 };
 
 /// Seeds that failed in the past.
-const OLD_FAILURES: [u64; 0] = [];
+const OLD_FAILURES: [u64; 1] = [5_185_290_658_376];
 
 /// Default number of new seeds in a run: at most `SEEDS`, and no further ones after `BUDGET`.
 const SEEDS: u64 = 200;
