@@ -160,6 +160,8 @@ pub fn is_weak_reference(referrer: &DocumentKey, target: &DocumentKey) -> bool {
         }
         // No client has such a reference below format level 5.
         Kind::OAuth2Client => matches!(target.kind, Kind::Team | Kind::Group | Kind::OAuth2Client),
+        // A group references its subgroups, from format level 5 on.
+        Kind::Group => target.kind == Kind::Group,
         _ => false,
     }
 }

@@ -201,6 +201,7 @@ fn route(path: &str, context: &str) -> &'static str {
         _ if ["/UI/", "/console", "/assets/"].iter().any(|page| rest.starts_with(page)) => "pages",
         _ if rest.starts_with("/uma/") => "uma",
         _ if rest.starts_with("/ssf/") => "ssf",
+        _ if rest.starts_with("/scim/") => "scim",
         _ => "other",
     }
 }
@@ -346,6 +347,7 @@ pub fn service_with(
                 .configure(oauth2::routes::configure_webfinger)
                 .configure(authzen::configure)
                 .configure(microservices::configure)
+                .configure(quorate_scim::configure)
                 .configure(quorate_web::configure),
         )
         .route("/livez", reading().to(live))

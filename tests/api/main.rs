@@ -14,5 +14,6 @@ mod openapi;
 mod release_tokens;
 mod rest;
 mod routes;
+mod scim;
 mod script_requests;
 mod support;

@@ -1,7 +1,7 @@
 //! Background work that rewrites stored documents without changing their meaning.
 
 pub mod reencryption;
-mod users;
+pub mod users;
 pub mod weak_hashes;
 
 use crate::app::put;

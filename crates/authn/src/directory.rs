@@ -7,7 +7,11 @@
 //! | wrong names and wrong passwords look the same, and take the same time | [`verify_password`] |
 //! | settings of nodes and modules                                         | [`source`]          |
 //! | which user of the realm a person of the directory is                  | [`people`]          |
+//! | the groups that a person has there                                    | [`groups`]          |
+//! | disabled and removed accounts lose their access                       | [`account_check`]   |
 
+pub mod account_check;
+pub mod groups;
 pub mod people;
 pub mod source;
 

@@ -31,6 +31,7 @@ pub mod providers;
 pub mod questions;
 pub mod settings;
 pub mod things;
+pub mod upstream_groups;
 pub mod wrong_codes;
 pub mod zero_page;
 

@@ -195,7 +195,7 @@ fn hash_on_worker(password: &str, cost: HashCost) -> Option<String> {
 fn verify_now(verifier: &str, password: &str, cost: HashCost) -> bool {
     let Ok(stored) = StoredHash::parse(verifier) else { return false };
     let fits = spelling::passwords(password).iter().any(|password| stored.matches(password.as_bytes()));
-    if !fits && matches!(stored, StoredHash::Sha { .. } | StoredHash::Pbkdf2 { .. }) {
+    if !fits && matches!(stored, StoredHash::Sha { .. } | StoredHash::ShaCrypt(_) | StoredHash::Pbkdf2 { .. }) {
         // A faster rejection than for an unknown name would reveal that the account exists.
         drop(hash_on_worker(password, cost));
     }
@@ -205,6 +205,11 @@ fn verify_now(verifier: &str, password: &str, cost: HashCost) -> bool {
 /// Whether `text` is a hash that can be verified at acceptable cost.
 pub fn is_verifier(text: &str) -> bool {
     StoredHash::parse(text).is_ok()
+}
+
+/// Returns why a hash cannot be verified, if it cannot.
+pub fn why_unusable(text: &str) -> Option<UnusableHash> {
+    StoredHash::parse(text).err()
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -52,6 +52,9 @@ pub struct UserOptions {
     /// For users: import passwords that are in plain text; by default, such users get no password
     #[arg(long)]
     pub plain_passwords: bool,
+    /// For users: an object class of people in LDIF, beside the usual ones; may be repeated
+    #[arg(long = "person-class", value_name = "NAME")]
+    pub person_classes: Vec<String>,
     /// For users: restore users, groups and memberships that were removed after an earlier import
     #[arg(long)]
     pub restore_deleted: bool,
@@ -69,6 +72,10 @@ enum Record {
     Client(Object),
     /// Name of the realm in the other system.
     Realm(String),
+    /// The other system lets users sign in with their email address.
+    EmailLogin,
+    /// Something that an administrator must do by hand. These are listed at the end.
+    ToDo(String),
     /// Something that is not imported.
     Skipped {
         object: String,
@@ -84,10 +91,12 @@ struct Group {
     origin: String,
     description: Option<String>,
     members: Vec<Member>,
+    /// Names of the groups that contain it.
+    parents: Vec<String>,
     notes: Vec<String>,
 }
 
-/// Reference to a user of the same import.
+/// Reference to a user or group of the same import.
 enum Member {
     Dn(String),
     Name(String),
@@ -172,14 +181,16 @@ impl UserFile {
                     clients.insert(id, client.into());
                 }
                 Record::Realm(name) => realm = Some(name),
-                Record::Skipped { .. } => {}
+                Record::Skipped { .. } | Record::ToDo(_) | Record::EmailLogin => {}
             }
             Ok(())
         })?;
-        if users == 0 && !has_groups && format != Format::Keycloak {
-            return Err(io::Error::other("has no users or groups"));
-        }
         Ok(Self { clients, users, has_groups, realm, ..file })
+    }
+
+    /// Whether it has nothing to import. One of a set of LDIF files may have only containers.
+    pub fn is_empty(&self) -> bool {
+        self.users == 0 && !self.has_groups && self.format != Format::Keycloak
     }
 
     fn read(&self, options: &UserOptions, sink: &mut Sink<'_>) -> io::Result<()> {

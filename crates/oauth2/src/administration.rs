@@ -31,7 +31,7 @@ use quorate_app::{
     state::{inheritance, principal::user_key, settings::SettingsGroup},
 };
 use quorate_crypto::secrets::{self, HandleKind};
-use quorate_policy::api::{READ_SCOPE, WRITE_SCOPE};
+use quorate_policy::api::{READ_SCOPE, SCIM_PRIVILEGED_SCOPE, SCIM_SCOPE, WRITE_SCOPE};
 use quorate_raft::{DocumentKey, DurationMs, FormatLevel, Kind, RealmPath};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -47,7 +47,11 @@ const MAX_LIFETIME: DurationMs = DurationMs::from_secs(900);
 
 /// Whether a scope is one of the administrative API.
 pub fn is_scope(scope: &str) -> bool {
-    [READ_SCOPE, WRITE_SCOPE].contains(&scope)
+    [READ_SCOPE, WRITE_SCOPE].contains(&scope) || is_of_scim(scope)
+}
+
+fn is_of_scim(scope: &str) -> bool {
+    [SCIM_SCOPE, SCIM_PRIVILEGED_SCOPE].contains(&scope)
 }
 
 /// Whether a client's document has such a scope. Only administrators of the realm may write one that does.
@@ -86,10 +90,16 @@ pub(crate) fn content(draft: &AccessTokenDraft<'_>) -> Result<Content> {
     if !scope.iter().all(|scope| may_have(request.app, &request.realm, draft.client.0, scope)) {
         return invalid("Administrative scopes must be in the scopes of a client without a group, at format level 5.");
     }
+    let is_for_scim = scope.iter().any(|scope| is_of_scim(scope));
+    if is_for_scim && (draft.grant_type != ClientCredentials || !scope.iter().all(|scope| is_of_scim(scope))) {
+        return invalid("Request the scopes of SCIM with the client credentials grant, and without any other scope.");
+    }
+    // Some identity providers can only be given a fixed token.
+    let ttl = if is_for_scim { draft.settings.access_ttl } else { draft.settings.access_ttl.min(MAX_LIFETIME) };
     let mut modification = Modification { aud: Some(Audience::one(AUDIENCE)), ..Modification::default() };
     let workload = request.http.extensions().get::<Workload>().map(|workload| json!(workload));
     modification.fields.extend(workload.map(|workload| (WORKLOAD.to_owned(), workload)));
-    Ok(Content { scope, modification, ttl: draft.settings.access_ttl.min(MAX_LIFETIME), ..Content::default() })
+    Ok(Content { scope, modification, ttl, ..Content::default() })
 }
 
 /// Returns the caller of a request with an administrative access token; `None` without a valid one.
@@ -97,12 +107,30 @@ pub(crate) fn content(draft: &AccessTokenDraft<'_>) -> Result<Content> {
 /// # Errors
 /// `server_error` if this node cannot verify signatures.
 pub async fn authenticate(state: Consistent<'_>, http: &HttpRequest) -> Result<Option<Caller>> {
-    let Some(text) = bearer::from_header(http) else { return Ok(None) };
-    let token = active::find(state, http, text).await?;
-    Ok(token.and_then(|token| verify(state.app(), &token)).and_then(|token| state.authenticate_token(token)))
+    let rights = [(WRITE_SCOPE, TokenRights::Write), (READ_SCOPE, TokenRights::Read)];
+    authenticate_by(state, http, rights).await
 }
 
-fn verify(app: &AppState, token: &ActiveToken) -> Option<VerifiedToken> {
+/// Like [`authenticate`], for a token of SCIM.
+///
+/// # Errors
+/// As [`authenticate`].
+pub async fn authenticate_scim(state: Consistent<'_>, http: &HttpRequest) -> Result<Option<Caller>> {
+    let rights = [(SCIM_PRIVILEGED_SCOPE, true), (SCIM_SCOPE, false)];
+    authenticate_by(state, http, rights.map(|(scope, is_privileged)| (scope, TokenRights::Provision { is_privileged })))
+        .await
+}
+
+/// The rights that scopes give; the first that a token has counts.
+type Rights = [(&'static str, TokenRights); 2];
+
+async fn authenticate_by(state: Consistent<'_>, http: &HttpRequest, rights: Rights) -> Result<Option<Caller>> {
+    let Some(text) = bearer::from_header(http) else { return Ok(None) };
+    let token = active::find(state, http, text).await?;
+    Ok(token.and_then(|token| verify(state.app(), &token, rights)).and_then(|token| state.authenticate_token(token)))
+}
+
+fn verify(app: &AppState, token: &ActiveToken, rights: Rights) -> Option<VerifiedToken> {
     let (metadata, fields) = (token.metadata(), token.modification());
     let (realm, client) = (RealmPath::from(metadata.realm), metadata.client);
     // This API checks no proofs of keys, and the audit log would not name an actor.
@@ -110,7 +138,7 @@ fn verify(app: &AppState, token: &ActiveToken) -> Option<VerifiedToken> {
         return None;
     }
     let has = |scope: &str| token.has_server_scope(scope) && may_have(app, &realm, client, scope);
-    let rights = if has(WRITE_SCOPE) { TokenRights::Write } else { has(READ_SCOPE).then_some(TokenRights::Read)? };
+    let (_, rights) = rights.into_iter().find(|(scope, _)| has(scope))?;
     let tracking_id = match fields.fields.get(WORKLOAD) {
         Some(workload) => {
             let workload = Workload::deserialize(workload).ok().filter(|it| it.is_bound(app, &realm, client))?;

@@ -51,8 +51,16 @@ pub const READ_SCOPE: &str = "quorate:read";
 /// Scope with which an access token may read and write at the administrative API.
 pub const WRITE_SCOPE: &str = "quorate:write";
 
+/// Scope with which an access token may use SCIM.
+pub const SCIM_SCOPE: &str = "quorate:scim";
+
+/// Like [`SCIM_SCOPE`], also for users and groups that have privileges.
+pub const SCIM_PRIVILEGED_SCOPE: &str = "quorate:scim:privileged";
+
 /// Scopes that grant a privilege at this server in every realm. An API cannot declare them either.
-pub const PRIVILEGED_SCOPES: [&str; 9] = [
+pub const PRIVILEGED_SCOPES: [&str; 11] = [
+    SCIM_SCOPE,
+    SCIM_PRIVILEGED_SCOPE,
     READ_SCOPE,
     WRITE_SCOPE,
     "am-introspect-all-tokens",

@@ -22,7 +22,7 @@ use quorate_app::state::{consensus::Unavailable, privileges::Privilege};
 use quorate_app::{
     app::{WriteError, put},
     state::{
-        groups::{EVERYBODY, GroupSummary, PRIVILEGES, documents},
+        groups::{self, EVERYBODY, GroupSummary, PRIVILEGES, documents, edit::GroupEdit, nesting},
         principal::user_id,
         privileges::Privileges,
         views::offload_administrative,
@@ -49,7 +49,7 @@ async fn find(call: &Call<'_>, id: &str) -> Option<Stored> {
     let rows = call.app.views().stored_rows(call.realm, Kind::Group);
     offload_administrative(move || {
         let entry = documents(&rows, &key.id).next()?.entry;
-        let body = entry.json().as_object().cloned().unwrap_or_default();
+        let body = groups::body(&entry.document);
         let (privileges, roster) = (GroupSummary::of(&key.id, &entry.document).privileges, Roster::of(&rows, &key.id));
         Some(Stored { revision: entry.document.revision, privileges, roster, key, body })
     })
@@ -68,26 +68,61 @@ async fn unknown_user(call: &Call<'_>, ids: &[Arc<str>]) -> Option<Arc<str>> {
     offload_administrative(move || ids.into_iter().find(|id| users.get(id).is_none())).await
 }
 
+/// Checks the subgroups in the `next` body of a group. Returns the write that must accompany it.
+///
+/// # Errors
+/// 400 for an unknown subgroup, a cycle or too deep a nesting; 503 during an upgrade.
+pub async fn check_nesting(
+    call: &Call<'_>,
+    key: &DocumentKey,
+    former: &Object,
+    next: &Object,
+) -> Result<Option<Write>, Error> {
+    let (key, former, next) = (key.clone(), groups::subgroups(former), groups::subgroups(next));
+    if former == next {
+        return Ok(None);
+    }
+    if call.app.format_level() < FormatLevel::L5 {
+        return Err(Unavailable::FormatLevel.into());
+    }
+    let documents = call.app.views().stored.current();
+    let checked = offload_administrative(move || nesting::check(&documents, &key, &former, &next)).await;
+    checked.map_err(|error| Error::bad_request(error.to_string()))
+}
+
 /// Stores the changes of a group. If they need several log entries, those who leave go first, so that nobody ever has
 /// a privilege that is neither the old nor the new one.
-async fn store(call: &Call<'_>, stored: Stored, when: Precondition, changes: Changes) -> Result<Stored, WriteError> {
+async fn store(
+    call: &Call<'_>,
+    stored: Stored,
+    when: Precondition,
+    changes: Changes,
+    otherwise: impl Fn(WriteError) -> Error,
+) -> Result<Stored, Error> {
     let Stored { key, roster, body: former, .. } = stored;
     let (mut body, privileges) = (former.clone(), changes.privileges);
     let members = changes.apply(&mut body);
+    let guard = check_nesting(call, &key, &former, &body).await?;
+    let failed = |error| refused(error).unwrap_or_else(&otherwise);
     let kept = roster.keeping(|user| members.binary_search(user).is_ok());
     let staying = kept.members();
     let joining: Vec<Arc<str>> = members.into_iter().filter(|user| staying.binary_search(user).is_err()).collect();
     // The log checks this, too, but perhaps only after some entries.
     if let Some(unknown) = unknown_user(call, &joining).await {
-        return Err(WriteError::Rejected(Rejection::Dangling(DocumentKey::new(call.realm, Kind::User, &unknown))));
+        return Err(failed(WriteError::Rejected(Rejection::Dangling(DocumentKey::new(
+            call.realm,
+            Kind::User,
+            &unknown,
+        )))));
     }
     let next = kept.adding(&key, &joining, roster::capacity(call.app));
     let mut change = roster.change(&next, &key, when, &body);
     if !change.is_atomic() && kept.count() < roster.count() {
-        let revision = roster.change(&kept, &key, when, &former).store(call).await?;
+        let revision = roster.change(&kept, &key, when, &former).store(call).await.map_err(failed)?;
         change = kept.change(&next, &key, Precondition::Revision(revision), &body);
     }
-    Ok(Stored { revision: change.store(call).await?, key, privileges, roster: next, body })
+    change.guard = guard;
+    Ok(Stored { revision: change.store(call).await.map_err(failed)?, key, privileges, roster: next, body })
 }
 
 /// Fails with 403 if the caller does not have all of `privileges` in the realm. This applies to granting and to
@@ -104,24 +139,32 @@ fn beyond(call: &Call<'_>, privileges: Privileges) -> Result<(), Error> {
     }
 }
 
-/// Returns the writes that give a group another roster.
-fn rewritten(group: &Stored, next: &Roster) -> Vec<Write> {
-    group.roster.change(next, &group.key, Precondition::Revision(group.revision), &group.body).writes()
-}
-
-/// Returns the writes that remove a user from a group.
-fn without(group: &Stored, user: &DocumentKey) -> Vec<Write> {
-    rewritten(group, &group.roster.keeping(|member| *member != user.id))
+/// Returns the writes that add a user to a group, or remove it; `None` if the group does not exist.
+async fn membership(
+    call: &Call<'_>,
+    group: &str,
+    user: &DocumentKey,
+    joins: bool,
+) -> Result<Option<Vec<Write>>, Error> {
+    let (views, key, user) = (call.app.views().clone(), key(call.realm, group), user.id.clone());
+    offload_administrative(move || {
+        let Some(mut edit) = GroupEdit::open(&views, &key).filter(|_| *key.id != *EVERYBODY) else { return Ok(None) };
+        match joins {
+            true => edit.add(&user).map_err(|error| Error::bad_request(error.to_string()))?,
+            false => edit.remove(&user),
+        };
+        Ok(Some(edit.writes()))
+    })
+    .await
 }
 
 /// Returns the writes that remove a user from all groups, a bundle for each; see [`roster::store_all`].
-pub(super) async fn leaving(call: &Call<'_>, user: &DocumentKey) -> Vec<Vec<Write>> {
-    let groups = call.app.views().groups_of(&user.realm, &user.id);
+pub(super) async fn leaving(call: &Call<'_>, user: &DocumentKey) -> Result<Vec<Vec<Write>>, Error> {
     let mut writes = Vec::new();
-    for group in groups.iter() {
-        writes.extend(find(call, group).await.map(|group| without(&group, user)));
+    for group in call.app.views().direct_groups_of(&user.realm, &user.id).iter() {
+        writes.extend(membership(call, group, user, false).await?);
     }
-    writes
+    Ok(writes)
 }
 
 /// Makes the user a member of exactly these groups. If that needs several log entries, the user leaves groups first.
@@ -135,24 +178,19 @@ pub(crate) async fn join(call: &Call<'_>, user: &DocumentKey, names: &[&str]) ->
         let mut wanted: Vec<String> = names.iter().map(|name| user_id(name)).collect();
         wanted.sort_unstable();
         wanted.dedup();
-        let capacity = roster::capacity(call.app);
-        let now = call.app.views().groups_of(&user.realm, &user.id);
+        let now = call.app.views().direct_groups_of(&user.realm, &user.id);
+        let left =
+            now.iter().map(|id| &**id).filter(|id| wanted.binary_search_by(|wanted| wanted.as_str().cmp(id)).is_err());
+        let joined = wanted.iter().map(String::as_str).filter(|id| now.iter().all(|own| **own != **id));
         let mut writes = Vec::new();
-        let left = now.iter().filter(|id| wanted.binary_search_by(|wanted| wanted.as_str().cmp(id)).is_err());
-        for id in left {
-            let Some(group) = find(call, id).await else { continue };
-            beyond(call, group.privileges)?;
-            writes.push(without(&group, user));
-        }
-        for id in &wanted {
+        for (id, joins) in left.map(|id| (id, false)).chain(joined.map(|id| (id, true))) {
             let unknown = || Error::bad_request(format!("Identity {id} of type group not found."));
-            let group = find(call, id).await.filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(unknown)?;
-            if !group.roster.has(&user.id) {
-                beyond(call, group.privileges)?;
-                content::check_count(group.roster.count() + 1)?;
-                let next = group.roster.adding(&group.key, std::slice::from_ref(&user.id), capacity);
-                writes.push(rewritten(&group, &next));
-            }
+            let Some(bundle) = membership(call, id, user, joins).await? else {
+                if joins { return Err(unknown()) } else { continue }
+            };
+            // After the edit has read the group: if it gets privileges later, the write is rejected.
+            beyond(call, call.app.views().group(call.realm, id).map_or(Privileges::NONE, |group| group.privileges))?;
+            writes.push(bundle);
         }
         match roster::store_all(call, writes).await {
             Ok(()) => return Ok(()),
@@ -225,17 +263,13 @@ impl Resource for Groups {
             return Err(create.taken(call, "Resource already exists"));
         }
         let key = key(call.realm, name);
-        let mut body = Object::new();
-        body.insert("username".into(), name.into());
-        body.insert("cn".into(), json!([name]));
+        let body = groups::new_body(name);
         let blank =
             Stored { key, revision: LogPosition(0), privileges: Privileges::NONE, roster: Roster::default(), body };
         let changes = changes(call, create.content, &blank).await?;
         beyond(call, changes.privileges)?;
-        let stored = store(call, blank, Precondition::Absent, changes).await.map_err(|error| match refused(error) {
-            Ok(error) => error,
-            Err(error) => create.refused(call, error, "Resource already exists"),
-        })?;
+        let taken = |error| create.refused(call, error, "Resource already exists");
+        let stored = store(call, blank, Precondition::Absent, changes, taken).await?;
         Ok(shown(call.app.views(), &stored, call.version).await)
     }
 
@@ -262,8 +296,7 @@ impl Resource for Groups {
         }
         // The caller must have the group's old and new privileges.
         beyond(call, stored.privileges.and(changes.privileges))?;
-        let stored =
-            store(call, stored, when, changes).await.map_err(|error| refused(error).unwrap_or_else(Into::into))?;
+        let stored = store(call, stored, when, changes, Into::into).await?;
         Ok(shown(call.app.views(), &stored, call.version).await)
     }
 

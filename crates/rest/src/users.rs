@@ -200,6 +200,110 @@ pub(super) fn outranked(call: &Call<'_>, key: &DocumentKey) -> Result<(), Error>
 }
 
 impl Users {
+    /// Creates a user whose document also has these `internal` members.
+    ///
+    /// # Errors
+    /// As [`Resource::create`].
+    pub async fn create_with(&self, call: &Call<'_>, create: Create<'_>, internal: &Object) -> Result<Item, Error> {
+        // Check this before hashing the password, which is slow: a PUT of an existing user comes here before it becomes
+        // an update.
+        if let Some(id) = create.id
+            && find(call, id).await.is_some()
+        {
+            return Err(create.taken(call, "Resource already exists"));
+        }
+        call.administrator()?; // a PUT of one's own, just deleted profile also comes here
+        let user = NewUser::of(call, create.id, create.content).await?;
+        let mut user = user.ok_or_else(|| create.taken(call, "Resource already exists"))?;
+        user.body.extend(internal.clone());
+        weak_hashes::wrap_in(call.app, &mut user.body).await?;
+        let revision = call.write_all(user.writes()).await.map_err(|error| match error {
+            WriteError::Rejected(Rejection::Exists(rival)) if rival != user.key => creation::name_taken(user.name()),
+            error => create.refused(call, error, "Resource already exists"),
+        })?;
+        Ok(shown(&user.key, revision, &user.body))
+    }
+
+    /// Updates a user, and sets these `internal` members of its document.
+    ///
+    /// # Errors
+    /// As [`Resource::update`].
+    pub async fn update_with(
+        &self,
+        call: &Call<'_>,
+        id: &str,
+        content: &Object,
+        when: &Match,
+        internal: &Object,
+    ) -> Result<Item, Error> {
+        let absent = || Error::new(404, format!("Could not find the resource [ {id} ] to update"));
+        let stored = find(call, id).await.ok_or_else(absent)?;
+        let when = unchanged(when, id, stored.revision)?;
+        if content.is_empty() {
+            return Err(Error::bad_request("Illegal arguments: One or more required arguments is null or empty"));
+        }
+        let is_own = call.is_user(&stored.key.id);
+        let mut current = shown(&stored.key, stored.revision, &stored.body);
+        if let Some(caller) = call.caller.filter(|_| is_own) {
+            own(&mut current, caller, &stored.body);
+        }
+        let mut changes = Changes::of(content, &current.content)?;
+        if changes.username.is_some_and(|username| user_id(username) != *stored.key.id) {
+            return Err(Error::bad_request("id in path does not match id in request body"));
+        }
+        let password = changes.password;
+        // The built-in administrator has nobody else to set it, and may do the same by PATCH.
+        if password.is_some() && is_own && !is_administrator(&stored.key) {
+            return Err(Error::bad_request(
+                "Cannot update user password via PUT. Use POST with _action=changePassword or _action=forgotPassword.",
+            ));
+        }
+        let is_trusted = call.signed_in()?.administers(call.realm);
+        if is_trusted {
+            changes.verify_addresses();
+        }
+        let temporary = changes.get(user_profile::PASSWORD_RESET.name).filter(|flag| **flag != json!([])).cloned();
+        changes.differing(&stored.body);
+        self.may_write(call, &stored, &changes).await?;
+        let (key, mut body) = (stored.key, stored.body.clone());
+        let before = user_profile::STATUS.stored(&body).cloned();
+        let is_new_address = !is_trusted && changes.get(user_profile::MAIL.name).is_some();
+        changes.apply(&mut body, if is_trusted { Source::Trusted } else { Source::User { confirmed: &[] } })?;
+        body.extend(internal.clone());
+        body.entry(user_profile::STATUS.name).or_insert_with(|| Status::Active.to_json());
+        let turned = user_profile::STATUS.stored(&body).cloned() != before;
+        if turned && is_administrator(&key) {
+            return Err(Error::plain(403)); // nobody could sign in to undo it
+        }
+        let mut new_generation = turned;
+        if let Some(password) = password {
+            check_password(call, &key, password, ChosenBy::Administrator)?;
+            let passwords = call.app.passwords();
+            let (hash, replaced) =
+                (user_profile::PASSWORD.hash(&body), body.get(credentials::REPLACED_HASH).and_then(Value::as_str));
+            if passwords.is_known_hash(hash, replaced, password).await? {
+                if body == stored.body {
+                    return Ok(current);
+                }
+            } else if !passwords.is_unchanged(hash, password).await? {
+                credentials::replace_password(&mut body, verifier(call, password).await?);
+                weak_hashes::wrap_in(call.app, &mut body).await?;
+                body.extend(temporary.map(|flag| (user_profile::PASSWORD_RESET.name.to_owned(), flag)));
+                new_generation = true;
+            }
+        }
+        stamped(&mut body);
+        let write = put(key.clone(), when, &Value::Object(body.clone()), Vec::new(), new_generation);
+        let mut item = shown(&key, call.write(write).await?, &body);
+        if is_new_address && let Err(error) = Box::pin(email::send_link(call.state()?, call.request, &key)).await {
+            tracing::warn!(%error, "no verification link was sent; the user can request one on the account page");
+        }
+        if let Some(caller) = call.caller.filter(|_| is_own) {
+            own(&mut item, caller, &body);
+        }
+        Ok(item)
+    }
+
     /// Checks that the caller may make these changes. Users may change some attributes of their own profile, and need
     /// their current password for protected ones. Administrators may change everything of users who have no more
     /// privileges than they have.
@@ -335,22 +439,7 @@ impl Resource for Users {
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
-        // Check this before hashing the password, which is slow: a PUT of an existing user comes here before it becomes
-        // an update.
-        if let Some(id) = create.id
-            && find(call, id).await.is_some()
-        {
-            return Err(create.taken(call, "Resource already exists"));
-        }
-        call.administrator()?; // a PUT of one's own, just deleted profile also comes here
-        let user = NewUser::of(call, create.id, create.content).await?;
-        let mut user = user.ok_or_else(|| create.taken(call, "Resource already exists"))?;
-        weak_hashes::wrap_in(call.app, &mut user.body).await?;
-        let revision = call.write_all(user.writes()).await.map_err(|error| match error {
-            WriteError::Rejected(Rejection::Exists(rival)) if rival != user.key => creation::name_taken(user.name()),
-            error => create.refused(call, error, "Resource already exists"),
-        })?;
-        Ok(shown(&user.key, revision, &user.body))
+        self.create_with(call, create, &Object::new()).await
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
@@ -363,71 +452,7 @@ impl Resource for Users {
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
-        let absent = || Error::new(404, format!("Could not find the resource [ {id} ] to update"));
-        let stored = find(call, id).await.ok_or_else(absent)?;
-        let when = unchanged(when, id, stored.revision)?;
-        if content.is_empty() {
-            return Err(Error::bad_request("Illegal arguments: One or more required arguments is null or empty"));
-        }
-        let is_own = call.is_user(&stored.key.id);
-        let mut current = shown(&stored.key, stored.revision, &stored.body);
-        if let Some(caller) = call.caller.filter(|_| is_own) {
-            own(&mut current, caller, &stored.body);
-        }
-        let mut changes = Changes::of(content, &current.content)?;
-        if changes.username.is_some_and(|username| user_id(username) != *stored.key.id) {
-            return Err(Error::bad_request("id in path does not match id in request body"));
-        }
-        let password = changes.password;
-        // The built-in administrator has nobody else to set it, and may do the same by PATCH.
-        if password.is_some() && is_own && !is_administrator(&stored.key) {
-            return Err(Error::bad_request(
-                "Cannot update user password via PUT. Use POST with _action=changePassword or _action=forgotPassword.",
-            ));
-        }
-        let is_trusted = call.signed_in()?.administers(call.realm);
-        if is_trusted {
-            changes.verify_addresses();
-        }
-        let temporary = changes.get(user_profile::PASSWORD_RESET.name).filter(|flag| **flag != json!([])).cloned();
-        changes.differing(&stored.body);
-        self.may_write(call, &stored, &changes).await?;
-        let (key, mut body) = (stored.key, stored.body.clone());
-        let before = user_profile::STATUS.stored(&body).cloned();
-        let is_new_address = !is_trusted && changes.get(user_profile::MAIL.name).is_some();
-        changes.apply(&mut body, if is_trusted { Source::Trusted } else { Source::User { confirmed: &[] } })?;
-        body.entry(user_profile::STATUS.name).or_insert_with(|| Status::Active.to_json());
-        let turned = user_profile::STATUS.stored(&body).cloned() != before;
-        if turned && is_administrator(&key) {
-            return Err(Error::plain(403)); // nobody could sign in to undo it
-        }
-        let mut new_generation = turned;
-        if let Some(password) = password {
-            check_password(call, &key, password, ChosenBy::Administrator)?;
-            let passwords = call.app.passwords();
-            let (hash, replaced) =
-                (user_profile::PASSWORD.hash(&body), body.get(credentials::REPLACED_HASH).and_then(Value::as_str));
-            if passwords.is_known_hash(hash, replaced, password).await? {
-                if body == stored.body {
-                    return Ok(current);
-                }
-            } else if !passwords.is_unchanged(hash, password).await? {
-                credentials::replace_password(&mut body, verifier(call, password).await?);
-                weak_hashes::wrap_in(call.app, &mut body).await?;
-                body.extend(temporary.map(|flag| (user_profile::PASSWORD_RESET.name.to_owned(), flag)));
-                new_generation = true;
-            }
-        }
-        stamped(&mut body);
-        let write = put(key.clone(), when, &Value::Object(body.clone()), Vec::new(), new_generation);
-        let mut item = shown(&key, call.write(write).await?, &body);
-        if is_new_address && let Err(error) = Box::pin(email::send_link(call.state()?, call.request, &key)).await {
-            tracing::warn!(%error, "no verification link was sent; the user can request one on the account page");
-        }
-        if let Some(caller) = call.caller.filter(|_| is_own) {
-            own(&mut item, caller, &body);
-        }
-        Ok(item)
+        self.update_with(call, id, content, when, &Object::new()).await
     }
 
     async fn patch(&self, call: &Call<'_>, id: &str, patch: &Patch, when: &Match) -> Result<Item, Error> {
@@ -450,7 +475,7 @@ impl Resource for Users {
             outranked(call, &key)?;
             unchanged(when, id, revision)?;
             removal::of_user(call.app, &key).await?;
-            let mut writes = groups::leaving(call, &key).await;
+            let mut writes = groups::leaving(call, &key).await?;
             writes.push(vec![delete(key.clone(), when.precondition()), names::tombstone(&key, &body)]);
             // Usually one log entry. If the groups are too large for one, the user leaves some groups in earlier
             // entries.

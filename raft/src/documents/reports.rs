@@ -8,6 +8,7 @@ use super::{Document, DocumentKey, Documents, Kind, PROVIDER_DELETED};
 use crate::{
     events::{Fact, Report, Whose},
     ids::{ClientId, LogPosition, OwnerId, RealmPath},
+    limits::MAX_STEP_RECORDS,
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -52,6 +53,21 @@ fn clients_of(api: &Document) -> Vec<ClientId> {
 }
 
 impl Documents {
+    /// Returns the APIs that name a group, or a group that contains it.
+    fn apis_with_rules_for(&self, group: DocumentKey) -> BTreeSet<DocumentKey> {
+        let (mut apis, mut seen, mut due) = (BTreeSet::new(), BTreeSet::new(), vec![group]);
+        while let Some(group) = due.pop() {
+            for by in self.referrers(&group) {
+                match by.kind {
+                    Kind::Api => drop(apis.insert(by)),
+                    Kind::Group if seen.len() < MAX_STEP_RECORDS && seen.insert(by.clone()) => due.push(by),
+                    _ => {}
+                }
+            }
+        }
+        apis
+    }
+
     /// Returns the reports for the document at `key`, which was `former` before the change at `log_position`.
     pub(super) fn reports_of(
         &self,
@@ -74,7 +90,7 @@ impl Documents {
             (Kind::Group, _) => {
                 // Further members of a large group are in documents whose ids continue after a tab.
                 let group = DocumentKey::new(realm, Kind::Group, key.id.split('\t').next().unwrap_or_default());
-                self.referrers(&group).filter(|by| by.kind == Kind::Api).map(|api| changed(&api, None)).collect()
+                self.apis_with_rules_for(group).iter().map(|api| changed(api, None)).collect()
             }
             (Kind::Policy, _) => {
                 let references = former.into_iter().chain(now).flat_map(|policy| &policy.references);

@@ -33,8 +33,9 @@ const RESIDENT: u8 = b'm';
 const REFERRERS: u8 = b'r';
 const USERS: u8 = b'u';
 
-/// User attributes that are always indexed: email addresses, and accounts at other providers.
-const STANDARD_ATTRIBUTES: [&str; 2] = ["mail", "iplanet-am-user-alias-list"];
+/// User attributes that are always indexed: email addresses, accounts at other providers, and the names by which a SCIM
+/// client knows a user. An addition must be one that no stored user has yet.
+const STANDARD_ATTRIBUTES: [&str; 4] = ["mail", "iplanet-am-user-alias-list", "_scimUserName", "_scimExternalId"];
 
 /// All documents. A clone is a consistent view. Reads may block on the disk.
 #[derive(Clone, Debug, Default)]

@@ -21,7 +21,10 @@ use quorate_app::{
     scripts::http::HttpClient,
     state::actors::Actors,
 };
-use quorate_authn::mail::{notices, outbox};
+use quorate_authn::{
+    directory::account_check,
+    mail::{notices, outbox},
+};
 use quorate_base::telemetry::Metrics;
 use quorate_cluster::Node;
 use quorate_enforcement::signals;
@@ -55,6 +58,7 @@ pub(super) fn start_workers(
     tasks.spawn("unused clients", Stop::BeforeDrain, registration::expiry::run(app.clone(), leads.clone()));
     tasks.spawn("master key rotation", Stop::BeforeDrain, master_key::run(app.clone(), leads.clone()));
     tasks.spawn("weak password hashes", Stop::BeforeDrain, weak_hashes::run(app.clone(), leads.clone()));
+    tasks.spawn("directory accounts", Stop::BeforeDrain, account_check::run(app.clone(), leads.clone()));
     tasks.spawn("shared signals", Stop::AfterDrain, signals::push::run(app.clone(), leads.clone()));
 
     // Every node notices the end of a session; only the leader records a timeout.

@@ -2,6 +2,7 @@
 
 mod derived;
 mod exchange;
+mod groups;
 mod requests;
 mod withdrawal;
 

@@ -126,6 +126,10 @@ fn of_pattern(pattern: &str, is_repeated: bool) -> Vec<Probe> {
             let probe = |(name, _)| Probe::to(&format!("/am/ssf/{name}")).content(JSON, "{}").all_methods();
             signals::ENDPOINTS.into_iter().flat_map(probe).collect()
         }
+        ("/am/scim/v2/{tail:.*}", false) => {
+            let paths = quorate_scim::ENDPOINTS.into_iter().chain(["Users/ub3RoZXI", "Groups/.search"]);
+            paths.flat_map(|path| Probe::to(&format!("/am/scim/v2/{path}")).content(JSON, "{}").all_methods()).collect()
+        }
         ("/service/{tail:.*}" | "/am/service/{tail:.*}", false) => microservice_endpoints(before('{')),
         ("/access/v1/{api}" | "/am/access/v1/{api}", false) => authzen_endpoints(before('{')),
         ("/am/realms/{levels:.+}/access/v1/{api}", false) => authzen_endpoints("/am/realms/root/access/v1/"),

@@ -15,6 +15,11 @@ pub enum TokenRights {
     Read,
     /// All requests that its subject may make.
     Write,
+    /// Only SCIM, which acts as an administrator of the realm's users and groups.
+    Provision {
+        /// Whether it may change users and groups that have privileges.
+        is_privileged: bool,
+    },
 }
 
 /// An administrative access token that has been verified after the read barrier.

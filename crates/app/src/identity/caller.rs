@@ -341,6 +341,7 @@ impl Consistent<'_> {
             _ => Role::Agent,
         };
         let privileges = match role {
+            _ if matches!(token, Some(TokenRights::Provision { .. })) => Privileges::ALL,
             Role::User => privileges::held(app.views(), data),
             // Their rights do not come from groups: see [`Caller::may`].
             Role::Administrator | Role::Agent => Privileges::NONE,

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 const STEP: usize = 2000;
 
 /// Position of a search.
-pub(super) struct Search {
+pub struct Search {
     /// Realms that remain; the last one is being read.
     realms: Vec<RealmPath>,
     /// Id at which the next step starts.
@@ -21,6 +21,12 @@ pub(super) struct Search {
 }
 
 impl Search {
+    /// Starts a search in one realm.
+    pub fn in_realm(realm: &RealmPath, fits: fn(&Document) -> bool) -> Self {
+        Self { realms: vec![realm.clone()], from: Arc::default(), fits }
+    }
+
+    /// Starts a search in all realms.
     pub fn new(app: &AppState, fits: fn(&Document) -> bool) -> Self {
         Self { realms: app.views().realms(), from: Arc::default(), fits }
     }

@@ -64,9 +64,11 @@ impl Memberships {
     pub fn of(views: &Views, subject: &DocumentKey) -> Self {
         let realm = &subject.realm;
         let mut keys: Vec<DocumentKey> = match subject.kind {
-            Kind::User => {
-                views.groups_of(realm, &subject.id).iter().map(|id| DocumentKey::new(realm, Kind::Group, id)).collect()
-            }
+            Kind::User => views
+                .direct_groups_of(realm, &subject.id)
+                .iter()
+                .map(|id| DocumentKey::new(realm, Kind::Group, id))
+                .collect(),
             Kind::OAuth2Client => vec![subject.clone()],
             _ => Vec::new(),
         };

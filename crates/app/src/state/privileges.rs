@@ -307,8 +307,14 @@ pub fn held(views: &Views, data: &SessionData) -> Privileges {
 /// Returns the privileges of a user in its own realm.
 pub fn of_user(views: &Views, realm: &RealmPath, id: &str) -> Privileges {
     let of = |group: &str| views.group(realm, group).map_or(Privileges::NONE, |group| group.privileges);
-    let groups = views.groups_of(realm, id);
+    let groups = views.direct_groups_of(realm, id);
     groups.iter().map(|group| of(group)).fold(of(groups::EVERYBODY), Privileges::and)
+}
+
+/// Whether a user has privileges beyond those of all users of its realm.
+pub fn has_own(views: &Views, user: &DocumentKey) -> bool {
+    // Nobody has the empty name.
+    !of_user(views, &user.realm, &user.id).without(of_user(views, &user.realm, "")).is_empty()
 }
 
 /// Whether `subject` can change users, clients or policies, and so must be able to log in while a node is overloaded.

@@ -17,10 +17,7 @@ mod remembered;
 mod stored;
 mod stored_rows;
 
-use crate::{
-    clock,
-    state::groups::{GroupSummary, group_id},
-};
+use crate::{clock, state::groups::GroupSummary};
 pub use access_tokens::AccessTokens;
 pub use apis::{Apis, DeclaredApi, OwnScopes};
 pub use by_owner::ByOwner;
@@ -415,10 +412,15 @@ impl Views {
         StoredRows { documents: self.stored.current(), realm: realm.clone(), kind }
     }
 
-    /// Returns the ids of a user's groups, sorted. `user` is the user's id in normal form.
+    /// Returns the ids of a user's groups and of the groups that contain them, sorted. `user` is the user's id in normal
+    /// form.
     pub fn groups_of(&self, realm: &RealmPath, user: &str) -> Arc<[Arc<str>]> {
-        let groups = self.stored.groups_of(&DocumentKey::new(realm, Kind::User, user)).unwrap_or_default();
-        groups.iter().map(|document| group_id(document).into()).collect()
+        self.stored.groups_of(&DocumentKey::new(realm, Kind::User, user)).unwrap_or_default().all
+    }
+
+    /// Like [`groups_of`](Self::groups_of), without the groups that only contain others.
+    pub fn direct_groups_of(&self, realm: &RealmPath, user: &str) -> Arc<[Arc<str>]> {
+        self.stored.groups_of(&DocumentKey::new(realm, Kind::User, user)).unwrap_or_default().direct
     }
 
     /// Returns the names of the groups of the user with this name.

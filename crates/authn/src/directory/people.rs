@@ -32,7 +32,7 @@ use quorate_raft::{DocumentKey, Precondition, RealmPath, Rejection};
 use serde_json::{Value, json};
 
 /// Splits a distinguished name into its levels, in a form that can be compared.
-fn levels(dn: &str) -> Vec<String> {
+pub(super) fn levels(dn: &str) -> Vec<String> {
     let (mut levels, mut level, mut is_escaped) = (Vec::new(), String::new(), false);
     for c in dn.chars() {
         match c {
@@ -61,9 +61,7 @@ fn is_tied(views: &Views, key: &DocumentKey, user: &Entry, person: &Person) -> b
         Some(_) => aliases.any(|alias| is_within(&person.dn, alias)),
         None => {
             let has_password = user_profile::PASSWORD.hash(user.json()).is_some();
-            // Nobody has the empty name, so these are the privileges that all users have.
-            let usual = privileges::of_user(views, &key.realm, "");
-            !has_password && privileges::of_user(views, &key.realm, &key.id).without(usual).is_empty()
+            !has_password && !privileges::has_own(views, key)
         }
     }
 }

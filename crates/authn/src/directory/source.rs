@@ -9,6 +9,7 @@
 //! | `mtlsEnabled`                                      | refused: there are no client certificates               |
 
 use super::LoginError;
+use crate::upstream_groups::Mappings;
 use ldap3::Scope;
 use quorate_app::{
     app::AppState,
@@ -18,7 +19,7 @@ use quorate_crypto::encrypted_attribute::decrypt_attribute;
 use quorate_outbound::ldap::{Directory, Login, Person, Security, Server};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Map, Value};
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 use zeroize::Zeroizing;
 
 /// Attributes of people that a new user gets if the settings name none.
@@ -30,6 +31,21 @@ const USUAL: [&str; 6] = [
     user_profile::SURNAME.name,
     user_profile::TELEPHONE_NUMBER.name,
 ];
+
+/// Attributes in which directories list the groups of a person.
+pub(super) const MEMBER_OF: [&str; 2] = ["memberOf", "isMemberOf"];
+
+/// Attributes with which directories disable an account, each with that value. OpenLDAP's time stands for a lock that only
+/// an administrator ends.
+const DISABLED: [(&str, &str); 4] = [
+    ("nsAccountLock", "true"),
+    ("ds-pwp-account-disabled", "true"),
+    ("loginDisabled", "true"),
+    ("pwdAccountLockedTime", "000001010000Z"),
+];
+
+/// Flags of an account in Active Directory. The second bit disables it.
+const ACCOUNT_CONTROL: &str = "userAccountControl";
 
 /// Names of the settings.
 #[derive(Debug)]
@@ -89,8 +105,14 @@ pub const MODULE: Names = Names {
 pub struct Source {
     /// The directory.
     pub directory: Arc<Directory>,
+    /// Name under which users record what they have from this source.
+    pub(super) name: String,
+    /// Groups here for those of the directory.
+    pub(super) mappings: Mappings,
+    /// Time between two checks of all accounts; `None` for no checks.
+    pub(super) check_interval: Option<Duration>,
     /// Attribute with the user name.
-    profile: String,
+    pub(super) profile: String,
     /// Attributes of new users, each with that of the directory.
     created: Vec<(String, String)>,
 }
@@ -195,7 +217,15 @@ impl Source {
         let wanted = [profile.as_str(), user_profile::STATUS.name]
             .into_iter()
             .chain(created.iter().map(|(_, own)| own.as_str()));
-        let attributes: Vec<String> = wanted.map(str::to_owned).collect();
+        let mut attributes: Vec<String> = wanted.map(str::to_owned).collect();
+        let mappings = Mappings::read(stored.get("groupMappings"));
+        let seconds = stored.get("accountCheckSeconds").and_then(Value::as_u64).filter(|seconds| *seconds > 0);
+        if mappings.upstream().next().is_some() {
+            attributes.extend(MEMBER_OF.map(str::to_owned));
+        }
+        if seconds.is_some() {
+            attributes.extend(DISABLED.map(|(name, _)| name).into_iter().chain([ACCOUNT_CONTROL]).map(str::to_owned));
+        }
         let is_attribute = |name: &String| {
             let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || b"-.;_".contains(&byte);
             !name.is_empty() && name.bytes().all(is_legal)
@@ -214,7 +244,8 @@ impl Source {
             attributes,
             policy: flag(stored, names.policy, true),
         };
-        Ok(Self { directory: Arc::new(directory), profile, created })
+        let (name, check_interval) = (format!("directory:{}", key.id), seconds.map(Duration::from_secs));
+        Ok(Self { directory: Arc::new(directory), name, mappings, check_interval, profile, created })
     }
 
     /// Returns the name of the user that a person is; `None` if there is not exactly one that can be used.
@@ -231,9 +262,12 @@ impl Source {
         .filter(|name| is_name(name))
     }
 
-    /// Whether the directory has switched off the account, as AM does.
+    /// Whether the directory has disabled the account.
     pub fn is_inactive(&self, person: &Person) -> bool {
-        person.values(user_profile::STATUS.name).first().is_some_and(|status| !status.eq_ignore_ascii_case("active"))
+        let first = |name: &str| person.values(name).first();
+        first(user_profile::STATUS.name).is_some_and(|status| !status.eq_ignore_ascii_case("active"))
+            || DISABLED.iter().any(|(name, closed)| first(name).is_some_and(|value| value.eq_ignore_ascii_case(closed)))
+            || first(ACCOUNT_CONTROL).and_then(|flags| flags.parse::<u64>().ok()).is_some_and(|flags| flags & 2 != 0)
     }
 
     /// Returns the attributes for a new user. There are none that name the user, or give rights.

@@ -24,6 +24,7 @@ use crate::{
     events::{AuthenticationEvent, record},
     lockout::{self, Counted},
     profile::{Amended, LOGIN_COUNT, RETRIES, amend},
+    upstream_groups,
 };
 use actix_web::HttpMessage;
 use futures_util::future::join;
@@ -34,6 +35,7 @@ use quorate_app::{
         sessions::{self, New, NotStarted, Started, properties::AUTH_TYPE, settings},
     },
     state::{
+        consensus::Unavailable,
         email,
         principal::{is_administrator, universal_id},
         user_profile,
@@ -175,6 +177,13 @@ pub fn identified(context: &JourneyContext<'_>, journey: &Journey) -> Result<(Do
 /// As [`identified`], or if the session cannot be started.
 pub async fn succeed(context: &JourneyContext<'_>, journey: Journey) -> Result<Success, Failure> {
     let (key, entry) = identified(context, &journey)?;
+    for (account, (provider, groups)) in &journey.elsewhere.groups {
+        if user_profile::ALIASES.all(entry.json()).any(|own| own == account) {
+            let source = format!("provider:{provider}");
+            let synchronized = Box::pin(upstream_groups::synchronize(context.app, &key, &source, groups)).await;
+            synchronized.map_err(|_| Unavailable::Unknown)?;
+        }
+    }
     let url = success_url(context, &journey, Some(&entry));
     let session = async {
         match journey.no_session {

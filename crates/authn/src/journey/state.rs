@@ -284,6 +284,9 @@ pub struct ProviderState {
     /// Mail address that a provider has reported. It may become the name of a new user.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reported_mail: Option<String>,
+    /// For each account whose provider decides groups: the provider's name, and the ids of the groups here.
+    #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub groups: std::collections::BTreeMap<String, (String, crate::upstream_groups::GroupIds)>,
 }
 
 /// Complete state of a journey. Any node of the cluster can continue with it.

@@ -1,6 +1,7 @@
 //! Settings of a provider, as in AM's service `SocialIdentityProviders` and in the older journey nodes.
 
 use super::{ProviderError, Request, vendor::Vendor};
+use crate::upstream_groups::{GroupIds, Mappings};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{app::AppState, scripts::contexts::EMPTY, state::layers::Layers};
 use quorate_crypto::{encrypted_attribute::decrypt_attribute, secrets};
@@ -62,6 +63,10 @@ pub struct ProviderSettings {
     pub assertion_life: u64,
     /// Claim with the id that the provider has given to somebody.
     pub id_claim: String,
+    /// Claim with the groups of a user; empty if the provider decides none.
+    pub groups_claim: String,
+    /// Groups here for the values of that claim.
+    pub group_mappings: Mappings,
     /// Address of its metadata.
     pub well_known: String,
     /// Its issuer.
@@ -120,6 +125,23 @@ pub fn secret(app: &AppState, key: &DocumentKey, stored: &Value) -> Option<Zeroi
 }
 
 impl ProviderSettings {
+    /// Returns the groups here of somebody with these claims; `None` if the provider decides none. Providers leave out the
+    /// claim of a user without groups, so a missing one means none.
+    pub fn groups(&self, claims: &serde_json::Map<String, Value>) -> Option<GroupIds> {
+        let name = Some(self.groups_claim.as_str()).filter(|name| !name.is_empty())?;
+        if claims.get("_claim_names").is_some_and(|elsewhere| elsewhere.get(name).is_some()) {
+            tracing::warn!("a user has too many groups for the provider's token: let it send only the assigned ones");
+        }
+        // A name with dots can be a path, such as `realm_access.roles`.
+        let nested =
+            || name.split_once('.').and_then(|(first, rest)| rest.split('.').try_fold(claims.get(first)?, Value::get));
+        let values = match claims.get(name).or_else(nested) {
+            Some(Value::Array(values)) => values.as_slice(),
+            other => other.map_or(&[][..], std::slice::from_ref),
+        };
+        Some(self.group_mappings.apply(|upstream| values.iter().any(|value| value == upstream)))
+    }
+
     /// Reads a stored provider.
     pub fn read(stored: &Value) -> Self {
         let text = |name: &str| stored.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();
@@ -141,6 +163,8 @@ impl ProviderSettings {
             },
             assertion_life: stored.get("privateKeyJwtExpTime").and_then(Value::as_u64).unwrap_or(600),
             id_claim: or(text("authenticationIdKey"), "sub"),
+            groups_claim: text("groupsClaim"),
+            group_mappings: Mappings::read(stored.get("groupMappings")),
             well_known: text("wellKnownEndpoint"),
             issuer: text("issuer"),
             issuer_is_pattern: text("issuerComparisonCheckType") == "REGEX",

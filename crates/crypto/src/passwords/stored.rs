@@ -6,6 +6,7 @@ use super::{argon, wrapped::Wrapped};
 use argon2::{Params, password_hash::phc::PasswordHash};
 use aws_lc_rs::{digest, pbkdf2};
 use base64::{Engine, engine::general_purpose::STANDARD_NO_PAD};
+use sha_crypt::{PasswordVerifier, ShaCrypt};
 use std::num::NonZeroU32;
 
 // With more expensive hashes, a few logins could block all password threads.
@@ -14,6 +15,7 @@ const MAX_ARGON2_PASSES: u32 = 8;
 const MAX_ARGON2_LANES: u32 = 4;
 const MAX_BCRYPT_COST: u32 = 14;
 const MAX_PBKDF2_ITERATIONS: u32 = 2_000_000;
+const MAX_SHA_CRYPT_ROUNDS: u32 = 1_000_000;
 
 /// Reason why a hash cannot be verified. The text continues a sentence about the hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -27,7 +29,8 @@ pub enum UnusableHash {
     /// Verification would take too much time or memory.
     #[error(
         "exceeds the cost limits (argon2: m={MAX_ARGON2_KIB}, t={MAX_ARGON2_PASSES}, p={MAX_ARGON2_LANES}; bcrypt: \
-         cost {MAX_BCRYPT_COST}; PBKDF2: {MAX_PBKDF2_ITERATIONS} iterations)"
+         cost {MAX_BCRYPT_COST}; PBKDF2: {MAX_PBKDF2_ITERATIONS} iterations; SHA-crypt: \
+         {MAX_SHA_CRYPT_ROUNDS} rounds)"
     )]
     Cost,
 }
@@ -36,6 +39,7 @@ pub enum UnusableHash {
 pub(super) enum StoredHash<'t> {
     Argon2(Box<PasswordHash>),
     Bcrypt(&'t str),
+    ShaCrypt(&'t str),
     Pbkdf2 { algorithm: pbkdf2::Algorithm, iterations: NonZeroU32, salt: Vec<u8>, hash: Vec<u8> },
     Sha { algorithm: &'static digest::Algorithm, salt: Vec<u8>, hash: Vec<u8> },
     Wrapped(Wrapped<'t>, Box<Self>),
@@ -76,6 +80,8 @@ impl<'t> StoredHash<'t> {
                 Ok(Self::Wrapped(wrapped, Box::new(outer)))
             }
             "crypt" | "bcrypt" | "blf-crypt" | "argon2" | "argon2i" | "argon2id" => Self::crypt(value),
+            "sha256-crypt" | "sha512-crypt" => Self::crypt(value),
+            "pbkdf2_sha256" if !value.contains(['$', ':']) => Self::pbkdf2_of_389(value),
             scheme if scheme.starts_with("pbkdf2") => Self::pbkdf2(scheme, value, decode),
             scheme if scheme.starts_with("sha") || scheme.starts_with("ssha") => {
                 let (algorithm, _) = algorithms(&scheme.replace("ssha", "sha"))?;
@@ -96,11 +102,40 @@ impl<'t> StoredHash<'t> {
                 Ok(_) => Err(UnusableHash::Cost),
             },
             "argon2id" | "argon2i" | "argon2d" => Self::argon2(text),
+            "5" => Self::sha_crypt(text, value, 43),
+            "6" => Self::sha_crypt(text, value, 86),
             // Django does not encode the salt.
             _ if scheme.starts_with("pbkdf2_") => Self::pbkdf2(scheme, value, |salt| Ok(salt.into())),
             _ if scheme.starts_with("pbkdf2") => Self::pbkdf2(scheme, value, decode),
             _ => Err(UnusableHash::Scheme),
         }
+    }
+
+    /// Parses `[rounds=N$]salt$hash`, whose hash has `length` characters.
+    fn sha_crypt(text: &'t str, value: &str, length: usize) -> Result<Self, UnusableHash> {
+        let (rounds, rest) = match value.strip_prefix("rounds=").and_then(|rest| rest.split_once('$')) {
+            Some((rounds, rest)) => (rounds.parse().map_err(|_| UnusableHash::Malformed)?, rest),
+            None => (5000, value),
+        };
+        match rest.split_once('$') {
+            _ if rounds > MAX_SHA_CRYPT_ROUNDS => Err(UnusableHash::Cost),
+            Some((_, hash)) if hash.len() == length && sha_crypt::PasswordHashRef::new(text).is_ok() => {
+                Ok(Self::ShaCrypt(text))
+            }
+            _ => Err(UnusableHash::Malformed),
+        }
+    }
+
+    /// Parses the form of 389 Directory Server 1.4: the iterations, 64 bytes of salt, and 256 bytes of output.
+    fn pbkdf2_of_389(value: &str) -> Result<Self, UnusableHash> {
+        let bytes = decode(value)?;
+        let (iterations, rest) =
+            bytes.split_first_chunk().filter(|_| bytes.len() == 324).ok_or(UnusableHash::Malformed)?;
+        let iterations = NonZeroU32::new(u32::from_be_bytes(*iterations)).ok_or(UnusableHash::Malformed)?;
+        // The first block of the output proves as much as all eight.
+        let (salt, hash) = (rest[..64].to_vec(), rest[64..96].to_vec());
+        let parsed = Self::Pbkdf2 { algorithm: pbkdf2::PBKDF2_HMAC_SHA256, iterations, salt, hash };
+        (iterations.get() <= MAX_PBKDF2_ITERATIONS).then_some(parsed).ok_or(UnusableHash::Cost)
     }
 
     fn argon2(text: &str) -> Result<Self, UnusableHash> {
@@ -141,6 +176,7 @@ impl<'t> StoredHash<'t> {
                 .zip(parsed.hash)
                 .is_some_and(|(computed, stored)| crate::secrets::equal(computed.as_bytes(), stored.as_bytes())),
             Self::Wrapped(wrapped, outer) => outer.matches(wrapped.recipe.apply(password).as_bytes()),
+            Self::ShaCrypt(text) => ShaCrypt::default().verify_password(password, *text).is_ok(),
             Self::Bcrypt(text) => bcrypt::verify(password, text).unwrap_or(false),
             Self::Pbkdf2 { algorithm, iterations, salt, hash } => {
                 pbkdf2::verify(*algorithm, *iterations, salt, password, hash).is_ok()
@@ -186,7 +222,9 @@ mod tests {
             (format!("$pbkdf2-sha256$1${salt}$"), UnusableHash::Malformed),
             (format!("{{SSHA}}{salt}"), UnusableHash::Malformed),
             (format!("{{SMD5}}{salt}"), UnusableHash::Scheme),
-            (format!("{{CRYPT}}$6${salt}${salt}"), UnusableHash::Scheme),
+            (format!("{{CRYPT}}$y${salt}${salt}"), UnusableHash::Scheme),
+            (format!("{{CRYPT}}$6${salt}${salt}"), UnusableHash::Malformed),
+            (format!("$6$rounds=1000001${salt}${}", ".".repeat(86)), UnusableHash::Cost),
         ] {
             assert_eq!(StoredHash::parse(&text).err(), Some(cause), "{text}");
         }

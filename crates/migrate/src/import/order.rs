@@ -1,11 +1,17 @@
 //! Order of an import: referenced objects come first.
 
 use crate::transfer::{Item, Kind, Realm, Shape, frodo::path_of_realm};
+use quorate_app::state::{
+    groups::{SUBGROUPS, nesting::MAX_DEPTH},
+    principal::user_id,
+};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Sorts by kind; realms by depth, inner nodes before pages, inner journeys before those that use them.
+/// Sorts by kind; realms by depth, inner nodes before pages, inner journeys before those that use them, and
+/// subgroups before their groups.
 pub fn ordered(mut items: Vec<Item>) -> Vec<Item> {
+    let heights = heights(&items);
     items.sort_by_cached_key(|item| {
         // Owners are teams, groups, and clients that have no owners themselves.
         if item.kind.member == "application" && item.body.contains_key("owners") {
@@ -16,11 +22,32 @@ pub fn ordered(mut items: Vec<Item>) -> Vec<Item> {
             Shape::Realm => {
                 path_of_realm(&Value::Object(item.body.clone())).map_or(0, |path| path.matches('/').count())
             }
+            _ if item.kind.member == "userGroup" => heights.get(&group(item, &item.id)).copied().unwrap_or(0),
             _ => usize::from(item.subtype.as_deref() == Some("PageNode")),
         };
         (item.kind.order(), rank, item.realm.clone(), item.subtype.clone(), item.id.clone())
     });
     inner_first(items)
+}
+
+/// Identifies a group in the realm of `item`.
+fn group(item: &Item, name: &str) -> (Realm, String) {
+    (item.realm.clone(), user_id(name))
+}
+
+/// Returns the number of levels below each group that has subgroups. The server rejects cycles.
+fn heights(items: &[Item]) -> BTreeMap<(Realm, String), usize> {
+    let mut heights = BTreeMap::new();
+    for _ in 0..MAX_DEPTH {
+        for item in items.iter().filter(|item| item.kind.member == "userGroup") {
+            let names =
+                item.body.get(SUBGROUPS).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
+            if let Some(below) = names.map(|name| heights.get(&group(item, name)).copied().unwrap_or(0)).max() {
+                heights.insert(group(item, &item.id), below + 1);
+            }
+        }
+    }
+    heights
 }
 
 /// Sorts journeys so that inner ones come first. Circular references stay in their order; the server decides whether it
@@ -85,6 +112,9 @@ mod tests {
         let inner = |id: &str, tree: &str| item("nodes", Some("InnerTreeEvaluatorNode"), id, json!({"tree": tree}));
         let items = vec![
             item("user", None, "u", json!({})),
+            item("userGroup", None, "a", json!({"subgroups": ["B"]})),
+            item("userGroup", None, "b", json!({"subgroups": ["c"]})),
+            item("userGroup", None, "c", json!({})),
             tree("A", &["n1"]),
             tree("B", &["n2"]),
             tree("C", &[]),
@@ -116,6 +146,9 @@ mod tests {
             "journey A".to_owned(),
             "journey Loop".to_owned(),
             "user u".to_owned(),
+            "group c".to_owned(),
+            "group b".to_owned(),
+            "group a".to_owned(),
             "policy p".to_owned(),
         ];
         assert_eq!(told, expected);

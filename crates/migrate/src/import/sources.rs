@@ -175,15 +175,34 @@ impl Sources {
 
     /// Checks and returns the files with users. Their clients stay here.
     pub(crate) fn take_user_files(&mut self, options: &UserOptions) -> Result<Vec<UserFile>, Vec<String>> {
-        let mut checked = Vec::new();
-        for (path, format) in std::mem::take(&mut self.user_files) {
-            let mut file = UserFile::check(&path, format, options)
-                .map_err(|error| vec![format!("{}: {error}", path.display())])?;
+        let named = std::mem::take(&mut self.user_files).into_iter().map(|(path, format)| (path, format, true));
+        let found = self.unread.iter().filter(|path| is_user_file(path));
+        let found: Vec<_> =
+            found.filter_map(|path| Some((path.clone(), users::Format::of_file(path)?, false))).collect();
+        let (mut checked, mut empty) = (Vec::new(), None);
+        for (path, format, is_named) in named.chain(found) {
+            let mut file = match UserFile::check(&path, format, options) {
+                // A directory may have tables about other things.
+                Err(_) if !is_named && format == users::Format::Csv => continue,
+                checked => checked.map_err(|error| vec![format!("{}: {error}", path.display())])?,
+            };
+            self.unread.retain(|unread| *unread != path);
+            if file.is_empty() {
+                let error = vec![format!("{}: has no users or groups", path.display())];
+                if is_named && format != users::Format::Ldif {
+                    return Err(error);
+                }
+                empty = empty.or(is_named.then_some(error));
+                continue;
+            }
             if !file.clients.is_empty() {
                 let object = Object::from_iter([("application".to_owned(), std::mem::take(&mut file.clients).into())]);
                 self.files.push(Source { path, named: true, object, format: Format::Export, notes: Vec::new() });
             }
             checked.push(file);
+        }
+        if let Some(error) = empty.filter(|_| checked.is_empty()) {
+            return Err(error);
         }
         users::check_one_realm(&checked).map_err(|error| vec![error])?;
         Ok(checked)
@@ -359,6 +378,13 @@ fn has_export(path: &Path, depth: usize) -> bool {
     let inside = fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
     let is_candidate = |path: &PathBuf| (path.is_dir() && !path.is_symlink()) || is_json(path) || is_yaml(path);
     inside.filter(is_candidate).any(|path| has_export(&path, depth + 1))
+}
+
+/// Whether the name of a file in a directory says that it has users.
+fn is_user_file(path: &Path) -> bool {
+    let extension = path.extension().unwrap_or_default();
+    !is_hidden(path)
+        && ["ldif", "ldf", "ndjson", "jsonl", "csv", "tsv"].iter().any(|own| extension.eq_ignore_ascii_case(own))
 }
 
 fn is_json(path: &Path) -> bool {

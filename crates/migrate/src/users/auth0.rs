@@ -29,7 +29,8 @@ pub(super) fn read(input: Input<'_>, sink: &mut Sink<'_>) -> io::Result<()> {
     let (size, mut text) = (input.size.clone(), BufReader::new(input));
     let mut emit = |position: String, user: Value| {
         size.reset();
-        sink(Record::User(fields(position, &user)))
+        let fields = fields(position, &user);
+        sink(Record::User(Fields { auth0_record: Some(user), ..fields }))
     };
     if text.fill_buf()?.trim_ascii_start().starts_with(b"[") {
         let (mut parser, mut count) = (serde_json::Deserializer::from_reader(text), 0_u64);
@@ -52,12 +53,17 @@ pub(super) fn read(input: Input<'_>, sink: &mut Sink<'_>) -> io::Result<()> {
     Ok(())
 }
 
-fn fields(position: String, user: &Value) -> Fields {
-    let mut fields = Fields::at(position);
+/// Returns the id of a user, as it is in tokens.
+pub(super) fn id(user: &Value) -> Option<String> {
     let id =
-        [&user["user_id"], &user["alt_id"], &user["_id"]["$oid"], &user["_id"]].into_iter().find_map(Value::as_str);
-    if let Some(id) = id {
-        fields.push("user_id", if id.contains('|') { id.to_owned() } else { format!("auth0|{id}") });
+        [&user["user_id"], &user["alt_id"], &user["_id"]["$oid"], &user["_id"]].into_iter().find_map(Value::as_str)?;
+    Some(if id.contains('|') { id.to_owned() } else { format!("auth0|{id}") })
+}
+
+pub(super) fn fields(position: String, user: &Value) -> Fields {
+    let mut fields = Fields::at(position);
+    if let Some(id) = id(user) {
+        fields.push("user_id", id);
     }
     // Auth0's default; a later value replaces it.
     fields.push("email_verified", "false");

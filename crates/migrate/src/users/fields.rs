@@ -13,7 +13,7 @@ use quorate_app::state::{
 use quorate_authn::journey::nodes::oath::imported::{self, ImportedDevice};
 use quorate_base::text::spelling;
 use quorate_crest::Object;
-use quorate_crypto::password_schemes;
+use quorate_crypto::{password_schemes, passwords};
 use serde_json::{Value, json};
 
 /// Meaning of a field.
@@ -124,6 +124,8 @@ pub(super) struct Fields {
     /// DNs of groups that the directory lists at the user.
     pub member_of: Vec<String>,
     pub values: Vec<(String, String)>,
+    /// The record of Auth0, which may have to be merged with one in another file.
+    pub auth0_record: Option<Value>,
     pub factors: Factors,
     pub notes: Vec<String>,
     /// Reason why the user cannot be imported.
@@ -214,7 +216,7 @@ impl Fields {
     }
 
     pub fn into_user(self, options: &UserOptions) -> User {
-        let Self { position, dn, member_of, values, factors, notes, problem } = self;
+        let Self { position, dn, member_of, values, factors, notes, problem, .. } = self;
         let (mut user, mut dropped) = (
             User { position, dn, member_of, notes, problem, factors, ..User::default() },
             std::collections::BTreeSet::new(),
@@ -311,11 +313,17 @@ impl User {
                 self.notes.push("its password is masked or marked as unusable".to_owned());
             }
             Target::Password | Target::Hash if password_schemes::of(value).is_some() => {
-                self.set_once(PASSWORD.name, value)?
+                match passwords::why_unusable(value).zip(password_schemes::of(value)) {
+                    Some((cause, scheme)) => {
+                        self.notes.push(format!("its password is left out, because {scheme} {cause}"))
+                    }
+                    None => self.set_once(PASSWORD.name, value)?,
+                }
             }
             Target::Password if !is_bare_digest(value) => self.set_once(PASSWORD.name, exact)?,
             Target::Password | Target::Hash => {
-                return Err("is a hash that does not name its scheme: add a prefix such as {SSHA256}, or remove it");
+                let note = "its password is left out, because it is a hash that does not name its scheme: add a prefix such as {SSHA256}";
+                self.notes.push(note.to_owned());
             }
             Target::Enabled => self.set_active(is_enabled(value)?),
             Target::Disabled => self.set_active(!boolean(value)?),
@@ -386,7 +394,8 @@ impl User {
         }
         if !body.contains_key(PASSWORD.name) {
             body.insert(PASSWORD.name.into(), Value::Null);
-            self.notes.push("it has no password in the file".to_owned());
+            let is_explained = self.notes.iter().any(|note| note.starts_with("its password is left out"));
+            self.notes.extend((!is_explained).then(|| "it has no password in the file".to_owned()));
         }
     }
 }

@@ -2,6 +2,8 @@
 
 mod client;
 mod otp;
+mod roles;
+mod settings;
 
 use super::{
     Group, Record, Sink,
@@ -17,8 +19,6 @@ use std::{
 };
 
 const DISABLED: &str = "nobody can sign in to this realm in Keycloak: to import it nevertheless, set `enabled` to true";
-const EMAIL_LOGIN: &str = "the realm has loginWithEmailAllowed: add mail to advancedOAuth2Config.authenticationAttributes \
-    in the OAuth 2.0 provider";
 
 pub(super) fn read(input: Input<'_>, sink: &mut Sink<'_>) -> io::Result<()> {
     let size = input.size.clone();
@@ -40,7 +40,7 @@ impl<'de> Visitor<'de> for Realm<'_, '_> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {
-        let (mut dropped, mut count) = (Vec::new(), 0_u64);
+        let (mut settings, mut count) = (settings::Settings::default(), 0_u64);
         while let Some(name) = members.next_key::<String>()? {
             if ["users", "groups", "clients"].contains(&name.as_str()) {
                 members.next_value_seed(Elements(|element| {
@@ -48,65 +48,67 @@ impl<'de> Visitor<'de> for Realm<'_, '_> {
                     match name.as_str() {
                         "users" => {
                             count += 1;
-                            (self.sink)(user(count, &element))
+                            user(count, &element).map_or(Ok(()), &mut *self.sink)
                         }
                         "groups" => groups("", &element, self.sink),
-                        _ => (self.sink)(client::convert(&element)),
+                        _ => client::convert(&element).into_iter().try_for_each(&mut *self.sink),
                     }
                 }))?;
                 continue;
             }
+            self.size.reset();
             let value: Value = members.next_value()?;
-            match name.as_str() {
-                "realm" => (self.sink)(Record::Realm(text(&value).to_owned())).map_err(de::Error::custom)?,
-                "id" | "keycloakVersion" => {}
-                "enabled" if value == true => {}
+            let records = match name.as_str() {
+                "realm" => vec![Record::Realm(text(&value).to_owned())],
+                "enabled" if value == true => Vec::new(),
                 "enabled" => return Err(de::Error::custom(DISABLED)),
-                "loginWithEmailAllowed" if value == true => {
-                    let skipped = Record::Skipped { object: "sign-in by email".into(), why: EMAIL_LOGIN.into() };
-                    (self.sink)(skipped).map_err(de::Error::custom)?;
+                "roles" => roles::declared(&value),
+                "loginWithEmailAllowed" => Vec::from_iter((value == true).then_some(Record::EmailLogin)),
+                _ => {
+                    settings.add(name, &value);
+                    Vec::new()
                 }
-                _ => dropped.extend((!is_blank(&value)).then_some(name)),
-            }
+            };
+            records.into_iter().try_for_each(&mut *self.sink).map_err(de::Error::custom)?;
         }
-        if dropped.is_empty() {
-            return Ok(());
-        }
-        let why = format!("not imported: {}", dropped.join(", "));
-        (self.sink)(Record::Skipped { object: "realm settings".into(), why }).map_err(de::Error::custom)
+        settings.tasks().map(Record::ToDo).try_for_each(&mut *self.sink).map_err(de::Error::custom)
     }
 }
 
-/// Returns the name for a group path. Groups are flat here: `/staff/sales` becomes the name `staff/sales`.
+/// Returns the name for a group path: `/staff/sales` becomes `staff/sales`.
 fn group_name(path: &str) -> String {
     path.trim_start_matches('/').to_owned()
 }
 
+/// Passes on a group and its subgroups. Their members have the roles of the groups above them.
 fn groups(parent: &str, group: &Value, sink: &mut Sink<'_>) -> io::Result<()> {
     let path = format!("{parent}/{}", text(&group["name"]));
-    let dropped = ["attributes", "realmRoles", "clientRoles"].into_iter().filter(|name| !is_blank(&group[name]));
-    let mut notes: Vec<String> = dropped.map(|name| format!("not imported: {name}")).collect();
-    notes.extend((!parent.is_empty()).then(|| format!("it was the subgroup {path}; groups are not nested here")));
+    let notes = Vec::from_iter((!is_blank(&group["attributes"])).then(|| "not imported: attributes".to_owned()));
     let description = group["description"].as_str().filter(|text| !text.is_empty()).map(str::to_owned);
-    sink(Record::Group(Group {
-        name: group_name(&path),
-        origin: path.clone(),
-        description,
-        members: Vec::new(),
-        notes,
-    }))?;
+    let mut parents = roles::groups(&group["realmRoles"], &group["clientRoles"]);
+    parents.extend((!parent.is_empty()).then(|| group_name(parent)));
+    let (name, origin) = (group_name(&path), path.clone());
+    sink(Record::Group(Group { name, origin, description, members: Vec::new(), parents, notes }))?;
     list(&group["subGroups"]).iter().try_for_each(|child| groups(&path, child, sink))
 }
 
-fn user(number: u64, user: &Value) -> Record {
+fn user(number: u64, user: &Value) -> Option<Record> {
+    let roles = roles::groups(&user["realmRoles"], &user["clientRoles"]);
     if !is_blank(&user["serviceAccountClientId"]) {
-        let why = "a client needs no service account here: give it access to APIs instead of roles".to_owned();
-        return Record::Skipped { object: format!("user {}", text(&user["username"])), why };
+        let own: Vec<_> = roles.into_iter().filter(|role| !roles::is_default(role)).collect();
+        let (client, roles) = (text(&user["serviceAccountClientId"]), own.join(", "));
+        let task =
+            format!("client {client}: give it access rules of APIs for the roles of its service account ({roles})");
+        return (!own.is_empty()).then_some(Record::ToDo(task));
     }
     let mut fields = Fields::at(format!("user {number}"));
+    roles.into_iter().for_each(|role| fields.push("groups", role));
     if user["enabled"].is_null() {
         fields.push("enabled", "false");
         fields.notes.push("it is inactive, as in Keycloak, because `enabled` is missing".to_owned());
+    }
+    if !is_blank(&user["clientRoles"][roles::MANAGEMENT]) {
+        fields.notes.push("it administers Keycloak, and gets no privilege here".to_owned());
     }
     for (name, value) in user.as_object().into_iter().flatten() {
         match (name.as_str(), value) {
@@ -126,12 +128,7 @@ fn user(number: u64, user: &Value) -> Record {
                     }
                 }
             }
-            ("realmRoles", Value::Array(roles)) => roles
-                .iter()
-                .map(text)
-                .filter(|role| !role.starts_with("default-roles-"))
-                .for_each(|role| fields.push(name, role)),
-            ("totp" | "notBefore", _) => {}
+            ("totp" | "notBefore" | "realmRoles" | "clientRoles" | "disableableCredentialTypes" | "access", _) => {}
             _ => fields.push_json(name, value),
         }
     }
@@ -139,7 +136,7 @@ fn user(number: u64, user: &Value) -> Record {
     if user["totp"] == true && fields.factors.is_empty() {
         fields.factors.add("otp".to_owned(), None);
     }
-    Record::User(fields)
+    Some(Record::User(fields))
 }
 
 fn credential(fields: &mut Fields, credential: &Value) {
@@ -160,7 +157,7 @@ fn credential(fields: &mut Fields, credential: &Value) {
         Some(password) => fields.push("password", password),
         None => match hash(credential) {
             Ok(hash) => fields.push("passwordHash", hash),
-            Err(problem) => fields.problem = Some(problem),
+            Err(cause) => fields.notes.push(format!("its password is left out, because {cause}")),
         },
     }
 }
@@ -180,7 +177,7 @@ fn hash(credential: &Value) -> Result<String, String> {
     let iterations = &data["hashIterations"];
     let parameter = |name: &str| text(&data["additionalParameters"][name][0]);
     match text(&data["algorithm"]) {
-        _ if hash.is_empty() => Err("its password has no hash: export the realm with kc.sh export".to_owned()),
+        _ if hash.is_empty() => Err("it has no hash: export the realm with kc.sh export".to_owned()),
         scheme @ ("pbkdf2" | "pbkdf2-sha256" | "pbkdf2-sha512") => {
             Ok(format!("${scheme}$i={iterations}${salt}${hash}"))
         }
@@ -190,6 +187,6 @@ fn hash(credential: &Value) -> Result<String, String> {
             Ok(format!("$argon2{variant}$v={version}$m={memory},t={iterations},p={lanes}${salt}${hash}"))
         }
         "bcrypt" => Ok(hash.to_owned()),
-        other => Err(format!("its password has the scheme `{other}`, which is not supported: remove the credential")),
+        other => Err(format!("the scheme `{other}` is not supported")),
     }
 }

@@ -115,19 +115,26 @@ impl Entry {
             .into_record(options)
     }
 
+    /// Whether the entry has a class of people, or none at all, or is an account with a name and a password.
+    fn is_person(&self, options: &UserOptions) -> bool {
+        let has = |name: &str| self.values(name).next().is_some();
+        let further: Vec<&str> = options.person_classes.iter().map(String::as_str).collect();
+        let is_subclass = self.values("objectClass").any(|class| class.to_ascii_lowercase().ends_with("person"));
+        let has_class = self.is_one_of(&PEOPLE) || self.is_one_of(&further) || is_subclass || !has("objectClass");
+        (has_class || (has("uid") && has("userPassword"))) && !self.is_one_of(&["computer"])
+    }
+
     fn into_record(self, options: &UserOptions) -> Option<Record> {
         if self.is_one_of(&GROUPS) {
             Some(Record::Group(self.into_group(options)))
-        } else if (self.is_one_of(&PEOPLE) || self.values("objectClass").next().is_none())
-            && !self.is_one_of(&["computer"])
-        {
+        } else if self.is_person(options) {
             Some(Record::User(self.into_fields()))
         } else if self.is_one_of(&CONTAINERS) {
             None
         } else {
             Some(Record::Skipped {
                 object: format!("entry {}", self.dn),
-                why: format!("line {}: it is neither a person nor a static group", self.line),
+                why: format!("line {}: it is neither a person nor a static group (see --person-class)", self.line),
             })
         }
     }

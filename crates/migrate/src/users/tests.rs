@@ -61,8 +61,6 @@ fn malformed_files_name_the_line_and_the_cause() {
 fn ambiguous_values_fail_their_user() {
     for (column, value, expected) in [
         ("status", "pending", "must be active, inactive"),
-        ("passwordHash", "not-a-known-hash", "does not name its scheme"),
-        ("password", "5f4dcc3b5aa765d61d8327deb882cf99", "does not name its scheme"),
         ("id", "1.23457E+17", "a spreadsheet has rounded"),
         ("id", "1001.0", "a spreadsheet has rounded"),
         ("id", "1.5e+17", "a spreadsheet has rounded"),
@@ -74,6 +72,20 @@ fn ambiguous_values_fail_their_user() {
     ] {
         let problem = users(Format::Csv, format!("username,{column}\nann,{value}\n")).remove(0).unwrap_err();
         assert!(problem.contains(expected) && !problem.contains(value), "{problem}");
+    }
+}
+
+#[test]
+fn an_unusable_password_costs_only_the_password() {
+    for (column, value, expected) in [
+        ("passwordHash", "not-a-known-hash", "does not name its scheme"),
+        ("password", "5f4dcc3b5aa765d61d8327deb882cf99", "does not name its scheme"),
+        ("password", "{SASL}ann@EXAMPLE.COM", "{SASL} is not supported"),
+    ] {
+        let user = first_user(Format::Csv, &format!("username,{column}\nann,{value}\n"), &UserOptions::default());
+        let notes = user.notes.join("; ");
+        assert!(user.problem.is_none() && user.body["userpassword"].is_null());
+        assert!(notes.contains(expected) && !notes.contains(value), "{notes}");
     }
 }
 

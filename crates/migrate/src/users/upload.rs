@@ -2,6 +2,7 @@
 //! an interrupted import.
 
 mod groups;
+mod merged_records;
 mod shared_passwords;
 
 use super::{Member, Record, UserFile, UserOptions, fields::User, index::Index};
@@ -14,6 +15,7 @@ use crate::{
 };
 use groups::Groups;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use merged_records::MergedRecords;
 use quorate_app::state::{principal::user_id, user_profile::SUBJECT};
 use serde_json::{Value, json};
 use shared_passwords::SharedPasswords;
@@ -73,6 +75,29 @@ impl Server<'_> {
             is_deleted: result["result"] == "deleted",
         };
         Ok(results.iter().map(imported).collect())
+    }
+
+    /// Adds `mail` to the attributes with which users sign in.
+    fn allow_email_login(&mut self) -> io::Result<Entry> {
+        const SECTION: &str = "advancedOAuth2Config";
+        const SETTING: &str = "authenticationAttributes";
+        let path = format!("{}/realm-config/services/oauth-oidc", realm_path(self.realm));
+        let mut send = |method, body| {
+            self.session.send(method, &path, "protocol=2.1,resource=1.0", body).map_err(io::Error::other)
+        };
+        let mut attributes =
+            send("GET", None)?.json[SECTION][SETTING].as_array().cloned().unwrap_or_else(|| vec![json!("uid")]);
+        let has_it = attributes.contains(&json!("mail"));
+        attributes.push(json!("mail"));
+        let body = json!({SECTION: {SETTING: attributes}});
+        let reply = (!has_it && !self.dry_run).then(|| send("PUT", Some(&body))).transpose()?;
+        let (verdict, notes) = match reply.filter(|reply| reply.status >= 300) {
+            Some(reply) => {
+                (Verdict::Failed, vec![format!("add mail to the provider's {SETTING}: {}", reply.message())])
+            }
+            None => (if has_it { Verdict::Unchanged } else { Verdict::Updated }, Vec::new()),
+        };
+        Ok(self.entry("sign-in by email".to_owned(), verdict, notes))
     }
 
     fn entry(&self, object: String, verdict: Verdict, notes: Vec<String>) -> Entry {
@@ -143,10 +168,12 @@ pub(crate) fn upload(
         upload.groups.declare(group);
         Ok(())
     })?;
+    let (mut merged, mut to_do, mut has_email_login) = (MergedRecords::of(files, options)?, Vec::new(), false);
     for file in files {
         let is_guessed = options.encoding.is_none() && file.encoding == encoding_rs::WINDOWS_1252;
         file.read(options, &mut |record| match record {
-            Record::User(mut fields) => {
+            Record::User(fields) => {
+                let Some(mut fields) = merged.complete(fields)? else { return Ok(()) };
                 fields.position = format!("{}: {}", file.path.display(), fields.position);
                 if is_guessed && fields.values.iter().any(|(_, value)| !value.is_ascii()) {
                     fields.notes.push(
@@ -158,6 +185,14 @@ pub(crate) fn upload(
             }
             Record::Skipped { object, why } => {
                 upload.report(&[upload.server.entry(object, Verdict::Unsupported, vec![why])]);
+                Ok(())
+            }
+            Record::ToDo(task) => {
+                to_do.push(task);
+                Ok(())
+            }
+            Record::EmailLogin => {
+                has_email_login = true;
                 Ok(())
             }
             Record::Group(_) | Record::Client(_) | Record::Realm(_) => Ok(()),
@@ -173,6 +208,13 @@ pub(crate) fn upload(
              repeat the command with --plain-passwords"
         );
         upload.report(&[upload.server.entry("plain text passwords".to_owned(), Verdict::Unsupported, vec![why])]);
+    }
+    if has_email_login {
+        let entry = upload.server.allow_email_login()?;
+        upload.report(&[entry]);
+    }
+    if !to_do.is_empty() {
+        upload.report(&[upload.server.entry("left to do".to_owned(), Verdict::Unsupported, to_do)]);
     }
     Ok(())
 }

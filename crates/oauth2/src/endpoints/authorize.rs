@@ -193,6 +193,9 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
     if !is_expected(asked, hint.as_ref(), checked.claims.subject.as_deref(), &owner) {
         return Err(Error::of(Code::LoginRequired).into());
     }
+    if !asked.client.openid.groups.admits(app.views(), realm, owner.name()) {
+        return Err(Error::new(Code::AccessDenied, crate::grants::login_policy::NOT_IN_GROUP).into());
+    }
 
     let address = origin::address(app, asked.request.http);
     let client = (asked.client_id, &*asked.client);

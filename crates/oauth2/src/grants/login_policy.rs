@@ -8,8 +8,11 @@ use crate::{
 use quorate_app::{app::AppState, identity::mfa, state::principal::user_key};
 use quorate_raft::RealmPath;
 
-/// Checks a subject's login against the realm's MFA policy, the provider's lifetime of grants, and the classes that
-/// `client` accepts. A client as subject has no login.
+/// Reason for a user outside of the client's `allowedGroups`.
+pub const NOT_IN_GROUP: &str = "The user is in none of the groups that may use this application.";
+
+/// Checks a subject's login against the realm's MFA policy, the provider's lifetime of grants, and the groups and
+/// classes that `client` accepts. A client as subject has no login.
 ///
 /// # Errors
 /// The reason, as a sentence for the client.
@@ -27,7 +30,9 @@ pub fn check(
     };
     let accepted = &client.openid.accepted_classes;
     let is_unproven = login.class == Some(mfa::CLASS) && login.methods.is_some() && !login.has_second_factor();
-    if is_unproven || !mfa::is_satisfied_by(views, &user_key(views, realm, name), login.methods) {
+    if !client.openid.groups.admits(views, realm, name) {
+        Err(NOT_IN_GROUP)
+    } else if is_unproven || !mfa::is_satisfied_by(views, &user_key(views, realm, name), login.methods) {
         Err("The user's login has no second factor, and one is required. Request a new authorization.")
     } else if provider.max_grant_age.is_some_and(|most| views.now().unix_secs().saturating_sub(login.time) >= most) {
         Err("The user's login is older than the maximum lifetime of a grant. Request a new authorization.")

@@ -107,6 +107,9 @@ pub fn add_configured(
         let value = if mapping.is_list { Some(json!(values)) } else { values.first().copied().map(Value::from) };
         claims.extend(value.map(|value| (mapping.claim.clone(), value)));
     }
+    claims.extend(
+        client.openid.groups.roles(views, &request.realm, owner).map(|roles| ("roles".to_owned(), json!(roles))),
+    );
 }
 
 /// Returns the names of a user's groups.

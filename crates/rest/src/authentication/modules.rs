@@ -5,6 +5,7 @@ use super::{
     catalogue::{ConfigType, ORDINARY, Outcomes, attributes},
     instances::Family,
 };
+use quorate_authn::upstream_groups;
 use quorate_crest::{
     Version,
     schema::{Attribute as A, Schema},
@@ -103,6 +104,8 @@ const TYPES: &[ConfigType] = &[
             A::flag("returnUserDN", "Return User DN to DataStore", true),
             A::list("profileAttributeMappings", "User Creation Attributes"),
             A::default_text("minimumPasswordLength", "Minimum Password Length", "8"),
+            A::list("groupMappings", "Group Mappings (DN=group)").check(upstream_groups::is_mapping),
+            A::int("accountCheckSeconds", "Account Check Interval (seconds)", 0, 0),
             A::flag("beheraPasswordPolicySupportEnabled", "LDAP Behera Password Policy Support", true),
             A::flag("trustAllServerCertificates", "Trust All Server Certificates", false),
             A::int("connectionHeartbeatInterval", "LDAP Connection Heartbeat Interval", i32::MIN as i64, 10),

@@ -5,8 +5,8 @@ use crate::users::profile::{attribute, text};
 use quorate_app::{
     app::WriteError,
     state::{
-        groups::{EVERYBODY, MEMBERS, PRIVILEGES, group_id},
-        principal::{group_dn, resolve_user, universal_id, user_dn},
+        groups::{self, EVERYBODY, MAX_MEMBERS, MEMBERS, PRIVILEGES, SUBGROUPS, edit::GroupFull, group_id},
+        principal::{group_dn, resolve_user, universal_id, user_dn, user_id},
         privileges::{Privilege, Privileges},
         user_profile::USERNAME,
         views::{Row, StoredRows, Views, offload_administrative},
@@ -16,9 +16,6 @@ use quorate_crest::{Error, Item, Object, Version, scan::Rows};
 use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath, Rejection, limits::MAX_STEP_RECORDS};
 use serde_json::{Value, json};
 use std::{borrow::Cow, sync::Arc};
-
-/// Maximum number of members of a group: about as many values as one request can have.
-pub const MAX_MEMBERS: usize = 250_000;
 
 /// Attributes of groups.
 const ATTRIBUTES: [&str; 8] = ["businessCategory", "cn", "description", "mail", "o", "ou", "owner", "seeAlso"];
@@ -78,7 +75,7 @@ pub fn assigned(map: &Value, former: Privileges) -> Result<Privileges, Error> {
 pub fn check_count(members: usize) -> Result<(), Error> {
     match members <= MAX_MEMBERS {
         true => Ok(()),
-        false => Err(Error::bad_request(format!("A group cannot have more than {MAX_MEMBERS} members"))),
+        false => Err(Error::bad_request(GroupFull.to_string())),
     }
 }
 
@@ -124,6 +121,7 @@ pub struct Changes {
     /// Privileges of the members after the change.
     pub privileges: Privileges,
     members: Vec<Arc<str>>,
+    subgroups: Vec<Arc<str>>,
     attributes: Vec<(&'static str, Value)>,
 }
 
@@ -138,6 +136,7 @@ impl Changes {
             username: None,
             privileges: stored.privileges,
             members: stored.roster.members(),
+            subgroups: groups::subgroups(&stored.body),
             attributes: Vec::new(),
         };
         let mut listed = false;
@@ -161,6 +160,10 @@ impl Changes {
             } else if name.eq_ignore_ascii_case("username") {
                 changes.username =
                     Some(text(value).ok_or_else(|| Error::bad_request("Identity name not provided"))?.into());
+            } else if name == SUBGROUPS {
+                let names: Vec<String> =
+                    serde_json::from_value(value.clone()).map_err(|_| Error::invalid_value(name))?;
+                changes.subgroups = names.iter().map(|name| user_id(name).into()).collect();
             } else if name == PRIVILEGES {
                 changes.privileges = assigned(value, stored.privileges)?;
             } else if let Some(known) = ATTRIBUTES.iter().find(|known| known.eq_ignore_ascii_case(name)) {
@@ -186,6 +189,7 @@ impl Changes {
             }
         }
         body.insert(PRIVILEGES.into(), names(self.privileges).into());
+        groups::set_subgroups(body, &self.subgroups);
         self.members
     }
 }
@@ -194,7 +198,7 @@ impl Changes {
 fn common(key: &DocumentKey, body: &Object) -> Object {
     let mut content: Object = body
         .iter()
-        .filter(|(name, _)| *name != MEMBERS && *name != PRIVILEGES)
+        .filter(|(name, _)| *name != MEMBERS && *name != PRIVILEGES && !name.starts_with('_'))
         .map(|(name, value)| (name.clone(), value.clone()))
         .collect();
     for member in READ_ONLY {
@@ -282,8 +286,7 @@ impl Rows for Listed {
 
     fn item(&self, row: &Row) -> Item {
         let key = DocumentKey { realm: self.0.clone(), kind: Kind::Group, id: row.id.clone() };
-        let empty = Object::new();
-        let body = row.entry.json().as_object().unwrap_or(&empty);
+        let body = &groups::body(&row.entry.document);
         let mut content = common(&key, body);
         content.insert(MEMBERS.into(), directory_names(&self.0, &Roster::of(&self.1, &row.id)));
         item(body, row.entry.document.revision, content)

@@ -4,9 +4,9 @@
 mod record;
 
 use super::{
-    EVERYBODY,
+    EVERYBODY, check_nesting,
     content::check_count,
-    find, key, rewritten,
+    find, key,
     roster::{self, Roster},
     unknown_user,
 };
@@ -15,12 +15,16 @@ use crate::{
     identity,
     users::profile::attribute,
 };
-use quorate_app::state::principal::user_key;
+use quorate_app::state::{
+    groups,
+    principal::{user_id, user_key},
+};
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::Precondition;
 use record::ImportRecord;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
+use std::sync::Arc;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -30,6 +34,8 @@ struct ImportedGroup {
     description: Option<Value>,
     #[serde(default)]
     members: Vec<String>,
+    #[serde(default)]
+    subgroups: Vec<String>,
 }
 
 pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
@@ -37,7 +43,7 @@ pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Erro
 }
 
 async fn plan(call: &Call<'_>, item: &Object, options: Options) -> Result<Planned, Error> {
-    let ImportedGroup { name, description, members } =
+    let ImportedGroup { name, description, members, subgroups } =
         ImportedGroup::deserialize(item).map_err(|error| Error::bad_request(error.to_string()))?;
     identity::new_name(&name, "name")?;
     let (views, key, stored) = (call.app.views(), key(call.realm, &name), find(call, &name).await);
@@ -63,9 +69,22 @@ async fn plan(call: &Call<'_>, item: &Object, options: Options) -> Result<Planne
     }
     check_count(current.count() + joining.len())?;
     let next = current.adding(&key, &joining, roster::capacity(call.app));
+    let former = stored.as_ref().map_or_else(|| groups::new_body(&name), |stored| stored.body.clone());
+    let (mut body, mut nested) = (former.clone(), groups::subgroups(&former));
+    for id in subgroups.iter().map(|name| user_id(name)) {
+        // No user has a name with a tab.
+        let recorded: Arc<str> = format!("\t{id}").into();
+        nested.extend((!record.has(&recorded) || options.restore_deleted).then(|| id.into()));
+        members.push(recorded);
+    }
+    groups::set_subgroups(&mut body, &nested);
+    let guard = if options.dry_run { None } else { check_nesting(call, &key, &former, &body).await? };
     let recorded = record.adding(&members);
+    let writes = |when, body: &Object| {
+        [current.change(&next, &key, when, body).writes(), recorded.clone(), Vec::from_iter(guard.clone())].concat()
+    };
     let planned = match &stored {
-        Some(_) if joining.is_empty() => Planned::unchanged(recorded),
+        Some(_) if joining.is_empty() && body == former => Planned::unchanged(recorded.clone()),
         // A name such as `admins` may have meant something else in the other system.
         Some(stored) if !stored.privileges.is_empty() => {
             return Err(Error::new(
@@ -73,13 +92,12 @@ async fn plan(call: &Call<'_>, item: &Object, options: Options) -> Result<Planne
                 "The group has administrative privileges here: add its members in the console",
             ));
         }
-        Some(stored) => Planned::update([rewritten(stored, &next), recorded].concat()),
+        Some(stored) => Planned::update(writes(Precondition::Revision(stored.revision), &body)),
         None => {
-            let mut body = Object::from_iter([("username".to_owned(), json!(name)), ("cn".to_owned(), json!([name]))]);
             if let Some(description) = description {
                 body.insert("description".into(), attribute("description", &description)?);
             }
-            Planned::create([empty.change(&next, &key, Precondition::Absent, &body).writes(), recorded].concat())
+            Planned::create(writes(Precondition::Absent, &body))
         }
     };
     Ok(planned.with_message((!removed.is_empty()).then(|| {

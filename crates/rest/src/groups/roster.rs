@@ -4,15 +4,14 @@
 //! that revision stands for the whole group, and of two concurrent changes only one succeeds.
 
 use quorate_app::{
-    app::{AppState, WriteError, delete, pace, put},
+    app::{AppState, WriteError, delete, pace},
     state::{
-        groups::{MEMBERS, documents, members, segment_id},
+        groups::{DOCUMENT_BYTES, documents, member_bytes, members, segment_id, write},
         views::StoredRows,
     },
 };
 use quorate_crest::{Call, Object};
-use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write, documents::Change};
-use serde_json::Value;
+use quorate_raft::{DocumentKey, FormatLevel, LogPosition, Precondition, RealmPath, Write, documents::Change};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::time::Instant;
 
@@ -21,9 +20,6 @@ const MAX_ENTRY: usize = 1 << 20;
 
 /// Number of segments that one log entry writes or deletes. Each has a few thousand members to check and to index.
 const SEGMENTS_AT_ONCE: usize = 2;
-
-/// Size to which a document is filled with members, in bytes. One new member rewrites two documents.
-const DOCUMENT_BYTES: usize = 128 << 10;
 
 /// Returns the size to which a document is filled now. Older releases would overlook the members of segments.
 pub fn capacity(app: &AppState) -> usize {
@@ -68,7 +64,7 @@ impl Roster {
     /// Returns the roster with further members, in the first documents that have room.
     #[must_use]
     pub fn adding(&self, group: &DocumentKey, users: &[Arc<str>], capacity: usize) -> Self {
-        let size = |user: &Arc<str>| user.len() + 3 + reference_cost(&group.realm, user);
+        let size = |user: &Arc<str>| member_bytes(&group.realm, user);
         let (mut next, mut users) = (self.clone(), users.iter().peekable());
         let mut ids = std::iter::once(group.id.clone()).chain((1..).map(|number| segment_id(&group.id, number)));
         while users.peek().is_some()
@@ -97,7 +93,7 @@ impl Roster {
                 false => write(&key, Precondition::Any, Object::new(), members),
             }
         });
-        GroupChange { own, segments: segments.collect() }
+        GroupChange { own, segments: segments.collect(), guard: None }
     }
 
     /// Deletes the group. A large one loses its members first, in several log entries.
@@ -128,12 +124,14 @@ impl Roster {
 pub struct GroupChange {
     own: Write,
     segments: Vec<Write>,
+    /// Write that new subgroups need.
+    pub guard: Option<Write>,
 }
 
 impl GroupChange {
     /// Returns the writes for one log entry.
     pub fn writes(self) -> Vec<Write> {
-        std::iter::once(self.own).chain(self.segments).collect()
+        std::iter::once(self.own).chain(self.segments).chain(self.guard).collect()
     }
 
     /// Whether [`store`](Self::store) takes one log entry.
@@ -147,11 +145,11 @@ impl GroupChange {
     /// The first refusal. Earlier entries stay in effect.
     pub async fn store(self, call: &Call<'_>) -> Result<LogPosition, WriteError> {
         let at_once = if self.is_atomic() { SEGMENTS_AT_ONCE } else { 1 };
-        let Self { mut own, segments } = self;
+        let Self { mut own, segments, mut guard } = self;
         let mut entries = segments.chunks(at_once).map(<[Write]>::to_vec).peekable();
         loop {
             let started = Instant::now();
-            let entry = Self { own: own.clone(), segments: entries.next().unwrap_or_default() };
+            let entry = Self { own: own.clone(), segments: entries.next().unwrap_or_default(), guard: guard.take() };
             let revision = call.write_all(entry.writes()).await?;
             if entries.peek().is_none() {
                 return Ok(revision);
@@ -160,14 +158,6 @@ impl GroupChange {
             pace::after_step(started).await;
         }
     }
-}
-
-/// Returns the write that stores a document with these members. It refers to the members, so they must exist.
-fn write(key: &DocumentKey, when: Precondition, mut body: Object, members: &[Arc<str>]) -> Write {
-    body.insert(MEMBERS.into(), members.iter().map(|id| Value::from(&**id)).collect());
-    let references =
-        members.iter().map(|id| DocumentKey { realm: key.realm.clone(), kind: Kind::User, id: id.clone() });
-    put(key.clone(), when, &Value::Object(body), references.collect(), false)
 }
 
 fn reference_cost(realm: &RealmPath, id: &str) -> usize {

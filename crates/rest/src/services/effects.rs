@@ -254,6 +254,8 @@ pub const EFFECTS: &[Row] = &[
             "pkceMethod",
             "acrValues",
             "claims",
+            "groupsClaim",
+            "groupMappings",
             "transform",
             "uiConfig",
         ],

@@ -4,6 +4,7 @@
 use super::instances::{InstanceType, anything};
 use crate::routes::Scope;
 use quorate_authn::providers::settings::SERVICE;
+use quorate_authn::upstream_groups;
 use quorate_base::text::uri::web_url;
 use quorate_crest::schema::{Attribute as A, Default, Form, Schema, Section};
 
@@ -59,6 +60,8 @@ macro_rules! provider {
                         A::choice("pkceMethod", "PKCE Method", &["S256", "PLAIN", "NONE"], "S256"),
                         A::list("acrValues", "ACR Values"),
                         A::text("claims", "Claims"),
+                        A::text("groupsClaim", "Groups Claim"),
+                        A::list("groupMappings", "Group Mappings (value=group)").check(upstream_groups::is_mapping),
                         A::text("transform", "Transform Script"),
                         A::map("uiConfig", "UI Config Properties"),
                         A::others("Others"),

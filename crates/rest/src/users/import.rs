@@ -30,9 +30,10 @@ use quorate_app::{
 use quorate_authn::password_policy::ChosenBy;
 use quorate_base::text::hex;
 use quorate_crest::{Call, Error, Object};
-use quorate_crypto::{password_schemes, secrets};
+use quorate_crypto::{password_schemes, passwords::is_secret, secrets};
 use quorate_raft::Precondition;
 use serde_json::{Value, json};
+use std::borrow::Cow;
 
 pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
     batch::run(call, content, async |item, options| {
@@ -64,6 +65,18 @@ fn mark_imported(user: &mut Object, item: &Object) {
     user.insert(IMPORTED.into(), all.join(" ").into());
 }
 
+/// Returns an item in which a password that the realm's policy rejects is a temporary one, and already hashed.
+async fn with_usable_password<'i>(call: &Call<'_>, item: &'i Object) -> Result<Cow<'i, Object>, Error> {
+    let key = user_key(call.app.views(), call.realm, USERNAME.get(item).unwrap_or_default());
+    let is_rejected = |password: &&str| check_password(call, &key, password, ChosenBy::Administrator).is_err();
+    let password = user_profile::PASSWORD.hash(item).filter(|password| is_secret(password)).filter(is_rejected);
+    let Some(password) = password else { return Ok(Cow::Borrowed(item)) };
+    let mut item = item.clone();
+    user_profile::PASSWORD.set_hash(&mut item, verifier(call, password).await?);
+    PASSWORD_RESET.set(&mut item, Some("true"));
+    Ok(Cow::Owned(item))
+}
+
 /// Wraps a weak hash. For a large request, the leader does that afterwards.
 async fn wrap_hash(call: &Call<'_>, user: &mut Object, options: Options) -> Result<(), Error> {
     if options.is_small && !options.dry_run {
@@ -83,7 +96,7 @@ async fn create(call: &Call<'_>, item: &Object, factors: &Factors, options: Opti
     if !options.restore_deleted && views.entry(&tombstone).is_some() {
         return Ok(Planned::deleted());
     }
-    let mut user = NewUser::of(call, None, item).await?.ok_or_else(exists)?;
+    let mut user = NewUser::of(call, None, &*with_usable_password(call, item).await?).await?.ok_or_else(exists)?;
     wrap_hash(call, &mut user.body, options).await?;
     mark_imported(&mut user.body, item);
     user.body.insert(IMPORTED_PASSWORD.into(), true.into());
@@ -121,11 +134,14 @@ async fn update(
     if let Some(password) = password
         && !is_stored(call, &former, password).await?
     {
-        check_password(call, &key, password, ChosenBy::Administrator)?;
-        credentials::replace_password(&mut body, verifier(call, password).await?);
+        let item = with_usable_password(call, item).await?;
+        credentials::replace_password(
+            &mut body,
+            verifier(call, item.get(PASSWORD).and_then(Value::as_str).unwrap_or(password)).await?,
+        );
         wrap_hash(call, &mut body, options).await?;
         body.insert(IMPORTED_PASSWORD.into(), true.into());
-        changed.extend(PASSWORD_RESET.stored(item).map(|flag| (PASSWORD_RESET.name.to_owned(), flag.clone())));
+        changed.extend(PASSWORD_RESET.stored(&*item).map(|flag| (PASSWORD_RESET.name.to_owned(), flag.clone())));
     }
     if !changed.is_empty() {
         let mut changes = Changes::of(&changed, &former)?;

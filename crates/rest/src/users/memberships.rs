@@ -2,7 +2,7 @@
 
 use super::{find, not_found, outranked, owner_or_administrator};
 use crate::groups;
-use quorate_app::state::{principal::user_id, privileges::Endpoint};
+use quorate_app::state::{groups::UPSTREAM, principal::user_id, privileges::Endpoint};
 use quorate_crest::{
     ActionDescription, Call, Description, Error, Item, Listing, Object, Query, Resource, Returned, Shape, Totals, Verb,
     pointer::Names,
@@ -53,13 +53,22 @@ impl Resource for Memberships {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let key = find(call, &self.user).await.ok_or_else(not_found)?.key;
-        let groups = call.app.views().groups_of(call.realm, &key.id);
-        let items = groups.iter().filter_map(|group| {
-            let group = call.app.views().group(call.realm, group)?;
-            let name = &*group.name;
-            let content = json!({"groupname": name}).as_object().cloned().unwrap_or_default();
-            Some(Item::new(name, Some(group.revision), content))
+        let (user, views) = (find(call, &self.user).await.ok_or_else(not_found)?, call.app.views());
+        let (direct, all) =
+            (views.direct_groups_of(call.realm, &user.key.id), views.groups_of(call.realm, &user.key.id));
+        // Clients write this list back, which must not turn an indirect membership into a direct one.
+        let listed = if call.params.get("indirect") == Some("true") { all } else { direct.clone() };
+        let items = listed.iter().filter_map(|id| {
+            let group = views.group(call.realm, id)?;
+            let mut content = Object::from_iter([("groupname".to_owned(), json!(group.name))]);
+            let upstream = user.body.get(UPSTREAM).and_then(Value::as_object).into_iter().flatten();
+            let mut upstream = upstream.filter(|(_, ids)| ids.as_array().is_some_and(|ids| ids.contains(&json!(id))));
+            let source = match direct.contains(id) {
+                true => upstream.next().map(|(source, _)| source.as_str()).or(group.is_provisioned.then_some("scim")),
+                false => Some("subgroup"),
+            };
+            content.extend(source.map(|source| ("source".to_owned(), source.into())));
+            Some(Item::new(&*group.name, Some(group.revision), content))
         });
         query.answer(items, Names::AnyCase, Totals::Remaining)
     }

@@ -64,6 +64,31 @@ async fn people_get_an_account_and_keep_it() {
     }
 }
 
+#[actix_web::test]
+async fn a_provider_gives_and_takes_only_its_own_memberships() {
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    let mappings = ["g1=staff", "g2=Sales", "g3=sales", "g4=manual", "g5=missing"];
+    there.join(&server, "", "there", json!({ "groupsClaim": "groups", "groupMappings": mappings })).await;
+    social(&server, "SocialProviderHandlerNode", json!({})).await;
+    for group in ["staff", "sales", "unmapped"] {
+        server.create_group("", group, &[], &[]).await;
+    }
+    let groups_after_login = async |groups: Value| {
+        let step = server.start_journey("Social").await;
+        let to = there.sign_in(&address(&step), &json!({ "sub": "7", "preferred_username": "ann", "groups": groups }));
+        token(&back(&server, &step, &to).await);
+        let listed = server.admin_get("/users/ann/groups?_queryFilter=true").await.json;
+        let describe = |it: &Value| format!("{} {}", it["groupname"], it["source"]).replace('"', "");
+        listed["result"].as_array().unwrap().iter().map(describe).collect::<Vec<_>>()
+    };
+    let both = ["sales provider:there", "staff provider:there"];
+    assert_eq!(groups_after_login(json!(["g1", "g2", "g5", "unmapped"])).await, both);
+    server.create_group("", "manual", &["ann"], &[]).await;
+    assert_eq!(groups_after_login(json!(["g3", "g4"])).await, ["manual null", "sales provider:there"]);
+    assert_eq!(groups_after_login(Value::Null).await, ["manual null"]);
+}
+
 /// What a provider says about a name or an address leads into nobody's account.
 #[actix_web::test]
 async fn hearsay_opens_no_account() {

@@ -129,7 +129,7 @@ async fn the_catalogue_row_by_row() {
                 "mtlsEnabled": false, "returnUserDn": true, "userCreationAttrs": [], "minimumPasswordLength": 8,
                 "beheraEnabled": true, "trustAllServerCertificates": false, "heartbeatInterval": 10,
                 "heartbeatTimeUnit": "SECONDS", "ldapOperationsTimeout": 0,
-                "mixedCaseForPasswordChangeMessages": false}),
+                "mixedCaseForPasswordChangeMessages": false, "groupMappings": [], "accountCheckSeconds": 0}),
             ldap,
         ),
         ("ValidatedUsernameNode", json!({"usernameAttribute": "userName", "validateInput": false}), one),

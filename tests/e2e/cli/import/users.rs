@@ -57,13 +57,17 @@ async fn what_is_not_imported_is_named() {
         ("a.csv", b"username,sn\nj\xfcrgen,A", "j\u{fc}rgen"),
         ("a.csv", b"username\nkim\nKIM", "line 3: the same name is in"),
         ("a.csv", b"username,password,groups\namadmin,taken over,staff", "exists and was not imported"),
-        ("a.csv", b"username,hash\nlee,{SMD5}AAECAwQFBgcICQoLDA0ODwABAgM=", "{SMD5}, which is not supported"),
+        (
+            "a.csv",
+            b"username,hash\nlee,{SMD5}AAECAwQFBgcICQoLDA0ODwABAgM=",
+            "left out, because {SMD5} is not supported",
+        ),
         ("a.xlsx", b"PK\x03\x04", "save it as CSV"),
         ("a.ldif", b"dn: cn=g\nobjectClass: groupOfNames\ncn: g\nmember: uid=amadmin", "1 members are left out"),
         (
             "a.json",
             br#"{"realm": "r", "enabled": true, "clients": [{"clientId": "w", "redirectUris": ["/*"]}]}"#,
-            "because of redirectUris",
+            "redirect URIs that are not exact (/*)",
         ),
     ];
     for (name, content, expected) in cases {
@@ -112,4 +116,78 @@ async fn a_hash_in_an_am_export_is_set_once() {
                 && cluster.login(0, "root", "kim", "correct horse").await.is_some()
         );
     }
+}
+
+#[actix_web::test]
+async fn a_keycloak_export_gives_a_working_realm() {
+    let (cluster, path) = (Cluster::of(1).await, fixture("users").join("keycloak-realm.json"));
+    let import = || text(&run(&cluster, 0, &["import", "--plain-passwords", path.to_str().unwrap()]));
+    let report = import();
+    let (objects, tasks) = report.split_once("left to do").unwrap_or_else(|| panic!("{report}"));
+    assert!(
+        report.contains(" 0 failed") && objects.contains("lose a restriction: authenticationFlowBindingOverrides"),
+        "{report}"
+    );
+    for task in [
+        "(https://shop.example.com/*)",
+        "the mappers tenant",
+        "the scopes billing",
+        "(role/viewer)",
+        "account lockout",
+        "ssoSessionIdleTimeout",
+    ] {
+        assert!(tasks.contains(task), "{task}: {report}");
+    }
+    assert!(["admin-cli", "accessCodeLifespan", "Client Host"].iter().all(|usual| !report.contains(usual)), "{report}");
+
+    let (admin, grants) = (cluster.admin(0).await, json!({"advancedOAuth2Config": {"grantTypes": ["password"]}}));
+    cluster.administer(0, &admin, Method::PUT, "/json/realm-config/services/oauth-oidc", grants).await;
+    let client = ("shop", Some("a-secret-of-the-shop"));
+    let form = [
+        ("grant_type", "password"),
+        ("username", "ann@example.com"),
+        ("password", "correct horse"),
+        ("scope", "openid"),
+    ];
+    let request = cluster.request(0, Method::POST, "/oauth2/access_token").basic_auth(client.0, client.1).form(&form);
+    let tokens: serde_json::Value = request.send().await.unwrap().json().await.unwrap();
+    let token = tokens["access_token"].as_str().unwrap_or_else(|| panic!("{tokens}"));
+    let user = cluster.request(0, Method::GET, "/oauth2/userinfo").bearer_auth(token).send().await.unwrap();
+    // Her subgroup's parent has the composite role `editor`, which includes the two others.
+    assert_eq!(
+        user.json::<serde_json::Value>().await.unwrap()["roles"],
+        json!(["default-roles-acme", "editor", "order", "viewer"])
+    );
+    assert!(import().contains(" 0 created, 0 updated"), "{}", import());
+}
+
+#[actix_web::test]
+async fn directories_and_auth0_are_read_as_they_are_delivered() {
+    let (cluster, dir) = (Cluster::of(1).await, tempfile::tempdir().unwrap());
+    let hash = "$6$somesalt$/6/DOZ6XPt8TWos3ywDgUa/X8vByGWTZbxM1kg0wDOnc1co.8iO54MmmQYM15M1SFjcHgitRT279chPGc8rts0";
+    let people = format!(
+        "dn: uid=ann,o=x\nobjectClass: acmeStaff\nuid: ann\nuserPassword: {{CRYPT}}{hash}\n\n\
+         dn: uid=bob,o=x\nobjectClass: OpenLDAPperson\nuid: bob\nuserPassword: {{SASL}}bob@X\n\n\
+         dn: uid=cyd,o=x\nobjectClass: person\nuid: cyd\nuserPassword: short1\n\n\
+         dn: cn=staff,o=x\nobjectClass: groupOfNames\ncn: staff\nmember: cn=sales,o=x\n\n\
+         dn: cn=sales,o=x\nobjectClass: groupOfNames\ncn: sales\nmember: uid=bob,o=x\n"
+    );
+    for (name, content) in [
+        ("1-containers.ldif", "dn: o=x\nobjectClass: organization\n".to_owned()),
+        ("2-people.ldif", people),
+        ("hashes.ndjson", json!({"_id": {"$oid": "1"}, "email": "dee@example.com", "passwordHash": hash}).to_string()),
+        ("profiles.ndjson", json!({"user_id": "auth0|1", "username": "dee", "email": "dee@example.com"}).to_string()),
+    ] {
+        fs::write(dir.path().join(name), content).unwrap();
+    }
+    let report = text(&run(&cluster, 0, &["import", "--plain-passwords", dir.path().to_str().unwrap()]));
+    assert!(report.contains("6 objects: 6 created"), "{report}");
+    for name in ["ann", "dee"] {
+        assert!(cluster.login(0, "root", name, "correct horse").await.is_some(), "{name}");
+    }
+    let admin = cluster.admin(0).await;
+    let read =
+        async |path: &str| cluster.administer(0, &admin, Method::GET, &format!("/json/users/{path}"), json!({})).await;
+    assert_eq!(read("cyd").await["pwdReset"], json!(["true"]));
+    assert_eq!(read("bob/groups?_queryFilter=true&indirect=true").await["result"][1]["groupname"], "staff");
 }

@@ -4,7 +4,7 @@
 use quorate_raft::FormatLevel::{self, L3, L5};
 
 /// Attributes that release 0.2 does not have. `tests/released/upgrade.py` finds one that is missing here.
-const INTRODUCED: [(&str, FormatLevel); 20] = [
+const INTRODUCED: [(&str, FormatLevel); 25] = [
     ("allowClientIdMetadataDocuments", L3),
     ("claimMappings", L3),
     ("commonPasswords", L3),
@@ -16,14 +16,19 @@ const INTRODUCED: [(&str, FormatLevel); 20] = [
     ("scopeClaimsInIdToken", L3),
     ("shareNewSecrets", L3),
     ("acceptedAcrValues", L5),
+    ("accountCheckSeconds", L5),
     ("addressNamesNeedProof", L5),
+    ("allowedGroups", L5),
     ("allowedMetadataDocumentHosts", L5),
     ("deniedMetadataDocumentHosts", L5),
+    ("groupMappings", L5),
+    ("groupsClaim", L5),
     ("maxGrantLifetime", L5),
     ("maxOpenClients", L5),
     ("openRegistrationsPerHour", L5),
     ("passwordResetJourney", L5),
     ("registrationJourney", L5),
+    ("roleGroups", L5),
     ("unusedClientLifetime", L5),
 ];
 

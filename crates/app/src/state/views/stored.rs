@@ -4,12 +4,19 @@ use super::{
     disk_reads::{count_if_blocking, offload},
     entry::Entry,
 };
+use crate::state::groups::{group_id, nesting};
 use quick_cache::{Weighter, sync::Cache};
 use quorate_raft::{DocumentKey, Kind, documents::StoredDocuments, table::DEFAULT_CACHE_BYTES};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
-/// Ids of the group documents that list a user.
-type Groups = Arc<[Arc<str>]>;
+/// Ids of a user's groups, sorted.
+#[derive(Clone, Default)]
+pub(super) struct Groups {
+    /// Those that list the user.
+    pub direct: Arc<[Arc<str>]>,
+    /// Those, and the groups that contain them.
+    pub all: Arc<[Arc<str>]>,
+}
 
 /// What is cached of a key.
 #[derive(Clone)]
@@ -25,7 +32,7 @@ struct ParsedSize;
 impl Weighter<DocumentKey, Loaded> for ParsedSize {
     fn weight(&self, _: &DocumentKey, loaded: &Loaded) -> u64 {
         let document = &loaded.entry.document;
-        let groups = loaded.groups.as_ref().map_or(0, |(_, groups)| groups.len());
+        let groups = loaded.groups.as_ref().map_or(0, |(_, groups)| groups.all.len());
         (1024 + 8 * document.body.len() + 100 * (document.references.len() + groups)) as u64
     }
 }
@@ -125,12 +132,10 @@ impl StoredView {
             None => read(&documents, key)?,
         };
         count_if_blocking(|| documents.are_referrers_cached(key));
-        let groups: Groups = documents
-            .referrers(key)
-            .into_iter()
-            .filter(|by| by.kind == Kind::Group && by.realm == key.realm)
-            .map(|by| by.id)
-            .collect();
+        let referrers =
+            documents.referrers(key).into_iter().filter(|by| by.kind == Kind::Group && by.realm == key.realm);
+        let direct: Arc<[Arc<str>]> = referrers.map(|by| group_id(&by.id).into()).collect();
+        let groups = Groups { all: nesting::with_ancestors(&documents, &key.realm, &direct), direct };
         self.remember(key, Loaded { entry, groups: Some((groups_version, groups.clone())) }, &documents);
         Some(groups)
     }

@@ -83,6 +83,7 @@ pub async fn check_for_realm(visit: &mut NodeContext<'_, '_>, name: &str) -> Res
 async fn accept(visit: &mut NodeContext<'_, '_>, source: &Source, person: &Person) -> Result<(), NodeError> {
     let realm = visit.context.realm;
     let user = people::user(visit.context.app, realm, source, person).await?;
+    Box::pin(directory::groups::synchronize(visit.context.app, source, person, &user)).await?;
     let state = &mut visit.journey.state;
     state.put_shared("universalId", universal_id(realm, &user));
     state.put_shared("username", source.user_name(person).unwrap_or(&user.id));

@@ -7,7 +7,10 @@ use crate::{
 };
 use quorate_app::state::principal::user_id;
 use serde_json::json;
-use std::{collections::BTreeMap, io};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+};
 
 /// Size of a membership in a log entry, apart from the user name.
 const MEMBERSHIP_BYTES: usize = 16;
@@ -19,12 +22,27 @@ struct State {
     pending: Vec<String>,
     /// `None` until the first request.
     verdict: Option<Verdict>,
+    /// Whether it was deleted on the server, and stays deleted.
+    is_deleted: bool,
+}
+
+impl State {
+    /// Adds the result of a request.
+    fn note(&mut self, Imported { verdict, message, is_deleted }: Imported) {
+        if verdict == Verdict::Failed || matches!(self.verdict, None | Some(Verdict::Unchanged)) {
+            self.verdict = Some(verdict);
+        }
+        self.is_deleted = is_deleted;
+        self.group.notes.extend(message.filter(|message| !self.group.notes.contains(message)));
+    }
 }
 
 #[derive(Default)]
 pub(super) struct Groups {
     by_id: BTreeMap<String, State>,
     names_by_origin: BTreeMap<String, String>,
+    /// Ids of the subgroups of each group.
+    subgroups: BTreeMap<String, BTreeSet<String>>,
     pending_bytes: usize,
 }
 
@@ -32,11 +50,15 @@ impl Groups {
     /// Registers a group without its members.
     pub fn declare(&mut self, group: Group) {
         self.names_by_origin.insert(normalized(&group.origin), group.name.clone());
-        let Group { name, origin, description, notes, .. } = group;
-        let state = self.by_id.entry(user_id(&name)).or_insert_with(|| State {
-            group: Group { name, origin: origin.clone(), ..Group::default() },
-            ..State::default()
-        });
+        let Group { name, origin, description, notes, parents, .. } = group;
+        for parent in parents {
+            self.subgroups.entry(user_id(&parent)).or_default().insert(user_id(&name));
+            self.state(&parent);
+        }
+        let state = self.state(&name);
+        if state.group.origin.is_empty() {
+            state.group.origin.clone_from(&origin);
+        }
         state.group.notes.extend(notes);
         state.group.description = state.group.description.take().or(description);
         if state.group.name.contains('\0') || state.group.description.as_ref().is_some_and(|text| text.contains('\0')) {
@@ -46,6 +68,11 @@ impl Groups {
             state.verdict = Some(Verdict::Failed);
             state.group.notes.push(format!("{} and {origin} would have the same name: rename one", state.group.origin));
         }
+    }
+
+    fn state(&mut self, name: &str) -> &mut State {
+        let new = || State { group: Group { name: name.to_owned(), ..Group::default() }, ..State::default() };
+        self.by_id.entry(user_id(name)).or_insert_with(new)
     }
 
     /// Adds a user to the groups that its own record names.
@@ -63,9 +90,11 @@ impl Groups {
     pub fn add_members(&mut self, server: &mut Server<'_>, group: &Group, index: &Index) -> io::Result<()> {
         let mut missing = Vec::new();
         for member @ (Member::Dn(reference) | Member::Name(reference)) in &group.members {
-            match index.get(&member.key())? {
-                Some(user) => self.join(server, &group.name, user)?,
-                None => missing.push(reference.as_str()),
+            let subgroup = self.names_by_origin.get(&normalized(reference)).filter(|_| matches!(member, Member::Dn(_)));
+            match (index.get(&member.key())?, subgroup.map(|name| user_id(name))) {
+                (Some(user), _) => self.join(server, &group.name, user)?,
+                (None, Some(id)) => drop(self.subgroups.entry(user_id(&group.name)).or_default().insert(id)),
+                (None, None) => missing.push(reference.as_str()),
             }
         }
         if let Some(state) = self.by_id.get_mut(&user_id(&group.name)).filter(|_| !missing.is_empty()) {
@@ -79,11 +108,10 @@ impl Groups {
     }
 
     fn join(&mut self, server: &mut Server<'_>, group: &str, user: String) -> io::Result<()> {
-        let new = || State { group: Group { name: group.to_owned(), ..Group::default() }, ..State::default() };
-        let state = self.by_id.entry(user_id(group)).or_insert_with(new);
+        let (bytes, state) = (user.len() + server.realm.len() + MEMBERSHIP_BYTES, self.state(group));
         if state.verdict != Some(Verdict::Failed) {
-            self.pending_bytes += user.len() + server.realm.len() + MEMBERSHIP_BYTES;
             state.pending.push(user);
+            self.pending_bytes += bytes;
         }
         if self.pending_bytes >= BATCH_BYTES { self.flush(server) } else { Ok(()) }
     }
@@ -100,12 +128,24 @@ impl Groups {
                     json!({ "name": name, "description": description, "members": members })
                 })
                 .collect();
-            for (state, Imported { verdict, message, .. }) in batch.iter_mut().zip(server.import("groups", &items)?) {
-                if verdict == Verdict::Failed || matches!(state.verdict, None | Some(Verdict::Unchanged)) {
-                    state.verdict = Some(verdict);
-                }
-                state.group.notes.extend(message.filter(|message| !state.group.notes.contains(message)));
+            batch.iter_mut().zip(server.import("groups", &items)?).for_each(|(state, imported)| state.note(imported));
+        }
+        Ok(())
+    }
+
+    /// Sends the subgroups. Each group needs its own request, because the server checks it against the earlier ones.
+    fn nest(&mut self, server: &mut Server<'_>) -> io::Result<()> {
+        for (id, mut subgroups) in std::mem::take(&mut self.subgroups) {
+            let is_there = |id: &String| {
+                self.by_id.get(id).is_some_and(|it| it.verdict != Some(Verdict::Failed) && !it.is_deleted)
+            };
+            subgroups.retain(is_there);
+            if !is_there(&id) {
+                continue;
             }
+            let state = self.state(&id);
+            let item = json!({ "name": state.group.name, "subgroups": subgroups });
+            server.import("groups", &[item])?.into_iter().for_each(|imported| state.note(imported));
         }
         Ok(())
     }
@@ -113,6 +153,7 @@ impl Groups {
     /// Sends what is left, and returns the result of each group.
     pub fn finish(&mut self, server: &mut Server<'_>) -> io::Result<Vec<Entry>> {
         self.flush(server)?;
+        self.nest(server)?;
         let entry = |State { group, verdict, .. }| {
             server.entry(format!("group {}", group.name), verdict.unwrap_or(Verdict::Failed), group.notes)
         };

@@ -235,6 +235,13 @@ settings_group! {
         /// vertical bar and some of `id_token`, `userinfo` and `access_token` limit where a claim appears.
         claim_mappings: Vec<Box<str>> = &[]
             => "claimMappings", "Claim Mappings (claim=attribute)", check(is_claim_mapping);
+        /// Groups whose members may sign in, also through subgroups. Empty allows all users.
+        allowed_groups: Vec<Box<str>> = &[]
+            => "allowedGroups", "Allowed Groups";
+        /// Groups that give the values of the claim roles: `GROUP=ROLE`, `GROUP` for its name, or `PREFIX*` for the rest of
+        /// the name of each group that starts so.
+        role_groups: Vec<Box<str>> = &[]
+            => "roleGroups", "Roles from Groups";
         /// ID tokens contain the claims of the granted scopes, such as email, and not only the userinfo response.
         scope_claims_in_id_token: bool = false
             => "scopeClaimsInIdToken", "Scope Claims in ID Tokens";

@@ -1,6 +1,7 @@
 //! Node types for credentials and decisions.
 
 use super::{ConfigType, ORDINARY, Outcomes, attributes, node};
+use quorate_authn::upstream_groups;
 use quorate_crest::schema::Attribute as A;
 
 const LDAP: Outcomes = Outcomes::Fixed(&[
@@ -85,6 +86,8 @@ pub const TYPES: &[ConfigType] = &[
             A::flag("returnUserDn", "Return User DN to DataStore", true),
             A::list("userCreationAttrs", "User Creation Attributes"),
             A::int("minimumPasswordLength", "Minimum Password Length", 0, 8),
+            A::list("groupMappings", "Group Mappings (DN=group)").check(upstream_groups::is_mapping),
+            A::int("accountCheckSeconds", "Account Check Interval (seconds)", 0, 0),
             A::flag("beheraEnabled", "LDAP Behera Password Policy Support", true),
             A::flag("trustAllServerCertificates", "Trust All Server Certificates", false),
             A::int("heartbeatInterval", "LDAP Connection Heartbeat Interval", i32::MIN as i64, 10),

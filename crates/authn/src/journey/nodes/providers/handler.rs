@@ -186,6 +186,9 @@ impl Handler {
             told.extend(tokens.filter_map(|name| Some((name.to_owned(), profile.tokens.get(name)?.clone()))));
         }
         state.put_member(true, "socialOAuthData", &found.name, told);
+        if let Some(groups) = found.provider.settings.groups(&profile.claims) {
+            visit.journey.elsewhere.groups.insert(account.clone(), (found.name.clone(), groups));
+        }
         signed_in(visit, account, profile).await
     }
 

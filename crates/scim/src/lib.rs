@@ -1,0 +1,211 @@
+//! SCIM 2.0 (RFC 7643, RFC 7644): an identity provider creates, changes and removes the users and groups of a realm.
+//!
+//! | part                                                | module      |
+//! |-----------------------------------------------------|-------------|
+//! | attributes of users and groups, and paths to them   | `schema`    |
+//! | `ServiceProviderConfig`, `ResourceTypes`, `Schemas` | `discovery` |
+//! | values as clients send them, in their stored form   | `values`    |
+//! | filters                                             | `filter`    |
+//! | operations of a PATCH                               | `patch`     |
+//! | paging, and the choice of attributes                | `query`     |
+//! | users, and their profiles                           | `users`     |
+//! | groups, and their members                           | `groups`    |
+//!
+//! This file finds the realm, the caller and the operation.
+
+mod context;
+mod discovery;
+mod error;
+mod filter;
+mod groups;
+mod patch;
+mod query;
+mod schema;
+mod users;
+mod values;
+
+use actix_web::{
+    HttpRequest, HttpResponse,
+    http::{StatusCode, header},
+    web,
+};
+use context::{Context, Directory};
+use error::{Error, Result};
+use query::{Page, Projection, Query};
+use quorate_app::{
+    app::AppState,
+    audit,
+    identity::{base_url::BaseUrl, realms},
+};
+use quorate_crest::{Call, Fields, Match, Object, Params, Protocol, Version};
+use quorate_oauth2::{administration, request::receive_body};
+use quorate_raft::RealmPath;
+use schema::{GROUP, USER};
+use serde_json::Value;
+use std::cell::Cell;
+
+/// Path of the top-level realm's endpoints, below the context path.
+const PREFIX: &str = "/scim/v2";
+
+/// First segments of the paths below a realm.
+pub const ENDPOINTS: [&str; 8] =
+    ["Users", "Groups", "ServiceProviderConfig", "ResourceTypes", "Schemas", ".search", "Bulk", "Me"];
+
+const MEDIA_TYPE: &str = "application/scim+json";
+
+/// Mounts the endpoints, in a scope with [`AppState`] as `web::Data`.
+pub fn configure(config: &mut web::ServiceConfig) {
+    config.service(web::resource(format!("{PREFIX}/{{tail:.*}}")).to(serve));
+}
+
+async fn serve(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
+    let mut response = Box::pin(respond(&app, &http, payload)).await.unwrap_or_else(|error| error.response(MEDIA_TYPE));
+    response.headers_mut().insert(header::CACHE_CONTROL, header::HeaderValue::from_static("no-store"));
+    response
+}
+
+async fn respond(app: &AppState, http: &HttpRequest, payload: web::Payload) -> Result<HttpResponse> {
+    let is_endpoint = |rest: &str| ENDPOINTS.contains(&rest.split('/').next().unwrap_or_default());
+    let addressed = realms::address(http.match_info().query("tail"), is_endpoint).filter(|it| is_endpoint(it.rest));
+    let addressed = addressed.ok_or_else(|| Error::new(404, "There is no such endpoint. Check the base URL."))?;
+    let body =
+        receive_body(payload).await.map_err(|_| Error::new(413, "The body is incomplete, or larger than 1 MiB."))?;
+    let state = app.read_barrier().await?;
+    let realm = &realms::find(app, http, &addressed.realm, None).map_err(quorate_crest::Error::from)?;
+    audit::context::in_realm(realm);
+    let caller = administration::authenticate_scim(state, http).await.map_err(|_| Error::new(503, "Try again."))?;
+    let unauthorized = || Error::new(401, "Send an access token of this realm with the scope quorate:scim.");
+    let caller = caller.filter(|caller| caller.realm() == realm).ok_or_else(unauthorized)?;
+    let params = Params::parse(http.query_string())?;
+    let call = Call {
+        app,
+        consistent: Some(state),
+        realm,
+        caller: Some(&caller),
+        params: &params,
+        protocol: Protocol::V2_1,
+        version: Version(4, 1),
+        request: http,
+        fields: &Fields::All,
+        pretty: false,
+        written: Cell::default(),
+    };
+    let directory = Directory { views: app.views().clone(), realm: realm.clone(), url: url_of(app, realm, http) };
+    let context = Context { call, directory, when: if_match(http) };
+    dispatch(&context, addressed.rest.trim_end_matches('/'), &body).await
+}
+
+/// Returns the base URL of a realm's endpoints.
+fn url_of(app: &AppState, realm: &RealmPath, http: &HttpRequest) -> String {
+    let levels = realm.as_str().split('/').filter(|level| !level.is_empty());
+    let path: String = levels.flat_map(|level| ["/realms/", level]).collect();
+    let root = if path.is_empty() { "" } else { "/realms/root" };
+    format!("{}{PREFIX}{root}{path}", BaseUrl::in_realm(app, realm, http).deployment())
+}
+
+fn header_text(http: &HttpRequest, name: header::HeaderName) -> Option<String> {
+    http.headers().get(name).map(|value| String::from_utf8_lossy(value.as_bytes()).trim().to_owned())
+}
+
+fn if_match(http: &HttpRequest) -> Match {
+    let tag = header_text(http, header::IF_MATCH).filter(|tag| tag != "*");
+    tag.map_or(Match::Any, |tag| Match::Revision(tag.trim_start_matches("W/").trim_matches('"').to_owned()))
+}
+
+async fn dispatch(context: &Context<'_>, path: &str, body: &[u8]) -> Result<HttpResponse> {
+    let Context { call, directory, .. } = context;
+    let (endpoint, id) = path.split_once('/').map_or((path, None), |(endpoint, id)| (endpoint, Some(id)));
+    let content = || {
+        let parsed = serde_json::from_slice::<Object>(body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body));
+        parsed.map_err(|error| {
+            Error::invalid(
+                "invalidSyntax",
+                format!("The body is no JSON object: line {}, column {}.", error.line(), error.column()),
+            )
+        })
+    };
+    let projection = Projection::of_params(call.params);
+    let (status, resource) = match (call.request.method().as_str(), endpoint, id) {
+        ("GET", "ServiceProviderConfig" | "ResourceTypes" | "Schemas", _) => {
+            return Ok(json(StatusCode::OK, &discovery::read(&directory.url, endpoint, id)?));
+        }
+        (_, "Bulk" | "Me", _) => return Err(Error::new(501, format!("{endpoint} is not supported."))),
+        ("GET", "Users" | "Groups", None) => return search(context, endpoint, Query::of_params(call.params)?).await,
+        ("POST", "Users" | "Groups", Some(".search")) | ("POST", ".search", None) => {
+            return search(context, endpoint, Query::of_body(&content()?)?).await;
+        }
+        ("POST", "Users", None) => (StatusCode::CREATED, users::create(context, &content()?).await?),
+        ("POST", "Groups", None) => (StatusCode::CREATED, groups::create(context, &content()?).await?),
+        ("GET", "Users" | "Groups", Some(id)) => (StatusCode::OK, id.to_owned()),
+        ("PUT", "Users", Some(id)) => (StatusCode::OK, users::replace(context, id, &content()?).await?),
+        ("PUT", "Groups", Some(id)) => (StatusCode::OK, groups::replace(context, id, &content()?).await?),
+        ("PATCH", "Users", Some(id)) => (StatusCode::OK, users::modify(context, id, &content()?).await?),
+        ("PATCH", "Groups", Some(id)) => {
+            let id = groups::modify(context, id, &content()?).await?;
+            // The members would cost more than the change (RFC 7644 §3.5.2).
+            (if projection.is_default() { StatusCode::NO_CONTENT } else { StatusCode::OK }, id)
+        }
+        ("DELETE", "Users", Some(id)) => {
+            return users::delete(context, id).await.map(|()| HttpResponse::NoContent().finish());
+        }
+        ("DELETE", "Groups", Some(id)) => {
+            return groups::delete(context, id).await.map(|()| HttpResponse::NoContent().finish());
+        }
+        _ => return Err(Error::new(405, "This endpoint does not support the method.")),
+    };
+    show(context, endpoint, resource, status, projection).await
+}
+
+fn json(status: StatusCode, body: &Value) -> HttpResponse {
+    HttpResponse::build(status).content_type(MEDIA_TYPE).body(body.to_string())
+}
+
+/// Responds with one resource, or only with its version.
+async fn show(
+    context: &Context<'_>,
+    endpoint: &str,
+    id: String,
+    status: StatusCode,
+    projection: Projection,
+) -> Result<HttpResponse> {
+    let (is_user, has_body) = (endpoint == "Users", status != StatusCode::NO_CONTENT);
+    let has_members = has_body && projection.includes(&GROUP, groups::MEMBERS);
+    let read = move |directory: &Directory| match is_user {
+        true => users::read(directory, &id),
+        false => groups::read(directory, &id, has_members),
+    };
+    let resource = context.read(read).await?;
+    let meta = |name: &str| resource.get("meta").and_then(|meta| meta[name].as_str()).unwrap_or_default().to_owned();
+    let (version, location, http) = (meta("version"), meta("location"), context.call.request);
+    let is_known = http.method() == "GET" && header_text(http, header::IF_NONE_MATCH).is_some_and(|tag| tag == version);
+    let mut response = HttpResponse::build(if is_known { StatusCode::NOT_MODIFIED } else { status });
+    response.insert_header((header::ETAG, version)).insert_header((header::LOCATION, location));
+    if is_known || !has_body {
+        return Ok(response.finish());
+    }
+    let shown = projection.apply(if is_user { &USER } else { &GROUP }, resource);
+    Ok(response.content_type(MEDIA_TYPE).body(Value::Object(shown).to_string()))
+}
+
+/// Responds with a page of the users, the groups, or for `.search` both.
+async fn search(context: &Context<'_>, endpoint: &str, query: Query) -> Result<HttpResponse> {
+    let (has_users, has_groups) = (endpoint != "Groups", endpoint != "Users");
+    let list = move |directory: &Directory| {
+        let mut page = Page::new(&query);
+        match (query.filter(&USER), query.filter(&GROUP)) {
+            (Err(error), Err(_)) => return Err(error),
+            (Err(error), _) if !has_groups => return Err(error),
+            (_, Err(error)) if !has_users => return Err(error),
+            (of_users, of_groups) => {
+                if let (true, Ok(filter)) = (has_users, of_users) {
+                    users::search(directory, filter.as_ref(), &mut page);
+                }
+                if let (true, Ok(filter)) = (has_groups, of_groups) {
+                    groups::search(directory, filter.as_ref(), &mut page);
+                }
+            }
+        }
+        Ok(page.finish())
+    };
+    Ok(json(StatusCode::OK, &context.read(list).await?))
+}
