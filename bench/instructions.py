@@ -61,17 +61,37 @@ class Connection:
 
 def operations(send):
     """Sets up a client and a policy. Returns requests by name; each tells whether its answer was right."""
-    send("/json/realm-config/agents/OAuth2Client/shop", {
-        "coreOAuth2ClientConfig": {"userpassword": PASSWORD, "scopes": ["read"]},
-        "advancedOAuth2ClientConfig": {"grantTypes": ["client_credentials"], "tokenEndpointAuthMethod": "client_secret_post"},
-    }, "PUT")
-    send("/json/resourcetypes?_action=create", {"uuid": "stock", "name": "stock", "patterns": [RESOURCE], "actions": {"GET": True}})
-    send("/json/applications?_action=create",
-         {"name": "stock", "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": ["stock"]})
-    send("/json/policies?_action=create", {
-        "name": "read", "active": True, "applicationName": "stock", "resourceTypeUuid": "stock", "resources": [RESOURCE],
-        "actionValues": {"GET": True}, "subject": {"type": "JwtClaim", "claimName": "sub", "claimValue": "shop"},
-    })
+    send(
+        "/json/realm-config/agents/OAuth2Client/shop",
+        {
+            "coreOAuth2ClientConfig": {"userpassword": PASSWORD, "scopes": ["read"]},
+            "advancedOAuth2ClientConfig": {
+                "grantTypes": ["client_credentials"],
+                "tokenEndpointAuthMethod": "client_secret_post",
+            },
+        },
+        "PUT",
+    )
+    send(
+        "/json/resourcetypes?_action=create",
+        {"uuid": "stock", "name": "stock", "patterns": [RESOURCE], "actions": {"GET": True}},
+    )
+    send(
+        "/json/applications?_action=create",
+        {"name": "stock", "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": ["stock"]},
+    )
+    send(
+        "/json/policies?_action=create",
+        {
+            "name": "read",
+            "active": True,
+            "applicationName": "stock",
+            "resourceTypeUuid": "stock",
+            "resources": [RESOURCE],
+            "actionValues": {"GET": True},
+            "subject": {"type": "JwtClaim", "claimName": "sub", "claimValue": "shop"},
+        },
+    )
     question = {"application": "stock", "resources": [RESOURCE], "subject": {"claims": {"sub": "shop"}}}
 
     def issue():
@@ -79,10 +99,17 @@ def operations(send):
 
     def of_api(name: str) -> dict[str, Callable[[], object]]:
         """Declares an API with the token format `name`."""
-        send(f"/json/apis/{name}", {
-            "scopes": {"read": "Read"}, "access": [{"client": "shop", "scopes": ["read"]}], "tokenFormat": name,
-            "routes": [{"methods": ["GET"], "path": "/items/*", "scopes": ["read"]}], "tokenLifetime": 3600,
-        }, "PUT")
+        send(
+            f"/json/apis/{name}",
+            {
+                "scopes": {"read": "Read"},
+                "access": [{"client": "shop", "scopes": ["read"]}],
+                "tokenFormat": name,
+                "routes": [{"methods": ["GET"], "path": "/items/*", "scopes": ["read"]}],
+                "tokenLifetime": 3600,
+            },
+            "PUT",
+        )
         form = f"{CLIENT}&grant_type=client_credentials&scope=api://{name}/read"
         bearer = send("/oauth2/access_token", form)["access_token"]
         headers = {"Authorization": f"Bearer {bearer}", "X-Forwarded-Method": "GET", "X-Forwarded-Uri": "/items/7"}
@@ -107,9 +134,22 @@ def count(binary, requests):
         port = free.getsockname()[1]
     with tempfile.TemporaryDirectory() as directory:
         node = subprocess.Popen(
-            ["valgrind", "--tool=callgrind", "--instr-atstart=no", f"--callgrind-out-file={directory}/count",
-             binary, "serve", "--data-dir", f"{directory}/data", "--http", f"127.0.0.1:{port}"],
-            env={**os.environ, "QUORATE_ADMIN_PASSWORD": PASSWORD}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            [
+                "valgrind",
+                "--tool=callgrind",
+                "--instr-atstart=no",
+                f"--callgrind-out-file={directory}/count",
+                binary,
+                "serve",
+                "--data-dir",
+                f"{directory}/data",
+                "--http",
+                f"127.0.0.1:{port}",
+            ],
+            env={**os.environ, "QUORATE_ADMIN_PASSWORD": PASSWORD},
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
 
         def control(flag):
             subprocess.run(["callgrind_control", flag, str(node.pid)], check=True, capture_output=True, timeout=60)

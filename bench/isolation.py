@@ -11,7 +11,6 @@ import subprocess
 import sys
 import tempfile
 import time
-from base64 import b64encode
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
@@ -19,7 +18,8 @@ from multiprocessing.synchronize import Event
 from pathlib import Path
 from typing import Any
 
-from tests.harness.node import Node, environment, free_ports, require, run
+from tests.harness.cluster import Cluster
+from tests.harness.node import Node, environment, require, run
 
 from .import_users import LOGIN_STEP, stored
 
@@ -41,24 +41,10 @@ def probe(node: Node, log: Path, is_over: Event) -> None:
             print(started, max(issued - started, time.monotonic() - issued), status, file=lines, flush=True)
 
 
-class Benchmark:
+class Benchmark(Cluster):
     def __init__(self, binary: Path, directory: Path, stack: ExitStack):
-        self.binary, self.directory, ports = binary, directory, free_ports(6)
-        self.settings = {
-            "QUORATE_ADMIN_PASSWORD": PASSWORD,
-            "QUORATE_MASTER_KEY": b64encode(secrets.token_bytes(32)).decode(),
-            "QUORATE_CLUSTER": ",".join(f"{n + 1}=127.0.0.1:{port}" for n, port in enumerate(ports[3:])),
-            "QUORATE_DEV": "true",
-        }
-        self.nodes: list[Node] = []
-        for n in range(3):
-            (directory / str(n)).mkdir()
-            settings = {**self.settings, "QUORATE_NODE_ID": str(n + 1)}
-            self.nodes.append(Node([binary], directory / str(n), settings, ports[n::3]))
-            stack.callback(self.nodes[-1].kill)
-        for node in self.nodes:
-            node.wait_until("it is ready", node.is_ready)
-        self.peer, self.session = f"127.0.0.1:{ports[3]}", self.nodes[0].log_in(PASSWORD)
+        super().__init__(binary, directory, stack, PASSWORD)
+        self.binary, self.directory, self.session = binary, directory, self.nodes[0].log_in(PASSWORD)
 
     def send(self, method: str, path: str, body: object = None) -> Any:
         headers = {**self.session, "Accept-API-Version": "resource=4.0" if "/groups" in path else "protocol=2.1"}

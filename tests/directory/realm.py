@@ -1,0 +1,39 @@
+"""Requests that the checks of SCIM and LDAP share."""
+
+from typing import Any
+
+from tests.harness.node import Node, require
+
+PASSWORD = "changeit-please"
+
+
+class Realm:
+    """The top-level realm of a node, as its administrator sees it."""
+
+    def __init__(self, node: Node):
+        self.node, self.session = node, node.log_in(PASSWORD)
+
+    def send(self, method: str, path: str, body: object = None) -> Any:
+        status, response = self.node.request(method, f"/am/json/{path}", self.session, body)
+        require(status < 300, f"{method} {path}: {status} {response}")
+        return response
+
+    def add_client(self, name: str, scopes: list[str], grant_types: list[str]) -> None:
+        advanced = {"grantTypes": grant_types, "tokenEndpointAuthMethod": "client_secret_post"}
+        core = {"userpassword": PASSWORD, "scopes": scopes}
+        client = {"coreOAuth2ClientConfig": core, "advancedOAuth2ClientConfig": advanced}
+        self.send("PUT", f"realm-config/agents/OAuth2Client/{name}", client)
+
+    def allow_password_grant(self) -> None:
+        grants = {"grantTypes": ["password", "refresh_token", "client_credentials"]}
+        self.send("PUT", "realm-config/services/oauth-oidc", {"advancedOAuth2Config": grants})
+
+    def tokens(self, client: str, **form: str) -> Any:
+        credentials = {"client_id": client, "client_secret": PASSWORD}
+        return self.node.request("POST", "/am/oauth2/access_token", form={**credentials, **form})[1]
+
+    def scim_headers(self) -> dict[str, str]:
+        """Registers a client for SCIM, and returns the header with its token."""
+        self.add_client("scim", ["quorate:scim"], ["client_credentials"])
+        token = self.tokens("scim", grant_type="client_credentials", scope="quorate:scim")["access_token"]
+        return {"Authorization": f"Bearer {token}"}
