@@ -69,7 +69,8 @@ test('registration and a forgotten password outlive the mail server and a node',
     await page.goto(link);
     await shows(page, 'This link does not work any more');
   }
-  assert.equal(smtp.mails.length, 2, 'no mail twice');
+  assert.match(await until('the security notice', () => smtp.mails[2]), /The password of the account nora has changed/);
+  assert.equal(smtp.mails.length, 3, 'no mail twice');
 });
 
 test('a passkey is asked for by one node and verified by another', async () => {

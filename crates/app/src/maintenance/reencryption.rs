@@ -1,7 +1,7 @@
 //! Encrypts the secrets in documents with the current master key.
 //!
 //! A secret is found by the name of its member, and its label by the members beside it. Code that stores a secret in
-//! another way must add that to [`labels`].
+//! another way must add that to `labels`.
 
 use super::{rewrite, users::Search};
 use crate::{
