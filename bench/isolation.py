@@ -2,15 +2,19 @@
 
 Three nodes. At each, a process of its own requests an opaque token and a gateway check in the top-level realm, 50
 times a second. Meanwhile an administrator imports the users into the realm /big, and then works on it. The table has
-the longest request during each piece of work.
+the longest request during each piece of work, and what it may have waited for: the longest flush of 4 KiB by another
+process on the same disk, and the longest time that a node took to apply a group of entries.
 """
 
 import multiprocessing
+import os
+import re
 import secrets
 import subprocess
 import sys
 import tempfile
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
@@ -41,6 +45,15 @@ def probe(node: Node, log: Path, is_over: Event) -> None:
             print(started, max(issued - started, time.monotonic() - issued), status, file=lines, flush=True)
 
 
+def probe_disk(log: Path, is_over: Event) -> None:
+    with log.open("w") as lines, log.with_suffix(".data").open("wb", buffering=0) as file:
+        while not is_over.wait(0.02):
+            started = time.monotonic()
+            file.write(bytes(4096))
+            os.fdatasync(file.fileno())
+            print(started, time.monotonic() - started, 200, file=lines, flush=True)
+
+
 class Benchmark(Cluster):
     def __init__(self, binary: Path, directory: Path, stack: ExitStack):
         super().__init__(binary, directory, stack, PASSWORD)
@@ -59,24 +72,39 @@ class Benchmark(Cluster):
         access = [{"client": "app", "scopes": ["read"]}]
         self.send("PUT", "/apis/stock", {"scopes": {"read": "Read"}, "access": access, "tokenFormat": "opaque"})
         is_over = multiprocessing.Event()
+        processes = [multiprocessing.Process(target=probe_disk, args=(self.directory / "disk", is_over))]
         for n, node in enumerate(self.nodes):
-            process = multiprocessing.Process(target=probe, args=(node, self.directory / f"probe-{n}", is_over))
+            processes.append(multiprocessing.Process(target=probe, args=(node, self.directory / f"probe-{n}", is_over)))
+        for process in processes:
             process.start()
             stack.callback(process.join)
         stack.callback(is_over.set)
         time.sleep(2)
 
+    def samples(self, logs: str, since: float) -> list[tuple[float, str]]:
+        """Returns milliseconds and status of the probes that have ended since then, the longest last."""
+        lines = (line.split() for log in self.directory.glob(logs) for line in log.read_text().splitlines())
+        return sorted((float(took) * 1000, status) for at, took, status in lines if float(at) + float(took) >= since)
+
+    def applies(self) -> Counter[float]:
+        """Returns for each bound in seconds how many groups of entries took no longer to apply."""
+        counts: Counter[float] = Counter()
+        for node in self.nodes:
+            buckets = re.findall(r'quorate_apply_seconds_bucket\{le="(.*)"} (\d+)', node.request("GET", "/metrics")[1])
+            counts.update({float(bound): int(count) for bound, count in buckets})
+        return counts
+
     @contextmanager
     def measured(self, work: str) -> Iterator[None]:
-        started = time.monotonic()
+        applied, started = self.applies(), time.monotonic()
         yield
         ended = time.monotonic()
         time.sleep(2)
-        lines = (line.split() for log in self.directory.glob("probe-*") for line in log.read_text().splitlines())
-        samples = [(float(took), status) for at, took, status in lines if float(at) + float(took) >= started]
-        times, failed = sorted(took * 1000 for took, _ in samples), sum(status != "200" for _, status in samples)
-        cells = f"{ended - started:.1f} s | {times[len(times) * 99 // 100]:.0f} ms | {times[-1]:.0f} ms | {failed}"
-        print(f"| {work} | {cells} |", flush=True)
+        samples, applied = self.samples("probe-*", started), self.applies() - applied
+        longest_apply = min(bound for bound, count in applied.items() if count == applied[float("inf")])
+        times = [samples[len(samples) * 99 // 100][0], samples[-1][0], self.samples("disk", started)[-1][0]]
+        cells = [f"{ended - started:.1f} s", *(f"{ms:.0f} ms" for ms in times), f"≤ {longest_apply * 1000:g} ms"]
+        print(f"| {work} | {' | '.join(cells)} | {sum(status != '200' for _, status in samples)} |", flush=True)
 
     def wait_until(self, what: str, condition: Callable[[], object]) -> None:
         deadline = time.monotonic() + 1800
@@ -99,10 +127,14 @@ def administer(it: Benchmark, users: int) -> None:
     with file.open("w") as lines:
         lines.write("username,mail,employeeNumber,passwordHash\n")
         lines.writelines(f"u{n},u{n}@example.com,e{n},{stored(n)}\n" for n in range(users))
+        # Otherwise the kernel writes this file while the nodes are measured.
+        lines.flush()
+        os.fsync(lines.fileno())
     realm_id = it.send("POST", "/global-config/realms?_action=create", realm)["_id"]
     members = [f"u{n}" for n in range(min(users, GROUP_SIZE))]
 
-    print("| work | its duration | p99 of the other realm | longest request | failed |\n|---|--:|--:|--:|--:|")
+    print("| work | its duration | p99 of the other realm | longest request | longest flush | longest apply | failed |")
+    print("|---|--:|--:|--:|--:|--:|--:|")
     with it.measured("none"):
         time.sleep(10)
     with it.measured(f"import {users} users"):

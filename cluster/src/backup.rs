@@ -35,9 +35,10 @@ use openraft::{
     entry::RaftEntry as _,
     storage::{RaftLogReader as _, RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine},
 };
+use quorate_base::paced_file::PacedFile;
 use quorate_raft::{
     ActorSet, ActorState, Committed, Document, DocumentKey, DurationMs, GrantSets, Kind, LogPosition, Precondition,
-    ProposalId, Sessions, State, Timestamp, codec,
+    ProposalId, Sessions, State, Timestamp, Write, codec,
     documents::{Change, DocumentCommand, WriteDocuments},
     grant_sets::{GrantCommand, RevokeGrant},
     limits::PROPOSAL_WINDOW_MS,
@@ -163,7 +164,7 @@ fn write_record(to: &mut impl io::Write, bytes: &[u8]) -> io::Result<()> {
 
 /// Writes a backup. The file gets its final name only when it is complete, flushed and verified.
 struct Output {
-    file: BufWriter<File>,
+    file: BufWriter<PacedFile>,
     partial: Partial,
 }
 
@@ -182,7 +183,7 @@ impl Output {
         partial.push(format!(".partial-{}", std::process::id()));
         let partial = PathBuf::from(partial);
         let file = File::options().write(true).create_new(true).mode(0o600).open(&partial)?;
-        let (mut file, partial) = (BufWriter::new(file), Partial(partial));
+        let (mut file, partial) = (BufWriter::new(PacedFile::new(file)), Partial(partial));
         file.write_all(MAGIC)?;
         Ok(Self { file, partial })
     }
@@ -192,7 +193,7 @@ impl Output {
     }
 
     fn flush(self) -> io::Result<Partial> {
-        self.file.into_inner().map_err(io::IntoInnerError::into_error)?.sync_all()?;
+        self.file.into_inner().map_err(io::IntoInnerError::into_error)?.sync()?;
         Ok(self.partial)
     }
 }

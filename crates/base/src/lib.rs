@@ -4,6 +4,7 @@
 
 pub mod exit;
 pub mod host;
+pub mod paced_file;
 pub mod pem;
 pub mod secret;
 pub mod telemetry;

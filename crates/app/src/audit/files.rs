@@ -15,7 +15,7 @@ use super::{
     redact::Redactor,
     topic::{Event, Line, Topic},
 };
-use quorate_base::telemetry;
+use quorate_base::{paced_file::PacedFile, telemetry};
 use std::{
     collections::BTreeMap,
     fs::{self, File, OpenOptions},
@@ -48,9 +48,8 @@ pub struct Directory {
 
 /// File that is open for writing.
 struct Open {
-    file: File,
+    file: PacedFile,
     bytes: u64,
-    dirty: bool,
 }
 
 /// Files of a directory.
@@ -120,7 +119,6 @@ impl Files {
         match open.file.write_all(line) {
             Ok(()) => {
                 open.bytes += line.len() as u64;
-                open.dirty = true;
                 Ok(())
             }
             Err(error) => {
@@ -133,10 +131,10 @@ impl Files {
     }
 
     fn rotate(&mut self, topic: Topic) -> io::Result<()> {
-        if let Some(open) = self.open.remove(&topic)
+        if let Some(mut open) = self.open.remove(&topic)
             && self.directory.fsync
         {
-            open.file.sync_data()?;
+            open.file.sync()?;
         }
         let Directory { max_files, .. } = self.directory;
         absent_is_fine(fs::remove_file(self.directory.file(topic, max_files)))?;
@@ -148,10 +146,7 @@ impl Files {
 
     fn sync(&mut self) -> io::Result<()> {
         if self.directory.fsync {
-            for open in self.open.values_mut().filter(|open| open.dirty) {
-                open.file.sync_data()?;
-                open.dirty = false;
-            }
+            self.open.values_mut().try_for_each(|open| open.file.sync())?;
         }
         Ok(())
     }
@@ -170,7 +165,7 @@ fn append_to(path: &Path) -> io::Result<Open> {
             bytes += 1;
         }
     }
-    Ok(Open { file, bytes, dirty: false })
+    Ok(Open { file: PacedFile::new(file), bytes })
 }
 
 /// Writes events to all sinks.
