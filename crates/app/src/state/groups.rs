@@ -40,8 +40,9 @@ pub const SCIM: &str = "_scim";
 /// Maximum number of members of a group: about as many values as one request can have.
 pub const MAX_MEMBERS: usize = 250_000;
 
-/// Size to which a document is filled with members, in bytes.
-pub const DOCUMENT_BYTES: usize = 128 << 10;
+/// Size to which a document is filled with members, in bytes. That is about a thousand, and all nodes read each new one
+/// from disk while they apply the entry. Release 0.3 filled documents to 128 KiB.
+pub const DOCUMENT_BYTES: usize = 32 << 10;
 
 /// Id of the group of all authenticated users of a realm. It has privileges, but no list of members.
 pub const EVERYBODY: &str = "allauthenticatedusers";

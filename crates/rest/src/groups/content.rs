@@ -233,7 +233,8 @@ pub async fn shown(views: &Views, stored: &Stored, version: Version) -> Item {
     if version < Version(4, 0) {
         content.insert(MEMBERS.into(), directory_names(&key.realm, roster));
     } else {
-        let (users, members) = (views.stored_rows(&key.realm, Kind::User), roster.members());
+        let (users, roster) = (views.stored_rows(&key.realm, Kind::User), roster.clone());
+        let members = offload_administrative(move || roster.members()).await;
         let name = move |id: &str| users.get(id)?.entry.glance(|user| USERNAME.stored(user).cloned());
         // In pieces, so that other administrative reads get their turns.
         let mut names = Vec::with_capacity(members.len());
@@ -242,7 +243,7 @@ pub async fn shown(views: &Views, stored: &Stored, version: Version) -> Item {
             let read = move || piece.iter().map(|id| name(id).unwrap_or_else(|| json!(id))).collect::<Vec<_>>();
             names.extend(offload_administrative(read).await);
         }
-        content.insert("members".into(), json!({MEMBERS: names}));
+        content.insert("members".into(), Object::from_iter([(MEMBERS.into(), names.into())]).into());
         content.insert(PRIVILEGES.into(), privileges(stored.privileges));
     }
     item(body, *revision, content)

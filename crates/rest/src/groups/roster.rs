@@ -18,7 +18,7 @@ use tokio::time::Instant;
 /// Size to which a log entry is filled, in bytes. It is well below the log's own limit (`MAX_PROPOSAL_BYTES`).
 const MAX_ENTRY: usize = 1 << 20;
 
-/// Number of segments that one log entry writes or deletes. Each has a few thousand members to check and to index.
+/// Number of segments that one log entry writes or deletes. Each has about a thousand members to check and to index.
 const SEGMENTS_AT_ONCE: usize = 2;
 
 /// Returns the size to which a document is filled now. Older releases would overlook the members of segments.

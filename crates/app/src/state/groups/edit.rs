@@ -18,7 +18,7 @@ use std::{
 const OWN_BYTES: usize = 12 << 10;
 
 /// Number of members in the changed documents from which an edit is as large as a log entry should be.
-const FULL_MEMBERS: usize = 5000;
+const FULL_MEMBERS: usize = 2500;
 
 /// The group has its maximum number of members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
