@@ -35,7 +35,10 @@ use query::{Page, Projection, Query};
 use quorate_app::{
     app::AppState,
     audit,
-    identity::{base_url::BaseUrl, realms},
+    identity::{
+        base_url::{BaseUrl, RealmForm},
+        realms,
+    },
 };
 use quorate_crest::{Call, Fields, Match, Object, Params, Protocol, Version};
 use quorate_oauth2::{administration, request::receive_body};
@@ -97,10 +100,7 @@ async fn respond(app: &AppState, http: &HttpRequest, payload: web::Payload) -> R
 
 /// Returns the base URL of a realm's endpoints.
 fn url_of(app: &AppState, realm: &RealmPath, http: &HttpRequest) -> String {
-    let levels = realm.as_str().split('/').filter(|level| !level.is_empty());
-    let path: String = levels.flat_map(|level| ["/realms/", level]).collect();
-    let root = if path.is_empty() { "" } else { "/realms/root" };
-    format!("{}{PREFIX}{root}{path}", BaseUrl::in_realm(app, realm, http).deployment())
+    BaseUrl::in_realm(app, realm, http).of_realm(PREFIX, realm, RealmForm::Long)
 }
 
 fn header_text(http: &HttpRequest, name: header::HeaderName) -> Option<String> {

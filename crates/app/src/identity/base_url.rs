@@ -282,20 +282,25 @@ impl BaseUrl {
     /// Returns the issuer of a realm: `{deployment}/oauth2` for the top level, else
     /// `{deployment}/oauth2/realms/root/realms/a/realms/b` or `{deployment}/oauth2/a/b`.
     pub fn issuer(&self, realm: &RealmPath, form: RealmForm) -> String {
-        let mut issuer = format!("{}/oauth2", self.deployment());
+        self.of_realm("/oauth2", realm, form)
+    }
+
+    /// Returns the URL of a realm's endpoints below `prefix`, in the forms of an [`issuer`](Self::issuer).
+    pub fn of_realm(&self, prefix: &str, realm: &RealmPath, form: RealmForm) -> String {
+        let mut url = format!("{}{prefix}", self.deployment());
         if *realm == RealmPath::root() {
-            return issuer;
+            return url;
         }
         if form == RealmForm::Short {
-            issuer.push_str(&percent::encode_non_ascii(realm.as_str()));
+            url.push_str(&percent::encode_non_ascii(realm.as_str()));
         } else {
-            issuer.push_str("/realms/root");
+            url.push_str("/realms/root");
             for level in realm.as_str().split('/').filter(|level| !level.is_empty()) {
-                issuer.push_str("/realms/");
-                issuer.push_str(&percent::encode_non_ascii(level));
+                url.push_str("/realms/");
+                url.push_str(&percent::encode_non_ascii(level));
             }
         }
-        issuer
+        url
     }
 }
 
