@@ -21,7 +21,7 @@ pub use gateway::{
     Enforcement, ForwardedGroups, GatewaySettings, MAX_BASE_SEGMENTS, MAX_HOSTS, SenderConstraint, base_paths_overlap,
     host_key,
 };
-pub use matcher::Matcher;
+pub use matcher::{Matcher, RouteIndexes};
 pub use owner::{MAX_OWNERS, Owner, Team, TeamHost};
 pub use parse::{
     FIELDS, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_RESOURCES, MAX_ROUTES, MAX_RULES, is_scope_name, scope_key,

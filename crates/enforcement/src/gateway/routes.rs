@@ -9,14 +9,14 @@ use super::{
     path::{self, RequestPath},
 };
 use quorate_app::state::views::DeclaredApi;
-use quorate_policy::api::{LoginRequirement, Requirement, Route};
+use quorate_policy::api::{LoginRequirement, Requirement, Route, RouteIndexes};
 use std::{collections::BTreeSet, iter, sync::Arc};
 
 /// The routes that decide on a request.
 pub(super) struct Reached<'a> {
     api: &'a DeclaredApi,
     /// Indexes of the routes. The first one matches the request as it is written. An API without routes has none.
-    indexes: Vec<usize>,
+    indexes: RouteIndexes,
     /// Whether the request is a preflight that the API lets pass.
     is_preflight: bool,
 }
@@ -27,7 +27,7 @@ pub(super) fn reached<'a>(api: &'a DeclaredApi, request: &OriginalRequest<'_>) -
     if api.api.gateway.allows_preflight && request.is_preflight() {
         // The page learns more from the denial of its actual request, so a preflight needs no route.
         below_base(api, request.path)?;
-        return Ok(Reached { api, indexes: Vec::new(), is_preflight: true });
+        return Ok(Reached { api, indexes: RouteIndexes::new(), is_preflight: true });
     }
     Reached::find(api, request.method, request.path, request.method_overrides())
 }
@@ -48,7 +48,8 @@ impl<'a> Reached<'a> {
         path: Option<&str>,
         overrides: impl Iterator<Item = Result<&'r str, Denial>>,
     ) -> Result<Self, Denial> {
-        let (mut reached, settings) = (Self { api, indexes: Vec::new(), is_preflight: false }, &api.api.gateway);
+        let (mut reached, settings) =
+            (Self { api, indexes: RouteIndexes::new(), is_preflight: false }, &api.api.gateway);
         if api.api.routes.is_empty() {
             let needs_no_path = path.is_none() && settings.base_path.is_empty();
             return if needs_no_path { Ok(reached) } else { below_base(api, path).map(|_| reached) };
@@ -94,12 +95,12 @@ impl<'a> Reached<'a> {
         let counts = |other: &&usize| {
             routes[**other].has_method(method) && exact.binary_search(other).is_err() && !is_excepted(&routes[**other])
         };
-        self.indexes.extend(lenient.iter().filter(counts));
+        self.indexes.extend(lenient.iter().filter(counts).copied());
 
         // `/items/` matches `/items/*` and `/items/;x` matches `/items/{id}`, but a lenient server serves both as `/items`.
-        let depth = lenient_path.matches('/').count() - 1;
+        let depth = || lenient_path.matches('/').count() - 1;
         let keeps_route = lenient.binary_search(&index).is_ok()
-            && (!first.is_open() || depth > first.depth() || !routes[index].path.ends_with("/*"));
+            && (!first.is_open() || depth() > first.depth() || !routes[index].path.ends_with("/*"));
         if !keeps_route && let Some(shortened) = path.shortened() {
             self.add(method, &shortened)?;
         }

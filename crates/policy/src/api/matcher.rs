@@ -6,65 +6,116 @@ use super::{
     Route,
     pattern::{Pattern, Segment},
 };
-use std::collections::HashMap;
+use smallvec::SmallVec;
+use std::{collections::HashMap, hash::Hash, ops::Range};
 
-/// The routes whose patterns begin with the same segments.
-#[derive(Debug, Default)]
-struct Node {
-    literals: HashMap<Box<str>, usize>,
-    /// Further segments with parameters. Like `literals`, each leads to the index of a node.
-    parameters: Vec<(Segment, usize)>,
-    /// Routes that end here.
-    ends: Vec<usize>,
-    /// Routes whose next segment is their last, and is followed by `*`.
-    open_ends: Vec<(Segment, usize)>,
+/// Indexes of routes. A path seldom matches more than a few.
+pub type RouteIndexes = SmallVec<[usize; 4]>;
+
+/// One step of a pattern. The edges of a node are in this order, so its literals come last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Label {
+    /// The path ends here.
+    End,
+    /// The next segment begins as this one of [`Tree::segments`], and anything may follow.
+    OpenEnd(u32),
+    /// The next segment matches this one of [`Tree::segments`].
+    Parameters(u32),
+    /// The next segment is this one of [`Tree::literals`].
+    Literal(u32),
 }
 
-/// A tree of segments. Its first node is the root.
 #[derive(Debug)]
-struct Tree(Vec<Node>);
+struct Edge {
+    label: Label,
+    /// The edges of the next node. After an end, its start is the index of the route.
+    target: Range<u32>,
+}
+
+/// A tree of segments, in which a node is a range of `edges`. Each distinct segment is stored once, and the edges have
+/// no pointers: with thousands of routes, the time of a search is that of its cache misses.
+#[derive(Debug, Default)]
+struct Tree {
+    root: Range<u32>,
+    edges: Vec<Edge>,
+    literals: HashMap<Box<str>, u32>,
+    segments: Vec<Segment>,
+}
+
+/// Returns the number of a value, counted in the order of first use.
+fn number_of<T: Eq + Hash>(numbers: &mut HashMap<T, u32>, value: T) -> u32 {
+    let next = numbers.len() as u32;
+    *numbers.entry(value).or_insert(next)
+}
 
 impl Tree {
     fn new(patterns: impl Iterator<Item = Pattern>) -> Self {
-        let mut nodes = vec![Node::default()];
-        for (route, Pattern { mut segments, is_open }) in patterns.enumerate() {
-            let open_end = segments.pop_if(|_| is_open);
-            let mut at = 0;
-            for segment in segments {
-                let (next, node) = (nodes.len(), &mut nodes[at]);
-                at = match (segment.literal(), node.parameters.iter().find(|(known, _)| *known == segment)) {
-                    (Some(text), _) => *node.literals.entry(text.into()).or_insert(next),
-                    (None, Some((_, child))) => *child,
-                    (None, None) => {
-                        node.parameters.push((segment, next));
-                        next
-                    }
-                };
-                nodes.extend((at == next).then(Node::default));
-            }
-            match open_end {
-                Some(segment) => nodes[at].open_ends.push((segment, route)),
-                None => nodes[at].ends.push(route),
-            }
+        let (mut tree, mut others, mut routes) = (Self::default(), HashMap::new(), Vec::new());
+        for (route, Pattern { mut segments, is_open }) in (0..).zip(patterns) {
+            let end = segments.pop_if(|_| is_open).map_or(Label::End, |it| Label::OpenEnd(number_of(&mut others, it)));
+            let label = |segment: Segment| match segment.literal() {
+                Some(text) => Label::Literal(number_of(&mut tree.literals, text.into())),
+                None => Label::Parameters(number_of(&mut others, segment)),
+            };
+            routes.push((segments.into_iter().map(label).chain([end]).collect::<Vec<_>>(), route));
         }
-        Self(nodes)
+        let mut others: Vec<(Segment, u32)> = others.into_iter().collect();
+        others.sort_unstable_by_key(|(_, number)| *number);
+        tree.segments = others.into_iter().map(|(segment, _)| segment).collect();
+        routes.sort_unstable();
+        tree.add_nodes(&routes);
+        tree
     }
 
-    fn find(&self, path: &str) -> Vec<usize> {
-        let mut found = Vec::new();
+    /// Adds the edges of routes that are sorted by their labels.
+    fn add_nodes(&mut self, routes: &[(Vec<Label>, u32)]) {
+        // Nodes to add: the edge that leads there, its depth, and the routes that pass it.
+        let mut waiting = vec![(None, 0, routes)];
+        while let Some((parent, depth, routes)) = waiting.pop() {
+            let first = self.edges.len() as u32;
+            for same in routes.chunk_by(|(one, _), (other, _)| one[depth] == other[depth]) {
+                match same[0].0[depth] {
+                    label @ (Label::End | Label::OpenEnd(_)) => {
+                        self.edges.extend(same.iter().map(|(_, route)| Edge { label, target: *route..*route }));
+                    }
+                    label @ (Label::Parameters(_) | Label::Literal(_)) => {
+                        waiting.push((Some(self.edges.len()), depth + 1, same));
+                        self.edges.push(Edge { label, target: 0..0 });
+                    }
+                }
+            }
+            let node = first..self.edges.len() as u32;
+            *parent.map_or(&mut self.root, |parent| &mut self.edges[parent].target) = node;
+        }
+    }
+
+    fn find(&self, path: &str) -> RouteIndexes {
+        let mut found = RouteIndexes::new();
         // Each node is visited at most once, with the part of the path after its slash.
-        let (mut next, mut waiting) = (path.strip_prefix('/').map(|rest| (0, Some(rest))), Vec::new());
-        while let Some((at, rest)) = next.take().or_else(|| waiting.pop()) {
-            let node = &self.0[at];
+        let mut waiting: SmallVec<[_; 4]> =
+            path.strip_prefix('/').map(|rest| (&self.root, Some(rest))).into_iter().collect();
+        while let Some((node, rest)) = waiting.pop() {
+            let edges = &self.edges[node.start as usize..node.end as usize];
             let Some(rest) = rest else {
-                found.extend(&node.ends);
+                found.extend(
+                    edges.iter().take_while(|edge| edge.label == Label::End).map(|it| it.target.start as usize),
+                );
                 continue;
             };
             let (segment, rest) = rest.split_once('/').map_or((rest, None), |(segment, rest)| (segment, Some(rest)));
-            found.extend(node.open_ends.iter().filter(|(end, _)| end.matches(segment, true)).map(|(_, route)| route));
-            let parameters = node.parameters.iter().filter(|(pattern, _)| pattern.matches(segment, false));
-            for child in node.literals.get(segment).into_iter().chain(parameters.map(|(_, child)| child)) {
-                waiting.extend(next.replace((*child, rest)));
+            let matches = |number: u32, is_open| self.segments[number as usize].matches(segment, is_open);
+            for edge in edges {
+                match edge.label {
+                    Label::OpenEnd(number) if matches(number, true) => found.push(edge.target.start as usize),
+                    Label::Parameters(number) if matches(number, false) => waiting.push((&edge.target, rest)),
+                    Label::End | Label::OpenEnd(_) | Label::Parameters(_) => {}
+                    Label::Literal(_) => {
+                        let label = self.literals.get(segment).map(|number| Label::Literal(*number));
+                        let at = label.and_then(|label| edges.binary_search_by_key(&label, |edge| edge.label).ok());
+                        waiting.extend(at.map(|at| (&edges[at].target, rest)));
+                        break;
+                    }
+                }
             }
         }
         found.sort_unstable();
@@ -87,13 +138,13 @@ impl Matcher {
     }
 
     /// Returns the indexes of the routes that match a decoded path as it is written, in ascending order.
-    pub fn exact(&self, path: &str) -> Vec<usize> {
+    pub fn exact(&self, path: &str) -> RouteIndexes {
         self.exact.find(path)
     }
 
     /// Like [`exact`](Self::exact), but ignores letter case and a final slash in routes. `path` must be
     /// [folded](super::fold_case), and end with a slash.
-    pub fn lenient(&self, path: &str) -> Vec<usize> {
+    pub fn lenient(&self, path: &str) -> RouteIndexes {
         self.lenient.find(path)
     }
 }
@@ -124,7 +175,7 @@ mod tests {
             ("/us*", &["/us", "/users/7"], &["/u", "/"]),
         ] {
             let matcher = matcher(&[pattern]);
-            matching.iter().for_each(|path| assert_eq!(matcher.exact(path), [0], "{pattern} {path}"));
+            matching.iter().for_each(|path| assert_eq!(matcher.exact(path)[..], [0], "{pattern} {path}"));
             others.iter().for_each(|path| assert!(matcher.exact(path).is_empty(), "{pattern} {path}"));
         }
     }
@@ -132,9 +183,9 @@ mod tests {
     #[test]
     fn lenient_matching_ignores_letter_case_and_the_final_slash() {
         let matcher = matcher(&["/users", "/USERS/", "/users/*", "/us*", "/users/{id}", "/users./{id}/"]);
-        assert_eq!(matcher.lenient("/users/"), [0, 1, 2, 3]);
-        assert_eq!(matcher.lenient("/users/7/"), [2, 3, 4, 5]);
-        assert_eq!(matcher.lenient("/users2/"), [3]);
+        assert_eq!(matcher.lenient("/users/")[..], [0, 1, 2, 3]);
+        assert_eq!(matcher.lenient("/users/7/")[..], [2, 3, 4, 5]);
+        assert_eq!(matcher.lenient("/users2/")[..], [3]);
     }
 
     proptest! {
@@ -148,7 +199,7 @@ mod tests {
                 regex::Regex::new(&format!("^{expression}$")).unwrap().is_match(&path)
             };
             let expected: Vec<usize> = (0..patterns.len()).filter(|index| matches(&patterns[*index])).collect();
-            prop_assert_eq!(matcher(&patterns).exact(&path), expected);
+            prop_assert_eq!(matcher(&patterns).exact(&path).to_vec(), expected);
         }
     }
 }
