@@ -7,7 +7,7 @@ use crate::{
     wire::{
         self, Hello, Purpose, Request,
         admin::{AdminError, AdminResponse, Operation},
-        status::{ClusterStatus, Levels, Status},
+        status::{ClusterStatus, LeaseStatus, Levels, Status},
         volumes::Step,
     },
 };
@@ -106,6 +106,25 @@ impl Client {
             AdminResponse::RoundTrips(round_trips) => Ok(round_trips),
             _ => Err(AdminError::Unknown),
         }
+    }
+
+    /// Returns the read lease of each member.
+    ///
+    /// # Errors
+    /// See [`AdminError`]. Builds below format level 5 close the connection.
+    pub async fn leases(&self) -> Result<LeaseStatus, AdminError> {
+        match self.ask(Operation::Leases).await? {
+            AdminResponse::Leases(status) => Ok(status),
+            _ => Err(AdminError::Unknown),
+        }
+    }
+
+    /// Enables or disables read leases for the whole cluster.
+    ///
+    /// # Errors
+    /// See [`AdminError`].
+    pub async fn switch_leases(&self, is_enabled: bool) -> Result<(), AdminError> {
+        self.done(if is_enabled { Operation::EnableLeases } else { Operation::DisableLeases }).await
     }
 
     /// Returns the state of the node.

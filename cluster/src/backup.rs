@@ -496,7 +496,7 @@ async fn replay(
     }
 }
 
-/// Drops tokens, codes, sessions and signing keys. Keeps the records of revoked grants and tokens.
+/// Drops tokens, codes, sessions, signing keys and read leases. Keeps the records of revoked grants and tokens.
 fn forget_bearers(state: &mut State) {
     for (hint, shard) in (0u8..).zip(&mut state.grants) {
         let (at, revoked) = (shard.now(), shard.revoked().clone());
@@ -517,9 +517,10 @@ fn forget_bearers(state: &mut State) {
     let at = state.documents.now() + DurationMs(PROPOSAL_WINDOW_MS);
     let keys: Vec<DocumentKey> =
         state.documents.resident().map(|(key, _)| key).filter(|key| key.kind == Kind::Keys).collect();
-    for (n, key) in (0u128..).zip(keys) {
-        let change = Change::Delete;
-        let write = quorate_raft::Write { key, when: Precondition::Any, change };
+    let deletions = keys.into_iter().map(|key| Write { key, when: Precondition::Any, change: Change::Delete });
+    let roster = state.documents.roster();
+    let without_members = Some(roster.after_restore()).filter(|next| *next != roster).map(|it| Write::of_roster(&it));
+    for (n, write) in (0u128..).zip(deletions.chain(without_members)) {
         let command = DocumentCommand::Write(WriteDocuments(vec![write]));
         let committed =
             Committed { log_position: LogPosition::default(), at, id: ProposalId(n), deadline: at, command };
@@ -572,7 +573,7 @@ impl<A: ActorSet> Node<A> {
     /// If no quorum confirms that this node is current, or the node cannot take a snapshot.
     pub async fn backup(&self) -> io::Result<BackupStream> {
         self.read_barrier().await.map_err(io::Error::other)?;
-        let snapshot = self.0.take_snapshot().await;
+        let snapshot = self.0.take_settled_snapshot().await;
         let snapshot = snapshot.ok_or_else(|| io::Error::other("the node could not take a snapshot"))?;
         let header = Header { cluster: self.cluster(), meta: snapshot.meta.clone(), sum: snapshot.snapshot.sum() };
         let mut head = MAGIC.to_vec();

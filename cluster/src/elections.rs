@@ -12,7 +12,7 @@
 //! | candidate | no leader after a random election timeout          | starts a pre-vote                      |
 //!
 //! Each of the timeouts grows by `Shared::allowance`. They affect only availability: openraft still decides every vote,
-//! and no read relies on a lease (C-5).
+//! and no read relies on the leader's lease (C-5).
 
 use crate::{
     shared::Shared,

@@ -5,7 +5,7 @@
 //! |------------------|----------------------------------------------------------------------------------------|
 //! | transport        | `wire` (messages), `tls`, `tcp`, `connection`, `peers` (links to other nodes)          |
 //! | Raft messages    | `network` (client side), `server`                                                      |
-//! | writes and reads | `propose`, `write`, `read`                                                             |
+//! | writes and reads | `propose`, `write`, `read`, `leases`                                                   |
 //! | leadership       | `elections`, `latency`, `fast_failover`, `preferred_leader`                            |
 //! | faults           | `health`, `clocks`, `disk_space`, `volumes`, `restart`, `divergence`, `digests`        |
 //! | operation        | `membership`, `auto_membership`, `status`, `maintenance`, `admin`, `backup`, `upgrade` |
@@ -16,7 +16,7 @@
 //! | C-2 | a retry has the same id and the same deadline                      | `propose::Shared::send_batch`         |
 //! | C-3 | "certainly not written": nothing was given to a socket or appended | `CallError`, `write::Written`         |
 //! | C-4 | a caller only uses a read barrier that began after its request     | `read::Reads`                         |
-//! | C-5 | reads never rely on a leader lease                                 | `read`                                |
+//! | C-5 | a barrier never relies on a clock                                  | `read`                                |
 //! | C-6 | without mTLS only loopback connections are allowed                 | `tls::Transport`                      |
 //! | C-7 | everything that waits has a limit, in number or in time            | `Limits`, `Timing`, `wire::MAX_FRAME` |
 //! | C-8 | a node that lost its data neither votes nor creates a cluster      | `volumes`, `restart`                  |
@@ -36,6 +36,7 @@ mod followers;
 pub mod health;
 mod inquiry;
 mod latency;
+mod leases;
 mod maintenance;
 mod membership;
 mod network;
@@ -62,6 +63,7 @@ mod write;
 pub use digests::Agreement;
 pub use disk_space::Space;
 pub use followers::Follower;
+pub use leases::state::{LocalRead, STALE_AFTER};
 pub use propose::ProposeError;
 pub use quorate_raft::store::Peer;
 pub use read::ReadError;
@@ -72,7 +74,7 @@ pub use types::ClusterId;
 pub use wire::{
     admin::{AdminError, AdminResponse, Operation},
     health::{Health, Member, Reason, Role},
-    status::Levels,
+    status::{LeaseState, LeaseStatus, Levels},
 };
 
 use crate::{
@@ -89,6 +91,7 @@ use crate::{
 use openraft::{SnapshotPolicy, async_runtime::watch::WatchReceiver};
 use quorate_raft::{
     ActorSet, Command, Outcome, Proposal, Timestamp,
+    roster::ReleaseCause,
     store::{self, Disks, Opened},
     time::ClockEstimate,
     vote_check::VoteCheck,
@@ -207,6 +210,7 @@ async fn run<A: ActorSet>(
     });
     let peers = Arc::new(Peers::new(Caller { id, cluster: RwLock::new(cluster), level, transport }));
     let (own_digests, apply_progress) = (machine.digests(), machine.progress());
+    let leases = leases::state::Leases::new(machine.applying());
     let mut state_failure = snapshots.state_store().watch_failure();
     let vote_check = VoteCheck::new(saved.clone());
     let network = Network {
@@ -244,6 +248,7 @@ async fn run<A: ActorSet>(
         write_queue,
         clock_estimate: ClockEstimate::default(),
         reads: read::Reads::default(),
+        leases,
         vote_check,
         vote_delays: Mutex::default(),
         clocks: clocks::Clocks::default(),
@@ -269,6 +274,10 @@ async fn run<A: ActorSet>(
         tasks.forever(socket::run(shared.clone()));
     }
     tasks.forever(read::run(shared.clone()));
+    tasks.forever(leases::settling::run(shared.clone()));
+    tasks.forever(leases::settling::follow(shared.clone()));
+    tasks.forever(leases::holder::run(shared.clone()));
+    tasks.forever(leases::leader::run(shared.clone()));
     tasks.forever(propose::run(shared.clone(), proposed));
     tasks.forever(write::run(shared.clone(), submitted));
     tasks.once(elections::run(shared.clone()));
@@ -508,10 +517,17 @@ impl<A: ActorSet> Node<A> {
         }
     }
 
-    /// First half of a shutdown: reports not ready, and transfers leadership. Requests are still served.
+    /// First half of a shutdown: reports not ready, releases the read lease, and transfers leadership. Requests are still
+    /// served.
     pub async fn retire(&self) {
+        if !self.0.health_state.leave() {
+            return;
+        }
+        if self.0.failed.borrow().is_none() {
+            self.0.release_before_leaving(self.id(), ReleaseCause::Shutdown).await;
+        }
         let others = self.members().iter().any(|member| member.role == Role::Voter && member.id != self.id());
-        if self.0.health_state.leave() && others && self.leader() == Some(self.id()) {
+        if others && self.leader() == Some(self.id()) {
             match self.0.transfer(None).await {
                 Ok(()) => tracing::info!(node = self.id(), "leadership transferred"),
                 // Expected when all nodes stop. Otherwise the others elect a new leader after this node has stopped.

@@ -31,7 +31,11 @@ use openraft::{
     async_runtime::watch::WatchReceiver,
     errors::{ChangeMembershipError, ClientWriteError, RaftError},
 };
-use quorate_raft::{ActorSet, store::Peer};
+use quorate_raft::{
+    ActorSet,
+    roster::{ReleaseCause, RosterCommand},
+    store::Peer,
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -91,21 +95,18 @@ pub(crate) async fn announce<A: ActorSet>(shared: Arc<Shared<A>>) {
 impl<A: ActorSet> Shared<A> {
     /// Runs `operation`, on this node or, if `pass_on` is set, on the leader.
     pub async fn admin(&self, operation: Operation, pass_on: bool) -> Result<AdminResponse> {
-        if let Operation::Status = operation {
-            return Ok(AdminResponse::Status(self.status()));
-        }
-        if let Operation::ClusterStatus = operation {
-            return Ok(AdminResponse::ClusterStatus(self.cluster_status().await));
-        }
-        if let Operation::RoundTrips = operation {
-            return Ok(AdminResponse::RoundTrips(self.latency.round_trips()));
-        }
-        // Not passed on: the leader may run a build that does not know these operations, or has a lower level.
-        if let Operation::Levels = operation {
-            return Ok(AdminResponse::Levels(self.levels().await));
-        }
-        if let Operation::Upgrade = operation {
-            return self.raise_level().await.map(|()| AdminResponse::Done);
+        let done = |()| AdminResponse::Done;
+        match operation {
+            Operation::Status => return Ok(AdminResponse::Status(self.status())),
+            Operation::ClusterStatus => return Ok(AdminResponse::ClusterStatus(self.cluster_status().await)),
+            Operation::RoundTrips => return Ok(AdminResponse::RoundTrips(self.latency.round_trips())),
+            Operation::Leases => return Ok(AdminResponse::Leases(self.lease_status())),
+            // Not passed on: the leader may run a build that does not know these operations, or has a lower level.
+            Operation::Levels => return Ok(AdminResponse::Levels(self.levels().await)),
+            Operation::Upgrade => return self.raise_level().await.map(done),
+            Operation::DisableLeases => return self.switch_leases(RosterCommand::Disable).await.map(done),
+            Operation::EnableLeases => return self.switch_leases(RosterCommand::Enable).await.map(done),
+            _ => {}
         }
         let deadline = Instant::now() + ADMIN_TIMEOUT;
         loop {
@@ -160,7 +161,10 @@ impl<A: ActorSet> Shared<A> {
             | Operation::ClusterStatus
             | Operation::Upgrade
             | Operation::Levels
-            | Operation::RoundTrips => {}
+            | Operation::RoundTrips
+            | Operation::Leases
+            | Operation::DisableLeases
+            | Operation::EnableLeases => {}
             Operation::Replace { id, peer } => {
                 return self.replace(id, peer, &known).await.map(AdminResponse::Replacing);
             }
@@ -207,7 +211,11 @@ impl<A: ActorSet> Shared<A> {
                 }
                 self.transfer(to).await?;
             }
-            Operation::ResetTime => self.reset_time().await?,
+            Operation::ResetTime => {
+                let reset = self.reset_time().await;
+                // A rejection may report an earlier reset.
+                self.settled().await.map_err(|_| AdminError::Unknown).and(reset)?;
+            }
             Operation::Announce { id, peer } => {
                 if role(id).is_none() {
                     return Err(AdminError::rejected(format!("node {id} is not a member of the cluster")));
@@ -223,6 +231,11 @@ impl<A: ActorSet> Shared<A> {
         if let ChangeMembers::AddNodes(nodes) = &change {
             for (id, peer) in nodes {
                 self.require_support(*id, &peer.addr).await?;
+            }
+        }
+        if let ChangeMembers::RemoveVoters(ids) | ChangeMembers::RemoveNodes(ids) = &change {
+            for id in ids {
+                self.release_before_leaving(*id, ReleaseCause::Removed).await;
             }
         }
         let _changing = self.changing.lock().await;

@@ -248,6 +248,8 @@ pub(crate) struct Peer {
     pub reads: Link,
     /// Forwarded proposals.
     pub proposals: Link,
+    /// Requests to confirm removals. They wait for their responses, and must not delay others.
+    pub leases: Link,
     /// Newest vote and entry that the peer has confirmed to this node, since this process started.
     mark: Mutex<Option<Mark>>,
     /// Newest term of which the peer has confirmed an entry, while this node led that term.
@@ -255,8 +257,8 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
-    fn forwarding_links(&self) -> [&Link; 2] {
-        [&self.reads, &self.proposals]
+    fn forwarding_links(&self) -> [&Link; 3] {
+        [&self.reads, &self.proposals, &self.leases]
     }
 
     /// Records that the peer has accepted this node's `vote`, and has saved the log up to `last`.
@@ -348,6 +350,7 @@ impl Peers {
             flushes: Link { level: FormatLevel::L3, ..link(Purpose::Control) },
             reads: Link { level: FormatLevel::L2, ..link(Purpose::Control) },
             proposals: link(Purpose::Control),
+            leases: Link { level: FormatLevel::L5, ..link(Purpose::Append) },
             mark: Mutex::default(),
             matched_term: watch::Sender::new(None),
         });
@@ -355,7 +358,7 @@ impl Peers {
         known.entry(id).or_insert(peer).clone()
     }
 
-    /// Renews the connections for reads and proposals. Nothing checks them while they are idle: one to an earlier
+    /// Renews the connections for reads, proposals and leases. Nothing checks them while they are idle: one to an earlier
     /// leader may lead to a machine that is gone.
     pub fn renew_forwarding_links(&self) {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);

@@ -268,7 +268,9 @@ impl<A: ActorSet> Shared<A> {
     /// Waits until this node has applied the entry at `index`.
     pub async fn applied(&self, index: u64) {
         let mut applied = self.applied.clone();
-        let _ = applied.wait_for(|applied| applied.index() >= Some(index)).await; // closed: the node is stopping
+        if applied.wait_for(|applied| applied.index() >= Some(index)).await.is_err() {
+            std::future::pending().await // the state machine has stopped, so the entry is never applied
+        }
     }
 }
 

@@ -9,17 +9,14 @@
 //!
 //! One follower's vote replaces the heartbeats if that follower and the leader are a quorum: see `vote_check`.
 //!
-//! # Why no lease
-//! With a lease, a leader could respond without asking other nodes. But a lease is only safe if the clocks and the
-//! memory of the nodes that granted it are right, and both fail in practice:
-//! - A virtual machine that is suspended and resumed (live migration, a suspended laptop) may not notice that time has
-//!   passed. Its lease looks valid although another leader was elected long ago. (After `SIGSTOP` alone, a later check
-//!   fails correctly, because the monotonic clock kept running. A check made just before the pause is also harmless,
-//!   because the read then *began* before the pause. Only a stopped clock is dangerous.)
+//! # Why the leader always asks
+//! With a leader lease, it could respond without asking other nodes. But that is only safe if the clocks and the memory
+//! of the nodes that granted it are right, and both fail in practice:
+//! - A virtual machine that is suspended and resumed may not notice that time has passed. Its lease looks valid although
+//!   another leader was elected long ago.
 //! - A follower that granted the lease and restarted has forgotten it, and may help to elect another leader at once.
 //!
-//! Either case could show a revoked token as active (G3). A shared round costs one exchange of small messages for all
-//! waiting reads, which is less than the rest of a request costs. So no read uses a lease.
+//! So a barrier depends on no clock. The read leases of `leases` are built on top of it, and can be turned off.
 //!
 //! # Time
 //! Reads use log time to decide whether something has expired. Log time advances with entries. While there are no other
@@ -209,7 +206,9 @@ impl<A: ActorSet> Shared<A> {
             if sharing.is_empty() {
                 return;
             }
+            let began = self.leases.begin_barrier(&self.settings);
             if self.try_round().await {
+                self.leases.pass_barrier(began);
                 for waiter in sharing {
                     let _ = waiter.send(()); // the caller may have stopped waiting
                 }

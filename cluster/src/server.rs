@@ -270,7 +270,7 @@ async fn operator<A: ActorSet>(shared: Arc<Shared<A>>, mut requests: Requests, r
                 );
                 FAILED
             }
-            Request::BackupOpen => match shared.take_snapshot().await {
+            Request::BackupOpen => match shared.take_settled_snapshot().await {
                 Some(snapshot) => {
                     let (meta, sum) = (snapshot.meta.clone(), snapshot.snapshot.sum());
                     backup = Some((snapshot, 0));
@@ -377,6 +377,8 @@ impl<A: ActorSet> Shared<A> {
             Request::Clock => PeerResponse::Clock((self.settings.clock)()),
             Request::SupportedLevel => PeerResponse::SupportedLevel(FormatLevel::LATEST.into()),
             Request::Digests => PeerResponse::Digests(self.digests()),
+            Request::Applied(entry) => self.confirm_applied(entry).await.map_or(FAILED, PeerResponse::Confirmed),
+            Request::Settled(entry) => self.confirm_settled(entry).await.map_or(FAILED, PeerResponse::Confirmed),
             Request::Volume => PeerResponse::Volume(self.report(from).await),
             Request::Flushed(mark) => match from.and_then(|id| self.peers.get(id)) {
                 Some(leader) => {
@@ -395,6 +397,12 @@ impl<A: ActorSet> Shared<A> {
             | Request::BackupOpen
             | Request::BackupParts => PeerResponse::Rejected(PeerRejection::OutOfPlace),
         }
+    }
+
+    /// Takes a snapshot for a backup, which reports the removals in it (G16).
+    pub async fn take_settled_snapshot(&self) -> Option<Snapshot> {
+        let snapshot = self.take_snapshot().await?;
+        self.settled().await.ok().map(|()| snapshot)
     }
 
     /// Takes a snapshot of everything that this node has applied. It is current only after a read barrier.

@@ -2,6 +2,7 @@
 
 use crate::tls::Security;
 use quorate_raft::{Command, Timestamp, store::Peer, table::DEFAULT_CACHE_BYTES};
+use rustix::time::{ClockId, clock_gettime};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
@@ -13,10 +14,27 @@ use std::{
 
 /// Clock of the host, in milliseconds since the Unix epoch. The leader uses it for the timestamps of entries (G6).
 pub type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
+/// Clock that never runs backwards, and continues while the host is suspended.
+pub type Uptime = Arc<dyn Fn() -> Duration + Send + Sync>;
 /// Source of unpredictable numbers.
 pub type Random = Arc<dyn Fn() -> u128 + Send + Sync>;
 /// Returns when the next item in the replicated state expires. The leader writes the time to the log then.
 pub type NextExpiration = Arc<dyn Fn() -> Option<Timestamp> + Send + Sync>;
+
+/// Shortest duration of a read lease.
+pub const MIN_LEASE_DURATION: Duration = Duration::from_millis(500);
+/// Longest duration of a read lease.
+pub const MAX_LEASE_DURATION: Duration = Duration::from_secs(10);
+
+/// Reads the host's [`Uptime`]. Linux stops the clock of `Instant` during a suspend.
+fn host_uptime() -> Duration {
+    #[cfg(target_os = "linux")]
+    const CLOCK: ClockId = ClockId::Boottime;
+    #[cfg(not(target_os = "linux"))]
+    const CLOCK: ClockId = ClockId::Monotonic;
+    let now = clock_gettime(CLOCK);
+    Duration::from_secs(now.tv_sec.unsigned_abs()) + Duration::from_nanos(now.tv_nsec.unsigned_abs())
+}
 
 /// Settings for [`start`](crate::start).
 #[derive(Clone)]
@@ -42,6 +60,10 @@ pub struct Settings {
     pub security: Security,
     /// Clock of the host.
     pub clock: Clock,
+    /// Clock of read leases.
+    pub uptime: Uptime,
+    /// Duration of this node's read leases; `None` if it holds none.
+    pub lease_duration: Option<Duration>,
     /// Random number generator of the host.
     pub random: Random,
     /// Time of the next expiration, according to the actors of the state.
@@ -159,6 +181,9 @@ pub enum Invalid {
          maximum"
     )]
     Timing,
+    /// The duration of read leases is out of range.
+    #[error("the duration of read leases must be from {MIN_LEASE_DURATION:?} to {MAX_LEASE_DURATION:?}")]
+    LeaseDuration,
 }
 
 impl Settings {
@@ -182,6 +207,8 @@ impl Settings {
             preferred_leaders: BTreeSet::new(),
             security,
             clock,
+            uptime: Arc::new(host_uptime),
+            lease_duration: None,
             random,
             next_expiration: Arc::new(|| None),
             is_essential: Arc::new(|_| false),
@@ -217,6 +244,9 @@ impl Settings {
         if heartbeat.as_millis() == 0 || heartbeat * 3 > election_min || election_min >= election_max {
             return Err(Invalid::Timing);
         }
+        if self.lease_duration.is_some_and(|duration| !(MIN_LEASE_DURATION..=MAX_LEASE_DURATION).contains(&duration)) {
+            return Err(Invalid::LeaseDuration);
+        }
         Ok(())
     }
 }
@@ -233,6 +263,7 @@ impl fmt::Debug for Settings {
             .field("preferred_leaders", &self.preferred_leaders)
             .field("security", &self.security)
             .field("timing", &self.timing)
+            .field("lease_duration", &self.lease_duration)
             .field("digest_interval", &self.digest_interval)
             .field("limits", &self.limits)
             .finish_non_exhaustive()

@@ -28,6 +28,7 @@
 //! | `Flushed` → `Continue`                           | the leader reports what it has on its own disk                |
 //! | `SupportedLevel` → `SupportedLevel`              | ask for the highest format level that the other node supports |
 //! | `Digests` → `Digests`                            | nodes compare digests of their state                          |
+//! | `Applied`, `Settled` → `Confirmed`               | settle a removal: see `leases`                                |
 
 pub mod admin;
 pub mod health;
@@ -36,8 +37,8 @@ pub mod status;
 pub mod volumes;
 
 use crate::types::{
-    AppendRequest, AppendResponse, ClusterId, SnapshotMeta, TransferRequest, TransferResponse, Vote, VoteRequest,
-    VoteResponse,
+    AppendRequest, AppendResponse, ClusterId, LogId, SnapshotMeta, TransferRequest, TransferResponse, Vote,
+    VoteRequest, VoteResponse,
 };
 use admin::AdminError;
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
@@ -71,7 +72,7 @@ const HEADER: usize = 1 + 8;
 pub enum Purpose {
     /// Heartbeats, votes, proposals, reads: small and urgent.
     Control,
-    /// Log entries for a follower.
+    /// Log entries for a follower, or other requests that must not delay those of `Control`.
     Append,
     /// Transfer of one snapshot.
     Snapshot,
@@ -155,6 +156,10 @@ pub enum Request {
     SupportedLevel,
     /// Asks for the node's latest state digests.
     Digests,
+    /// Asks a holder of a read lease to respond when it has applied this entry.
+    Applied(LogId),
+    /// Asks the leader to respond when the removals up to this entry are settled.
+    Settled(LogId),
 }
 
 impl Request {
@@ -182,7 +187,9 @@ impl Request {
             | Self::Invite { .. }
             | Self::Inquiry(_)
             | Self::SupportedLevel
-            | Self::Digests => false,
+            | Self::Digests
+            | Self::Applied(_)
+            | Self::Settled(_) => false,
         }
     }
 }
@@ -240,6 +247,8 @@ pub enum PeerResponse {
     SupportedLevel(u16),
     /// To [`Request::Digests`].
     Digests(Vec<Digest>),
+    /// To [`Request::Applied`] and [`Request::Settled`]: the last entry that the node has applied.
+    Confirmed(LogId),
 }
 
 /// Reason why a well-formed message was rejected.
@@ -384,10 +393,9 @@ mod tests {
     use super::health::{Health, Member, Reason, Role};
     use super::status::Levels;
     use super::status::Status;
-    use super::status::{ClusterStatus, Condition, MemberStatus};
+    use super::status::{ClusterStatus, Condition, LeaseState, LeaseStatus, MemberStatus};
     use super::volumes::{Step, Volume};
     use super::*;
-    use crate::types::LogId;
     use openraft::{Membership, StoredMembership, entry::RaftEntry, vote::RaftLeaderId};
     use quorate_raft::{Batch, Command, FormatLevel, ProposalId, Timestamp, formats::Leveled, store::Peer};
 
@@ -471,6 +479,11 @@ mod tests {
             (Request::Admin(Operation::RoundTrips), "0a0b"),
             (Request::SupportedLevel, "14"),
             (Request::Digests, "15"),
+            (Request::Applied(log_id(2, 8)), "16020108"),
+            (Request::Settled(log_id(2, 8)), "17020108"),
+            (Request::Admin(Operation::Leases), "0a0c"),
+            (Request::Admin(Operation::DisableLeases), "0a0d"),
+            (Request::Admin(Operation::EnableLeases), "0a0e"),
         ]
     }
 
@@ -546,6 +559,14 @@ mod tests {
             ),
             (PeerResponse::SupportedLevel(3), "1203"),
             (PeerResponse::Digests(vec![Digest { index: 9, encoding: 3, bytes: 4, crc: 5 }]), "130109030405"),
+            (PeerResponse::Confirmed(log_id(2, 8)), "14020108"),
+            (
+                PeerResponse::Admin(Ok(admin::AdminResponse::Leases(LeaseStatus {
+                    is_disabled: true,
+                    members: [(1, LeaseState::None), (2, LeaseState::Held), (3, LeaseState::Released)].into(),
+                }))),
+                "0800060103010002010302",
+            ),
         ]
     }
 
@@ -581,10 +602,10 @@ mod tests {
     }
 
     /// A message has the level of the first release that knew its tag. The arrays hold the number of variants in the
-    /// releases of levels 1 to 3.
+    /// releases of levels 1 to 4.
     #[test]
     fn no_message_claims_a_level_whose_release_does_not_know_it() {
-        let level = |pinned: &str, byte: usize, [first, second, third]: [u8; 3]| match u8::from_str_radix(
+        let level = |pinned: &str, byte: usize, [first, second, third, fourth]: [u8; 4]| match u8::from_str_radix(
             &pinned[2 * byte..][..2],
             16,
         )
@@ -593,16 +614,18 @@ mod tests {
             tag if tag < first => FormatLevel::L1,
             tag if tag < second => FormatLevel::L2,
             tag if tag < third => FormatLevel::L3,
-            _ => FormatLevel::L4,
+            tag if tag < fourth => FormatLevel::L4,
+            _ => FormatLevel::L5,
         };
         for (request, pinned) in requests() {
             let is_admin = matches!(request, Request::Admin(_));
-            let expected = if is_admin { level(pinned, 1, [6, 10, 11]) } else { level(pinned, 0, [13, 19, 22]) };
+            let expected =
+                if is_admin { level(pinned, 1, [6, 10, 11, 12]) } else { level(pinned, 0, [13, 19, 22, 22]) };
             assert_eq!(request.level(), expected, "{request:?}");
         }
         for (response, pinned) in responses() {
             let is_admin = matches!(response, PeerResponse::Admin(Ok(_)));
-            let expected = if is_admin { level(pinned, 2, [2, 4, 5]) } else { level(pinned, 0, [14, 18, 20]) };
+            let expected = if is_admin { level(pinned, 2, [2, 4, 5, 6]) } else { level(pinned, 0, [14, 18, 20, 20]) };
             assert_eq!(response.level(), expected, "{response:?}");
         }
     }

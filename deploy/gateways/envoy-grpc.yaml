@@ -130,7 +130,7 @@ static_resources:
         thresholds:
           - max_retries: 1024
       health_checks:
-        - http_health_check: {path: /readyz, codec_client_type: HTTP2}
+        - http_health_check: {path: /am/oauth2/apis/stock/ready, codec_client_type: HTTP2}
           interval: 1s
           no_traffic_interval: 1s
           timeout: 1s

@@ -1,6 +1,6 @@
 # Envoy in front of the API `stock`. Quorate checks every request: see docs/guides/gateways.md.
 #
-# Change the addresses and the URL of the check, then run:  envoy -c envoy.yaml
+# Change the addresses and the API's name in the URLs, then run:  envoy -c envoy.yaml
 
 static_resources:
   listeners:
@@ -146,7 +146,7 @@ static_resources:
         thresholds:
           - max_retries: 1024
       health_checks:
-        - http_health_check: {path: /readyz}
+        - http_health_check: {path: /am/oauth2/apis/stock/ready}
           interval: 1s
           no_traffic_interval: 1s
           timeout: 1s

@@ -88,6 +88,22 @@ groups:
           description: Check for CPU starvation on the nodes, and for packet loss between the peer ports.
           runbook: docs/operations/troubleshooting.md#requests-fail-or-are-slow
 
+      - alert: QuorateStalePermits
+        expr: increase(quorate_reads_total{by="stale"}[5m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} reaches no quorum, and permits from old state. Revoked tokens may pass at APIs with `maxStaleSeconds`.'
+          description: Restore the quorum. If the other nodes have one, take this node out of the gateways' pools.
+          runbook: docs/concepts/leases.md#serving-without-a-quorum
+
+      - alert: QuorateLeasesReleased
+        expr: sum by (job) (increase(quorate_lease_releases_total{cause="unresponsive"}[1h])) > 2
+        labels: { severity: warning }
+        annotations:
+          summary: Members lost their read lease {{ $value | humanize }} times in an hour. Each time, logins and revocations pause for up to two seconds.
+          description: The leader's log names the member. Check its processor, disk and network, or set `leases.enabled = false` on it.
+          runbook: docs/concepts/leases.md#failures
+
       - alert: QuorateDiskNearlyFull
         expr: quorate_disk_free_bytes < 2 * quorate_disk_needed_bytes
         for: 1m

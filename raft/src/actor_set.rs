@@ -7,6 +7,7 @@ use crate::{
     formats::FormatLevel,
     ids::LogPosition,
     outcome::Outcome,
+    roster::Roster,
     state::{Frozen, State},
     time::Timestamp,
 };
@@ -26,6 +27,9 @@ pub trait ActorSet: Send + Sync + 'static {
 
     /// Returns the format level of the applied state. The cluster's may be higher, but never lower.
     fn level(&self) -> FormatLevel;
+
+    /// Returns the roster of the applied state. Called between two calls of `apply`.
+    fn roster(&self) -> Roster;
 }
 
 /// Log time. Entries have the timestamps of their leaders, and a new leader's may be behind the old one's.

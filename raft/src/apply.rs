@@ -239,6 +239,7 @@ fn split(batch: Vec<Committed<Command>>) -> Split {
             Command::PurgeRealm(c) => split.documents.push(slot.task(DocumentCommand::PurgeRealm(c))),
             Command::DropRefreshTokens(c) => grant(c.hint, GrantCommand::DropRefreshTokens(c)),
             Command::RaiseLevel(level) => split.documents.push(slot.task(DocumentCommand::RaiseLevel(level))),
+            Command::Roster(c) => split.documents.push(slot.task(DocumentCommand::Roster(c))),
             Command::StartSession(c) => split.sessions.push(slot.task(SessionCommand::Start(c))),
             Command::UpdateSession(c) => split.sessions.push(slot.task(SessionCommand::Update(c))),
             Command::DestroySessionsOf(c) => split.sessions.push(slot.task(SessionCommand::DestroyOf(c))),

@@ -26,6 +26,7 @@ use crate::{
     ids::{ProposalId, RealmPath},
     journeys::{Resume, Suspend},
     limits::PROPOSAL_WINDOW_MS,
+    roster::RosterCommand,
     sessions::{CreateSession, DestroySession, DestroySessionsOf, StartSession, TouchSession, UpdateSession},
     signals::StreamCommand,
     time::{DurationMs, Timestamp},
@@ -137,6 +138,8 @@ pub enum Command {
     PurgeRealm(RealmPath),
     /// Removes refresh tokens that can never be valid again.
     DropRefreshTokens(DropRefreshTokens),
+    /// Changes which members may hold a read lease.
+    Roster(RosterCommand),
 }
 
 impl Command {
@@ -207,6 +210,7 @@ impl Command {
             Self::IssueOnce(..) | Self::WithinQuota(_, Issuance::Once(..)) => "issue_once",
             Self::PurgeRealm(_) => "purge_realm",
             Self::DropRefreshTokens(_) => "drop_refresh_tokens",
+            Self::Roster(_) => "roster",
             Self::RaiseLevel(_) => "raise_level",
             Self::ComputeDigest => "compute_digest",
             Self::Redeem(_) | Self::WithinQuota(_, Issuance::Redeem(_)) => "redeem",

@@ -16,6 +16,7 @@ use crate::{
     ids::{LogPosition, ProposalId, RealmPath},
     limits::{MAX_OUTCOMES, PROPOSAL_WINDOW_MS},
     outcome::{Outcome, Rejection},
+    roster::{self, Roster, RosterCommand},
     table,
     time::{DurationMs, Timestamp},
 };
@@ -122,6 +123,11 @@ impl DocumentKey {
         Self { realm: realm.clone(), kind, id: id.into() }
     }
 
+    /// Returns the key of the [`Roster`].
+    pub fn of_roster() -> Self {
+        Self::new(&RealmPath::root(), Kind::Settings, roster::DOCUMENT_ID)
+    }
+
     /// Whether the document stays in memory. Those whose number grows with the users, and histories, are read from the
     /// state store when they are needed.
     pub fn is_resident(&self) -> bool {
@@ -211,6 +217,14 @@ pub struct Write {
     pub change: Change,
 }
 
+impl Write {
+    /// Returns the write that stores a roster. In a running cluster, only a [`RosterCommand`] may make it.
+    pub fn of_roster(roster: &Roster) -> Self {
+        let change = Change::Put { body: roster.encode().into(), references: Vec::new(), new_generation: false };
+        Self { key: DocumentKey::of_roster(), when: Precondition::Any, change }
+    }
+}
+
 /// Command to create, update or delete documents: all of the writes or none. Each write sees the previous ones.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WriteDocuments(pub Vec<Write>);
@@ -271,6 +285,12 @@ impl ActorState for Documents {
                 self.delete_realm(log_position, &realm, when, changed)
             }
             DocumentCommand::PurgeRealm(realm) => Ok(self.purge_realm(&realm, changed)),
+            DocumentCommand::Roster(command) => match self.roster().after(command, log_position.index(), self.now) {
+                Some(next) => {
+                    self.write_all(log_position, vec![Write::of_roster(&next)], changed).map(|_| Outcome::Done)
+                }
+                None => Err(Rejection::Protected(DocumentKey::of_roster())),
+            },
             DocumentCommand::RaiseLevel(level) if level <= self.level() => Ok(Outcome::Done),
             DocumentCommand::RaiseLevel(level) => {
                 self.write_all(log_position, vec![formats::store(level)], changed).map(|_| Outcome::Done)
@@ -487,6 +507,11 @@ impl Documents {
         FormatLevel::of(self.get(formats::key()).as_deref())
     }
 
+    /// Returns the members that may hold a read lease.
+    pub fn roster(&self) -> Roster {
+        Roster::decode(self.get(&DocumentKey::of_roster()).as_ref().map(|document| &*document.body))
+    }
+
     /// Returns the document with this key.
     pub fn get(&self, key: &DocumentKey) -> Option<Arc<Document>> {
         if key.is_resident() { self.resident.get(key).cloned() } else { self.stored.get(key).map(Arc::new) }
@@ -590,4 +615,6 @@ pub enum DocumentCommand {
     RaiseLevel(FormatLevel),
     /// See [`Command::PurgeRealm`](crate::Command::PurgeRealm).
     PurgeRealm(RealmPath),
+    /// See [`RosterCommand`].
+    Roster(RosterCommand),
 }

@@ -31,7 +31,7 @@ pub enum FormatLevel {
     /// Release 0.3, build 8f379fe: APIs, workload issuers, client quotas and digests of client secrets.
     L4 = 4,
     /// Release 0.4: imported users whose second factor is required in any realm, route templates and gateway settings
-    /// of APIs, the expiry of unused clients, teams, owners, access requests, and removal in steps.
+    /// of APIs, the expiry of unused clients, teams, owners, access requests, removal in steps, and read leases.
     L5 = 5,
 }
 

@@ -17,6 +17,7 @@ use crate::{
     journeys::{JourneyCommand, Journeys},
     limits::SHARDS,
     outcome::Outcome,
+    roster::Roster,
     sessions::{SessionCommand, Sessions},
     signals::{SignalCommand, Signals},
     table::Table,
@@ -195,5 +196,9 @@ impl ActorSet for PlainActors {
 
     fn level(&self) -> FormatLevel {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).documents.level()
+    }
+
+    fn roster(&self) -> Roster {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).documents.roster()
     }
 }

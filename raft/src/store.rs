@@ -29,6 +29,7 @@
 //! <data>/state/        sled:  "state" the tables of the actors; derived from snapshot and log (`state_dir`)
 //! ```
 
+mod applied;
 mod digest;
 pub mod disk;
 mod fatal;
@@ -51,13 +52,14 @@ mod state_dir;
 mod sync;
 mod writer;
 
+pub use applied::{Applied, Applying};
 pub use digest::{Digest, Digests};
 pub use disk::{Disk, Disks};
 pub use fatal::{Fatal, Progress};
 pub use growth::Growth;
 pub use layout::{FORMAT, allow_new_layout};
 pub use log::{Divergence, Identity, LogStore, Saved};
-pub use machine::{Applied, Machine};
+pub use machine::Machine;
 pub use runtime::Runtime;
 pub use snapshot::{SnapshotHandle, SnapshotReceiver, Snapshots, Sum};
 pub use state_dir::OpenStateStore;

@@ -341,6 +341,18 @@ pub enum Cluster {
         #[command(flatten)]
         target: Target,
     },
+    /// Disable or enable read leases for the whole cluster
+    ///
+    /// `off` returns when no node uses a lease any more. Every check then asks a quorum, and a crashed node delays no
+    /// login or revocation. After `on`, the setting `leases.enabled` of each node applies again.
+    Leases {
+        /// How to reach the cluster.
+        #[command(flatten)]
+        target: Target,
+        /// Whether nodes may hold leases
+        #[arg(value_name = "STATE", value_parser = ["on", "off"])]
+        state: String,
+    },
     /// Finalize an upgrade: raise the cluster to this release's format level. No rollback is possible afterwards
     ///
     /// Until then an upgraded cluster writes only what the previous release can read, and features that need

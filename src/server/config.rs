@@ -89,6 +89,8 @@ pub struct Config {
     pub upgrade_after: Option<Duration>,
     /// Interval at which replicas compare their state; `None` for never.
     pub digest_interval: Option<Duration>,
+    /// Duration of this node's read leases; `None` if it holds none.
+    pub lease_duration: Option<Duration>,
     /// Size of the state store's cache, in bytes.
     pub cache_bytes: u64,
     /// Nodes that should lead whenever one of them can.
@@ -206,6 +208,7 @@ impl Config {
         let preferred_leaders = bounds::preferred_leaders(reader);
         let memory = bounds::MemorySettings::read(reader);
         let cache_bytes = reader.number("store.cache_bytes", 64 << 10..=1 << 40);
+        let lease_duration = bounds::lease_duration(reader);
         let digest_interval = reader.seconds_or_never("digest.interval_seconds");
         let site = Site::read(reader);
         let admin_password = reader.secret("admin_password");
@@ -239,6 +242,7 @@ impl Config {
             auto_membership: auto_membership?,
             upgrade_after: upgrade_after?,
             digest_interval: digest_interval?,
+            lease_duration: lease_duration?,
             cache_bytes: cache_bytes?,
             preferred_leaders: preferred_leaders?,
             memory: memory?,

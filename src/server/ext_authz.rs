@@ -1,7 +1,8 @@
 //! The port for Envoy's gRPC `ext_authz`. Each check becomes a request to the HTTP endpoint `ext-authz`, which is handled
 //! in process. So both have the same decision, records, metrics and audit events.
 //!
-//! The port serves HTTP/2 only, with the certificate of the HTTP port if there is one. Besides `Check`, it has `/readyz`.
+//! The port serves HTTP/2 only, with the certificate of the HTTP port if there is one. Besides `Check`, it has `/readyz`
+//! and the route `ready` of gateways.
 
 mod translation;
 
@@ -16,6 +17,7 @@ use http_body_util::Full;
 use hyper::{Request, Response, StatusCode, body::Incoming, server::conn::http2, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use quorate_app::scripts::http::HttpClient;
+use quorate_enforcement::gateway;
 use rustls::ServerConfig;
 use std::{convert::Infallible, io, net::SocketAddr, rc::Rc, sync::Arc, time::Duration};
 use tokio::{
@@ -221,9 +223,9 @@ impl Connection {
                 let checked = timeout(TIMEOUT, grpc.unary(self, request)).await;
                 checked.unwrap_or_else(|_| Status::deadline_exceeded("the check took too long").into_http())
             }
-            "/readyz" => {
+            path if path == "/readyz" || gateway::is_health_check(path, &self.worker.shared.defaults.context_path) => {
                 let mut readiness = InnerRequest::new();
-                readiness.head_mut().uri = actix_http::Uri::from_static("/readyz");
+                readiness.head_mut().uri = path.parse().unwrap_or_default();
                 let (head, body) = self.in_process(readiness).await.unzip();
                 let mut response = Response::new(Body::new(Full::new(body.unwrap_or_default())));
                 if !head.is_some_and(|head| head.status().is_success()) {

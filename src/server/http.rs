@@ -11,14 +11,23 @@ use actix_web::{
 };
 use checks::Checks;
 use metrics::{Counter, Histogram, counter, histogram};
-use quorate_app::{app::AppState, bootstrap, identity::origin, request::reading};
+use quorate_app::{
+    app::{AppState, settling::exempted},
+    bootstrap,
+    identity::origin,
+    request::reading,
+};
 use quorate_base::telemetry::{
     self, Cause, Metrics, label,
     trace::{self, RequestTrace},
 };
-use quorate_cluster::{Follower, Health};
+use quorate_cluster::{Follower, Health, Reason};
 use quorate_crypto::keys::KeyError;
-use quorate_enforcement::{authzen, gateway, microservices, signals};
+use quorate_enforcement::{
+    authzen,
+    gateway::{self, Readiness},
+    microservices, signals,
+};
 use quorate_oauth2::{self as oauth2, cors, uma};
 use quorate_rest::{
     self as rest, Csrf, Routes, Scope, authenticate, authorization, descriptors, environment, registration, sessions,
@@ -44,6 +53,7 @@ pub mod home;
 pub mod listener;
 pub mod memory;
 mod scrape;
+mod settling;
 mod transfer;
 pub mod transport;
 
@@ -110,7 +120,7 @@ impl Status {
         let reason = if self.stopping.load(Ordering::Acquire) {
             Some("stopping")
         } else if !health.ready {
-            Some(health.reason.map_or("not ready", quorate_cluster::Reason::label))
+            Some(health.reason.map_or("not ready", Reason::label))
         } else if !bootstrap::is_done(&self.app) {
             Some("the cluster is being set up")
         } else {
@@ -122,7 +132,7 @@ impl Status {
 
 async fn live(status: web::Data<Status>) -> HttpResponse {
     match (status.health)().live {
-        true => HttpResponse::Ok().json(json!({ "live": true })),
+        true => exempted(HttpResponse::Ok().json(json!({ "live": true }))),
         false => HttpResponse::ServiceUnavailable().json(json!({ "live": false })),
     }
 }
@@ -151,7 +161,22 @@ async fn ready(request: HttpRequest, status: web::Data<Status>) -> HttpResponse 
         None => HttpResponse::Ok(),
         Some(_) => HttpResponse::ServiceUnavailable(),
     };
-    response.insert_header(("Cache-Control", "no-store")).json(body)
+    exempted(response.insert_header(("Cache-Control", "no-store")).json(body))
+}
+
+/// Returns the readiness of this node for the health check of a gateway.
+fn ready_for_checks(request: &HttpRequest) -> Readiness {
+    let Some(status) = request.app_data::<web::Data<Status>>() else { return Readiness::OutOfService };
+    if let Some(peer) = request.peer_addr() {
+        status.checks.asked(peer.ip());
+    }
+    let (reason, health) = status.readiness();
+    let lacks_quorum = matches!(health.reason, Some(Reason::NoLeader | Reason::NoQuorum | Reason::Behind));
+    match reason {
+        None => Readiness::Ready,
+        Some(_) if lacks_quorum && !status.stopping.load(Ordering::Acquire) => Readiness::NoQuorum,
+        Some(_) => Readiness::OutOfService,
+    }
 }
 
 /// Returns the endpoints below `/json`.
@@ -184,6 +209,7 @@ fn route(path: &str, context: &str) -> &'static str {
     let rest = path.strip_prefix(context).unwrap_or(path);
     let last = rest.rsplit('/').next().unwrap_or_default();
     match (rest.starts_with("/oauth2/"), rest.starts_with("/json/"), last) {
+        (true, _, "ready") if gateway::is_health_check(path, context) => "health",
         (true, _, _) if gateway::is_check(path, context) => "oauth2/gateway",
         (_, _, "livez" | "readyz" | "metrics") if path.rfind('/') == Some(0) => "health",
         (_, true, _) if rest.starts_with("/json/health/") => "health",
@@ -325,8 +351,9 @@ pub fn service_with(
         .app_data(web::Data::new(app))
         .app_data(web::Data::new(status))
         .app_data(web::Data::new(measuring))
+        .wrap(from_fn(settling::hold_back))
         .wrap(from_fn(measure))
-        .service(gateway::service(&context))
+        .service(gateway::service(&context, ready_for_checks))
         .service(
             web::scope(&context)
                 .wrap(from_fn(cors::middleware))

@@ -11,7 +11,7 @@ use quorate_base::telemetry::{
     self, label,
     trace::{self, child_span},
 };
-use quorate_cluster::{Node, Operation, ProposeError, ReadError};
+use quorate_cluster::{LocalRead, Node, Operation, ProposeError, ReadError};
 use quorate_raft::{Command, Outcome};
 use serde_json::Value;
 use std::time::{Duration, Instant};
@@ -23,6 +23,7 @@ pub struct Clustered {
     seconds: Histogram,
     in_flight: Gauge,
     barrier_seconds: Histogram,
+    settle_seconds: Histogram,
     issued: Counter,
     done: Counter,
 }
@@ -35,6 +36,7 @@ impl Clustered {
             seconds: histogram!(telemetry::PROPOSAL_SECONDS),
             in_flight: gauge!(telemetry::PROPOSALS_IN_FLIGHT),
             barrier_seconds: histogram!(telemetry::READ_BARRIER_SECONDS),
+            settle_seconds: histogram!(telemetry::SETTLE_SECONDS),
             issued: counter!(telemetry::PROPOSALS, label::OUTCOME => "issued"),
             done: counter!(telemetry::PROPOSALS, label::OUTCOME => "done"),
         }
@@ -96,6 +98,36 @@ impl Consensus for Clustered {
                 ProposeError::NoQuorum => Unavailable::NoQuorum,
                 ProposeError::Unknown => Unavailable::Unknown,
             })
+        }
+        .boxed()
+    }
+
+    fn lease(&self) -> Option<LocalRead> {
+        self.node.lease()
+    }
+
+    fn has_lease(&self) -> bool {
+        self.node.has_lease()
+    }
+
+    fn stale_read(&self, max_age: Duration) -> Option<LocalRead> {
+        self.node.stale_read(max_age)
+    }
+
+    fn confirm(&self, read: LocalRead) -> bool {
+        self.node.confirm(read)
+    }
+
+    fn is_settled(&self) -> bool {
+        self.node.is_settled()
+    }
+
+    fn settled(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
+        async move {
+            let start = Instant::now();
+            let settled = self.node.settled().await;
+            self.settle_seconds.record(start.elapsed());
+            settled.map_err(|_| Unavailable::Unknown)
         }
         .boxed()
     }

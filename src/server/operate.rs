@@ -7,7 +7,7 @@ use crate::server::{
 };
 use quorate_base::{exit::Exit, secret::MasterKeySource};
 use quorate_cluster::{
-    ClusterId, Levels, Member, Role, Security,
+    ClusterId, LeaseState, LeaseStatus, Levels, Member, Role, Security,
     admin::Client,
     backup::{self, Freshness, NewCluster, Summary},
     wire::{
@@ -81,17 +81,18 @@ async fn connect(target: &Target) -> Result<Client, AdminError> {
 async fn perform(command: &Cluster) -> Outcome {
     match command {
         Cluster::Status { target, json } => {
-            let (cluster_status, levels, round_trips) =
-                tokio::join!(cluster_status(target), async { connect(target).await?.levels().await }, async {
-                    connect(target).await?.round_trips().await
-                });
-            let round_trips = round_trips.unwrap_or_default(); // builds below format level 4 do not measure them
-            let (cluster_status, levels) = (cluster_status?, levels.ok()); // builds before 0.3 cannot report levels
-            Ok(if *json {
-                as_json(&cluster_status, levels.as_ref(), &round_trips)
-            } else {
-                as_text(&cluster_status, levels.as_ref(), &round_trips)
-            })
+            let (cluster_status, levels, round_trips, leases) = tokio::join!(
+                cluster_status(target),
+                async { connect(target).await?.levels().await },
+                async { connect(target).await?.round_trips().await },
+                async { connect(target).await?.leases().await },
+            );
+            let details = Details {
+                levels: levels.ok(),
+                round_trips: round_trips.unwrap_or_default(),
+                leases: leases.unwrap_or_default(),
+            };
+            Ok(if *json { as_json(&cluster_status?, &details) } else { as_text(&cluster_status?, &details) })
         }
         Cluster::Add { target, node, address } => {
             connect(target).await?.add(*node, place(address)).await?;
@@ -116,6 +117,11 @@ async fn perform(command: &Cluster) -> Outcome {
         Cluster::ResetTime { target } => {
             connect(target).await?.reset_time().await?;
             Ok("log time was reset; all tokens and sessions are revoked".to_owned())
+        }
+        Cluster::Leases { target, state } => {
+            let is_enabled = state == "on";
+            connect(target).await?.switch_leases(is_enabled).await?;
+            Ok(if is_enabled { "nodes may hold read leases" } else { "no node holds a read lease" }.to_owned())
         }
         Cluster::Upgrade { target } => upgrade(target).await,
         Cluster::Backup { target, file, allow_stale } => {
@@ -369,7 +375,21 @@ fn millis(time: &Duration) -> f64 {
     time.as_micros() as f64 / 1000.0
 }
 
-fn as_text(cluster_status: &ClusterStatus, levels: Option<&Levels>, round_trips: &BTreeMap<u64, Duration>) -> String {
+/// The parts of a status that older builds do not report.
+struct Details {
+    levels: Option<Levels>,
+    round_trips: BTreeMap<u64, Duration>,
+    leases: LeaseStatus,
+}
+
+impl Details {
+    fn lease_of(&self, id: u64) -> &'static str {
+        self.leases.members.get(&id).unwrap_or(&LeaseState::None).label()
+    }
+}
+
+fn as_text(cluster_status: &ClusterStatus, details: &Details) -> String {
+    let (levels, round_trips) = (details.levels.as_ref(), &details.round_trips);
     let (mut text, health) = (String::new(), &cluster_status.status.health);
     let ready = match health.reason {
         None => "ready".to_owned(),
@@ -388,20 +408,25 @@ fn as_text(cluster_status: &ClusterStatus, levels: Option<&Levels>, round_trips:
             round_trips.get(id).map(|time| format!("round trip {:.1} ms  ", millis(time))).unwrap_or_default();
         let leads = if cluster_status.leader == Some(*id) { "leads" } else { "" };
         let line = format!(
-            "  {id:>3}  {:<8} {:<12} log {log:<10} {:<22} {leads:<6} {round_trip}{}",
+            "  {id:>3}  {:<8} {:<12} log {log:<10} {:<22} {leads:<6} lease: {:<9} {round_trip}{}",
             role(*kind),
             state(seen.condition),
             peer.addr,
+            details.lease_of(*id),
             advice(seen)
         );
         let _ = writeln!(text, "{}", line.trim_end());
+    }
+    if details.leases.is_disabled {
+        text.push_str("read leases are disabled: `quorate cluster leases on` enables them\n");
     }
     text.push_str(&outlook(cluster_status));
     text.truncate(text.trim_end().len());
     text
 }
 
-fn as_json(cluster_status: &ClusterStatus, levels: Option<&Levels>, round_trips: &BTreeMap<u64, Duration>) -> String {
+fn as_json(cluster_status: &ClusterStatus, details: &Details) -> String {
+    let (levels, round_trips) = (details.levels.as_ref(), &details.round_trips);
     let health = &cluster_status.status.health;
     let members: Vec<_> = cluster_status
         .members
@@ -413,6 +438,7 @@ fn as_json(cluster_status: &ClusterStatus, levels: Option<&Levels>, round_trips:
                 "state": state(seen.condition), "reason": seen.reason.map(|reason| reason.label()),
                 "lastLog": seen.last_log, "lacks": seen.lacks, "roundTripMs": round_trips.get(&m.id).map(millis),
                 "supportedFormatLevel": levels.and_then(|levels| *levels.members.get(&m.id)?),
+                "lease": details.lease_of(m.id),
             })
         })
         .collect();
@@ -425,7 +451,7 @@ fn as_json(cluster_status: &ClusterStatus, levels: Option<&Levels>, round_trips:
         "leader": cluster_status.leader, "term": health.term, "lastLog": health.last_log, "committed": health.committed,
         "applied": health.applied, "lag": health.lag, "members": members,
         "hasMajority": has_majority, "toleratedFailures": tolerated, "outlook": outlook(cluster_status),
-        "formatLevel": levels.map(|levels| levels.cluster),
+        "formatLevel": levels.map(|levels| levels.cluster), "leasesDisabled": details.leases.is_disabled,
     })
     .to_string()
 }

@@ -94,7 +94,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let replica = Replica::start(config, raft).await?;
     let node = &replica.node;
     let failed = raft.spawn(shutdown::after_failure(node.clone()));
-    let egress = state::egress(config)?;
+    let egress = state::egress(config, node)?;
     let app = state::build(config, &replica, master_key.expose(), &certificates, &egress)?;
     let status = ports::status(config, &app, node);
     let logout_options = state::for_supplied_urls(config, &egress, EgressPolicy::Routable);

@@ -23,7 +23,10 @@ use quorate::server::http;
 use quorate_base::telemetry::Metrics;
 use quorate_oauth2::settings::grant_type::GrantType;
 use serde_json::json;
-use std::{collections::BTreeMap, sync::LazyLock};
+use std::{
+    collections::BTreeMap,
+    sync::{LazyLock, atomic::Ordering},
+};
 
 /// Starts a server whose optional services are enabled, so that no route is closed merely because it is off.
 async fn setup() -> TestServer {
@@ -130,6 +133,22 @@ async fn every_route_treats_a_session_without_the_required_factor_as_none_unless
         walk.check(probe, &probe.request(&server).session(&session).session_cookie(&session).send().await);
     }
     walk.finish();
+}
+
+#[actix_web::test]
+async fn every_response_waits_until_removals_are_settled_unless_it_is_listed() {
+    let server = setup().await;
+    let (probes, mut exceptions) = (inventory::probes(&server).await, Exceptions::read("unsettled.txt"));
+    server.consensus.is_unsettled.store(true, Ordering::Relaxed);
+    let mut failures = Vec::new();
+    for probe in &probes {
+        let response = probe.request(&server).send().await;
+        if response.status != 503 && !exceptions.allows(probe, &response) {
+            failures.push(format!("does not wait: {} {} {}", probe.method, probe.target, response.status));
+        }
+    }
+    failures.extend(exceptions.unused().map(|entry| format!("stale exception: {entry}")));
+    assert!(failures.is_empty(), "see tests/api/routes/unsettled.txt:\n{}", failures.join("\n"));
 }
 
 #[actix_web::test]

@@ -96,6 +96,8 @@ def check_lost_quorum(gateways: Sequence[Gateway], cluster: Cluster) -> None:
     token = cluster.token(READ)
     while len(cluster.nodes) > 1:
         cluster.kill_any_node()
+    last = cluster.any_node()
+    last.wait_until("its lease has ended", lambda: "quorate_lease_held 0" in last.request("GET", "/metrics")[1])
     with ThreadPoolExecutor(len(gateways)) as pool:
         responses = pool.map(lambda gateway: gateway.send("GET", "/items/1", bearer(token)), gateways)
     for gateway, response in zip(gateways, responses, strict=True):

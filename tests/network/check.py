@@ -8,6 +8,7 @@ Needs root, `ip` and /dev/net/tun. Time limits are checked by the simulation in 
 import json
 import sys
 import time
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
@@ -111,15 +112,16 @@ def standby(cluster: Cluster) -> None:
     require(added.serves() and added.is_active(token) is False, "the client must exist, and its old token must not")
 
 
-CHECKS = {check.__name__: check for check in (three_zones, three_regions, rolling_restart, standby)}
+CHECKS = (three_zones, three_regions, rolling_restart, standby)
 
 
-def main(binary: str, *names: str) -> None:
-    for name in names or CHECKS:
+def run_checks(checks: Sequence[Callable[[Cluster], None]], binary: str, *names: str) -> None:
+    by_name = {check.__name__: check for check in checks}
+    for name in names or by_name:
         started = time.monotonic()
         with TemporaryDirectory() as directory, closing(Cluster(Path(binary).resolve(), Path(directory))) as cluster:
             try:
-                CHECKS[name](cluster)
+                by_name[name](cluster)
             except CheckFailedError as error:
                 sys.exit(f"FAILED {name}: {error}")
         print(f"ok {name} ({time.monotonic() - started:.0f} s)", flush=True)
@@ -128,4 +130,4 @@ def main(binary: str, *names: str) -> None:
 if __name__ == "__main__":
     if len(sys.argv) < 2:
         sys.exit(__doc__)
-    main(*sys.argv[1:])
+    run_checks(CHECKS, *sys.argv[1:])

@@ -194,6 +194,7 @@ class Load:
                 if (token.count(".") == 2 and token.startswith("eyJ")) != CLIENTS[client]:
                     self.faults.append(f"{client}: a token of the other form")
                 if not is_kept:
+                    self.check(connection, client, token, True)
                     oauth(connection, client, "token/revoke", f"token={token}")
                 self.tokens.append((client, token, is_kept))
                 self.check(connection, client, token, is_kept)
@@ -242,6 +243,8 @@ def run(cluster, old, new, clients, pause):
             load.faults.append("a node has not compared its state")
         if cluster.metric(node, "quorate_state_digest_mismatches"):
             load.faults.append("the replicas differ")
+        if not cluster.metric(node, 'quorate_reads_total{by="lease"}'):
+            load.faults.append("a node has used no read lease")
     if any((cluster.folder / str(node) / "snap").exists() for node in NODES):
         load.faults.append("a data directory has kept its old layout")
 

@@ -1,7 +1,7 @@
 //! Administrative operations, and their responses.
 
 use super::{
-    status::{ClusterStatus, Levels, Status},
+    status::{ClusterStatus, LeaseStatus, Levels, Status},
     volumes::Step,
 };
 use quorate_raft::store::Peer;
@@ -59,6 +59,12 @@ pub enum Operation {
     Levels,
     /// Returns the round trip from the node that is asked to each member that responds.
     RoundTrips,
+    /// Returns the read lease of each member, as seen by the node that is asked.
+    Leases,
+    /// Releases all read leases, and allows no new ones. Returns when no node uses one any more.
+    DisableLeases,
+    /// Allows read leases again.
+    EnableLeases,
 }
 
 /// Result of an operation. The order of the variants is part of the format.
@@ -76,6 +82,8 @@ pub enum AdminResponse {
     Levels(Levels),
     /// To [`Operation::RoundTrips`].
     RoundTrips(BTreeMap<u64, Duration>),
+    /// To [`Operation::Leases`].
+    Leases(LeaseStatus),
 }
 
 /// Error of an operation. The order of the variants is part of the format.

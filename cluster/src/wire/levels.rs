@@ -9,7 +9,7 @@
 use super::admin::{AdminResponse, Operation};
 use super::{PeerResponse, Request};
 use quorate_raft::{
-    FormatLevel::{self, L1, L2, L3, L4},
+    FormatLevel::{self, L1, L2, L3, L4, L5},
     formats::Leveled,
 };
 
@@ -37,6 +37,7 @@ impl Leveled for Request {
             | Self::ReadIndexFor(_)
             | Self::SavedVote => L2,
             Self::Flushed(_) | Self::SupportedLevel | Self::Digests => L3,
+            Self::Applied(_) | Self::Settled(_) => L5,
         }
     }
 }
@@ -53,6 +54,7 @@ impl Leveled for Operation {
             Self::Replace { .. } | Self::ClusterStatus | Self::ResetTime | Self::Upgrade => L2,
             Self::Levels => L3,
             Self::RoundTrips => L4,
+            Self::Leases | Self::DisableLeases | Self::EnableLeases => L5,
         }
     }
 }
@@ -78,6 +80,7 @@ impl Leveled for PeerResponse {
             Self::Admin(Ok(response)) => response.level(),
             Self::Clock(_) | Self::Volume(_) | Self::Inquiry(_) | Self::SavedVote(_) => L2,
             Self::SupportedLevel(_) | Self::Digests(_) => L3,
+            Self::Confirmed(_) => L5,
         }
     }
 }
@@ -89,6 +92,7 @@ impl Leveled for AdminResponse {
             Self::Replacing(_) | Self::ClusterStatus(_) => L2,
             Self::Levels(_) => L3,
             Self::RoundTrips(_) => L4,
+            Self::Leases(_) => L5,
         }
     }
 }

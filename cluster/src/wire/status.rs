@@ -98,6 +98,37 @@ impl ClusterStatus {
     }
 }
 
+/// Read lease of a member, according to the roster. The order of the variants is part of the format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LeaseState {
+    /// The member has no lease, and may get one.
+    None,
+    /// The member is listed, so removals wait for it.
+    Held,
+    /// The release is not settled yet, or the member has to wait before its next lease.
+    Released,
+}
+
+impl LeaseState {
+    /// Returns a name for operators.
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::None => "none",
+            Self::Held => "held",
+            Self::Released => "released",
+        }
+    }
+}
+
+/// Read leases in a cluster. The fields are part of the format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LeaseStatus {
+    /// Whether an operator has disabled them.
+    pub is_disabled: bool,
+    /// The lease of each member.
+    pub members: BTreeMap<u64, LeaseState>,
+}
+
 /// Format levels in a cluster. They are numbers, because a member may support one that this build does not know. The
 /// fields are part of the format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

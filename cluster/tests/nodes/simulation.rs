@@ -10,6 +10,7 @@
 
 mod actors;
 mod history;
+mod leases;
 mod network;
 mod random_faults;
 #[path = "../../../raft/tests/replicated/simulation/rng.rs"]

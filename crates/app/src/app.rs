@@ -1,12 +1,14 @@
 //! Application state shared by request handlers: consensus, read views, passwords and keys.
 //!
 //! Rule (G2): a handler that makes a security decision calls [`AppState::read_barrier`] once, before it reads
-//! views. The result, [`Consistent`](consistent::Consistent), is required to authenticate a caller.
+//! views. The result, [`Consistent`](consistent::Consistent), is required to authenticate a caller. Only a permit may
+//! be based on a [read lease](leased) instead (G16).
 
 pub mod account_changes;
 pub mod client_documents;
 pub mod consistent;
 pub mod difference;
+pub mod leased;
 pub mod login_limits;
 pub mod memory;
 pub mod need;
@@ -16,6 +18,7 @@ pub mod realm_purge;
 pub mod retries;
 pub mod rings;
 pub mod rules;
+pub mod settling;
 pub mod site;
 pub mod staged;
 pub mod staging_copy;

@@ -26,7 +26,7 @@ use crate::{
 use actix::Arbiter;
 use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::{host, telemetry::log::LogFormat, text::egress::EgressPolicy};
-use quorate_cluster::Health;
+use quorate_cluster::{Health, LocalRead};
 use quorate_crypto::{
     keys::{KeyRing, RING},
     passwords::{HashCost, Passwords},
@@ -47,9 +47,12 @@ use quorate_raft::{
 };
 use rustls::RootCertStore;
 use serde_json::json;
-use std::sync::{
-    Arc, OnceLock,
-    atomic::{AtomicBool, AtomicU64, Ordering},
+use std::{
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
+    time::Duration,
 };
 use tokio_rustls::TlsAcceptor;
 
@@ -66,6 +69,10 @@ pub struct TestConsensus {
     pub cut_off: AtomicBool,
     /// Command that another node has acknowledged. The views show it only after the next entry or barrier.
     pub missed: tokio::sync::Mutex<Option<Command>>,
+    /// While set, the node has a read lease of two seconds.
+    pub has_lease: AtomicBool,
+    /// While set, no removal is settled, so whatever would wait for that fails.
+    pub is_unsettled: AtomicBool,
 }
 
 impl TestConsensus {
@@ -95,6 +102,32 @@ impl Consensus for TestConsensus {
 
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
         self.catch_up().boxed()
+    }
+
+    fn lease(&self) -> Option<LocalRead> {
+        self.has_lease().then(|| LocalRead { margin: Duration::from_secs(2), ..LocalRead::default() })
+    }
+
+    fn has_lease(&self) -> bool {
+        self.has_lease.load(Ordering::Relaxed)
+    }
+
+    /// While the node is cut off, its last barrier is five seconds old.
+    fn stale_read(&self, max_age: Duration) -> Option<LocalRead> {
+        let is_allowed = self.cut_off.load(Ordering::Relaxed) && max_age > Duration::from_secs(5);
+        is_allowed.then(|| LocalRead { is_stale: true, ..LocalRead::default() })
+    }
+
+    fn confirm(&self, _: LocalRead) -> bool {
+        true
+    }
+
+    fn is_settled(&self) -> bool {
+        !self.is_unsettled.load(Ordering::Relaxed)
+    }
+
+    fn settled(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
+        async { if self.is_settled() { Ok(()) } else { Err(Unavailable::Unknown) } }.boxed()
     }
 }
 
@@ -157,6 +190,8 @@ pub async fn app_of(
         clock_offset_ms: AtomicU64::new(0),
         cut_off: AtomicBool::new(false),
         missed: Default::default(),
+        has_lease: AtomicBool::new(false),
+        is_unsettled: AtomicBool::new(false),
     });
     let app = AppState::new(Parts {
         consensus: consensus.clone(),

@@ -29,6 +29,8 @@ pub mod label {
     pub const TOPIC: &str = "topic";
     /// Why a request was refused: an OAuth 2.0 error code, or a word for the HTTP status.
     pub const CAUSE: &str = "cause";
+    /// What a permit was based on: lease, barrier, stale.
+    pub const BY: &str = "by";
     /// Why this node is not ready.
     pub const REASON: &str = "reason";
     /// Number of another member of the cluster.
@@ -139,6 +141,16 @@ pub const PROPOSAL_SECONDS: &str = "quorate_proposal_seconds";
 pub const PROPOSALS_IN_FLIGHT: &str = "quorate_proposals_in_flight";
 /// Time a read waited for its barrier.
 pub const READ_BARRIER_SECONDS: &str = "quorate_read_barrier_seconds";
+/// Permits, by how the node knew that its state was current.
+pub const READS: &str = "quorate_reads_total";
+/// Whether this node has a read lease.
+pub const LEASE_HELD: &str = "quorate_lease_held";
+/// Releases of read leases that this node has proposed.
+pub const LEASE_RELEASES: &str = "quorate_lease_releases_total";
+/// Time that a response waited until removals were settled.
+pub const SETTLE_SECONDS: &str = "quorate_settle_seconds";
+/// Removals that were settled by the end of a lease.
+pub const SETTLE_TIMEOUTS: &str = "quorate_settle_timeouts_total";
 /// Whether this node leads.
 pub const RAFT_LEADING: &str = "quorate_raft_leading";
 /// Raft's term.
@@ -219,6 +231,16 @@ pub fn record_agreement(comparisons: u64, differing_members: usize) {
 /// Counts snapshots that were found damaged.
 pub fn count_damaged_snapshots(count: u64) {
     metrics::counter!(DAMAGED_SNAPSHOTS).increment(count);
+}
+
+/// Counts releases of read leases.
+pub fn count_lease_releases(cause: &'static str, count: u64) {
+    metrics::counter!(LEASE_RELEASES, label::CAUSE => cause).increment(count);
+}
+
+/// Counts a wait for a holder that ended with its lease.
+pub fn count_settle_timeout() {
+    metrics::counter!(SETTLE_TIMEOUTS).increment(1);
 }
 
 const fn metric(name: &'static str, kind: Kind, unit: Unit, help: &'static str) -> Metric {
@@ -350,6 +372,21 @@ pub const METRICS: &[Metric] = &[
         Unit::Seconds,
         "Time that a linearizable read waited at the read barrier",
     ),
+    metric(
+        READS,
+        Kind::Counter,
+        Unit::Count,
+        "Permits of gateway checks and introspection, by what they were based on: lease, barrier, stale",
+    ),
+    metric(LEASE_HELD, Kind::Gauge, Unit::Count, "1 while this node has a read lease, else 0"),
+    metric(
+        LEASE_RELEASES,
+        Kind::Counter,
+        Unit::Count,
+        "Releases of read leases that this node proposed, by cause: shutdown, idle, settings, unresponsive, removed",
+    ),
+    metric(SETTLE_SECONDS, Kind::Seconds, Unit::Seconds, "Time that a response waited for the holders of read leases"),
+    metric(SETTLE_TIMEOUTS, Kind::Counter, Unit::Count, "Waits for a holder that ended only because its lease expired"),
     metric(RAFT_LEADING, Kind::Gauge, Unit::Count, "1 while this node is the leader, else 0"),
     metric(RAFT_TERM, Kind::Gauge, Unit::Count, "Raft term"),
     metric(RAFT_LAST_INDEX, Kind::Gauge, Unit::Count, "Index of the last log entry"),
@@ -472,6 +509,10 @@ impl Metrics {
         let handle = builder()?.install_recorder()?;
         describe();
         counter!(UNNAMED_PROXY_REQUESTS).absolute(0);
+        counter!(SETTLE_TIMEOUTS).absolute(0);
+        for by in ["lease", "barrier", "stale"] {
+            counter!(READS, label::BY => by).absolute(0);
+        }
         for (name, outcomes) in FROM_ZERO {
             for outcome in *outcomes {
                 counter!(*name, label::OUTCOME => *outcome).absolute(0);

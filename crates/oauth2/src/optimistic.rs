@@ -1,18 +1,19 @@
-//! Requests whose reads are confirmed by their own log entry instead of the read barrier (ADR 8).
+//! Requests whose reads are confirmed by their own log entry (ADR 8) or by a read lease (ADR 62), instead of the read
+//! barrier.
 //!
 //! The entry that issues or revokes a token comes after everything that was acknowledged before the request. If no
 //! document has changed by the time this node has applied the entry, then client, provider and policies were read as
 //! they were at that entry (G2).
 
 use crate::{
-    endpoints::{revoke, token},
+    endpoints::{introspect, revoke, token},
     params::Params,
     request::{Endpoint, Reads, Request, Unconfirmed},
     settings::{grant_type::GrantType, provider},
 };
 use actix_web::{HttpRequest, HttpResponse};
 use quorate_app::{
-    app::AppState,
+    app::{AppState, leased::Leased},
     audit::context,
     identity::{
         base_url::RealmForm,
@@ -20,24 +21,27 @@ use quorate_app::{
     },
 };
 
-/// A request that writes a log entry if it succeeds, and that can be handled twice without harm.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum OptimisticWrite {
+/// A request that can be handled twice without harm.
+#[derive(Clone, Copy)]
+pub(crate) enum Optimistic<'a> {
     /// Issues a token for client credentials or by token exchange.
     Issue,
     /// Revokes an opaque access token that this node knows.
     Revoke,
+    /// Introspects an access token.
+    Introspect(Leased<'a>),
 }
 
-impl OptimisticWrite {
+impl<'a> Optimistic<'a> {
     /// Classifies a request; `None` if it must pass the read barrier.
-    pub(crate) fn of(app: &AppState, endpoint: Endpoint, params: &Params<'_>) -> Option<Self> {
+    pub(crate) fn of(app: &'a AppState, endpoint: Endpoint, params: &Params<'_>) -> Option<Self> {
         let is_grant = |grant: GrantType| params.get("grant_type") == Some(grant.name());
         match endpoint {
             Endpoint::AccessToken if is_grant(GrantType::ClientCredentials) || is_grant(GrantType::TokenExchange) => {
                 Some(Self::Issue)
             }
             Endpoint::Revoke if revoke::is_for_stored_token(app, params) => Some(Self::Revoke),
+            Endpoint::Introspect => app.lease().map(Self::Introspect),
             _ => None,
         }
     }
@@ -65,6 +69,7 @@ impl OptimisticWrite {
         let response = match self {
             Self::Issue => token::issue_optimistically(&request).await?,
             Self::Revoke => revoke::handle(&request).await?,
+            Self::Introspect(state) => return introspect::handle_leased(state, &request).await,
         };
         if app.views().documents_epoch() == epoch { Ok(response) } else { Err(Unconfirmed::NeedsBarrier) }
     }

@@ -15,7 +15,7 @@ use crate::{
         introspect, par, revoke, token, tokeninfo, userinfo, webfinger,
     },
     error::{Code, Error, Result},
-    optimistic::OptimisticWrite,
+    optimistic::Optimistic,
     params::Params,
     request::{
         Endpoint, Request, Source, Unconfirmed, addressed, check_provider, is_form, realm_in_issuer, realm_of,
@@ -25,7 +25,7 @@ use crate::{
 use actix_web::{HttpRequest, HttpResponse, http::Method, web};
 use futures_util::future::LocalBoxFuture;
 use quorate_app::{
-    app::AppState,
+    app::{AppState, settling},
     audit::context,
     identity::base_url::RealmForm,
     request::{answered_as, reading},
@@ -110,9 +110,9 @@ async fn serve_path(
     context::asked(|name| params.get(name));
     // The token endpoint echoes `state` in errors.
     let state = if endpoint == Endpoint::AccessToken { params.get("state") } else { None };
-    if let Some(write) = OptimisticWrite::of(app, endpoint, &params) {
-        match Box::pin(write.handle(app, http, &realm, &params)).await {
-            Ok(response) => return response,
+    if let Some(attempt) = Optimistic::of(app, endpoint, &params) {
+        match Box::pin(attempt.handle(app, http, &realm, &params)).await {
+            Ok(response) => return succeed(endpoint, response),
             Err(Unconfirmed::Unavailable(error)) => return error.response(state),
             Err(Unconfirmed::NeedsBarrier) => {}
         }
@@ -155,7 +155,16 @@ async fn serve_path(
         Endpoint::Jwks | Endpoint::ConsentJwks => discovery::keys(&request),
         Endpoint::OpenIdConfiguration | Endpoint::AuthorizationServer => Ok(discovery::metadata(&request)),
     };
-    answer.unwrap_or_else(|error| fail(endpoint, app, http, Some(&request.realm), &error, state))
+    match answer {
+        Ok(response) => succeed(endpoint, response),
+        Err(error) => fail(endpoint, app, http, Some(&request.realm), &error, state),
+    }
+}
+
+/// New tokens and public metadata report no removal, so they do not wait until removals are settled (G16).
+fn succeed(endpoint: Endpoint, response: HttpResponse) -> HttpResponse {
+    let has_tokens = endpoint == Endpoint::AccessToken && response.status().is_success();
+    if has_tokens || endpoint.is_metadata() { settling::exempted(response) } else { response }
 }
 
 fn fail(

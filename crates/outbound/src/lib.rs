@@ -7,6 +7,7 @@
 //! | [`ldap`]       | LDAP directories                                            |
 //! | [`tls`]        | none; it reads certificates, keys and the trusted CAs       |
 
+pub mod gate;
 pub mod ldap;
 pub mod mail;
 pub mod testing;

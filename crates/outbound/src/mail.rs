@@ -19,6 +19,7 @@ mod wire;
 pub use message::{Content, MailMessage};
 pub use server::{Login, Security, Server};
 
+use crate::gate::Gate;
 use lettre::transport::smtp;
 use metrics::counter;
 use quorate_base::{
@@ -137,6 +138,7 @@ pub struct Mailer(Option<Arc<Shared>>);
 struct Shared {
     settings: MailerSettings,
     tls: TlsConnector,
+    gate: Gate,
     /// Places for waiting letters.
     waiting: Arc<Semaphore>,
     /// Places for connections.
@@ -147,12 +149,18 @@ struct Shared {
 impl Mailer {
     /// Creates a mailer that trusts the CAs in `roots`.
     pub fn new(settings: MailerSettings, roots: RootCertStore) -> Self {
+        Self::with_gate(settings, roots, Gate::default())
+    }
+
+    /// Like [`new`](Self::new), for messages that first wait for `gate`.
+    pub fn with_gate(settings: MailerSettings, roots: RootCertStore, gate: Gate) -> Self {
         // One provider for the whole process; installing it again has no effect.
         drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
         let tls = Arc::new(ClientConfig::builder().with_root_certificates(roots).with_no_client_auth()).into();
         Self(Some(Arc::new(Shared {
             settings,
             tls,
+            gate,
             waiting: Arc::new(Semaphore::new(MAX_WAITING as usize)),
             connections: Semaphore::new(MAX_CONNECTIONS),
             tokens: oauth2::Tokens::default(),
@@ -222,6 +230,7 @@ impl Shared {
         letter: &MailMessage,
         claim: impl Future<Output = bool>,
     ) -> Result<(), Failure> {
+        self.gate.pass().await.then_some(()).ok_or(Failure::Late)?;
         let end = Instant::now() + self.settings.time;
         let reach = self.reach(server).ok_or(Failure::NotAllowed)?;
         let connect = async {

@@ -10,6 +10,7 @@ pub mod testing;
 
 pub use connector::{addresses, is_own, open};
 
+use crate::gate::Gate;
 use connector::{CONNECT_TIMEOUT, Connector, Reused};
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::{
@@ -95,11 +96,13 @@ pub struct Egress {
     pub roots: RootCertStore,
     /// Forward proxy.
     pub proxy: Proxy,
+    /// What requests wait for, unless they only fetch a document.
+    pub gate: Gate,
 }
 
 impl From<RootCertStore> for Egress {
     fn from(roots: RootCertStore) -> Self {
-        Self { roots, proxy: Proxy::default() }
+        Self { roots, proxy: Proxy::default(), gate: Gate::default() }
     }
 }
 
@@ -114,6 +117,8 @@ pub struct Options {
     pub private_hosts: Vec<AllowedHost>,
     /// Forward proxy.
     pub proxy: Proxy,
+    /// What requests wait for, unless they only fetch a document. The wait does not count towards their timeouts.
+    pub gate: Gate,
     /// Error message for a host that has no such address.
     pub blocked_message: &'static str,
     /// Timeout for name resolution, connecting and the TLS handshake together.
@@ -125,9 +130,10 @@ pub struct Options {
 impl Options {
     /// Returns settings that allow all addresses.
     pub fn trusting(egress: impl Into<Egress>) -> Self {
-        let Egress { roots, proxy } = egress.into();
+        let Egress { roots, proxy, gate } = egress.into();
         Self {
             proxy,
+            gate,
             private_hosts: Vec::new(),
             tls: tls_builder(roots).with_no_client_auth(),
             reach: EgressPolicy::Anywhere,
@@ -201,7 +207,17 @@ impl WebClient {
     /// # Errors
     /// [`NoResponse`].
     pub async fn send(&self, request: Request<Full<Bytes>>, max_body: usize) -> Result<Response<Bytes>, NoResponse> {
+        self.pass_gate().await?;
+        self.exchange(request, max_body).await
+    }
+
+    async fn exchange(&self, request: Request<Full<Bytes>>, max_body: usize) -> Result<Response<Bytes>, NoResponse> {
         self.send_traced(request, |body| read_body(body, max_body)).await
+    }
+
+    async fn pass_gate(&self) -> Result<(), NoResponse> {
+        let has_passed = self.options.gate.pass().await;
+        has_passed.then_some(()).ok_or_else(|| NoResponse::Broken("not sent, because this node is unavailable".into()))
     }
 
     /// Like [`send`](Self::send), with a timeout for the whole exchange.
@@ -214,7 +230,8 @@ impl WebClient {
         request: Request<Full<Bytes>>,
         max_body: usize,
     ) -> Result<Response<Bytes>, NoResponse> {
-        within(limit, self.send(request, max_body)).await
+        self.pass_gate().await?;
+        within(limit, self.exchange(request, max_body)).await
     }
 
     /// Sends a request and returns the status of the response. Up to 16 KiB of the body are read and discarded; a
@@ -233,6 +250,7 @@ impl WebClient {
                 Err(error) => Err(error),
             }
         };
+        self.pass_gate().await?;
         Ok(within(limit, self.send_traced(request, discard)).await?.status())
     }
 
@@ -279,7 +297,8 @@ impl WebClient {
             request = request.header("authorization", format!("Bearer {token}"));
         }
         let request = request.body(Full::default()).map_err(|error| error.to_string())?;
-        let response = self.send_within(FETCH_TIMEOUT, request, max_body).await.map_err(|error| error.to_string())?;
+        let response =
+            within(FETCH_TIMEOUT, self.exchange(request, max_body)).await.map_err(|error| error.to_string())?;
         match response.status().as_u16() {
             200 => Ok(response),
             status @ 300..400 => {
@@ -388,6 +407,18 @@ mod tests {
         let sent = client(EgressPolicy::Anywhere).send(get(&url), MAX_NOTIFY_RESPONSE).await;
         assert_eq!(sent.err(), Some(NoResponse::TooLarge));
         assert_eq!(client(EgressPolicy::Anywhere).send_for_status(NOTIFY_TIMEOUT, get(&url)).await, Ok(StatusCode::OK));
+    }
+
+    #[tokio::test]
+    async fn only_a_fetch_passes_a_closed_gate() {
+        let (url, _) = scripted_server(vec![vec!["HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"]]).expect("a server");
+        let gate = Gate::new(|| async { false });
+        let client = WebClient::with_options(Options { gate, ..Options::trusting(RootCertStore::empty()) });
+        let not_sent = Some(NoResponse::Broken("not sent, because this node is unavailable".into()));
+        assert_eq!(client.send(get(&url), 1).await.err(), not_sent);
+        assert_eq!(client.send_for_status(NOTIFY_TIMEOUT, get(&url)).await.err(), not_sent);
+        assert_eq!(client.notify(&url, None, "text/plain", String::new()).await.err(), not_sent);
+        assert_eq!(client.fetch(&url, "*/*", 1).await, Ok(Bytes::new()));
     }
 
     #[tokio::test]

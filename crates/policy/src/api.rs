@@ -18,8 +18,8 @@ mod void_routes;
 pub use crate::login::{LoginRequirement, MAX_AGE};
 pub use field::{InvalidApi, MAX_NAME, MAX_SCOPES, MAX_TEXT};
 pub use gateway::{
-    Enforcement, ForwardedGroups, GatewaySettings, MAX_BASE_SEGMENTS, MAX_HOSTS, SenderConstraint, base_paths_overlap,
-    host_key,
+    Enforcement, ForwardedGroups, GatewaySettings, MAX_BASE_SEGMENTS, MAX_HOSTS, MAX_STALE_SECONDS, SenderConstraint,
+    base_paths_overlap, host_key,
 };
 pub use matcher::{Matcher, RouteIndexes};
 pub use owner::{MAX_OWNERS, Owner, Team, TeamHost};

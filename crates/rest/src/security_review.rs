@@ -144,6 +144,11 @@ fn of_declarations(app: &AppState, realm: &RealmPath) -> Vec<Finding> {
         let risk =
             format!("Gateways let every request to the API {} pass, and only record denials.", declared.api.name);
         add("enforcement", is_reporting.then_some(risk), "Review its denials, and then remove `enforcement: report`.");
+        let risk = declared.api.gateway.max_stale.map(|time| {
+            let (name, seconds) = (&declared.api.name, time.as_secs());
+            format!("A node without a quorum lets revoked tokens pass to the API {name} for up to {seconds} s.")
+        });
+        add("maxStaleSeconds", risk, "Remove it, unless an outage of the API is worse than a late revocation.");
     }
     for row in app.rows(realm, Kind::WorkloadIssuer).iter() {
         let Ok(config) = IssuerConfig::parse(&workloads::fields_in_force(&row.entry.document)) else { continue };

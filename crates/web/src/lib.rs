@@ -41,7 +41,7 @@ use actix_web::{
     web,
 };
 use quorate_app::{
-    app::{AppState, consistent::Consistent},
+    app::{AppState, consistent::Consistent, settling},
     audit::context,
     identity::{
         base_url::BaseUrl,
@@ -126,12 +126,12 @@ async fn asset(app: web::Data<AppState>, http: HttpRequest, path: web::Path<(Str
     let (hash, name) = path.into_inner();
     let accepted = http.headers().get("accept-encoding").and_then(|value| value.to_str().ok()).unwrap_or_default();
     let file = app.site().console.then(|| console::file(&hash, &name, accepted)).flatten();
-    file.unwrap_or_else(|| HttpResponse::NotFound().finish())
+    settling::exempted(file.unwrap_or_else(|| HttpResponse::NotFound().finish()))
 }
 
 /// Returns the script that asks for passkeys.
 async fn passkey_script(version: web::Path<String>) -> HttpResponse {
-    passkey::file(&version)
+    settling::exempted(passkey::file(&version))
 }
 
 /// Returns the logo of a realm or client. Its address contains its version, so browsers may keep it.

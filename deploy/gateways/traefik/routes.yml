@@ -82,7 +82,7 @@ http:
           - url: http://127.0.0.1:8082
         serversTransport: quorate
         healthCheck:
-          path: /readyz
+          path: /am/oauth2/apis/stock/ready
           interval: 1s
           timeout: 900ms
 

@@ -53,7 +53,7 @@ impl Leveled for Command {
             Self::ComputeDigest => L3,
             Self::Redeem(redeem) => L3.max(redeem.redemption.level()),
             Self::WithinQuota(_, issuance) => issuance.level(),
-            Self::PurgeRealm(_) | Self::DropRefreshTokens(_) => FormatLevel::L5,
+            Self::PurgeRealm(_) | Self::DropRefreshTokens(_) | Self::Roster(_) => FormatLevel::L5,
         }
     }
 }

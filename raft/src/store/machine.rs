@@ -6,6 +6,7 @@
 
 use super::{
     Entry, LogId, Membership, Outcomes, Snapshot, SnapshotMeta, TypeConfig,
+    applied::{Applied, Applying},
     digest::{Checkpoint, Digests},
     fatal::Progress,
     snapshot::{Restored, SnapshotHandle, Snapshots},
@@ -16,8 +17,9 @@ use crate::{
     command::Command,
     limits::MAX_BATCH,
     outcome::Outcome,
+    removal::Removes,
+    roster::Roster,
     state::Frozen,
-    time::Timestamp,
 };
 use futures_util::{FutureExt, Stream, StreamExt};
 use openraft::{
@@ -27,37 +29,32 @@ use openraft::{
 use std::{io, sync::Arc};
 use tokio::sync::watch;
 
-/// Position up to which the log is applied on this node.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Applied {
-    /// Last entry that is visible to reads.
-    pub log_id: Option<LogId>,
-    /// Log time at that entry.
-    pub at: Timestamp,
-}
-
-impl Applied {
-    /// Returns the index of that entry.
-    pub fn index(&self) -> Option<u64> {
-        self.log_id.map(|id| id.index)
-    }
-}
-
 /// Position of a state. Always changed and frozen together with the state.
 #[derive(Clone, Default)]
 struct Position {
     last: Option<LogId>,
     membership: Membership,
     clock: Clock,
+    removal: Option<LogId>,
+    roster: Arc<Roster>,
 }
 
 impl Position {
+    fn of_snapshot(meta: SnapshotMeta, clock: Clock, roster: Roster) -> Self {
+        let SnapshotMeta { last_log_id: last, last_membership: membership } = meta;
+        Self { last, membership, clock, removal: last, roster: Arc::new(roster) }
+    }
+
+    fn has_holders(&self) -> bool {
+        !self.roster.holders.is_empty()
+    }
+
     fn meta(&self) -> SnapshotMeta {
         SnapshotMeta { last_log_id: self.last, last_membership: self.membership.clone() }
     }
 
     fn applied(&self) -> Applied {
-        Applied { log_id: self.last, at: self.clock.now() }
+        Applied { log_id: self.last, at: self.clock.now(), removal: self.removal, roster: self.roster.clone() }
     }
 }
 
@@ -67,6 +64,7 @@ pub struct Machine<A> {
     snapshots: Snapshots,
     position: Position,
     applied: watch::Sender<Applied>,
+    applying: Arc<Applying>,
     digests: Digests,
     progress: Progress,
 }
@@ -90,10 +88,18 @@ impl<A: ActorSet> Machine<A> {
         progress: Progress,
     ) -> (Self, watch::Receiver<Applied>) {
         let Restored { meta, state, clock, .. } = restored;
+        let (position, applying) = (Position::of_snapshot(meta, clock, state.documents.roster()), Applying::default());
+        if position.has_holders() {
+            applying.announce_removal(position.last);
+        }
         actors.install(state).await;
-        let position = Position { last: meta.last_log_id, membership: meta.last_membership, clock };
-        let (applied, watch) = watch::channel(position.applied());
-        (Self { actors, snapshots, position, applied, digests: Digests::default(), progress }, watch)
+        let ((applied, watch), applying) = (watch::channel(position.applied()), Arc::new(applying));
+        (Self { actors, snapshots, position, applied, applying, digests: Digests::default(), progress }, watch)
+    }
+
+    /// Returns the changes that have begun.
+    pub fn applying(&self) -> Arc<Applying> {
+        self.applying.clone()
     }
 
     /// Returns the source of this machine's digests.
@@ -139,11 +145,24 @@ impl<A: ActorSet> Machine<A> {
 
     /// Applies a group: the actors apply the commands, then the new position is published, then the callers get their
     /// responses. This order ensures that a client can read what it has written.
-    async fn apply_group(&mut self, group: Group, position: Position) -> io::Result<()> {
+    async fn apply_group(&mut self, group: Group, mut position: Position) -> io::Result<()> {
         let due = group.commands.len();
+        let removes: Vec<Removes> = group.commands.iter().map(|committed| Removes::of(&committed.command)).collect();
+        let changes_roster = group.commands.iter().any(|committed| matches!(committed.command, Command::Roster(_)));
+        let begins_era = position.clock.now().era() != self.position.clock.now().era();
+        let may_remove = begins_era || removes.iter().any(|removes| *removes != Removes::Never);
+        if may_remove && (changes_roster || position.has_holders()) {
+            self.applying.announce_removal(position.last);
+        }
         let outcomes = if due == 0 { Vec::new() } else { self.watched(self.actors.apply(group.commands)).await };
         if outcomes.len() != due {
             return Err(io::Error::other(format!("got {} outcomes for {due} commands", outcomes.len())));
+        }
+        if begins_era || removes.iter().zip(&outcomes).any(|(removes, outcome)| removes.with(outcome)) {
+            position.removal = position.last;
+        }
+        if changes_roster {
+            position.roster = Arc::new(self.actors.roster());
         }
         self.position = position;
         self.applied.send_replace(self.position.applied());
@@ -210,9 +229,15 @@ impl<A: ActorSet> RaftStateMachine<TypeConfig> for Machine<A> {
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, snapshot: SnapshotHandle) -> io::Result<()> {
         let (state, clock) = self.snapshots.install(meta.clone(), snapshot).await?;
+        let position = Position::of_snapshot(meta.clone(), clock, state.documents.roster());
+        if position.has_holders() {
+            self.applying.announce_removal(position.last);
+        }
+        self.applying.step_install();
         self.actors.install(state).await;
-        self.position = Position { last: meta.last_log_id, membership: meta.last_membership.clone(), clock };
+        self.position = position;
         self.applied.send_replace(self.position.applied());
+        self.applying.step_install();
         Ok(())
     }
 

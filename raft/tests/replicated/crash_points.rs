@@ -360,7 +360,7 @@ impl Node {
         let count = applied.map_or(0, |last| last.index as usize + 1);
         let (state, clock) = &truth.states[count];
         assert!(self.state() == *state, "{what}: the state at {applied:?} is not what the log makes of it");
-        let published = *self.store.applied.borrow();
+        let published = self.store.applied.borrow().clone();
         assert_eq!((published.log_id, published.at), (applied, clock.now()), "{what}");
         let members = truth.chain[..count].iter().rfind(|entry| entry.get_membership().is_some());
         assert_eq!(*membership.log_id(), members.map(|entry| entry.log_id), "{what}");

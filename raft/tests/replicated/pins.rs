@@ -23,6 +23,7 @@ use quorate_raft::{
         refresh::{DropRefreshTokens, NewRefresh, Refresh},
     },
     journeys::{Resume, Suspend},
+    roster::{ReleaseCause, RosterCommand},
     sessions::{
         CreateSession, DestroySession, DestroySessionsOf, Exceeded, Quota, SessionData, StartSession, TouchSession,
         UpdateSession,
@@ -117,6 +118,16 @@ fn nothing_that_was_ever_written_changes() {
     assert!(new.is_empty(), "not pinned yet; add:\n{}", new.join("\n"));
 }
 
+#[test]
+fn changes_of_the_roster_keep_their_encoding() {
+    let encoded = |command| codec::encode(&command).expect("encodes")[1..].to_vec();
+    for (tag, cause) in (0u8..).zip(ReleaseCause::ALL) {
+        assert_eq!(encoded(RosterCommand::Release { node: 7, cause }), [1, 7, tag]);
+    }
+    let others = [RosterCommand::Forget { node: 7, released: 9 }, RosterCommand::Disable, RosterCommand::Enable];
+    assert_eq!(others.map(encoded), [vec![2, 7, 9], vec![3], vec![4]]);
+}
+
 /// A tag is the position of the variant in this list. Because of `match`, a new variant does not compile until it has a
 /// number and a pin.
 #[test]
@@ -156,7 +167,7 @@ fn tags_are_where_they_were() {
             Command::ComputeDigest => 30,
             Command::Redeem(_) => 31,
             Command::WithinQuota(..) => unreachable!("pinned with each command that takes a quota"),
-            Command::PurgeRealm(_) | Command::DropRefreshTokens(_) => unreachable!("of level 5"),
+            Command::PurgeRealm(_) | Command::DropRefreshTokens(_) | Command::Roster(_) => unreachable!("of level 5"),
         };
         tagged(&command, tag, place);
     }
@@ -454,10 +465,11 @@ pub fn every_command() -> impl Iterator<Item = Command> {
 }
 
 /// In the order of the tags.
-fn commands_of_level_5() -> [Command; 2] {
+fn commands_of_level_5() -> [Command; 3] {
     [
         Command::PurgeRealm(RealmPath::from("/a")),
         Command::DropRefreshTokens(DropRefreshTokens { hint: 12, handles: vec![hash(75)] }),
+        Command::Roster(RosterCommand::Hold { node: 2, duration: DurationMs(2000) }),
     ]
 }
 

@@ -5,6 +5,7 @@
 //! | R-1, G9 a snapshot restores the state, and its bytes are the same  | `replicas_agree`                         |
 //! | R-2, G6 a clock that runs backwards changes nothing                | `time_never_runs_backwards`              |
 //! | R-7, G8 expired items leave nothing behind                         | `expired_items_leave_nothing_behind`     |
+//! | G16 only a removal ends a permit                                   | `only_a_removal_ends_a_permit`           |
 //! | G4 at most one token is issued for a code                          | `a_code_yields_one_token`                |
 //! | RFC 9700 §4.14.2 one refresh token of a grant is valid             | `a_refresh_token_has_one_successor`      |
 //! | G3, G4 revoked or expired items never return                       | `revoked_items_stay_revoked`             |
@@ -30,6 +31,7 @@ use quorate_raft::{
     grant_sets::{NewToken, RedeemCode, RedeemWithRefresh, StartGrant, devices::DeviceStep, refresh::Refresh},
     journeys::{Resume, Suspend},
     limits::{MAX_ATTEMPTS, MAX_JOURNEY_BYTES, MAX_JOURNEYS_BYTES, MAX_TRANSACTIONS_OF, PROPOSAL_WINDOW_MS},
+    removal::Removes,
     sessions::{DestroySession, DestroySessionsOf, Exceeded, Quota, TouchSession},
     transactions::{Step, Transact},
 };
@@ -298,6 +300,22 @@ fn only_copies(mut log: Log) -> Log {
     log
 }
 
+/// Returns what permits rest on, each as a text: what they need to find, and what they must not find.
+fn grounds_of_permits(state: &State) -> (BTreeSet<String>, BTreeSet<String>) {
+    let tokens = state.grants.iter().flat_map(|shard| shard.access().iter()).map(|token| format!("{token:?}"));
+    let sessions = state.sessions.live().iter().map(|(hash, session)| format!("{hash:?} {:?}", session.data));
+    let documents: Vec<String> =
+        state.documents.iter().filter(|(key, _)| !key.kind.is_bookkeeping()).map(|it| format!("{it:?}")).collect();
+    let grants = state.grants.iter().flat_map(|shard| shard.revoked().keys()).map(|grant| format!("{grant:?}"));
+    let blacklist = state.blacklist.entries().iter().map(|(jti, _)| format!("{jti:?}"));
+    // A lockout rejects the client of an introspection, and any new document may match a denial.
+    let failures = state.attempts.counters().iter().map(|counter| format!("{counter:?}"));
+    (
+        tokens.chain(sessions).chain(documents.clone()).collect(),
+        grants.chain(blacklist).chain(failures).chain(documents).collect(),
+    )
+}
+
 fn tick(at: Timestamp) -> Batch {
     Batch { at, proposals: vec![Proposal { id: ProposalId(u128::MAX), deadline: at, command: Command::Tick }] }
 }
@@ -336,6 +354,24 @@ proptest! {
         }
         for part in replica.snapshot() {
             prop_assert!(part.level().expect("readable") <= level, "{part:?}");
+        }
+    }
+
+    /// G16: at a fixed time, a command that is no removal leaves every permit of the state before it unchanged.
+    #[test]
+    fn only_a_removal_ends_a_permit(log in log(everything(), 3_000)) {
+        let mut replica = Replica::default();
+        for Batch { at, proposals } in log {
+            replica.apply(tick(at));
+            for proposal in proposals {
+                let (removes, (needed, feared)) = (Removes::of(&proposal.command), grounds_of_permits(&replica.state));
+                let outcome = replica.apply(Batch { at, proposals: vec![proposal.clone()] }).remove(0);
+                if !removes.with(&outcome) {
+                    replica.apply(tick(at));
+                    let after = grounds_of_permits(&replica.state);
+                    prop_assert!(after.0.is_superset(&needed) && after.1.is_subset(&feared), "{proposal:?}: {outcome:?}");
+                }
+            }
         }
     }
 

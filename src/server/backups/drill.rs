@@ -91,7 +91,7 @@ async fn signs(node: &Node<Actors>, views: &Views, keys: &KeyRing) -> Result<Str
     Ok(format!("it has new signing keys (realms with their own: {})", realms.len()))
 }
 
-/// Checks that a node takes a change, and has every document but the signing keys, which a restore drops.
+/// Checks that a node takes a change, and has every document but the signing keys and leases, which a restore drops.
 async fn serves(node: &Node<Actors>, views: &Views, file: &Path) -> Result<String, Failure> {
     let mut health = node.watch_health();
     let ready = timeout(PATIENCE, health.wait_for(|health| health.ready)).await;
@@ -100,7 +100,7 @@ async fn serves(node: &Node<Actors>, views: &Views, file: &Path) -> Result<Strin
     node.read_barrier().await?;
     let (mut kinds, mut missing) = (BTreeMap::<Kind, usize>::new(), None);
     backup::read(file, |key, document| match views.entry(&key) {
-        _ if key.kind == Kind::Keys => {}
+        _ if key.kind == Kind::Keys || key == DocumentKey::of_roster() => {}
         Some(entry) if *entry.document == document => *kinds.entry(key.kind).or_default() += 1,
         _ => missing = Some(key),
     })?;

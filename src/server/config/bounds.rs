@@ -5,6 +5,7 @@ use quorate_app::app::{
     login_limits::AttemptLimits,
     memory::{MemoryLimits, QuotaSettings},
 };
+use quorate_cluster::settings::{MAX_LEASE_DURATION, MIN_LEASE_DURATION};
 use quorate_raft::DurationMs;
 use std::{
     num::{NonZeroU64, NonZeroUsize},
@@ -123,6 +124,14 @@ pub(super) fn preferred_leaders(reader: &mut Reader<'_>) -> Option<Vec<u64>> {
     reader.list("raft.preferred_leaders", |id| {
         id.parse::<NonZeroU64>().map(u64::from).map_err(|_| "must list node ids, which start at 1")
     })
+}
+
+/// Reads the duration of this node's read leases, which is `None` if they are disabled.
+pub(super) fn lease_duration(reader: &mut Reader<'_>) -> Option<Option<Duration>> {
+    let is_enabled = reader.switch("leases.enabled");
+    let [least, most] = [MIN_LEASE_DURATION, MAX_LEASE_DURATION].map(|limit| limit.as_millis() as u64);
+    let millis = reader.number("leases.duration_ms", least..=most)?;
+    Some(is_enabled?.then(|| Duration::from_millis(millis)))
 }
 
 /// Reads the limits on failed attempts.

@@ -89,7 +89,7 @@ impl Outbound {
             .proxies
             .each_ref()
             .map(|proxy| proxy.as_ref().filter(|it| is_http_proxy(it)).map_or("", Secret::expose));
-        Ok(Egress { roots, proxy: Proxy::new(https, http, &self.no_proxy, self.proxy_resolves_names) })
+        Ok(Egress { proxy: Proxy::new(https, http, &self.no_proxy, self.proxy_resolves_names), ..roots.into() })
     }
 
     /// Returns the options for URLs that clients and realms supply. `reach` applies while private networks are allowed.

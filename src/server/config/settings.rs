@@ -227,6 +227,20 @@ pub const SETTINGS: &[Setting] = &[
         "seconds between two comparisons of the replicas' state; the leader's value applies; 0: never",
     ),
     setting(
+        "leases.enabled",
+        Switch,
+        Some("true"),
+        None,
+        "whether this node may hold a read lease, and pass checks without asking another node; set it to false if the host can resume with stopped clocks",
+    ),
+    setting(
+        "leases.duration_ms",
+        Number,
+        Some("2000"),
+        None,
+        "longest time in milliseconds for which logins and revocations wait after this node has crashed; 500 to 10000",
+    ),
+    setting(
         "store.cache_bytes",
         Number,
         Some("67108864"),

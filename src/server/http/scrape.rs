@@ -3,7 +3,7 @@
 use super::{Status, files, memory};
 use actix_web::{HttpResponse, web};
 use metrics::gauge;
-use quorate_app::clock;
+use quorate_app::{app::settling, clock};
 use quorate_base::telemetry::{self, GaugeSeries, Metrics, label};
 use quorate_raft::FormatLevel;
 use std::{io, path::Path};
@@ -13,6 +13,7 @@ pub async fn page(metrics: web::Data<Metrics>, status: web::Data<Status>) -> Htt
     let (reason, health) = status.readiness();
     gauge!(telemetry::READY).set(if reason.is_none() { 1.0 } else { 0.0 });
     gauge!(telemetry::RAFT_LEADING).set(if health.leader == Some(health.id) { 1.0 } else { 0.0 });
+    gauge!(telemetry::LEASE_HELD).set(u8::from(status.app.has_lease()));
     gauge!(telemetry::RAFT_TERM).set(health.term as f64);
     gauge!(telemetry::RAFT_LAST_INDEX).set(health.last_log as f64);
     gauge!(telemetry::RAFT_APPLIED_INDEX).set(health.applied as f64);
@@ -46,7 +47,7 @@ pub async fn page(metrics: web::Data<Metrics>, status: web::Data<Status>) -> Htt
         }
     }
     let text = metrics.render_with(&passing(&status, reason));
-    HttpResponse::Ok().content_type("text/plain; version=0.0.4; charset=utf-8").body(text)
+    settling::exempted(HttpResponse::Ok().content_type("text/plain; version=0.0.4; charset=utf-8").body(text))
 }
 
 /// Returns the series that exist only while there is something to say.

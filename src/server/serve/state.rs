@@ -33,6 +33,7 @@ use quorate_crypto::{
 };
 use quorate_js::{self as javascript, Launch};
 use quorate_outbound::{
+    gate::Gate,
     ldap::Directories,
     mail::Mailer,
     web_client::{Egress, Options, WebClient},
@@ -79,10 +80,16 @@ impl Replica {
     }
 }
 
-/// Returns the proxy and the trusted CAs for outgoing HTTP requests.
-pub(super) fn egress(config: &Config) -> Result<Egress, ServeError> {
+/// Returns the proxy and the trusted CAs for outgoing HTTP requests. They wait until removals are settled (G16).
+pub(super) fn egress(config: &Config, node: &Node<Actors>) -> Result<Egress, ServeError> {
     config.outbound.log();
-    config.outbound.egress(config.scripts.ca.as_deref()).during("reading CA certificates (outbound.ca, scripts.ca)")
+    let egress = config.outbound.egress(config.scripts.ca.as_deref());
+    let node = node.clone();
+    let gate = Gate::new(move || {
+        let node = node.clone();
+        async move { node.settled().await.is_ok() }
+    });
+    Ok(Egress { gate, ..egress.during("reading CA certificates (outbound.ca, scripts.ca)")? })
 }
 
 /// Returns the options for requests to URLs that realms and clients supply.
@@ -134,7 +141,7 @@ pub(super) fn build(
         scripts: javascript::Engine::with_workers(Launch::Process, config.scripts.workers(http::memory::limit())),
         web_client: WebClient::with_options(for_supplied_urls(config, egress, EgressPolicy::Outside)),
         client_documents: Arc::new(ClientDocuments::new(egress.clone(), config.compat)),
-        mailer: Mailer::new(config.mail.servers.clone(), mail_authorities),
+        mailer: Mailer::with_gate(config.mail.servers.clone(), mail_authorities, egress.gate.clone()),
         account_changes: Default::default(),
         directories: Directories::new(config.directories.servers.clone(), directory_authorities),
     }))
@@ -197,6 +204,7 @@ fn cluster_settings(config: &Config, actors: &Arc<Actors>, views: &Arc<Views>) -
     settings.timing.election_min = config.raft.election_min;
     settings.timing.election_max = config.raft.election_max;
     settings.preferred_leaders = config.preferred_leaders.iter().copied().collect();
+    settings.lease_duration = config.lease_duration;
     settings.digest_interval = config.digest_interval;
     settings.limits.cache_bytes = config.cache_bytes;
     settings.limits.in_flight = config.limits.max_inflight_proposals;

@@ -2,6 +2,7 @@
 
 mod callers;
 mod hosts;
+mod leases;
 mod records;
 mod routes;
 mod templates;

@@ -118,6 +118,7 @@ fn of_pattern(pattern: &str, is_repeated: bool) -> Vec<Probe> {
         ("/am/oauth2", false) => paths(&[
             "/am/oauth2/apis/other/forward-auth",
             "/am/oauth2/apis/other/auth-url",
+            "/am/oauth2/apis/other/ready",
             "/am/oauth2/apis/other/ext-authz/items",
         ]),
         ("/am/oauth2", true) => Endpoint::ALL.into_iter().flat_map(oauth2).collect(),

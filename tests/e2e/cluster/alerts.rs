@@ -228,6 +228,33 @@ async fn leaders_change_and_nodes_are_lost() {
 }
 
 #[actix_web::test]
+#[ignore = "needs promtool"]
+async fn holders_of_leases_are_lost() {
+    async fn basis(cluster: &Cluster, node: usize) -> Option<String> {
+        let check = cluster.request(node, Method::GET, "/oauth2/apis/stock/ext-authz/items");
+        Some(check.send().await.ok()?.headers().get("X-Quorate-Read")?.to_str().ok()?.to_owned())
+    }
+    let mut cluster = Cluster::of(3).await;
+    let api = json!({"scopes": ["read"], "routes": [{"path": "/items", "public": true}], "maxStaleSeconds": 600});
+    cluster.administer(0, &cluster.admin(0).await, Method::PUT, "/json/apis/stock", api).await;
+    let mut evening = Evening::begin(&mut cluster).await;
+    let leader = cluster.leader().await;
+    let [lost, last] = [1, 2].map(|offset| (leader + offset) % 3);
+    until("a follower has a lease", async || basis(&cluster, lost).await.as_deref() == Some("lease")).await;
+
+    cluster.nodes[lost].kill();
+    reaches(&cluster, leader, "quorate_lease_releases_total{cause=\"unresponsive\"}", |count| count > 0.0).await;
+    evening.look(&mut cluster).await;
+    evening.fires(&["QuorateLeasesReleased"]);
+
+    assert!(basis(&cluster, last).await.is_some());
+    cluster.nodes[leader].kill();
+    until("the last node serves stale state", async || basis(&cluster, last).await.as_deref() == Some("stale")).await;
+    evening.look(&mut cluster).await;
+    evening.fires(&["QuorateStalePermits"]);
+}
+
+#[actix_web::test]
 #[ignore = "needs promtool, and the privilege to mount a tmpfs"]
 async fn a_disk_fills_up() {
     let disk = SmallDisk::mount();

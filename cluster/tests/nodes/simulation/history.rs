@@ -2,21 +2,33 @@
 //!
 //! A token only moves forward: unknown, active, revoked. So a read is linearizable if its result is no earlier than any
 //! result that was complete when it began, and no later than the writes that have begun.
+//!
+//! A check by a lease gives only permits. None is for a token whose revocation was reported before the check began, or was
+//! committed a lease duration before (G16).
 
 use super::{actors::Actors, rng::Rng};
 use crate::harness::{holds, issue, revoke};
 use quorate_cluster::Node;
 use quorate_raft::Outcome;
-use std::sync::{Arc, Mutex};
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 use tokio::time::sleep;
 
 /// Number of the newest tokens that each read checks.
 const RECENT: usize = 24;
 
+/// Duration of the leases in the simulation.
+pub const LEASE: Duration = Duration::from_secs(2);
+
 #[derive(Clone, Copy, Debug, Default)]
 struct Token {
     is_issued: bool,
     is_being_revoked: bool,
+    /// Time by which its revocation was committed.
+    committed: Option<Duration>,
+    /// Whether a client has been told so.
     is_revoked: bool,
 }
 
@@ -25,7 +37,11 @@ pub struct History {
     tokens: Vec<Token>,
     /// Highest log index that a read has seen.
     seen: u64,
+    /// True time.
+    pub now: Duration,
     pub reads: usize,
+    /// Checks that have used a lease.
+    pub leased: usize,
     pub revocations: usize,
     pub failures: usize,
     pub violations: Vec<String>,
@@ -55,33 +71,66 @@ impl Client {
         is_issued.then_some(number)
     }
 
-    async fn revoke(&self, number: usize) {
+    /// Revokes a token, and returns whether that was acknowledged.
+    pub async fn revoke(&self, number: usize) -> bool {
         self.record(|history| history.tokens[number].is_being_revoked = true);
-        let outcome = self.node.propose(revoke(number as u64)).await;
-        self.record(|history| match outcome {
-            Ok(Outcome::Done) => {
-                history.tokens[number].is_revoked = true;
-                history.revocations += 1;
+        match self.node.propose(revoke(number as u64)).await {
+            Ok(Outcome::Done) => self.record(|history| history.tokens[number].committed = Some(history.now)),
+            Ok(other) => {
+                self.record(|history| history.violations.push(format!("revoking token {number} gave {other:?}")))
             }
-            Ok(other) => history.violations.push(format!("revoking token {number} gave {other:?}")),
-            Err(_) => history.failures += 1,
+            Err(_) => return self.fail(),
+        }
+        if self.node.settled().await.is_err() {
+            return self.fail();
+        }
+        self.record(|history| {
+            history.tokens[number].is_revoked = true;
+            history.revocations += 1;
         });
+        true
     }
 
-    /// Reads the newest `count` tokens. Returns whether the read barrier passed.
+    fn fail(&self) -> bool {
+        self.record(|history| history.failures += 1);
+        false
+    }
+
+    fn newest(&self, count: usize) -> Vec<(usize, Token)> {
+        self.record(|history| history.tokens.iter().copied().enumerate().rev().take(count).collect())
+    }
+
+    fn is_active(&self, number: usize) -> bool {
+        holds(&self.node.actors().plain, number as u64)
+    }
+
+    /// Reads the newest `count` tokens. Returns whether there was a result.
     pub async fn read(&self, count: usize) -> bool {
-        let (seen, before): (_, Vec<_>) = self
-            .record(|history| (history.seen, history.tokens.iter().copied().enumerate().rev().take(count).collect()));
+        self.read_slowly(count, Duration::ZERO).await
+    }
+
+    /// Like [`read`](Self::read), with `delay` between the barrier and the reading. A denial or a repeated revocation
+    /// does the same: it reports a revocation that it has only read.
+    pub async fn read_slowly(&self, count: usize, delay: Duration) -> bool {
+        let (seen, before) = (self.record(|history| history.seen), self.newest(count));
         if self.node.read_barrier().await.is_err() {
-            self.record(|history| history.failures += 1);
-            return false;
+            return self.fail();
         }
-        let (id, applied, history) = (self.node.id(), self.node.health().applied, &mut *self.history.lock().unwrap());
+        let (id, applied) = (self.node.id(), self.node.health().applied);
+        if !delay.is_zero() {
+            sleep(delay).await;
+        }
+        let read: Vec<_> =
+            before.into_iter().map(|(number, before)| (number, before, self.is_active(number))).collect();
+        if self.node.settled().await.is_err() {
+            return self.fail();
+        }
+        let history = &mut *self.history.lock().unwrap();
         if applied < seen {
             history.violations.push(format!("node {id} read at entry {applied} after a read at {seen}"));
         }
-        for (number, before) in before {
-            let (is_active, now) = (holds(&self.node.actors().plain, number as u64), &mut history.tokens[number]);
+        for (number, before, is_active) in read {
+            let now = &mut history.tokens[number];
             let is_wrong = if is_active { before.is_revoked } else { before.is_issued && !now.is_being_revoked };
             if is_wrong {
                 history.violations.push(format!("node {id} reports active={is_active} for token {number}: {before:?}"));
@@ -94,12 +143,42 @@ impl Client {
         true
     }
 
+    /// Checks the newest tokens by this node's lease, with `delay` between the steps. Returns whether it had one.
+    pub async fn check(&self, delay: Duration) -> bool {
+        let (began, before) = (self.record(|history| history.now), self.newest(RECENT));
+        let Some(lease) = self.node.lease() else { return false };
+        if !delay.is_zero() {
+            sleep(delay).await;
+        }
+        let permits: Vec<_> = before.into_iter().filter(|(number, _)| self.is_active(*number)).collect();
+        if !self.node.confirm(lease) {
+            return false;
+        }
+        let (id, history) = (self.node.id(), &mut *self.history.lock().unwrap());
+        for (number, before) in permits {
+            if before.is_revoked || before.committed.is_some_and(|committed| committed + LEASE <= began) {
+                history.violations.push(format!("node {id} permits token {number} by its lease: {before:?}"));
+            }
+        }
+        history.leased += 1;
+        true
+    }
+
+    /// Checks tokens until the node stops.
+    pub async fn keep_checking(self, mut rng: Rng) {
+        loop {
+            let delay = if rng.per_mille(20) { rng.millis(0..300) } else { Duration::ZERO };
+            self.check(delay).await;
+            sleep(rng.millis(5..30)).await;
+        }
+    }
+
     /// Reads and writes until the node stops.
     pub async fn work(self, mut rng: Rng) {
         let mut pauses = rng.fork();
         let reads = async {
             loop {
-                self.read(RECENT).await;
+                self.read_slowly(RECENT, pauses.millis(0..100).saturating_sub(Duration::from_millis(70))).await;
                 sleep(pauses.millis(5..200)).await;
             }
         };

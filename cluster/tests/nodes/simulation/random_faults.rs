@@ -9,7 +9,7 @@ use quorate_cluster::{Operation, Role};
 use std::time::Duration;
 
 /// Applies a fault to a random node, which is often the leader.
-fn inject(world: &mut World) {
+pub fn inject(world: &mut World) {
     let ids = world.ids();
     let [any, other] = [(); 2].map(|()| *world.rng.pick(&ids).unwrap());
     let victim = world.health(any).leader.filter(|id| ids.contains(id) && world.rng.per_mille(600)).unwrap_or(any);
@@ -31,12 +31,12 @@ fn inject(world: &mut World) {
     }
 }
 
-fn wait(world: &mut World) {
+pub fn wait(world: &mut World) {
     let time = world.rng.millis(0..2500);
     world.run(time);
 }
 
-fn start(seed: u64, nodes: u64) -> World {
+pub fn start(seed: u64, nodes: u64) -> World {
     let mut world = World::start(seed, nodes, small_log);
     world.network().round_trip = *world.rng.pick(&[Duration::ZERO, FAR / 5, FAR]).unwrap();
     let flush = world.rng.millis(1..30);
@@ -46,7 +46,7 @@ fn start(seed: u64, nodes: u64) -> World {
     world
 }
 
-fn assert_was_used(world: &World) {
+pub fn assert_was_used(world: &World) {
     let history = world.history.lock().unwrap();
     assert!(
         history.reads > 20 && history.revocations > 0,
@@ -105,6 +105,9 @@ fn a_connected_quorum_serves_and_ready_nodes_can_serve() {
 fn membership_changes_complete_despite_faults() {
     for seed in seeds(0..2) {
         let mut world = start(seed, 3);
+        if seed % 2 == 1 {
+            world.check_at_all();
+        }
         world.boot(4);
         for (id, role, operation) in [
             (4, Some(Role::Learner), Operation::Add { id: 4, peer: peer(4) }),

@@ -2,12 +2,12 @@
 
 use super::{
     actors::Actors,
-    history::{Client, History},
+    history::{Client, History, LEASE},
     network::{Network, Sockets},
     rng::Rng,
 };
 use futures_util::FutureExt;
-use quorate_cluster::{Health, Operation, Peer, Security, Settings, start_simulated};
+use quorate_cluster::{Health, Node, Operation, Peer, Security, Settings, start_simulated};
 use quorate_raft::{
     Timestamp,
     store::{
@@ -37,6 +37,11 @@ struct Process {
     /// Time on the runtime's clock up to which it should have run.
     due: Instant,
     is_paused: bool,
+    /// Speed of its clocks, where 1 is right.
+    rate: f64,
+    /// Time for which the host was suspended. The runtime's clock has missed it, as `CLOCK_MONOTONIC` does.
+    suspended: Arc<Mutex<Duration>>,
+    is_suspended: bool,
     client: Arc<OnceLock<Client>>,
 }
 
@@ -47,6 +52,7 @@ pub struct World {
     founders: u64,
     adjust: fn(&mut Settings),
     has_load: bool,
+    has_checks: bool,
     network: Arc<Mutex<Network>>,
     faults: Faults,
     disks: BTreeMap<u64, [MemoryDisk; 2]>,
@@ -69,6 +75,7 @@ impl World {
             founders,
             adjust,
             has_load: false,
+            has_checks: false,
             network: Arc::default(),
             faults: Faults::new(),
             disks: BTreeMap::new(),
@@ -95,7 +102,16 @@ impl World {
 
     /// Lets a node's actors hang, or continue.
     pub fn set_hanging(&self, id: u64, hangs: bool) {
-        self.processes[&id].client.get().unwrap().node.actors().hangs.send_replace(hangs);
+        self.node(id).actors().hangs.send_replace(hangs);
+    }
+
+    /// Lets a node's actors take `time` after they have shown an entry.
+    pub fn set_lingering(&self, id: u64, time: Duration) {
+        self.node(id).actors().lingers.send_replace(time);
+    }
+
+    pub fn set_clock_rate(&mut self, id: u64, rate: f64) {
+        self.processes.get_mut(&id).unwrap().rate = rate;
     }
 
     /// Ends all partitions, pauses and hangs.
@@ -103,14 +119,36 @@ impl World {
         self.ids().into_iter().for_each(|id| self.set_hanging(id, false));
         self.network().lost.clear();
         self.network().cannot_connect.clear();
+        self.resume();
+    }
+
+    /// Ends all pauses and suspends.
+    pub fn resume(&mut self) {
         for process in self.processes.values_mut().filter(|process| process.is_paused) {
-            process.is_paused = false;
-            process.runtime.block_on(async { advance(process.due - Instant::now()).await });
+            (process.is_paused, process.is_suspended) = (false, false);
+            process.runtime.block_on(async { advance(process.due.saturating_duration_since(Instant::now())).await });
         }
     }
 
     pub fn pause(&mut self, id: u64) {
         self.processes.get_mut(&id).unwrap().is_paused = true;
+    }
+
+    pub fn suspend(&mut self, id: u64) {
+        self.pause(id);
+        self.processes.get_mut(&id).unwrap().is_suspended = true;
+    }
+
+    /// Returns a copy of the disks of a host whose process has ended.
+    pub fn image(&mut self, id: u64) -> [MemoryDisk; 2] {
+        let disks = self.disks.get_mut(&id).unwrap();
+        let image = disks.each_ref().map(|disk| disk.crash(0, &self.faults));
+        *disks = disks.each_ref().map(|disk| disk.crash(0, &self.faults));
+        image
+    }
+
+    pub fn restore_image(&mut self, id: u64, image: [MemoryDisk; 2]) {
+        self.disks.insert(id, image);
     }
 
     /// Ends a process. Its disks lose a random part of what was not flushed.
@@ -130,12 +168,21 @@ impl World {
         let runtime = builder.enable_time().start_paused(true).build().unwrap();
         let (due, booted) = (runtime.block_on(async { Instant::now() }), self.now);
 
-        let clock = Arc::new(move || Timestamp(1_800_000_000_000 + (booted + due.elapsed()).as_millis() as u64));
+        let suspended = Arc::<Mutex<Duration>>::default();
+        let uptime = Arc::new({
+            let suspended = suspended.clone();
+            move || due.elapsed() + *suspended.lock().unwrap()
+        });
+        let clock = Arc::new({
+            let uptime = uptime.clone();
+            move || Timestamp(1_800_000_000_000 + (booted + uptime()).as_millis() as u64)
+        });
         let ids = Mutex::new(self.rng.fork());
         let random = Arc::new(move || ids.lock().unwrap().id());
         let (no_dir, no_port) = ("/dev/null/simulation".into(), ([127, 0, 0, 1], 0).into());
         let mut settings = Settings::new(id, no_dir, no_port, peer(id), Security::PlaintextLoopback, clock, random);
         settings.bootstrap = (id <= self.founders).then(|| (1..=self.founders).map(|id| (id, peer(id).addr)).collect());
+        (settings.uptime, settings.lease_duration) = (uptime, Some(LEASE));
         (self.adjust)(&mut settings);
 
         let [log, snap] =
@@ -150,11 +197,47 @@ impl World {
             let fatal = node.fatal().await;
             history.lock().unwrap().violations.push(format!("node {id} stopped: {fatal}"));
         });
-        self.processes.insert(id, Process { runtime, due, is_paused: false, client: client.clone() });
+        let process = Process {
+            runtime,
+            due,
+            is_paused: false,
+            rate: 1.0,
+            suspended,
+            is_suspended: false,
+            client: client.clone(),
+        };
+        self.processes.insert(id, process);
         self.expect("the node starts", IN_TIME, |_| client.get().is_some());
         if self.has_load {
             self.load(id);
         }
+        if self.has_checks {
+            self.check_at(id);
+        }
+    }
+
+    /// Runs checks on all nodes, also on those that start later, and waits until each has a lease. Without checks, no
+    /// node asks for one.
+    pub fn check_at_all(&mut self) {
+        let first = self.ids()[0];
+        assert!(self.admin(first, Operation::Upgrade));
+        self.has_checks = true;
+        self.ids().into_iter().for_each(|id| self.check_at(id));
+        self.expect_leases(&self.ids(), LEASE);
+    }
+
+    fn check_at(&mut self, id: u64) {
+        let rng = self.rng.fork();
+        self.spawn(id, |client| client.keep_checking(rng));
+    }
+
+    #[track_caller]
+    pub fn expect_leases(&mut self, ids: &[u64], limit: Duration) {
+        self.expect("leases", limit, |world| ids.iter().all(|id| world.has_lease(*id)));
+    }
+
+    pub fn has_lease(&self, id: u64) -> bool {
+        self.inspect(id, Node::has_lease)
     }
 
     /// Runs clients on all nodes, also on those that start later.
@@ -196,10 +279,17 @@ impl World {
         self.processes.keys().copied().collect()
     }
 
+    fn node(&self, id: u64) -> &Node<Actors> {
+        &self.processes[&id].client.get().unwrap().node
+    }
+
+    pub fn inspect<T>(&self, id: u64, read: impl FnOnce(&Node<Actors>) -> T) -> T {
+        let _clock = self.processes[&id].runtime.enter();
+        read(self.node(id))
+    }
+
     pub fn health(&self, id: u64) -> Health {
-        let process = &self.processes[&id];
-        let _clock = process.runtime.enter();
-        process.client.get().unwrap().node.health()
+        self.inspect(id, Node::health)
     }
 
     /// Returns the leader, and the other running nodes.
@@ -216,8 +306,13 @@ impl World {
     fn step(&mut self) {
         self.now += STEP;
         self.network().advance(self.now, STEP);
+        self.history.lock().unwrap().now = self.now;
         for process in self.processes.values_mut() {
-            process.due += STEP;
+            if process.is_suspended {
+                *process.suspended.lock().unwrap() += STEP;
+                continue;
+            }
+            process.due += STEP.mul_f64(process.rate);
             if !process.is_paused {
                 process.runtime.block_on(async { sleep_until(process.due).await });
             }

@@ -57,6 +57,7 @@ impl Need {
             Command::Tick
             | Command::ComputeDigest
             | Command::RaiseLevel(_)
+            | Command::Roster(_)
             | Command::RevokeAccess(_)
             | Command::RevokeGrant(_)
             | Command::BlacklistJti(_)

@@ -140,6 +140,7 @@ pub fn component(path: &str) -> Option<Component> {
     let Some(json) = path.strip_prefix("/json/") else {
         return match path {
             "/livez" | "/readyz" | "/metrics" => None,
+            _ if is_gateway_readiness(path) => None,
             _ if path.starts_with("/oauth2/") => Some(Component::OAuth),
             _ if path.split('/').any(|element| matches!(element, "access" | "authzen-configuration")) => {
                 Some(Component::Policy)
@@ -155,6 +156,13 @@ pub fn component(path: &str) -> Option<Component> {
         Some((_, component)) => Some(component),
         None => Some(Component::Config),
     }
+}
+
+/// Whether a gateway asks if it may send checks. The end of an `ext-authz` path is the caller's, and may look the same.
+fn is_gateway_readiness(path: &str) -> bool {
+    path.strip_prefix("/oauth2").and_then(|below| below.strip_suffix("/ready")).is_some_and(|owner| {
+        !owner.contains("/ext-authz") && (owner.ends_with("/gateway") || owner.rsplit('/').nth(1) == Some("apis"))
+    })
 }
 
 /// Returns the component for an element of a path below `/json`, with its precedence (lower wins). Precedence is needed
@@ -325,6 +333,9 @@ mod tests {
     fn components_by_family() {
         for (path, expected) in [
             ("/livez", None),
+            ("/oauth2/apis/stock/ready", None),
+            ("/oauth2/alpha/gateway/ready", None),
+            ("/oauth2/apis/stock/ext-authz/apis/stock/ready", Some(Component::OAuth)),
             ("/metrics", None),
             ("/json/health/ready", None),
             ("/oauth2/access_token", Some(Component::OAuth)),

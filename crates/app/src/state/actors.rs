@@ -26,8 +26,8 @@ use actix::{Actor, Addr, ArbiterHandle, Context, Handler, Message, dev::ToEnvelo
 use futures_util::future::join_all;
 use quorate_base::telemetry::APPLY_SECONDS;
 use quorate_raft::{
-    ActorSet, ActorState, Attempts, Blacklist, Command, Committed, Documents, FormatLevel, Frozen, GrantSets, Journeys,
-    Outcome, Sessions, Signals, State, Timestamp, Transactions,
+    ActorSet, ActorState, Attempts, Blacklist, Command, Committed, DocumentKey, Documents, FormatLevel, Frozen,
+    GrantSets, Journeys, Outcome, Sessions, Signals, State, Timestamp, Transactions,
     actors::{Decided, Reported, Task},
     apply::{Executor, apply},
     attempts::AttemptCommand,
@@ -36,6 +36,7 @@ use quorate_raft::{
     grant_sets::GrantCommand,
     journeys::JourneyCommand,
     limits::SHARDS,
+    roster::Roster,
     sessions::SessionCommand,
     signals::SignalCommand,
     transactions::Transact,
@@ -310,6 +311,10 @@ impl ActorSet for Actors {
 
     fn level(&self) -> FormatLevel {
         self.views.format_level()
+    }
+
+    fn roster(&self) -> Roster {
+        Roster::decode(self.views.entry(&DocumentKey::of_roster()).as_ref().map(|entry| &*entry.document.body))
     }
 }
 

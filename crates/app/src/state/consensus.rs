@@ -4,6 +4,7 @@
 use crate::state::actors::Actors;
 use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
+use quorate_cluster::LocalRead;
 use quorate_crypto::passwords::Overloaded;
 use quorate_raft::{
     ActorSet, Batch, Command, DurationMs, FormatLevel, LogPosition, Outcome, Proposal, ProposalId, Timestamp,
@@ -134,6 +135,37 @@ pub trait Consensus: Send + Sync + 'static {
 
     /// Waits until this node's views show everything that was acknowledged before the call (G2).
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>>;
+
+    /// Returns this node's read lease, and asks for one if it has none (G16). The defaults of this and the next five
+    /// methods are for a log without leases.
+    fn lease(&self) -> Option<LocalRead> {
+        None
+    }
+
+    /// Whether this node has a read lease.
+    fn has_lease(&self) -> bool {
+        false
+    }
+
+    /// Returns the permission to read state that is up to `max_age` old, if this node has reached no quorum for a while.
+    fn stale_read(&self, _max_age: Duration) -> Option<LocalRead> {
+        None
+    }
+
+    /// Whether the result of a local read may be used.
+    fn confirm(&self, _read: LocalRead) -> bool {
+        false
+    }
+
+    /// Whether [`settled`](Self::settled) has nothing to wait for.
+    fn is_settled(&self) -> bool {
+        true
+    }
+
+    /// Waits until no node can permit against a removal that the views have shown before the call (G16).
+    fn settled(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
+        async { Ok(()) }.boxed()
+    }
 
     /// Raises the cluster to this build's format level, or returns why that is not possible now (ADR 35). The default is
     /// for a log without other members.

@@ -30,6 +30,8 @@ pub(super) enum Target<'p> {
     Check(Endpoint<'p>),
     /// The metadata of the resource with this raw path.
     Metadata(&'p str),
+    /// A health check.
+    Ready,
 }
 
 impl<'p> Target<'p> {
@@ -37,6 +39,7 @@ impl<'p> Target<'p> {
         let after = |start: &str| text.strip_prefix(start).filter(|path| path.is_empty() || path.starts_with('/'));
         match text {
             "/forward-auth" => Some(Self::Check(Endpoint::ForwardAuth)),
+            "/ready" => Some(Self::Ready),
             "/auth-url" => Some(Self::Check(Endpoint::AuthUrl)),
             _ => after("/ext-authz")
                 .map(Endpoint::ExtAuthz)

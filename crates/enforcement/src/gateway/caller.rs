@@ -3,7 +3,7 @@
 use super::{denial::Denial, original::OriginalRequest};
 use actix_web::{HttpRequest, http::header};
 use quorate_app::{
-    app::{AppState, consistent::Consistent},
+    app::{AppState, consistent::Consistent, leased::Leased},
     audit::context,
     request::single_header,
     state::views::DeclaredApi,
@@ -39,11 +39,36 @@ impl Caller {
         api: &DeclaredApi,
         original: &OriginalRequest<'_>,
     ) -> Self {
-        let (app, http) = (state.app(), original.check);
-        let (presented, standing) = match examine(state, http).await {
-            Ok(found) => found,
+        match examine(state, original.check).await {
+            Ok(found) => Self::presenting(state.app(), realm, api, original, found).await,
+            Err(denial) => Self::Rejected(denial, None),
+        }
+    }
+
+    /// Like [`of`](Self::of), without the read barrier. The rejection of a token is not final.
+    pub async fn of_leased(
+        state: Leased<'_>,
+        realm: &RealmPath,
+        api: &DeclaredApi,
+        original: &OriginalRequest<'_>,
+    ) -> Self {
+        let presented = match presented(original.check) {
+            Ok(presented) => presented,
             Err(denial) => return Self::Rejected(denial, None),
         };
+        let standing =
+            active::find_leased(state, original.check, presented).await.map_or(Standing::Inactive, Standing::Active);
+        Self::presenting(state.app(), realm, api, original, (presented, standing)).await
+    }
+
+    /// Returns the sender of a request that has presented a token.
+    async fn presenting(
+        app: &AppState,
+        realm: &RealmPath,
+        api: &DeclaredApi,
+        original: &OriginalRequest<'_>,
+        (presented, standing): (&str, Standing),
+    ) -> Self {
         let token = match Self::with_token(app, realm, api, standing) {
             Self::Accepted(token) => token,
             rejected => return rejected,
@@ -53,7 +78,7 @@ impl Caller {
             return Self::Rejected(contradiction, Some(token));
         }
         let target = original.at_hosts(&api.api.gateway.hosts);
-        match proof_of_possession::is_held(app, http, &target, presented, &token).await {
+        match proof_of_possession::is_held(app, original.check, &target, presented, &token).await {
             Ok(true) => Self::Accepted(token),
             Ok(false) => {
                 let needs_dpop = matches!(token.confirmation(), Some(Confirmation::KeyThumbprint(_)));
@@ -119,10 +144,16 @@ impl Caller {
 
 /// Returns the text of a request's token, and what it is.
 async fn examine<'h>(state: Consistent<'_>, http: &'h HttpRequest) -> Result<(&'h str, Standing), Denial> {
+    let presented = presented(http)?;
+    Ok((presented, active::examine(state, http, presented).await.map_err(Denial::Undecided)?))
+}
+
+/// Returns the text of a request's token.
+fn presented(http: &HttpRequest) -> Result<&str, Denial> {
     let presented = bearer::from_header(http).ok_or(Denial::NoToken)?;
     // The API might read another one of several headers.
     single_header(http.headers(), &header::AUTHORIZATION).ok_or(Denial::InvalidToken)?;
-    Ok((presented, active::examine(state, http, presented).await.map_err(Denial::Undecided)?))
+    Ok(presented)
 }
 
 fn is_bound(token: &ActiveToken, constraint: SenderConstraint) -> bool {

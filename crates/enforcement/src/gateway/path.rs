@@ -142,7 +142,7 @@ mod tests {
     fn a_loose_path_matches_what_lenient_servers_match() {
         let matches = |raw: &str, pattern: &str| {
             let matcher = Matcher::new(&[Route::new(Vec::new(), pattern, Requirement::Public).expect(pattern)]);
-            matcher.lenient(&RequestPath::parse(raw).expect(raw).lenient()) == [0]
+            matcher.lenient(&RequestPath::parse(raw).expect(raw).lenient())[..] == [0]
         };
         for raw in ["/Users", "/users/", "/u%C5%BFers", "/%2575sers", "/users;x", "/;x/users", "/users.", "/users%3Fx"]
         {

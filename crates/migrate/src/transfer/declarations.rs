@@ -143,6 +143,7 @@ fn api(name: &str, mut body: Object) -> Result<Object, InvalidField> {
         }
     }
     to_number(&mut body, "tokenLifetime");
+    to_number(&mut body, "maxStaleSeconds");
     ["allowPreflight", "allowEncodedSlashes", "forwardGroups"]
         .iter()
         .for_each(|field| to_boolean(body.get_mut(*field)));

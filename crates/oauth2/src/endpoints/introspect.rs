@@ -15,10 +15,14 @@
 
 use crate::{
     apis::issuance::AccessRequest,
-    client_auth::{authenticate, authenticated::AuthenticatedClient},
+    client_auth::{
+        authenticate,
+        authenticated::AuthenticatedClient,
+        presented::{Presented, Proof},
+    },
     error::{Code, Error, Result},
     grants::login_policy,
-    request::Request,
+    request::{Request, Unconfirmed},
     response, scope,
     settings::{
         algorithms::JwtKind,
@@ -44,7 +48,13 @@ use actix_web::{
     HttpResponse,
     http::{StatusCode, header},
 };
-use quorate_app::{app::AppState, identity::names};
+use quorate_app::{
+    app::{
+        AppState,
+        leased::{Basis, Leased},
+    },
+    identity::names,
+};
 use quorate_crypto::secrets;
 use quorate_raft::{RealmPath, grant_sets::refresh::StoredRefresh};
 use serde::Serialize;
@@ -121,7 +131,9 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         .await?
         .filter(|token| may_introspect(request, &provider, &client, token));
     if let Some(token) = found {
-        return respond(request, &provider, &client, &of_access_token(request.app, &provider, &token)).await;
+        let mut response = respond(request, &provider, &client, &of_access_token(app, &provider, &token)).await?;
+        Basis::Barrier.mark_permit(&mut response);
+        return Ok(response);
     }
     if let Some((refresh, authorization, caveats)) = Box::pin(refresh_token(request, &client, token)).await? {
         let Some(scope) = Box::pin(refreshable_scope(request, &authorization, &caveats)).await? else {
@@ -136,6 +148,26 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         .await;
     }
     respond(request, &provider, &client, &Inactive { active: false }).await
+}
+
+/// Responds from a read lease, if the token is an active access token (G16).
+pub(crate) async fn handle_leased(
+    state: Leased<'_>,
+    request: &Request<'_>,
+) -> std::result::Result<HttpResponse, Unconfirmed> {
+    let app = request.app;
+    // An assertion is used once, which takes a write.
+    if matches!(Presented::of(&request.realm, request.http, request.params)?.proof, Proof::Assertion(_)) {
+        return Err(Unconfirmed::NeedsBarrier);
+    }
+    let client = authenticate(app, &request.realm, request.http, request.params, request.reads).await?;
+    let token = request.params.get("token").filter(|_| !client.client.public).ok_or(Unconfirmed::NeedsBarrier)?;
+    let provider = Provider::of(app, &request.realm);
+    let found = active::find_leased(state, request.http, token).await;
+    let token = found.filter(|it| may_introspect(request, &provider, &client, it)).ok_or(Unconfirmed::NeedsBarrier)?;
+    let mut response = respond(request, &provider, &client, &of_access_token(app, &provider, &token)).await?;
+    state.confirm().ok_or(Unconfirmed::NeedsBarrier)?.mark_permit(&mut response);
+    Ok(response)
 }
 
 /// Response as a JWT (RFC 9701 §5).

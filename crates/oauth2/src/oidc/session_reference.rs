@@ -109,6 +109,15 @@ impl SessionReference {
         is_live || app.views().successor(&self.hash).is_some()
     }
 
+    /// Whether a live session will not have expired by `time`.
+    pub fn outlasts(&self, app: &AppState, time: Timestamp) -> bool {
+        let views = app.views();
+        match (views.successor(&self.hash), self.life) {
+            (None, Some(life)) => life.expires > time,
+            (successor, _) => views.session(&successor.unwrap_or(self.hash)).is_some_and(|it| it.expires() > time),
+        }
+    }
+
     /// Ends the session. Returns whether this call ended it. `owner` is needed for the event of a client-based session.
     ///
     /// # Errors

@@ -9,6 +9,7 @@
 //! | G3            | client and owner still exist, are active and were not replaced | `principals::are_current`        |
 //! | G11           | a declared API still grants the scope                          | [`withdrawal`]                   |
 //! | G2            | the read barrier, or the request's log entry, confirms this    | [`Consistent`], `find_for_exchange` |
+//! | G16           | or a read lease does, for a token that is not about to expire  | [`find_leased`]                  |
 //! | G7            | stored restrictions that cannot be read make a token inactive  | [`Modification::parse`], [`authorized`] |
 
 use super::{
@@ -28,18 +29,21 @@ use crate::{
     request::Request,
 };
 use actix_web::HttpRequest;
-use quorate_app::app::{AppState, consistent::Consistent};
+use quorate_app::app::{AppState, consistent::Consistent, leased::Leased};
 use quorate_crypto::secrets::{self, HandleKind, Presented};
-use quorate_raft::{AccessToken, GrantId, RealmPath, grant_sets::Authorization};
+use quorate_raft::{AccessToken, Command, GrantId, RealmPath, Timestamp, grant_sets::Authorization};
 use std::sync::Arc;
 
 /// Returns the token if it is active, narrowed by its caveats if it is a macaroon, and to the scope that its API still
 /// grants.
 ///
 /// # Errors
-/// `server_error` if this node cannot verify signatures.
+/// `server_error` if this node cannot verify signatures, or reaches no quorum for a token that is just expiring.
 pub async fn find(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
-    find_in_views(state.app(), http, token).await
+    Ok(match examine(state, http, token).await? {
+        Standing::Active(token) => Some(token),
+        Standing::Withdrawn(_) | Standing::Inactive => None,
+    })
 }
 
 /// Result of [`examine`].
@@ -57,10 +61,38 @@ pub enum Standing {
 /// # Errors
 /// As [`find`].
 pub async fn examine(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Result<Standing> {
-    Ok(match with_caveats(state.app(), http, token).await?.filter(|(token, _)| !token.is_of_uma()) {
-        Some((token, _)) => withdrawal::apply(state.app(), token).map_or_else(Standing::Withdrawn, Standing::Active),
+    let app = state.app();
+    let mut found = with_caveats(app, http, token).await?;
+    // Log time decides, and an idle cluster advances it only a few times a second.
+    if matches!(&found, Some((ActiveToken::Opaque(stored, _), _)) if stored.expires <= app.views().now()) {
+        Box::pin(app.propose(Command::Tick)).await?;
+        found = Box::pin(with_caveats(app, http, token)).await?;
+    }
+    Ok(match found.filter(|(token, _)| !token.is_of_uma()) {
+        Some((token, _)) => withdrawal::apply(app, token).map_or_else(Standing::Withdrawn, Standing::Active),
         None => Standing::Inactive,
     })
+}
+
+/// Like [`find`], without the read barrier. `None` says nothing about the token: only [`find`] can reject it.
+pub async fn find_leased(state: Leased<'_>, http: &HttpRequest, token: &str) -> Option<ActiveToken> {
+    let found = find_in_views(state.app(), http, token).await.ok()??;
+    outlasts(state.app(), &found, state.horizon()).then_some(found)
+}
+
+/// Whether neither a token nor a session that it depends on expires by `time`. The tokens that it came from live at least
+/// as long as it does.
+fn outlasts(app: &AppState, token: &ActiveToken, time: Timestamp) -> bool {
+    let sessions_outlast = |own: Option<SessionReference>, origins: &[Origin]| {
+        own.into_iter().chain(origins.iter().filter_map(|origin| origin.session)).all(|it| it.outlasts(app, time))
+    };
+    token.metadata().expires > time
+        && match token {
+            ActiveToken::Opaque(_, fields) => sessions_outlast(fields.session, &fields.origins),
+            ActiveToken::ClientBased(claims) if claims.session.is_none() && claims.origins.is_none() => true,
+            ActiveToken::ClientBased(claims) => (app.ring().ok().and_then(|ring| claims.hidden(&ring)))
+                .is_some_and(|(session, origins)| sessions_outlast(session, &origins)),
+        }
 }
 
 /// Like [`find`], for a token that is exchanged. The request need not have passed the read barrier: the log entry of

@@ -165,7 +165,10 @@ impl Grant<'_> {
             }
             // A client-based token is not stored; only its revocation would be.
             Prepared::ClientBased(..) => {
-                if !reads.are_confirmed() {
+                // The caller compares the documents' epoch afterwards, so a lease confirms them as a barrier does.
+                let is_leased =
+                    || self.admission.grant_type() == GrantType::ClientCredentials && self.app.lease().is_some();
+                if !reads.are_confirmed() && !is_leased() {
                     self.app.read_barrier().await?;
                 }
                 let issued = self.app.views().now();

@@ -82,8 +82,11 @@ mod tests {
         ] {
             let (proxy, _at_proxy) = server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nproxy");
             let (origin, _at_origin) = server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nplain");
-            let egress =
-                Egress { roots: rustls::RootCertStore::empty(), proxy: Proxy::new("", &proxy, exceptions, by_name) };
+            let egress = Egress {
+                roots: rustls::RootCertStore::empty(),
+                gate: Default::default(),
+                proxy: Proxy::new("", &proxy, exceptions, by_name),
+            };
             let body = WebClient::new(egress, reach, "blocked").fetch(&origin, "*/*", 16).await;
             assert_eq!(body, expected.map(Into::into).map_err(Into::into));
         }

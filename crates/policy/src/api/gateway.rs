@@ -2,13 +2,16 @@
 
 use super::field::{Field, Result, distinct, texts};
 use serde_json::{Map, Value};
-use std::{net::Ipv6Addr, sync::Arc};
+use std::{net::Ipv6Addr, sync::Arc, time::Duration};
 
 /// Maximum number of hosts of an API.
 pub const MAX_HOSTS: usize = 20;
 
 /// Maximum number of segments of a base path.
 pub const MAX_BASE_SEGMENTS: usize = 8;
+
+/// Maximum of `maxStaleSeconds`.
+pub const MAX_STALE_SECONDS: u64 = 3600;
 
 /// Maximum number of names in `forwardGroups`.
 const MAX_GROUPS: usize = 100;
@@ -68,6 +71,8 @@ pub struct GatewaySettings {
     pub sender_constraint: Option<SenderConstraint>,
     /// Content of `X-Auth-Groups`.
     pub groups: ForwardedGroups,
+    /// Time for which a node without a quorum lets requests pass by its own state, if it may at all.
+    pub max_stale: Option<Duration>,
 }
 
 impl GatewaySettings {
@@ -86,6 +91,7 @@ impl GatewaySettings {
             allows_encoded_slashes: api.member("allowEncodedSlashes").flag()?,
             sender_constraint: constraint.choice(&CONSTRAINTS)?,
             groups: groups(&api.member("forwardGroups"))?,
+            max_stale: max_stale(&api.member("maxStaleSeconds"))?,
         })
     }
 
@@ -105,6 +111,7 @@ impl GatewaySettings {
             ("allowEncodedSlashes", self.allows_encoded_slashes.then_some(Value::Bool(true))),
             ("senderConstraint", constraint.map(|(name, _)| Value::from(*name))),
             ("forwardGroups", groups),
+            ("maxStaleSeconds", self.max_stale.map(|time| time.as_secs().into())),
         ];
         json.extend(members.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))));
     }
@@ -168,6 +175,14 @@ fn parse_base_path(field: &Field<'_>) -> Result<Box<str>> {
         None => field.invalid(format!(
             "must be a path such as /stock/v1, of up to {MAX_BASE_SEGMENTS} segments with letters, digits and `-._~`"
         )),
+    }
+}
+
+fn max_stale(field: &Field<'_>) -> Result<Option<Duration>> {
+    match field.value.as_u64() {
+        Some(seconds @ 0..=MAX_STALE_SECONDS) => Ok((seconds > 0).then(|| Duration::from_secs(seconds))),
+        None if field.value.is_null() => Ok(None),
+        _ => field.invalid(format!("must be a number of seconds from 0 to {MAX_STALE_SECONDS}")),
     }
 }
 

@@ -23,7 +23,7 @@ pub const MAX_INTROSPECTORS: usize = 100;
 pub const MAX_LIFETIME: u64 = 86_400;
 
 /// Fields of a declaration.
-pub const FIELDS: [&str; 18] = [
+pub const FIELDS: [&str; 19] = [
     "name",
     "description",
     "resources",
@@ -40,6 +40,7 @@ pub const FIELDS: [&str; 18] = [
     "allowEncodedSlashes",
     "senderConstraint",
     "forwardGroups",
+    "maxStaleSeconds",
     "tests",
     "owners",
 ];

@@ -38,6 +38,7 @@ fn each_new_field_reads_back_and_is_unknown_to_release_0_3() {
         ("basePath", json!("/stock/v1")),
         ("enforcement", json!("report")),
         ("allowPreflight", json!(true)),
+        ("maxStaleSeconds", json!(60)),
         ("allowEncodedSlashes", json!(true)),
         ("senderConstraint", json!("mtls")),
         ("forwardGroups", json!(["staff"])),

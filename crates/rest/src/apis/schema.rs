@@ -3,7 +3,7 @@
 use quorate_crest::{ActionDescription, Description, Operation, Shape};
 use quorate_policy::api::{
     DEFAULT_LIFETIME, MAX_AGE, MAX_ALTERNATIVES, MAX_HOSTS, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_OWNERS, MAX_RESOURCES,
-    MAX_ROUTES, MAX_RULES, MAX_SCOPES, MAX_TESTS,
+    MAX_ROUTES, MAX_RULES, MAX_SCOPES, MAX_STALE_SECONDS, MAX_TESTS,
 };
 use serde_json::{Value, json};
 
@@ -86,6 +86,10 @@ fn api() -> Value {
         "forwardGroups": {
             "oneOf": [{"type": "boolean"}, {"type": "array", "items": string}],
             "description": "Groups of the user that X-Auth-Groups has: all, or the listed ones",
+        },
+        "maxStaleSeconds": {
+            "type": "integer", "minimum": 0, "maximum": MAX_STALE_SECONDS,
+            "description": "Seconds for which a node without a quorum passes requests, even with tokens revoked meanwhile",
         },
         "tests": list("Requests with their expected results", &test_case(), MAX_TESTS),
         "owners": list("Who may manage it; a write without them keeps the current ones", &owner(), MAX_OWNERS),

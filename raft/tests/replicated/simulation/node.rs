@@ -16,6 +16,7 @@ use openraft::{
 use quorate_raft::{
     ActorSet, Batch, Command, Committed, DurationMs, FormatLevel, Frozen, Outcome, Proposal, ProposalId, State,
     Timestamp,
+    roster::Roster,
     state::PlainActors,
     store::{Applied, Disks, Machine, Snapshot, Snapshots, TypeConfig, Vote, open_on},
     time::{ClockEstimate, Comparison, Reading, Sample},
@@ -69,6 +70,10 @@ impl ActorSet for Watched {
 
     fn level(&self) -> FormatLevel {
         self.plain.level()
+    }
+
+    fn roster(&self) -> Roster {
+        self.plain.roster()
     }
 }
 

@@ -11,7 +11,7 @@ use openraft::{Config, SnapshotPolicy};
 use quorate_raft::{
     Command,
     store::{
-        Disks, Peer, Runtime,
+        Applied, Disks, Peer, Runtime,
         memory::{Faults, MemoryDisk},
     },
 };
@@ -430,7 +430,9 @@ impl World {
         if let [first, others @ ..] = nodes.as_slice() {
             for other in others {
                 let same = first.actors.read(|one| other.actors.read(|two| one == two));
-                let applied = *first.applied.borrow() == *other.applied.borrow();
+                // The last removal is an upper bound, which depends on the node's snapshots and groups of entries.
+                let [one, two] = [first, other].map(|node| Applied { removal: None, ..node.applied.borrow().clone() });
+                let applied = one == two;
                 if !same || !applied {
                     let (one, two) = (first.life.id, other.life.id);
                     return self.oracle.violated(format!("nodes {one} and {two} hold different things"));

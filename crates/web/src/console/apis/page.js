@@ -51,6 +51,7 @@ function declaration({ description, resources, scopes, tokenFormat, tokenLifetim
       ['Served at', (api.hosts ?? ['']).map((host) => host + (api.basePath ?? '')).join(', ')],
       ['Bound tokens', api.senderConstraint],
       ['CORS preflights', api.allowPreflight && 'Pass without a token'],
+      ['Without a quorum', api.maxStaleSeconds && `Tokens pass for ${span(api.maxStaleSeconds)}, even if they were revoked meanwhile`],
       ['Tokens', `${tokenFormat === 'jwt' ? 'JWT' : 'Opaque'}, valid for ${span(tokenLifetime)}`],
       ['Introspectors', introspectors.flatMap((id) => [clientLink(id), ' '])],
       ['Routes', !routes.length && 'None: gateways accept any token for this API'],

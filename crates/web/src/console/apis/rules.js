@@ -22,6 +22,7 @@ import { ask, path, Refused } from '../api.js';
  * @property {string} [basePath]
  * @property {string} [enforcement]
  * @property {boolean} [allowPreflight]
+ * @property {number} [maxStaleSeconds]
  * @property {string} [senderConstraint]
  * @property {object[]} [tests]
  * @property {import('../teams/owners.js').Owner[]} [owners]

@@ -25,7 +25,8 @@ const member = ([name, value]) => `${flow(name)}: ${flow(value)}`;
 
 /** The server omits these fields while they have their default values. */
 const OPTIONAL_FIELDS = [
-  'hosts', 'basePath', 'enforcement', 'allowPreflight', 'allowEncodedSlashes', 'senderConstraint', 'forwardGroups', 'owners',
+  'hosts', 'basePath', 'enforcement', 'allowPreflight', 'allowEncodedSlashes', 'senderConstraint', 'forwardGroups',
+  'maxStaleSeconds', 'owners',
 ];
 
 /** @param {Api} api */

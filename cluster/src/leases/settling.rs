@@ -1,0 +1,160 @@
+//! Waits until removals are settled. Every node does, whatever its own settings.
+//!
+//! The leader collects the reports of holders. Followers ask the leader, and each node has its own timers in case there
+//! is no response. A refused connection settles nothing: a firewall also refuses for a process that still serves.
+
+use crate::{
+    read::ReadError,
+    shared::{Node, Shared},
+    sync::lock,
+    types::LogId,
+    wire::{PeerResponse, Request},
+};
+use quorate_base::telemetry;
+use quorate_raft::ActorSet;
+use std::{
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+
+/// Time for which a node holds back its response until it can confirm an entry. The caller then asks again.
+const LONG_POLL: Duration = Duration::from_secs(1);
+
+/// Pause after a request that confirmed nothing.
+const PAUSE: Duration = Duration::from_millis(20);
+
+/// Whether a log that has reached `reached` contains the entry `asked`. An index alone could be that of another history.
+fn includes(reached: LogId, asked: LogId) -> bool {
+    reached.index >= asked.index && reached.leader_id >= asked.leader_id
+}
+
+impl<A: ActorSet> Shared<A> {
+    /// Waits until all removals are settled that this node's views have shown before the call.
+    pub async fn settled(&self) -> Result<(), ReadError> {
+        let announced = self.leases.applying.removal();
+        timeout(self.settings.timing.read, self.applied(announced)).await.map_err(|_| ReadError::NoQuorum)?;
+        let removal = self.applied.borrow().removal_index().min(announced);
+        self.stop.run_until_cancelled(self.settled_up_to(removal)).await.ok_or(ReadError::ShuttingDown)?;
+        self.leases.awaited.fetch_max(announced, Ordering::SeqCst);
+        Ok(())
+    }
+
+    async fn settled_up_to(&self, index: u64) {
+        // `self` keeps the channel open.
+        let _ = self.leases.settled.subscribe().wait_for(|settled| *settled >= index).await;
+    }
+
+    /// Responds to [`Request::Applied`].
+    pub async fn confirm_applied(&self, entry: LogId) -> Option<LogId> {
+        timeout(LONG_POLL, self.applied(entry.index)).await.ok()?;
+        self.applied.borrow().log_id
+    }
+
+    /// Responds to [`Request::Settled`].
+    pub async fn confirm_settled(&self, entry: LogId) -> Option<LogId> {
+        let applied = self.confirm_applied(entry).await?;
+        let removal = self.applied.borrow().removal_index().min(entry.index);
+        timeout(LONG_POLL, self.settled_up_to(removal)).await.ok()?;
+        Some(applied)
+    }
+
+    /// Asks a member to confirm an entry. Returns whether it did; if not, after a pause.
+    pub async fn ask_to_confirm(&self, id: u64, request: fn(LogId) -> Request, entry: LogId) -> bool {
+        if let Some(peer) = self.peers.get(id)
+            && let Ok(PeerResponse::Confirmed(reached)) =
+                peer.leases.call(&request(entry), LONG_POLL + self.lease()).await
+            && includes(reached, entry)
+        {
+            return true;
+        }
+        sleep(PAUSE).await;
+        false
+    }
+
+    /// Waits until the last removal is after the index that `known` returns, and returns it.
+    pub async fn removal_after(&self, known: impl Fn() -> u64) -> LogId {
+        let mut applied = self.applied.clone();
+        let removal = applied.wait_for(|it| it.removal_index() > known()).await.ok().and_then(|it| it.removal);
+        match removal {
+            Some(removal) => removal,
+            None => std::future::pending().await, // the node is stopping
+        }
+    }
+}
+
+impl<A: ActorSet> Node<A> {
+    /// Whether [`settled`](Self::settled) has nothing to wait for. Costs two atomic loads.
+    pub fn is_settled(&self) -> bool {
+        self.0.leases.applying.removal() <= self.0.leases.awaited.load(Ordering::SeqCst)
+    }
+
+    /// Waits until no node can permit against a removal that this node's views have shown before the call (G16). Call it
+    /// after reading the views, and before telling anybody. It takes at most the longest duration in the roster.
+    ///
+    /// # Errors
+    /// If this node stops, or does not finish the entry that it is applying. The caller must then report nothing.
+    pub async fn settled(&self) -> Result<(), ReadError> {
+        if self.is_settled() { Ok(()) } else { self.0.settled().await }
+    }
+}
+
+/// Advances the settled index by reports and timers.
+pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+    let (leases, mut has_timed_out) = (&shared.leases, false);
+    loop {
+        let applied = shared.applied.borrow().clone();
+        let (last, now) = (applied.removal_index(), Instant::now());
+        let (settled, due) = {
+            let mut evidence = lock(&leases.evidence);
+            evidence.record_removal(last, now);
+            evidence.record_report(shared.settings.node_id, last);
+            (evidence.settled(&applied.roster, last, now), evidence.next_timeout(&applied.roster, now))
+        };
+        if leases.record_settled(settled) && has_timed_out {
+            telemetry::count_settle_timeout();
+        }
+        has_timed_out = tokio::select! {
+            _ = shared.removal_after(|| last) => false,
+            () = leases.reported.notified() => false,
+            () = sleep_until(due.unwrap_or(now)), if due.is_some() => true,
+        };
+    }
+}
+
+/// Asks the leader about each removal that is not settled, with one request in flight.
+pub(crate) async fn follow<A: ActorSet>(shared: Arc<Shared<A>>) {
+    let (mut leader, me) = (shared.leader.clone(), shared.settings.node_id);
+    loop {
+        let asked = leader.borrow_and_update().filter(|leader| *leader != me);
+        let ask = async {
+            let Some(asked) = asked else { return std::future::pending().await };
+            loop {
+                let removal = shared.removal_after(|| *shared.leases.settled.borrow()).await;
+                let has_other_holders = shared.applied.borrow().roster.holders.keys().any(|id| *id != me);
+                if !has_other_holders || shared.ask_to_confirm(asked, Request::Settled, removal).await {
+                    shared.leases.record_settled(removal.index);
+                }
+            }
+        };
+        tokio::select! {
+            () = ask => {}
+            changed = leader.changed() => if changed.is_err() {
+                return std::future::pending().await; // Raft has stopped, which is reported elsewhere
+            },
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use openraft::{impls::leader_id_adv::LeaderId, vote::RaftLeaderId};
+
+    #[test]
+    fn a_longer_log_of_an_earlier_leader_confirms_nothing() {
+        let id = |term, index| LogId::new(LeaderId::new(term, 1), index);
+        let reached = [id(3, 7), id(4, 9), id(3, 6), id(2, 9), id(4, 6)];
+        assert_eq!(reached.map(|reached| includes(reached, id(3, 7))), [true, true, false, false, false]);
+    }
+}

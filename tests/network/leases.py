@@ -1,0 +1,213 @@
+"""Read leases (G16), with real processes that are paused, cut off and killed.
+
+    python3 -m tests.network.leases BINARY [CHECK …]
+
+Needs root, `ip` and /dev/net/tun. That a removal waits is checked by the clock, and that it does not by the metric of
+timeouts. The simulation in cluster/tests checks upper limits of time.
+"""
+
+import signal
+import sys
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from functools import partial
+
+from tests.harness.node import require
+from tests.network.check import run_checks, stop
+from tests.network.cluster import PASSWORD, Cluster, Host
+from tests.network.protected_api import ProtectedApi, check, connect, metric, result, send_check
+
+# No removal is reported sooner after the loss of a holder.
+LEAST_WAIT_SECONDS = 1.5
+PERMITS = {"lease", "barrier", "stale"}
+
+
+def timeouts(*nodes: Host) -> float:
+    return sum(metric(node, "quorate_settle_timeouts_total") for node in nodes)
+
+
+def is_ready_for(node: Host, api: str) -> bool:
+    return node.request("GET", f"/am/oauth2/apis/{api}/ready")[0] == 200
+
+
+def paused_follower(cluster: Cluster) -> None:
+    """Every report waits for a paused holder, once. It permits nothing afterwards, not even for a queued check."""
+    api = ProtectedApi(cluster)
+    first, second = api.token(), api.token()
+    api.wait_for_leases()
+    leader, paused, other = api.roles()
+    nodes = cluster.nodes
+    require(set(api.lease_states(leader).values()) == {"held"}, "the status does not show the leases")
+    with closing(connect(nodes[paused])) as queued, ThreadPoolExecutor(5) as pool:
+        nodes[paused].process.send_signal(signal.SIGSTOP)
+        started = time.monotonic()
+
+        def timed(report: Callable[[], object]) -> tuple[object, float]:
+            return report(), time.monotonic() - started
+
+        def denial(at: int) -> None:
+            nodes[at].wait_until("it denies the token", lambda: check(nodes[at], first) == "401")
+
+        reports = [pool.submit(timed, partial(api.revoke, first, leader))]
+        time.sleep(0.2)
+        reports += [pool.submit(timed, partial(api.revoke, first, at)) for at in (leader, other)]
+        reports += [pool.submit(timed, partial(denial, at)) for at in (leader, other)]
+        api.token(other)
+        require(not any(report.done() for report in reports), "a token request has waited, or a report has not")
+        waits = [report.result()[1] for report in reports]
+        require(min(waits) >= LEAST_WAIT_SECONDS, f"reports after {waits} s")
+        time.sleep(1)
+        before = timeouts(nodes[leader], nodes[other])
+        api.revoke(second, leader)
+        require(0 < before == timeouts(nodes[leader], nodes[other]), "the second revocation has waited")
+        send_check(queued, second)
+        nodes[paused].process.send_signal(signal.SIGCONT)
+        results = {result(queued), check(nodes[paused], first), check(nodes[paused], second)}
+    require(not results & PERMITS, f"the resumed node: {results}")
+    require(api.lease_states(leader)[paused] == "released", "the status does not show the release")
+    require(metric(nodes[leader], 'quorate_lease_releases_total{cause="unresponsive"}') >= 1, "no metric")
+
+
+def partition(cluster: Cluster) -> None:
+    """A holder that is cut off from its peers permits for a while, but never after any removal is reported."""
+    api = ProtectedApi(cluster)
+    for client in ("web", "ruled", "disabled"):
+        api.register(client)
+    for user in ("ada", "bob", "eve"):
+        api.put(f"users/{user}", {"username": user, "userpassword": PASSWORD})
+    api.put("groups/staff", {"members": {"uniqueMember": ["ada", "bob", "eve"]}})
+    rules = [{"client": "web", "group": "staff"}, {"client": "app"}, {"client": "disabled"}, {"client": "ruled"}]
+    api.declare(rules)
+    login = partial(api.tokens, client_id="web", grant_type="password", password=PASSWORD)
+    tokens = {name: login(username=name)["access_token"] for name in ("ada", "bob")}
+    tokens |= {name: api.token(client_id=name) for name in ("app", "ruled", "disabled")}
+    replayed = {
+        "client_id": "web",
+        "grant_type": "refresh_token",
+        "refresh_token": login(username="eve")["refresh_token"],
+    }
+    tokens["eve"] = api.token(1, **replayed)
+    removals: dict[str, Callable[[int], object]] = {
+        "app": lambda at: api.revoke(tokens["app"], at),
+        "ruled": lambda at: api.declare(rules[:-1], at=at),
+        "disabled": lambda at: api.register("disabled", "Inactive", at),
+        "ada": lambda at: api.put("users/ada", {"username": "ada", "inetUserStatus": ["Inactive"]}, at),
+        "bob": lambda at: api.put("groups/staff", {"members": {"uniqueMember": ["ada", "eve"]}}, at),
+        "eve": lambda at: cluster.nodes[at].post("access_token", **replayed),
+    }
+    api.wait_for_leases()
+    leader, lost, other = api.roles()
+    node = cluster.nodes[lost]
+    require(all(check(node, token) in PERMITS for token in tokens.values()), "a token does not pass")
+
+    def remove(name: str, at: int) -> tuple[str, str]:
+        removals[name](at)
+        return check(node, tokens[name]), check(cluster.nodes[leader], tokens[name])
+
+    cluster.wan.cut([lost], [leader, other])
+    with ThreadPoolExecutor(len(removals)) as pool:
+        results = pool.map(remove, removals, [leader, other] * 3)
+        time.sleep(0.5)
+        require({check(node, token) for token in tokens.values()} == {"lease"}, "the lease has ended early")
+        found = dict(zip(removals, results, strict=True))
+    require(set(found.values()) == {("503", "401")}, f"checks after the reports: {found}")
+
+
+def lost_leader(cluster: Cluster) -> None:
+    """While the leader hangs or dies, the others pass every check, and stay in the gateways' pools."""
+    api = ProtectedApi(cluster)
+    for fault in (signal.SIGSTOP, signal.SIGKILL):
+        api.wait_for_leases()
+        leader, *others = (cluster.nodes[number] for number in api.roles())
+        leader.process.send_signal(fault)
+        end, results = time.monotonic() + 3, []
+        while time.monotonic() < end:
+            results += [(check(node, api.known), is_ready_for(node, "stock")) for node in others]
+            time.sleep(0.02)
+        # An election on a busy machine may outlast the lease.
+        require(all(basis in PERMITS for basis, _ in results), f"during {fault.name}: {set(results)}")
+        require(results.count(("lease", True)) > 0.9 * len(results), f"during {fault.name}: {results}")
+        leader.process.send_signal(signal.SIGCONT)
+
+
+def new_and_expired_tokens(cluster: Cluster) -> None:
+    """A token passes on every node at once, and never after its expiry, with or without a quorum."""
+    api = ProtectedApi(cluster)
+    api.declare([{"client": "app"}], "brief", tokenLifetime=3, maxStaleSeconds=60)
+    cluster.wan.round_trip_seconds = 0.030
+    api.wait_for_leases()
+    for at, other in ((1, 2), (2, 3), (3, 1), (1, 3), (2, 1), (3, 2)):
+        require(check(cluster.nodes[other], api.token(at)) in PERMITS, "a new token does not pass")
+    leader, follower, other = api.roles()
+    for has_quorum in (True, False):
+        token = api.token(leader, scope="api://brief/read")
+        expired = time.monotonic() + 3
+        require(check(cluster.nodes[follower], token, "brief") in PERMITS, "a new token does not pass")
+        time.sleep(max(0, expired - 1 - time.monotonic()))
+        if not has_quorum:
+            cluster.wan.cut([follower], [leader, other])
+        time.sleep(max(0, expired - time.monotonic()))
+        found = check(cluster.nodes[follower], token, "brief")
+        require(found == ("401" if has_quorum else "503"), f"an expired token: {found}")
+
+
+def shutdown_and_switch(cluster: Cluster) -> None:
+    """Neither a shutdown nor, with leases off, a crash delays a revocation."""
+    api = ProtectedApi(cluster)
+    for role in (1, 0):
+        api.wait_for_leases()
+        stopped, running = api.roles()[role], api.roles()[2]
+        stop(cluster.nodes[stopped])
+        api.revoke(api.token(running), running)
+        others = [node for number, node in cluster.nodes.items() if number != stopped]
+        require(timeouts(*others) == 0, "a revocation has waited for a node that was shut down")
+        cluster.start(stopped)
+    api.wait_for_leases()
+    leader, crashed, other = api.roles()
+    cluster.command(other, "leases", "off")
+    require({check(node, api.known) for node in cluster.nodes.values()} == {"barrier"}, "a lease is still in use")
+    before = timeouts(cluster.nodes[leader])
+    cluster.nodes[crashed].kill()
+    api.revoke(api.token(leader), leader)
+    require(timeouts(cluster.nodes[leader]) == before, "a revocation has waited although leases are off")
+    node = cluster.start(crashed, QUORATE_LEASES_ENABLED="false")
+    node.wait_until("it is ready", node.is_ready)
+    cluster.command(other, "leases", "on")
+    nodes = [cluster.nodes[number] for number in (crashed, leader, other)]
+    node.wait_until("the others have leases", lambda: [check(it, api.known) for it in nodes][1:] == ["lease"] * 2)
+    require(api.lease_states(leader)[crashed] == "none", "a node holds a lease against its setting")
+
+
+def without_quorum(cluster: Cluster) -> None:
+    """An API with `maxStaleSeconds` is served for that long. Nothing else is."""
+    api = ProtectedApi(cluster)
+    api.declare([{"client": "app"}], "lenient", maxStaleSeconds=10)
+    token = api.token(scope="api://lenient/read")
+    api.wait_for_leases()
+    node, *others = cluster.nodes.values()
+    for other in others:
+        other.kill()
+    lost = time.monotonic()
+    time.sleep(2)
+    with ThreadPoolExecutor(2) as pool:
+        rejected = [pool.submit(check, node, "unknown", "lenient"), pool.submit(check, node, api.known)]
+        require(check(node, token, "lenient") == "stale", "no stale permit")
+        require([it.result() for it in rejected] == ["503", "503"], "something else was decided without a quorum")
+    require(is_ready_for(node, "lenient") and not is_ready_for(node, "stock"), "wrong readiness")
+    require(check(node, token, "lenient") == "stale", "stale permits have ended early")
+    time.sleep(max(0, lost + 10 - time.monotonic()))
+    require(not is_ready_for(node, "lenient") and check(node, token, "lenient") == "503", "stale permits go on")
+    cluster.start(2)
+    node.wait_until("it serves again", lambda: check(node, token, "lenient") in ("barrier", "lease"))
+    log = node.log.read_text()
+    require("serving stale permits for" in log and "stopped serving stale permits" in log, "no warnings")
+
+
+CHECKS = (paused_follower, partition, lost_leader, new_and_expired_tokens, shutdown_and_switch, without_quorum)
+
+if __name__ == "__main__":
+    if len(sys.argv) < 2:
+        sys.exit(__doc__)
+    run_checks(CHECKS, *sys.argv[1:])

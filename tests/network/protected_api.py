@@ -1,0 +1,102 @@
+"""Three nodes of a `Wan` that check requests to APIs."""
+
+import json
+import re
+import time
+from contextlib import closing
+from http.client import HTTPConnection
+from typing import Any
+
+from tests.harness.node import TIMEOUT_SECONDS, require
+from tests.network.cluster import PASSWORD, Cluster, Host
+from tests.network.wan import enter
+
+GRANTS = {"grantTypes": ["client_credentials", "password", "refresh_token"]}
+SCOPE = "api://stock/read"
+
+
+def connect(node: Host) -> HTTPConnection:
+    with enter(node.namespace):
+        connection = HTTPConnection("127.0.0.1", node.port, timeout=TIMEOUT_SECONDS)
+        connection.connect()
+    return connection
+
+
+def send_check(connection: HTTPConnection, token: str, api: str = "stock") -> None:
+    connection.request("GET", f"/am/oauth2/apis/{api}/ext-authz/items", headers={"Authorization": f"Bearer {token}"})
+
+
+def result(connection: HTTPConnection) -> str:
+    """Returns the basis of a permit, or else the status."""
+    response = connection.getresponse()
+    response.read()
+    return response.headers["X-Quorate-Read"] if response.status == 200 else str(response.status)
+
+
+def check(node: Host, token: str, api: str = "stock") -> str:
+    with closing(connect(node)) as connection:
+        send_check(connection, token, api)
+        return result(connection)
+
+
+def metric(node: Host, series: str) -> float:
+    found = re.search(rf"^{re.escape(series)} (\S+)$", node.request("GET", "/metrics")[1], re.MULTILINE)
+    require(found, f"no metric {series}")
+    return float(found[1]) if found else 0
+
+
+class ProtectedApi:
+    """The API `stock`, which the client `app` may call. Every node has a lease, unless leases are disabled."""
+
+    def __init__(self, cluster: Cluster):
+        self.cluster = cluster
+        cluster.create(1, 2, 3)
+        self.session = cluster.nodes[1].log_in(PASSWORD)
+        self.put("realm-config/services/oauth-oidc", {"advancedOAuth2Config": GRANTS})
+        self.declare([{"client": "app"}])
+        self.known = self.token()
+
+    def roles(self) -> tuple[int, int, int]:
+        """Returns the leader and the followers."""
+        node = next(node for node in self.cluster.nodes.values() if node.is_ready())
+        leader = node.request("GET", "/readyz")[1]["leader"]
+        return leader, leader % 3 + 1, (leader + 1) % 3 + 1
+
+    def wait_for_leases(self) -> None:
+        for node in (nodes := list(self.cluster.nodes.values())):
+            node.wait_until("it is ready", node.is_ready)
+        node.wait_until("all have leases", lambda: [check(it, self.known) for it in nodes] == ["lease"] * 3)
+
+    def put(self, path: str, body: object, at: int = 1) -> None:
+        headers = {**self.session, "Accept-API-Version": "resource=4.0" if "groups/" in path else "protocol=2.1"}
+        status, response = self.cluster.nodes[at].request("PUT", f"/am/json/{path}", headers, body)
+        require(status in (200, 201), f"PUT {path}: {status} {response}")
+
+    def register(self, client: str, status: str = "Active", at: int = 1) -> None:
+        core = {"userpassword": PASSWORD, "status": status}
+        advanced = {**GRANTS, "tokenEndpointAuthMethod": "client_secret_post"}
+        body = {"coreOAuth2ClientConfig": core, "advancedOAuth2ClientConfig": advanced}
+        self.put(f"realm-config/agents/OAuth2Client/{client}", body, at)
+
+    def declare(self, rules: list[dict[str, str]], api: str = "stock", at: int = 1, **more: object) -> None:
+        access = [{**rule, "scopes": ["read"]} for rule in rules]
+        self.put(f"apis/{api}", {"scopes": ["read"], "access": access, "tokenFormat": "opaque", **more}, at)
+
+    def tokens(self, at: int = 1, **form: str) -> Any:
+        form = {"grant_type": "client_credentials", "scope": SCOPE, **form}
+        status, body = self.cluster.nodes[at].post("access_token", **form)
+        require(status == 200, f"no token: {status} {body}")
+        return body
+
+    def token(self, at: int = 1, **form: str) -> str:
+        return str(self.tokens(at, **form)["access_token"])
+
+    def revoke(self, token: str, at: int) -> float:
+        """Returns how many seconds it took."""
+        started = time.monotonic()
+        status, body = self.cluster.nodes[at].post("token/revoke", token=token)
+        require(status == 200, f"not revoked: {status} {body}")
+        return time.monotonic() - started
+
+    def lease_states(self, at: int) -> dict[int, str]:
+        return {it["id"]: it["lease"] for it in json.loads(self.cluster.command(at, "status", "--json"))["members"]}
