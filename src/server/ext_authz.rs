@@ -225,7 +225,9 @@ impl Connection {
             }
             path if path == "/readyz" || gateway::is_health_check(path, &self.worker.shared.defaults.context_path) => {
                 let mut readiness = InnerRequest::new();
-                readiness.head_mut().uri = path.parse().unwrap_or_default();
+                // A new request reuses the head of an earlier one, with its method.
+                let head = readiness.head_mut();
+                (head.method, head.uri) = (actix_http::Method::GET, path.parse().unwrap_or_default());
                 let (head, body) = self.in_process(readiness).await.unzip();
                 let mut response = Response::new(Body::new(Full::new(body.unwrap_or_default())));
                 if !head.is_some_and(|head| head.status().is_success()) {

@@ -250,6 +250,8 @@ def main() -> int:
         except CheckFailedError as error:
             for gateway in gateways:
                 print(f"-- log of {gateway.name}:\n{gateway.log.read_text(errors='replace')[-1000:]}", file=sys.stderr)
+            for index, node in cluster.nodes.items():
+                print(f"-- node {index + 1}: {node.state()}", file=sys.stderr)
             print(f"FAILED: {error}", file=sys.stderr)
             return 1
     print("all checks passed")

@@ -22,14 +22,14 @@ use tonic_prost::prost::Message;
 
 const CERTIFICATE_HEADER: &str = "x-client-crt";
 
-/// Sends a check of `GET /items` for the API `stock`, and returns the status that the caller would get.
+/// Sends a check of `POST /items` for the API `stock`, and returns the status that the caller would get.
 async fn check(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     headers: &[(&str, &str)],
     certificate: &str,
 ) -> i32 {
     let http = HttpRequest {
-        method: "GET".to_owned(),
+        method: "POST".to_owned(),
         path: "/items".to_owned(),
         headers: headers.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())).collect(),
         ..HttpRequest::default()
@@ -81,6 +81,24 @@ async fn the_port_uses_the_certificate_of_the_http_port() {
     let tcp = TcpStream::connect(&port).await.expect("connects");
     let stream = TlsConnector::from(Arc::new(client)).connect("localhost".try_into().expect("a name"), tcp).await;
     assert_eq!(check(stream.expect("a handshake"), &[], "").await, 401, "the request has no token");
+}
+
+/// Envoy sends no more checks to a node whose health check has failed, so such a failure would last.
+#[tokio::test]
+async fn a_health_check_does_not_inherit_the_method_of_a_check() {
+    let port = format!("127.0.0.1:{}", free_port());
+    let _node = Node::with(&[("EXT_AUTHZ_LISTEN", &port), ("HTTP_WORKERS", "1")]).await;
+    let connect = async || TcpStream::connect(&port).await.expect("connects");
+    for path in ["/readyz", "/am/oauth2/apis/stock/ready"].repeat(3) {
+        for _ in 0..3 {
+            assert_eq!(check(connect().await, &[], "").await, 401);
+        }
+        let handshake = http2::handshake(TokioExecutor::new(), TokioIo::new(connect().await));
+        let (mut sender, connection) = handshake.await.expect("HTTP/2");
+        tokio::spawn(connection);
+        let request = hyper::Request::get(format!("http://localhost{path}")).body(Full::<Bytes>::default());
+        assert_eq!(sender.send_request(request.expect("a request")).await.expect("a response").status(), 200, "{path}");
+    }
 }
 
 #[tokio::test]

@@ -51,7 +51,7 @@ pub async fn run(app: AppState, scripts: Option<HttpClient>, leads: Rc<dyn Fn() 
         for hash in app.views().devices.with_work() {
             if jobs.len() < MAX_JOBS
                 && started.insert(hash)
-                && let Ok(answered) = blank.call(actix_http::Request::new()).await
+                && let Ok(answered) = blank.call(without_peer()).await
             {
                 let job = Job { app: app.clone(), http: answered.request().clone(), leads: leads.clone() };
                 jobs.spawn_local(async move {
@@ -63,6 +63,13 @@ pub async fn run(app: AppState, scripts: Option<HttpClient>, leads: Rc<dyn Fn() 
             }
         }
     }
+}
+
+/// A new request reuses the head of an earlier one, with its peer's address.
+fn without_peer() -> actix_http::Request {
+    let mut request = actix_http::Request::new();
+    request.head_mut().peer_addr = None;
+    request
 }
 
 impl Job {
