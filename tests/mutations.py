@@ -82,7 +82,7 @@ MUTATIONS: dict[str, list[tuple[str, str, str]]] = {
             CLIENT,
             "        let Some(lease) = self.node.lease()",
             "let early: Vec<_> = before.iter().copied().filter(|(number, _)| self.is_active(*number)).collect(); "
-            "if ON { sleep(delay).await; } SAME",
+            "let delay = if ON { sleep(delay).await; Duration::ZERO } else { delay }; SAME",
         ),
         (CLIENT, "        if !self.node.confirm(lease) {", "let permits = if ON { early } else { permits }; SAME"),
     ],

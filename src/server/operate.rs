@@ -172,7 +172,11 @@ async fn upgrade(target: &Target) -> Outcome {
         AdminError::Unknown => format!("{error}: repeat the command"),
         other => other.to_string(),
     })?;
-    let level = client.levels().await?.cluster;
+    let Levels { cluster: level, members } = client.levels().await?;
+    // A node of an older release sees nothing to do when the cluster is at its own highest level.
+    if members.values().flatten().any(|supported| *supported > level) {
+        return Err("this node runs an older build than others: upgrade all nodes first".to_owned().into());
+    }
     Ok(format!("the cluster is at format level {level}; a rollback to an earlier release is no longer possible"))
 }
 
