@@ -7,6 +7,7 @@
 #   bench/run.sh --help                       all suites and flags
 #   bench/run.sh import BINARY                the import of users
 #   bench/run.sh isolation BINARY             administration of a million users, beside requests of another realm
+#   bench/run.sh regions BINARY               checks and revocations at 150 ms round trip, with and without leases
 #   bench/run.sh scim BINARY                  provisioning, large groups and nested groups
 #   bench/run.sh instructions BEFORE AFTER    instructions per request; needs valgrind
 #   bench/run.sh engine                       the policy engine alone
@@ -19,6 +20,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 case "${1-}" in
   import) PYTHONPATH=$here/.. exec python3 -m bench.import_users "${@:2}" ;;
   isolation) PYTHONPATH=$here/.. exec python3 -m bench.isolation "${@:2}" ;;
+  regions) PYTHONPATH=$here/.. exec python3 -m bench.regions "${@:2}" ;;
   scim) PYTHONPATH=$here/.. exec python3 -m bench.scim "${@:2}" ;;
   instructions) exec "$here/instructions.py" "${@:2}" ;;
   engine) exec cargo bench --manifest-path "$here/policy/Cargo.toml" "${@:2}" ;;

@@ -4,10 +4,12 @@
 //! right after the other, and which of them comes first changes from run to run. Each number of clients starts with
 //! fresh clusters, so that every row of the table starts from the same state.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Result;
 
+use crate::comparison::Comparison;
 use crate::load::{self, Plan};
 use crate::machine::Pids;
 use crate::quorate::{Api, Job, NODES, OAuthClient, Token};
@@ -45,7 +47,20 @@ pub async fn run(settings: &Settings, report: &mut Report) -> Result<()> {
     let columns =
         format!("clients | to | op | {MEDIAN_COLUMNS} | etcd op | {MEDIAN_COLUMNS} | req/s ratio | p50 ratio | goal");
     let cells: Vec<String> = rows.iter().map(Row::cells).collect();
-    report.table("Three nodes beside three etcd nodes", &columns, &cells)
+    report.table("Three nodes beside three etcd nodes", &columns, &cells)?;
+    match &settings.baseline {
+        Some(binary) => issuance_of_two_builds(binary, settings, report).await,
+        None => Ok(()),
+    }
+}
+
+/// Compares the issuance with that of another build, which may be of any release.
+async fn issuance_of_two_builds(baseline: &Path, settings: &Settings, report: &mut Report) -> Result<()> {
+    let (own, other) = (Ours::start(settings.binary()?, settings).await?, Ours::start(baseline, settings).await?);
+    let [own_load, other_load] = [&own, &other].map(|it| it.cluster.load(&[0, 1, 2], &it.clients, Job::issue()));
+    let mut table = Comparison::new(settings);
+    table.add("issue ÷ the other build", &own_load, &other_load, 0.9).await?;
+    table.finish("Issuance of two builds", report)
 }
 
 /// All rows of one number of clients and one route, on fresh clusters.
@@ -123,7 +138,7 @@ struct Ours {
 }
 
 impl Ours {
-    async fn start(binary: &std::path::Path, settings: &Settings) -> Result<Self> {
+    async fn start(binary: &Path, settings: &Settings) -> Result<Self> {
         let cluster = quorate::Cluster::start(binary, &settings.work).await?;
         let clients: Arc<[OAuthClient]> = Arc::from([cluster.register("bench").await?]);
         let mut ours = Self { cluster, clients, pool: Arc::default(), threads: settings.threads, issue_rate: 0.0 };

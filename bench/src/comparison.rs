@@ -33,6 +33,13 @@ pub fn medians(pairs: &[(f64, f64)]) -> (f64, f64) {
     (median(pairs.iter().map(|pair| pair.0)), median(pairs.iter().map(|pair| pair.1)))
 }
 
+/// The goal for a ratio.
+#[derive(Clone, Copy)]
+pub enum Bound {
+    AtLeast(f64),
+    AtMost(f64),
+}
+
 pub struct Comparison<'s> {
     settings: &'s Settings,
     rows: Vec<String>,
@@ -48,19 +55,25 @@ impl<'s> Comparison<'s> {
     pub async fn add<L: Load>(&mut self, name: &str, own: &Arc<L>, baseline: &Arc<L>, least: f64) -> Result<()> {
         let rate = async |load: &Arc<L>| load::run(load.clone(), &self.settings.plan(Vec::new())).await?.rate();
         let pairs = in_turn(self.settings, own, baseline, rate).await?;
-        let (own, baseline) = medians(&pairs);
-        if let Some(ratio) = Ratio::of(pairs) {
-            let row = format!(
-                "{name} | {own:.0} | {baseline:.0} | {ratio} | {}",
-                goal(&format!("≥ {least}"), ratio.median >= least)
-            );
-            eprintln!("{row}");
-            self.rows.push(row);
-        }
+        self.add_pairs(name, pairs, Bound::AtLeast(least));
         Ok(())
     }
 
+    /// Adds the row of figures that were measured [in turn](in_turn).
+    pub fn add_pairs(&mut self, name: &str, pairs: Vec<(f64, f64)>, bound: Bound) {
+        let (own, baseline) = medians(&pairs);
+        if let Some(ratio) = Ratio::of(pairs) {
+            let goal = match bound {
+                Bound::AtLeast(least) => goal(&format!("≥ {least}"), ratio.median >= least),
+                Bound::AtMost(most) => goal(&format!("≤ {most}"), ratio.median <= most),
+            };
+            let row = format!("{name} | {own:.0} | {baseline:.0} | {ratio} | {goal}");
+            eprintln!("{row}");
+            self.rows.push(row);
+        }
+    }
+
     pub fn finish(self, heading: &str, report: &mut Report) -> Result<()> {
-        report.table(heading, "load ÷ baseline | req/s | baseline req/s | ratio | goal", &self.rows)
+        report.table(heading, "load ÷ baseline (req/s, unless named) | load | baseline | ratio | goal", &self.rows)
     }
 }

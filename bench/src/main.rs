@@ -17,6 +17,7 @@ mod exchange;
 mod failover;
 mod gateway;
 mod http;
+mod leases;
 mod load;
 mod machine;
 mod mesh;
@@ -113,6 +114,7 @@ async fn suites(settings: &Settings) -> Result<()> {
             Suite::Services => services::run(settings, &mut report).await,
             Suite::Gateway => gateway::run(settings, &mut report).await,
             Suite::Routes => routes::run(settings, &mut report).await,
+            Suite::Leases => leases::run(settings, &mut report).await,
             Suite::Apis => apis::run(settings, &mut report).await,
             Suite::State => state::run(settings, &mut report).await,
             Suite::Overload => overload::run(settings, &mut report).await,

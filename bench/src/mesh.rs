@@ -46,8 +46,19 @@ pub struct Mesh {
 impl Mesh {
     /// Starts the nodes and registers the clients. The APIs have yet to be [declared](Self::declare).
     pub async fn start(binary: &Path, settings: &Settings, tls: Tls) -> Result<Self> {
+        Self::start_with(binary, settings, NODES, &[], tls).await
+    }
+
+    /// As [`start`](Self::start), so many nodes, with these variables in their environment.
+    pub async fn start_with(
+        binary: &Path,
+        settings: &Settings,
+        nodes: usize,
+        variables: &[(&'static str, String)],
+        tls: Tls,
+    ) -> Result<Self> {
         let (cluster, count) =
-            (Cluster::start_secured(binary, &settings.work, NODES, &[], tls).await?, settings.services);
+            (Cluster::start_secured(binary, &settings.work, nodes, variables, tls).await?, settings.services);
         for n in 0..count {
             cluster.register(&format!("service{n}")).await?;
         }

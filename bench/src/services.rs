@@ -2,7 +2,7 @@
 //! are revoked and expire, rules change, and nodes take snapshots.
 
 mod baseline;
-mod traffic;
+pub mod traffic;
 
 use std::time::Duration;
 
