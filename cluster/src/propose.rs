@@ -19,6 +19,7 @@
 use crate::{
     connection::CallError,
     shared::Shared,
+    sync::requeue,
     wire::{PeerResponse, Request},
     write::Written,
 };
@@ -27,9 +28,15 @@ use quorate_raft::{
     ActorSet, Command, FormatLevel, Outcome, Proposal, ProposalId, Rejection, formats::Leveled,
     limits::MAX_PROPOSAL_BYTES,
 };
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot},
+    sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot},
     time::{Instant, sleep, timeout_at},
 };
 
@@ -96,6 +103,20 @@ pub(crate) struct Admission {
     capacity: u32,
     /// Bounded by `permits`.
     queue: mpsc::UnboundedSender<Waiting>,
+    /// Whether the queue has got a proposal since `came` was last notified.
+    has_news: AtomicBool,
+    came: Notify,
+}
+
+/// Tells [`run`] about new proposals when it is dropped, so also if the caller stops waiting.
+struct Announcement<'a>(&'a Admission);
+
+impl Drop for Announcement<'_> {
+    fn drop(&mut self) {
+        if self.0.has_news.swap(false, Ordering::AcqRel) {
+            self.0.came.notify_one();
+        }
+    }
 }
 
 impl Admission {
@@ -104,7 +125,7 @@ impl Admission {
         let capacity = u32::try_from(capacity).unwrap_or(u32::MAX).max(1);
         let permits = Arc::new(Semaphore::new(capacity as usize));
         let (queue, proposed) = mpsc::unbounded_channel();
-        (Self { permits, capacity, queue }, proposed)
+        (Self { permits, capacity, queue, has_news: AtomicBool::new(false), came: Notify::new() }, proposed)
     }
 
     async fn submit(&self, proposal: Proposal) -> Result<Outcome> {
@@ -116,6 +137,11 @@ impl Admission {
         let (response, outcome) = oneshot::channel();
         let waiting = Waiting { proposal, bytes, since: Instant::now(), caller: Caller { response, _permit: permit } };
         self.queue.send(waiting).map_err(|_| ProposeError::Overloaded)?;
+        // The requests that this thread has already received join the batch, and share one switch of threads.
+        self.has_news.swap(true, Ordering::AcqRel);
+        let announcement = Announcement(self);
+        requeue().await;
+        drop(announcement);
         outcome.await.unwrap_or(Err(ProposeError::Unknown))
     }
 
@@ -277,13 +303,14 @@ impl<A: ActorSet> Shared<A> {
 /// Takes waiting proposals from the queue, and processes them in batches, several at a time.
 pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, mut proposed: mpsc::UnboundedReceiver<Waiting>) {
     let mut in_flight = FuturesUnordered::new();
-    let mut waiting = Vec::with_capacity(BATCH_PROPOSALS);
+    let (mut waiting, came) = (Vec::with_capacity(BATCH_PROPOSALS), &shared.admission.came);
     loop {
         tokio::select! {
             Some(()) = in_flight.next() => {}
-            taken = proposed.recv_many(&mut waiting, BATCH_PROPOSALS), if in_flight.len() < PIPELINE => {
-                if taken == 0 {
-                    return;
+            () = came.notified(), if in_flight.len() < PIPELINE => {
+                waiting.extend(std::iter::from_fn(|| proposed.try_recv().ok()).take(BATCH_PROPOSALS));
+                if waiting.len() == BATCH_PROPOSALS {
+                    came.notify_one();
                 }
                 let mut rest = waiting.drain(..).peekable();
                 while let Some(oldest) = rest.peek().map(|first| first.since) {

@@ -42,7 +42,7 @@ pub(crate) mod vote_check;
 use crate::{
     connection::CallError,
     shared::Shared,
-    sync::lock,
+    sync::{lock, requeue},
     wire::{PeerResponse, Request},
     write::Written,
 };
@@ -55,9 +55,7 @@ use openraft::{
 };
 use quorate_raft::{ActorSet, Command};
 use std::{
-    future::poll_fn,
     sync::{Arc, Mutex},
-    task::Poll,
     time::Duration,
 };
 use tokio::{
@@ -218,19 +216,6 @@ impl<A: ActorSet> Shared<A> {
             sharing.append(&mut self.reads.take()); // the next attempt begins after their arrival
         }
     }
-}
-
-/// Lets the tasks that are ready go first. tokio's `yield_now` would also ask the system for more.
-async fn requeue() {
-    let mut is_first = true;
-    poll_fn(|context| {
-        if std::mem::take(&mut is_first) {
-            context.waker().wake_by_ref();
-            return Poll::Pending;
-        }
-        Poll::Ready(())
-    })
-    .await;
 }
 
 /// Runs rounds while callers wait.
