@@ -14,9 +14,9 @@ ARG COMMIT=
 # beside the binary: docker build --target debug --output . .
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/build/target \
-    QUORATE_COMMIT=$COMMIT cargo build --release --features jemalloc --locked --bin quorate \
- && objcopy --only-keep-debug target/release/quorate /quorate.debug \
- && objcopy --strip-debug --add-gnu-debuglink=/quorate.debug target/release/quorate /usr/local/bin/quorate \
+    QUORATE_COMMIT=$COMMIT cargo build --profile dist --features jemalloc --locked --bin quorate \
+ && objcopy --only-keep-debug target/dist/quorate /quorate.debug \
+ && objcopy --strip-debug --add-gnu-debuglink=/quorate.debug target/dist/quorate /usr/local/bin/quorate \
  && python3 deploy/notices.py > /THIRD-PARTY-NOTICES
 
 FROM scratch AS debug
