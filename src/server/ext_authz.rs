@@ -4,6 +4,7 @@
 //! The port serves HTTP/2 only, with the certificate of the HTTP port if there is one. Besides `Check`, it has `/readyz`
 //! and the route `ready` of gateways.
 
+mod messages;
 mod translation;
 
 use actix::Arbiter;
@@ -11,11 +12,11 @@ use actix_http::Request as InnerRequest;
 use actix_service::Service;
 use actix_web::{body::to_bytes_limited, rt};
 use bytes::Bytes;
-use envoy_types::pb::envoy::service::auth::v3::{CheckRequest, CheckResponse};
 use futures_util::future::LocalBoxFuture;
 use http_body_util::Full;
 use hyper::{Request, Response, StatusCode, body::Incoming, server::conn::http2, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use messages::{CheckRequest, CheckResponse};
 use quorate_gateway as gateway;
 use quorate_scripts::http::HttpClient;
 use rustls::ServerConfig;
@@ -187,7 +188,8 @@ impl Connection {
         let (requested, mut requests) = watch::channel(());
         let service = service_fn(move |request| {
             requested.send_replace(());
-            self.clone().respond(request)
+            // hyper and Tokio move this future several times, and it has some kilobytes.
+            Box::pin(self.clone().respond(request))
         });
         let mut builder = http2::Builder::new(ThisThread);
         builder.timer(TokioTimer::new()).keep_alive_interval(TIMEOUT).keep_alive_timeout(TIMEOUT);

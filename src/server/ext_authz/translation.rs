@@ -1,21 +1,14 @@
 //! Translates between the messages of Envoy's `Check`, and requests and responses of the HTTP endpoint `ext-authz`.
 
+use super::messages::{
+    self, CheckRequest, CheckResponse, DeniedHttpResponse, HeaderValueOption, HttpRequest, OkHttpResponse,
+};
 use actix_http::{
     Method, Request, Response,
     header::{self, HeaderName, HeaderValue},
 };
 use actix_web::HttpMessage;
-use envoy_types::pb::{
-    envoy::{
-        config::core::v3::{self as core, address::Address, header_value_option::HeaderAppendAction},
-        service::auth::v3::{
-            CheckRequest, CheckResponse, DeniedHttpResponse, OkHttpResponse, attribute_context::HttpRequest,
-            check_response::HttpResponse,
-        },
-        r#type::v3::HttpStatus,
-    },
-    google::rpc,
-};
+use bytes::Bytes;
 use quorate_app::identity::origin::certificate::Reported;
 use quorate_base::text::percent;
 use quorate_gateway::{
@@ -33,14 +26,6 @@ pub struct Defaults {
 
 fn original(check: &CheckRequest) -> Option<&HttpRequest> {
     check.attributes.as_ref()?.request.as_ref()?.http.as_ref()
-}
-
-/// Returns the headers of the original request. Envoy sends them in one of two forms.
-fn headers(original: &HttpRequest) -> impl Iterator<Item = (&str, &[u8])> {
-    let raw = original.header_map.iter().flat_map(|map| &map.headers);
-    let raw =
-        raw.map(|it| (it.key.as_str(), if it.raw_value.is_empty() { it.value.as_bytes() } else { &*it.raw_value }));
-    original.headers.iter().map(|(name, value)| (name.as_str(), value.as_bytes())).chain(raw)
 }
 
 /// Whether the original request is for resource metadata. Envoy can respond to it with the body of a denial.
@@ -66,16 +51,14 @@ pub(super) fn request(check: &tonic::Request<CheckRequest>, defaults: &Defaults)
     let head = request.head_mut();
     head.method = Method::from_bytes(original.method.as_bytes()).ok()?;
     head.uri = format!("{}{endpoint}{}", defaults.context_path, percent::encode_non_ascii(path)).parse().ok()?;
-    for (name, value) in headers(original) {
-        if let Some(name) = REQUEST_HEADERS.into_iter().find(|known| name.eq_ignore_ascii_case(known)) {
-            head.headers.append(HeaderName::from_static(name), HeaderValue::from_bytes(value).ok()?);
+    for (name, value) in original.all_headers() {
+        if let Some(name) = REQUEST_HEADERS.into_iter().find(|known| name.eq_ignore_ascii_case(known.as_bytes())) {
+            head.headers.append(HeaderName::from_static(name), HeaderValue::from_maybe_shared(value.clone()).ok()?);
         }
     }
     let source = attributes.source.as_ref();
-    let address = match source.and_then(|source| source.address.as_ref()?.address.as_ref()) {
-        Some(Address::SocketAddress(socket)) => socket.address.as_str(),
-        _ => "",
-    };
+    let socket = source.and_then(|source| source.address.as_ref()?.socket_address.as_ref());
+    let address = socket.map_or("", |socket| &socket.address);
     let described = [
         (header::HOST, &*original.host),
         (header::X_FORWARDED_PROTO, &original.scheme),
@@ -85,7 +68,8 @@ pub(super) fn request(check: &tonic::Request<CheckRequest>, defaults: &Defaults)
     for (name, value) in described.into_iter().filter(|(_, value)| !value.is_empty()) {
         head.headers.insert(name, HeaderValue::from_str(value).ok()?);
     }
-    if let Some(certificate) = source.and_then(|source| Reported::parse(&source.certificate)) {
+    let reported = source.map(|source| &source.certificate).filter(|certificate| !certificate.is_empty());
+    if let Some(certificate) = reported.and_then(|certificate| Reported::parse(certificate)) {
         request.extensions_mut().insert(certificate);
     }
     Some(request)
@@ -101,17 +85,19 @@ pub(super) fn response(check: &CheckRequest, head: &Response<()>, body: &[u8]) -
         return Err(Status::unavailable("this node cannot decide now"));
     }
     if status != 200 || original(check).is_none_or(is_for_metadata) {
-        let headers = head.headers().iter().map(|(name, value)| overwriting(name, value)).collect();
-        return Ok(denied(status, headers, String::from_utf8_lossy(body).into_owned()));
+        let headers = head.headers().iter().map(|(name, value)| overwriting(name.to_string().into(), value));
+        return Ok(denied(status, headers.collect(), String::from_utf8_lossy(body).into_owned()));
     }
     let mut allowed = OkHttpResponse::default();
     for name in &IDENTITY_HEADERS {
+        let key = Bytes::from_static(name.as_str().as_bytes());
+
         match head.headers().get(name).filter(|value| !value.is_empty()) {
-            Some(value) => allowed.headers.push(overwriting(name, value)),
-            None => allowed.headers_to_remove.push(name.to_string()),
+            Some(value) => allowed.headers.push(overwriting(key, value)),
+            None => allowed.headers_to_remove.push(key),
         }
     }
-    Ok(checked(Code::Ok, HttpResponse::OkResponse(allowed)))
+    Ok(CheckResponse { ok_response: Some(allowed), ..checked(Code::Ok) })
 }
 
 /// Returns the denial of a check that does not describe an HTTP request.
@@ -119,28 +105,17 @@ pub(super) fn unreadable() -> CheckResponse {
     denied(403, Vec::new(), "The request has an invalid method, path or header.".to_owned())
 }
 
-fn denied(status: u16, headers: Vec<core::HeaderValueOption>, body: String) -> CheckResponse {
+fn denied(status: u16, headers: Vec<HeaderValueOption>, body: String) -> CheckResponse {
     let code = if status == 401 { Code::Unauthenticated } else { Code::PermissionDenied };
-    checked(
-        code,
-        HttpResponse::DeniedResponse(DeniedHttpResponse {
-            status: Some(HttpStatus { code: status.into() }),
-            headers,
-            body,
-        }),
-    )
+    let response = DeniedHttpResponse { status: Some(messages::Status { code: status.into() }), headers, body };
+
+    CheckResponse { denied_response: Some(response), ..checked(code) }
 }
 
-fn checked(code: Code, response: HttpResponse) -> CheckResponse {
-    let status = rpc::Status { code: code as i32, ..rpc::Status::default() };
-    CheckResponse { status: Some(status), http_response: Some(response), ..CheckResponse::default() }
+fn checked(code: Code) -> CheckResponse {
+    CheckResponse { status: Some(messages::Status { code: code.into() }), ..CheckResponse::default() }
 }
 
-fn overwriting(name: &HeaderName, value: &HeaderValue) -> core::HeaderValueOption {
-    let value = String::from_utf8_lossy(value.as_bytes()).into_owned();
-    core::HeaderValueOption {
-        header: Some(core::HeaderValue { key: name.to_string(), value, ..core::HeaderValue::default() }),
-        append_action: HeaderAppendAction::OverwriteIfExistsOrAdd.into(),
-        ..core::HeaderValueOption::default()
-    }
+fn overwriting(name: Bytes, value: &HeaderValue) -> HeaderValueOption {
+    HeaderValueOption::overwriting(name, String::from_utf8_lossy(value.as_bytes()).into_owned().into())
 }
