@@ -652,7 +652,7 @@ async fn register_and_use_a_device(server: TestServer) {
     ];
     plan.push(("verify", "OathTokenVerifierNode", json!({"isRecoveryCodeAllowed": true}), &ends));
     let registered = [("successOutcome", "codes"), ("failureOutcome", "FAILURE")];
-    plan.push(("register", "OathRegistrationNode", json!({"issuer": "Quorate & Co"}), &registered));
+    plan.push(("register", "OathRegistrationNode", json!({"issuer": "Quorate: A & B"}), &registered));
     plan.push(("codes", "RecoveryCodeDisplayNode", json!({}), &[("outcome", "verify")]));
     plan.push(("recover", "RecoveryCodeCollectorDecisionNode", json!({}), ENDS));
     server.tree("Device", &plan).await;
@@ -660,7 +660,7 @@ async fn register_and_use_a_device(server: TestServer) {
     let step = sign_in(&server, "Device", PASSWORD).await;
     assert_eq!(types(&step), ["TextOutputCallback", "HiddenValueCallback", "ConfirmationCallback"]);
     let uri = step.json["callbacks"][1]["output"][0]["value"].as_str().expect("a URI").to_owned();
-    assert!(uri.starts_with("otpauth://totp/Quorate%20%26%20Co:demo?secret="), "{uri}");
+    assert!(uri.starts_with("otpauth://totp/Quorate%20A%20%26%20B:demo?secret="), "{uri}");
     let secret = from_base32(&uri_parameter(&uri, "secret"));
     assert_eq!((secret.len(), uri_parameter(&uri, "period").as_str()), (20, "30"));
     let step = server.submit(&step, &[]).await;

@@ -180,6 +180,10 @@ async fn invalid_documents_are_rejected_and_not_cached() {
         (json!({ "token_endpoint_auth_method": "client_secret_jwt" }), "shared secret"),
         (json!({ "id_token_signed_response_alg": "HS256" }), "shared secret"),
         (json!({ "token_endpoint_auth_method": "private_key_jwt" }), "need jwks or jwks_uri"),
+        (
+            json!({ "token_endpoint_auth_method": null, "token_endpoint_auth_methods_supported": ["private_key_jwt"] }),
+            "need jwks or jwks_uri",
+        ),
         (json!({ "jwks_uri": "https://keys.example/jwks" }), "on the same host"),
         (json!({ "redirect_uris": ["javascript:alert(1)"] }), "redirect_uri values are invalid"),
         (json!({ "grant_types": ["password"] }), "the grant type password"),
@@ -221,7 +225,9 @@ async fn nothing_is_fetched_by_default_or_from_loopback() {
 #[actix_web::test]
 async fn a_client_authenticates_with_its_published_keys() {
     let (realm, host) = setup().await;
-    let keys = json!({ "keys": [jwk(&realm.server, Algorithm::ES256)] });
+    let mut key = jwk(&realm.server, Algorithm::ES256);
+    key["d"] = Value::Null; // as some libraries write a public key
+    let keys = json!({ "keys": [key] });
     let id = host.publish("/client", json!({ "token_endpoint_auth_method": "private_key_jwt", "jwks": keys }));
     let code = realm.allow(&realm.authorize(&id, &[]).await).await;
     assert_eq!(realm.redeem(&id, &code, &[]).await.oauth2_error().1, "invalid_client");

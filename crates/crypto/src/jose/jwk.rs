@@ -51,11 +51,16 @@ pub struct PublicKey {
     pub(super) key: VerificationKey,
 }
 
+/// Whether a JWK has private or symmetric key material. Some libraries write `null` for the members that a key lacks.
+pub fn has_private_member(jwk: &Value) -> bool {
+    ["d", "p", "q", "dp", "dq", "qi", "oth", "k", "priv"].iter().any(|member| !jwk[member].is_null())
+}
+
 impl PublicKey {
     /// Parses a JWK. `None` for a symmetric or private key, an invalid key, or an unknown key type.
     pub fn parse(jwk: &Value) -> Option<Self> {
         let text = |name: &str| jwk.get(name)?.as_str();
-        if ["d", "k", "p", "q"].iter().any(|secret| jwk.get(secret).is_some()) {
+        if has_private_member(jwk) {
             return None;
         }
         let (key_type, key, parameters) = key_material(jwk)?;

@@ -248,6 +248,13 @@ fn user(request: &Request<'_>) -> Option<Caller> {
     request.reads.consistent()?.authenticate(request.http, Accept::SessionIf(&is_user))
 }
 
+/// Returns the authentication method of a document that chooses none. It is public, unless it lists only other methods.
+fn default_authentication(members: &Object) -> &'static str {
+    let supported = members.get("token_endpoint_auth_methods_supported").and_then(Value::as_array);
+
+    if supported.is_none_or(|methods| methods.contains(&"none".into())) { "none" } else { "private_key_jwt" }
+}
+
 /// Returns the members of a document as a registration request, and those that open registration would not accept.
 fn read(request: &Request<'_>, provider: &Provider, url: &DocumentUrl, body: &[u8]) -> Result<(Object, Object)> {
     let mut members = crest::body::object(body).map_err(|_| invalid("It must be a JSON object."))?;
@@ -258,7 +265,8 @@ fn read(request: &Request<'_>, provider: &Provider, url: &DocumentUrl, body: &[u
     if let Some(name) = ["client_secret", "client_secret_expires_at"].iter().find(|name| members.contains_key(**name)) {
         return Err(invalid(format!("It is public, so it must not contain {name}.")));
     }
-    members.entry("token_endpoint_auth_method").or_insert_with(|| "none".into());
+    let method = default_authentication(&members);
+    members.entry("token_endpoint_auth_method").or_insert_with(|| method.into());
     rules::limit_to_realm(request, provider, &mut members);
     let mut trusted = Object::new();
     if let Some(keys) = members.get("jwks_uri") {

@@ -54,8 +54,7 @@ fn jwk_set(text: &str) -> bool {
 
 /// Whether `key` is a JWK without private or symmetric key material.
 pub fn is_public_jwk(key: &Value) -> bool {
-    let secret = ["d", "p", "q", "dp", "dq", "qi", "oth", "k", "priv"];
-    key.get("kty").is_some_and(Value::is_string) && !secret.iter().any(|member| !key[member].is_null())
+    key.get("kty").is_some_and(Value::is_string) && !quorate_crypto::jose::jwk::has_private_member(key)
 }
 
 /// Whether `text` has no private key; PEM certificates and public keys are accepted (G5).

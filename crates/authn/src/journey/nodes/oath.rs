@@ -289,7 +289,9 @@ impl OathRegistration {
                 value.map_or_else(|| visit.username(), |value| Ok(value.to_owned()))?
             }
         };
-        let issuer = visit.context.issuer_name(&self.issuer);
+        // Apps split the label at its colon, also at an encoded one.
+        let issuer = visit.context.issuer_name(&self.issuer).replace(": ", " ").replace(':', " ");
+        let account = account.replace(':', " ");
         let mut uri = format!("otpauth://{kind}/{}:{}", percent::encode(&issuer), percent::encode(&account));
         let digits = if self.password_length == Length::Six { 6 } else { 8 };
         let _ = write!(uri, "?secret={}&issuer={}&digits={digits}", base32::encode(&secret), percent::encode(&issuer));
