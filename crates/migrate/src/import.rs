@@ -135,6 +135,7 @@ fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<Report
     }
 
     let (mut work, contents) = prepare(session, found, &realm)?;
+    *work.identities() = Identities::of_import(import.users.restore_deleted);
 
     // An import continues after a failure, and the other objects would give their grants to the wrong identity.
     let ambiguities = Identities::default().ambiguities(work.session(), &contents.items)?;
@@ -192,6 +193,7 @@ pub fn apply(
         session.try_out(Purpose::DryRun)?;
     }
     let (mut work, contents) = prepare(session, found, realm)?;
+    *work.identities() = Identities::of_import(false);
     Ok(import_all(&mut work, contents, dry_run, step, tell))
 }
 

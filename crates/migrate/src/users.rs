@@ -24,7 +24,7 @@ mod keycloak;
 mod ldif;
 mod placeholders;
 mod upload;
-mod variables;
+pub(crate) mod variables;
 
 pub use format::Format;
 pub(crate) use keycloak::{Export as KeycloakExport, ImportedClient, Target};

@@ -192,6 +192,10 @@ pub struct Identities {
     certain: HashSet<Key>,
     /// Ids of those that are a [`Meant::Successor`].
     successors: HashSet<Key>,
+    /// Whether a user who was deleted on the server is not created again.
+    keeps_users_deleted: bool,
+    /// Names in the files of those users.
+    deleted: HashSet<Key>,
 }
 
 impl Identities {
@@ -202,6 +206,27 @@ impl Identities {
         applied.entry(GROUP.to_owned()).or_default().extend(in_api_files.cloned());
 
         Self { applied, ..Self::default() }
+    }
+
+    /// Creates the state for an import. Unlike an apply, it is no statement about which users must exist.
+    pub fn of_import(restores_deleted: bool) -> Self {
+        Self { keeps_users_deleted: !restores_deleted, ..Self::default() }
+    }
+
+    /// Whether a resolved object is a user who stays deleted. The groups of the files then lose that member.
+    ///
+    /// # Errors
+    /// If the server does not respond.
+    pub fn keep_deleted(&mut self, session: &mut Session, item: &Item) -> Result<bool, Unreachable> {
+        if !self.keeps_users_deleted || item.kind.member != USER || self.of(item).is_some() {
+            return Ok(false);
+        }
+
+        let id = item.identity.clone().unwrap_or_else(|| user_id(&item.id));
+        let stays_deleted = is_deleted(session, item, &id)?;
+
+        self.deleted.extend(stays_deleted.then(|| key(&item.realm, USER, &item.id)));
+        Ok(stays_deleted)
     }
 
     /// Returns the identity that an imported object means.
@@ -407,7 +432,7 @@ impl Identities {
         all.flat_map(move |ids| ids.range(start.to_owned()..)).take_while(move |id| id.starts_with(start))
     }
 
-    /// Gives the members and subgroups that the files declare their present names.
+    /// Gives the members and subgroups that the files declare their present names, and removes those that stay deleted.
     fn rename_members(&self, item: &mut Item) {
         for (member, value) in &mut item.body {
             let (kind, list) = match member.as_str() {
@@ -415,8 +440,12 @@ impl Identities {
                 SUBGROUPS => (GROUP, Some(value)),
                 _ => continue,
             };
+            let Some(names) = list.and_then(Value::as_array_mut) else { continue };
 
-            for name in list.and_then(Value::as_array_mut).into_iter().flatten() {
+            let is_deleted = |name: &str| self.deleted.contains(&key(&item.realm, kind, name));
+            names.retain(|name| !name.as_str().is_some_and(is_deleted));
+
+            for name in names {
                 let Some(written) = name.as_str().map(user_id) else { continue };
                 let found = self.declared.get(&key(&item.realm, kind, &written));
 

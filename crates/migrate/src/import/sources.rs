@@ -261,9 +261,7 @@ impl Sources {
                 self.unread.push(path);
             } else if path.is_dir() {
                 self.directory(&path, depth + 1)?;
-            } else if is_json(&path)
-                && let Some(format @ users::Format::Keycloak) = users::Format::of_file(&path)
-            {
+            } else if let Some(format) = json_with_users(&path) {
                 self.user_files.push((path, format));
             } else if is_json(&path) || (is_yaml(&path) && is_declaration(&path)) {
                 match read(&path, false) {
@@ -421,6 +419,14 @@ fn has_export(path: &Path, depth: usize) -> bool {
 }
 
 /// Whether the name of a file in a directory says that it has users.
+/// Returns the format of a JSON file in a directory, if it has users. A single object with `email` may be about anything.
+fn json_with_users(path: &Path) -> Option<users::Format> {
+    let format = is_json(path).then(|| users::Format::of_file(path)).flatten()?;
+    let has_users = format == users::Format::Keycloak || read(path, false).is_err();
+
+    has_users.then_some(format)
+}
+
 fn is_user_file(path: &Path) -> bool {
     let extension = path.extension().unwrap_or_default();
     !is_hidden(path)
@@ -678,6 +684,16 @@ mod tests {
             assert!(*broken && why.ends_with("it lies outside of the directory of the export"), "{id}: {why}");
         }
         assert_eq!(told.len(), 3);
+    }
+
+    #[test]
+    fn a_directory_may_hold_lines_of_users_in_a_json_file() {
+        let directory = tempfile::tempdir().expect("a directory");
+        let user = "{\"email\": \"ann@example.com\"}\n";
+        written(directory.path(), &[("author.json", user.as_bytes()), ("users.json", user.repeat(2).as_bytes())]);
+
+        let found = collect(&[directory.path().to_owned()], &FileOptions::default()).expect("sources");
+        assert_eq!(found.user_files, [(directory.path().join("users.json"), users::Format::Auth0)]);
     }
 
     #[test]

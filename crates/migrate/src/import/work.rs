@@ -43,6 +43,8 @@ use std::{
 /// without a check.
 const MAX_WRONG_SECRETS: usize = 2;
 
+const STAYS_DELETED: &str = "it was deleted here, and stays deleted; --restore-deleted creates it again";
+
 /// Maximum number of attempts to write an object without unknown members.
 const ATTEMPTS: usize = 24;
 
@@ -152,6 +154,9 @@ impl Work {
             && let Err(why) = self.identities.resolve(&mut self.session, &mut item)?
         {
             return Ok(Entry::new(&item, Verdict::Failed, [why]));
+        }
+        if self.identities.keep_deleted(&mut self.session, &item)? {
+            return Ok(Entry::new(&item, Verdict::Unchanged, [STAYS_DELETED.to_owned()]));
         }
         if clients::is_short(&item) {
             let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;

@@ -88,6 +88,18 @@ impl Header {
         self.known > 1 && row.iter().map(str::trim).eq(self.columns.iter().map(|(name, _)| name))
     }
 
+    /// Whether each text of a row begins with an apostrophe, as in Auth0's exports, so that spreadsheets run no formula. One
+    /// name with an apostrophe does not show that.
+    fn has_text_marks(&self, row: &StringRecord) -> bool {
+        let is_text =
+            |cell: &&str| !["", "true", "false"].contains(cell) && !cell.starts_with(|c: char| c.is_ascii_digit());
+        let is_identifier = |target: &Target| target.is_name() || *target == Target::Subject;
+        let mut identifiers = self.columns.iter().zip(row).filter(|((_, target), _)| is_identifier(target));
+
+        identifiers.any(|(_, cell)| cell.starts_with('\''))
+            && row.iter().filter(is_text).all(|cell| cell.starts_with('\''))
+    }
+
     fn fields(&self, row: &StringRecord, line: u64) -> io::Result<Fields> {
         let mut fields = Fields::at(format!("line {line}"));
         let named = self.columns.iter().rposition(|(name, _)| !name.is_empty()).map_or(0, |last| last + 1);
@@ -99,7 +111,10 @@ impl Header {
             ));
             return Ok(fields);
         }
+
+        let has_text_marks = self.has_text_marks(row);
         for (at, ((name, target), cell)) in self.columns.iter().zip(row).enumerate() {
+            let cell = if has_text_marks { cell.strip_prefix('\'').unwrap_or(cell) } else { cell };
             let is_prose = |attribute: &str| {
                 [DESCRIPTION.name, POSTAL_ADDRESS.name, STREET.name].contains(&attribute)
                     || attribute.starts_with("custom")

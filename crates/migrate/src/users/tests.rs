@@ -257,3 +257,13 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn the_apostrophes_of_an_auth0_table_are_not_part_of_its_texts() {
+    let header = "user_id,email,email_verified,family_name,logins_count\n";
+    let marked = users(Format::Csv, format!("{header}\"'auth0|65a0\",\"'ann@example.com\",true,\"''t Hart\",3\n"));
+    let plain = users(Format::Csv, format!("{header}auth0|65a0,ann@example.com,true,'t Hart,3\n"));
+
+    assert_eq!(plain[0].as_ref().unwrap()["sn"], json!(["'t Hart"]));
+    assert_eq!(marked, plain);
+}

@@ -29,7 +29,7 @@ const PROMPTS: [&str; 7] =
     ["placeholder", "changeme", "replaceme", "redacted", "yoursecret", "yourclientsecret", "secrethere"];
 
 /// Whether a text is or contains a variable of a template.
-pub(super) fn is_variable(text: &str) -> bool {
+pub(crate) fn is_variable(text: &str) -> bool {
     VARIABLES.as_ref().is_none_or(|forms| forms.is_match(text.trim()))
 }
 

@@ -275,6 +275,9 @@ async fn mistakes_name_file_line_and_field_and_change_nothing() {
         ("clients:\n  web:\n    redirectUri: x".into(), "b.yaml: line 3: OAuth2Client web: redirectUri: unknown field"),
         ("clients:\n  web:\n    secret: #x".into(), "b.yaml: line 3: OAuth2Client web: secret: must be a text"),
         ("clients:\n  web:\n    secret: ${WEB}".into(), "is not expanded"),
+        ("clients:\n  web:\n    secret: $WEB_SECRET".into(), "b.yaml: line 3: OAuth2Client web: secret: looks like"),
+        ("clients:\n  web:\n    secret: '{{ .Values.web }}'".into(), "is not expanded"),
+        ("clients:\n  web:\n    secret: |\n      long-enough\n".into(), "secret: ends with a line break"),
     ] {
         // A missing realm fails only itself.
         let command = if text.contains("nowhere") { "plan" } else { "apply" };

@@ -165,3 +165,20 @@ async fn a_file_means_the_user_that_it_has_created_again() {
     has(&it.run(&["apply", "--prune"], 0), &["needs no change"]);
     assert_eq!(members(&it, "admins").await, json!(["sam"]));
 }
+
+#[actix_web::test]
+async fn an_import_of_configuration_restores_a_deleted_user_only_on_request() {
+    for with_id in [true, false] {
+        let it = Described::new().await;
+        let sam = if with_id { user("sam", "sam") } else { json!({"username": "sam"}) };
+        it.write("all.json", &json!({"user": {"sam": sam}, "userGroup": {"staff": group("staff", "staff", "sam")}}));
+        it.run(&["import"], 0);
+        it.cluster.administer(0, &it.admin, Method::DELETE, "/json/users/sam", json!({})).await;
+
+        has(&it.run(&["import"], 0), &["user sam", "stays deleted; --restore-deleted"]);
+        assert_eq!(it.read("/json/users/sam").await.0.as_u16(), 404);
+
+        has(&it.run(&["import", "--restore-deleted"], 0), &["1 created"]);
+        assert_eq!(it.read("/json/users/sam").await.0.as_u16(), 200);
+    }
+}

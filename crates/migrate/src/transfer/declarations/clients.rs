@@ -2,6 +2,7 @@
 
 use super::{InvalidField, invalid};
 use crate::transfer::{Item, compare};
+use crate::users::variables::is_variable;
 use quorate_app::state::owners::OWNERS;
 use quorate_crest::Object;
 use quorate_policy::api::{Owner, WORKLOADS, WorkloadSelector, boolean_in_file};
@@ -68,8 +69,11 @@ fn secret(value: &Value) -> Result<&str, InvalidField> {
     const REFERENCE: &str = r#"write "&{secret:NAME}" to read it from the variable SECRET_NAME"#;
     match value.as_str() {
         // Stored as written, this text would be a secret that anyone can guess.
-        Some(text) if text.starts_with("${") && text.ends_with('}') => {
-            invalid("secret", format!("${{…}} is not expanded; {REFERENCE}"))
+        Some(text) if !text.contains("&{") && is_variable(text) => {
+            invalid("secret", format!("looks like a variable of another tool, which is not expanded; {REFERENCE}"))
+        }
+        Some(text) if text.ends_with('\n') => {
+            invalid("secret", "ends with a line break; write it on one line, or begin the block with `|-`")
         }
         Some(text) if !text.is_empty() => Ok(text),
         _ => invalid("secret", format!("must be a text that is not empty; put it in quotes, or {REFERENCE}")),
