@@ -159,6 +159,24 @@ pub struct AccessRule {
     pub reason: Option<Arc<str>>,
 }
 
+/// What an access rule requires besides its client and subject.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RuleConditions {
+    /// What the user's login must have.
+    pub login: LoginRequirement,
+    /// Time from which the rule grants nothing.
+    pub expires: Option<Timestamp>,
+}
+
+impl RuleConditions {
+    /// Whether these hold whenever `other` do.
+    pub fn cover(self, other: Self) -> bool {
+        let lasts = self.expires.is_none_or(|end| other.expires.is_some_and(|other_end| other_end <= end));
+
+        lasts && other.login.and(self.login) == other.login
+    }
+}
+
 /// Client of an access rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RuleClient {
@@ -334,6 +352,14 @@ impl Api {
 }
 
 impl AccessRule {
+    /// Returns what it requires besides its client and subject.
+    pub const fn conditions(&self) -> RuleConditions {
+        // Without `..`, so that a new condition does not compile until it is returned here.
+        let Self { login, expires, client: _, subject: _, scopes: _, reason: _ } = self;
+
+        RuleConditions { login: *login, expires: *expires }
+    }
+
     fn condition(&self) -> Option<Condition> {
         let expiry = self.expires.map(|end| Condition::Leaf(Leaf::Expiry(Expiry(end))));
         let login = (!self.login.is_empty()).then_some(Condition::Leaf(Leaf::LoginStrength(LoginStrength(self.login))));

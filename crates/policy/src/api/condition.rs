@@ -80,9 +80,9 @@ impl Conditions {
     }
 
     /// Whether each request that meets these conditions is certain to meet `other` too. Parameters are compared by their
-    /// positions, which mean the same only if both routes have the same pattern.
-    pub(super) fn implies(&self, other: &Self, has_same_pattern: bool) -> bool {
-        let implies_one = |own: &Alternative| other.alternatives.iter().any(|it| own.implies(it, has_same_pattern));
+    /// positions, of which only the first `shared` mean the same in both routes.
+    pub(super) fn implies(&self, other: &Self, shared: usize) -> bool {
+        let implies_one = |own: &Alternative| other.alternatives.iter().any(|it| own.implies(it, shared));
         self.alternatives.iter().all(implies_one)
     }
 }
@@ -133,15 +133,13 @@ impl Alternative {
         }
     }
 
-    fn implies(&self, other: &Self, has_same_pattern: bool) -> bool {
+    fn implies(&self, other: &Self, shared: usize) -> bool {
         let has_comparison = |wanted: &Comparison| {
             let is_same =
                 |own: &Comparison| own.parameter.position == wanted.parameter.position && own.operand == wanted.operand;
-            has_same_pattern && self.params.iter().any(is_same)
+            wanted.parameter.position < shared && self.params.iter().any(is_same)
         };
-        let has_group = |wanted: &GroupName| {
-            self.group.as_ref() == Some(wanted) && (has_same_pattern || matches!(wanted, GroupName::Fixed(_)))
-        };
+        let has_group = |wanted: &GroupName| self.group.as_ref() == Some(wanted) && wanted.uses_only_first(shared);
 
         other.params.iter().all(has_comparison)
             && other.group.as_ref().is_none_or(has_group)

@@ -165,12 +165,9 @@ impl<'a> Reached<'a> {
         let first = &routes[index].pattern;
         let lenient_path = path.lenient();
         let lenient = matcher.lenient(&lenient_path);
-        // A route that names exactly this path is an exception to all wildcards. `/users/{id}` is one to `/users/{id}/*`.
-        let is_excepted = |other: &Route| {
-            !first.is_open() && other.pattern.takes_rest() && (!first.has_parameters() || other.pattern.is_below(first))
-        };
         let counts = |other: &&usize| {
-            routes[**other].has_method(method) && exact.binary_search(other).is_err() && !is_excepted(&routes[**other])
+            let route = &routes[**other];
+            route.has_method(method) && exact.binary_search(other).is_err() && !first.is_exception_to(&route.pattern)
         };
         self.include(lenient.iter().filter(counts).copied());
 

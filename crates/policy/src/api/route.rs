@@ -289,7 +289,7 @@ impl Route {
             Some(SubjectType::Client) => self.subject_type == other.subject_type,
         };
         let keeps_conditions = other.when.as_ref().is_none_or(|wanted| {
-            self.when.as_ref().is_some_and(|own| own.implies(wanted, self.pattern == other.pattern))
+            self.when.as_ref().is_some_and(|own| own.implies(wanted, self.pattern.shared_parameters(&other.pattern)))
         });
 
         self.requirement.is_weaker_than(&other.requirement)

@@ -40,8 +40,7 @@ fn covers(former: &AccessRule, rule: &AccessRule) -> bool {
     former.client == rule.client
         && former.subject == rule.subject
         && rule.scopes.iter().all(|scope| former.scopes.contains(scope))
-        && rule.login.and(former.login) == rule.login
-        && former.expires.is_none_or(|end| rule.expires.is_some_and(|own| own <= end))
+        && former.conditions().cover(rule.conditions())
 }
 
 /// Returns the routes with conditions that let more pass than the stored route for the same requests.

@@ -6,7 +6,7 @@ use super::{
 };
 use jiff::Timestamp;
 use quorate_app::state::principal::user_id;
-use quorate_policy::api::{AccessRule, LoginRequirement, RuleClient, RuleSubject};
+use quorate_policy::api::{AccessRule, RuleClient, RuleConditions, RuleSubject};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,40 +45,25 @@ impl Grant<'_> {
     }
 }
 
-/// What one rule requires.
-#[derive(Clone, Copy)]
-struct Conditions {
-    login: LoginRequirement,
-    expires: Option<Timestamp>,
-}
+fn conditions_text(conditions: &RuleConditions) -> String {
+    let mfa = conditions.login.mfa.then(|| "mfa".to_owned());
+    let age = conditions.login.max_age.map(|seconds| format!("maxAge {seconds}"));
+    let end = conditions.expires.map(|end| format!("until {end}"));
+    let parts: Vec<String> = [mfa, age, end].into_iter().flatten().collect();
 
-impl Conditions {
-    /// Whether these hold whenever `other` do.
-    fn cover(self, other: Self) -> bool {
-        let lasts = self.expires.is_none_or(|end| other.expires.is_some_and(|other| other <= end));
-        lasts && other.login.and(self.login) == other.login
-    }
-
-    fn text(&self) -> String {
-        let mfa = self.login.mfa.then(|| "mfa".to_owned());
-        let age = self.login.max_age.map(|seconds| format!("maxAge {seconds}"));
-        let end = self.expires.map(|end| format!("until {end}"));
-        let parts: Vec<String> = [mfa, age, end].into_iter().flatten().collect();
-
-        if parts.is_empty() { "no conditions".to_owned() } else { parts.join(", ") }
-    }
+    if parts.is_empty() { "no conditions".to_owned() } else { parts.join(", ") }
 }
 
 /// Conditions of which one must hold. None covers another.
 #[derive(Clone, Default)]
-struct Alternatives(Vec<Conditions>);
+struct Alternatives(Vec<RuleConditions>);
 
 impl Alternatives {
-    fn cover(&self, other: Conditions) -> bool {
+    fn cover(&self, other: RuleConditions) -> bool {
         self.0.iter().any(|own| own.cover(other))
     }
 
-    fn add(&mut self, added: Conditions) {
+    fn add(&mut self, added: RuleConditions) {
         if !self.cover(added) {
             self.0.retain(|own| !added.cover(*own));
             self.0.push(added);
@@ -86,7 +71,7 @@ impl Alternatives {
     }
 
     fn text(&self) -> String {
-        let texts: Vec<String> = self.0.iter().map(Conditions::text).collect();
+        let texts: Vec<String> = self.0.iter().map(conditions_text).collect();
         texts.join(" or ")
     }
 }
@@ -100,7 +85,7 @@ impl<'r> Grants<'r> {
 
         for rule in rules.iter().filter(|rule| !rule.has_expired(now.as_millisecond())) {
             // Without `..`, so that a new field does not compile until it is compared.
-            let AccessRule { client, subject, scopes, login, expires, reason: _ } = rule;
+            let AccessRule { client, subject, scopes, login: _, expires: _, reason: _ } = rule;
 
             let client = match client {
                 RuleClient::Named(id) => Some(&**id),
@@ -115,7 +100,7 @@ impl<'r> Grants<'r> {
 
             for scope in scopes {
                 let grant = Grant { client, subject: subject.clone(), scope };
-                grants.entry(grant).or_default().add(Conditions { login: *login, expires: *expires });
+                grants.entry(grant).or_default().add(rule.conditions());
             }
         }
         Self(grants)

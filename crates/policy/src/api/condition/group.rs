@@ -46,6 +46,14 @@ impl GroupName {
         let parts = names.into_iter().zip(texts).map(part).collect::<Result<_>>()?;
         Ok(Self::Template(GroupTemplate { prefix, parts }))
     }
+
+    /// Whether all its parameters are among the first `count` of the path.
+    pub(super) fn uses_only_first(&self, count: usize) -> bool {
+        match self {
+            Self::Fixed(_) => true,
+            Self::Template(template) => template.parts.iter().all(|(parameter, _)| parameter.position < count),
+        }
+    }
 }
 
 /// Returns the texts before, between and after the parameters, and the names of these. `None` if a brace is unmatched.

@@ -14,8 +14,22 @@ const SORTED_SEGMENTS: usize = 32;
 
 impl Pattern {
     /// Whether this is `parent` followed by `/*` or `/{+name}`.
-    pub(in crate::api) fn is_below(&self, parent: &Self) -> bool {
+    fn is_below(&self, parent: &Self) -> bool {
         self.parent_depth().is_some_and(|depth| self.segments[..depth] == parent.segments[..])
+    }
+
+    /// Whether its route decides alone, although lenient servers also match its paths with `wildcard`. A route that names
+    /// exactly one path is an exception to all wildcards, and `/users/{id}` is one to `/users/{id}/*`.
+    pub fn is_exception_to(&self, wildcard: &Self) -> bool {
+        !self.is_open && wildcard.takes_rest() && (!self.has_parameters() || wildcard.is_below(self))
+    }
+
+    /// Returns the number of its first parameters that take the same text as those of `other`, in each path that both match.
+    pub(in crate::api) fn shared_parameters(&self, other: &Self) -> usize {
+        let aligned = self.span().into_iter().chain(other.span()).min().filter(|_| self != other);
+        let pairs = self.segments.iter().zip(&other.segments).take(aligned.unwrap_or(usize::MAX));
+
+        pairs.take_while(|(own, other)| own == other).map(|(own, _)| own.parameters()).sum()
     }
 
     /// Whether it matches all paths of `other`. Where `other` has a `*`, paths with a final slash do not count.
