@@ -16,6 +16,8 @@ pub enum HoldsCommand {
     /// List the holds of an API or a client
     List(HeldObject),
     /// Hold settings at their present values (administrators only)
+    ///
+    /// `routes` holds an API's routes that deny or have a condition, and `protectedRoutes` also those that need a token.
     Add(Selection),
     /// Leave settings or removed entries to the owners (administrators only)
     ///

@@ -39,7 +39,7 @@ use quorate_app::{
     state::{
         apis::{self, StoredApi, key},
         consensus::Unavailable,
-        holds::{HELD, Holds, OF_APIS, adds_removal},
+        holds::{HELD, Holds, OF_APIS, adds_removal, new_removals},
         privileges::{Endpoint, Right},
         references::{self, Binder, Reference},
         views::{Entry, Views},
@@ -59,7 +59,7 @@ use quorate_rest::{
     deletions::UnfinishedDeletions,
     ownership::{Manager, Ownable},
 };
-use removals::ApiChange;
+use removals::{ApiChange, Cause};
 use serde_json::Value;
 use std::sync::Arc;
 use validation::{invalid, too_large};
@@ -167,7 +167,7 @@ pub(crate) fn check_may_add(call: &Call<'_>, former: &Current, rule: &AccessRule
 
     // Owners apply the file, so the holds count even if an administrator approves.
     let mut holds = Holds::of(OF_APIS, &removals::without_obsolete(call, &former.entry));
-    let change = ApiChange::between(call, &former.api, &prepared.api);
+    let change = ApiChange::between(call, &former.api, &prepared.api, Cause::Approval);
     holds.removals().check(&change).map_err(|restored| Error::new(403, restored.to_string()))
 }
 
@@ -180,7 +180,7 @@ fn prepare_with_rule(call: &Call<'_>, former: &Current, rule: &AccessRule) -> Re
     let mut binder = binder(call, Some(former));
     binder.note(rule);
 
-    prepare(call, api, binder, Some(former))
+    prepare(call, api, binder, Some(former), Cause::Approval)
 }
 
 /// Stores the declaration in a request, as [`Prepared::store`] does.
@@ -196,7 +196,7 @@ async fn store_declaration(
     let mut binder = binder(call, former);
     binder.bind(&mut api);
 
-    let prepared = prepare(call, api, binder, former)?;
+    let prepared = prepare(call, api, binder, former, Cause::Declaration)?;
     prepared.store(call, Vec::new()).await
 }
 
@@ -208,7 +208,13 @@ struct Prepared {
 }
 
 /// Makes all checks of a declaration that replaces `former`.
-fn prepare(call: &Call<'_>, mut api: Api, binder: Binder<'_>, former: Option<&Current>) -> Result<Prepared, Error> {
+fn prepare(
+    call: &Call<'_>,
+    mut api: Api,
+    binder: Binder<'_>,
+    former: Option<&Current>,
+    cause: Cause,
+) -> Result<Prepared, Error> {
     let name = api.name.clone();
     let name = &*name;
     let (manager, former_api) = (Manager::of(call, Ownable::Api, Right::Modify), former.map(|former| &*former.api));
@@ -223,15 +229,19 @@ fn prepare(call: &Call<'_>, mut api: Api, binder: Binder<'_>, former: Option<&Cu
 
     let stored = former.map(|former| removals::without_obsolete(call, &former.entry)).unwrap_or_default();
     let lists = |is_handover: bool| match former_api {
-        Some(former) if !is_handover => ApiChange::between(call, former, &api),
+        Some(former) if !is_handover => ApiChange::between(call, former, &api, cause),
         _ => ApiChange::handover(call, &api),
     };
-    if let Some(holds) = manager.next_holds(name, &stored, &body, lists)? {
-        body[HELD] = holds;
+    if let Some(mut holds) = manager.next_holds(name, &stored, &body, lists)? {
+        if let Some(former) = former_api {
+            hosts::held::check_kept(&manager, &stored, former, &api, holds.later_addresses())?;
+            removals::report_mode::check(&manager, &stored, former, &api)?;
+        }
+        body[HELD] = holds.to_json();
     }
-    if let Some(former) = former_api {
-        hosts::held::check_kept(&manager, &stored, former, &api)?;
-        removals::check_report_mode(&manager, &stored, former, &api)?;
+
+    if former.is_some() {
+        removals::ineffective::warn_of(call, &api, &new_removals(&stored, &body))?;
     }
 
     validation::check_scopes(call, &api, former_api)?;

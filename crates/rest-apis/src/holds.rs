@@ -8,13 +8,16 @@
 
 pub(crate) mod deleted;
 
-use crate::apis::removals;
+use crate::apis::removals::{
+    self,
+    selected_routes::{self, SelectedRoutes},
+};
 use deleted::DELETED;
 use quorate_app::{
     app::{Purpose, WriteError, put},
     state::{
         consensus::Unavailable,
-        holds::{self, HELD, Holds, REPLACED_SECRETS, REPLACED_VERIFIERS, Setting},
+        holds::{self, HELD, Holds, REPLACED_SECRETS, REPLACED_VERIFIERS, Removal, Setting},
         inheritance,
         privileges::{Endpoint, Right},
         views::Entry,
@@ -35,9 +38,6 @@ use std::sync::Arc;
 
 /// The name by which all removals of an object are released.
 const ALL_REMOVALS: &str = "removed";
-
-/// The name by which all routes that deny or have a condition are held, and all restricted requests released.
-const RESTRICTED_ROUTES: &str = "routes";
 
 /// The holds of one API or client.
 pub struct HoldsOf {
@@ -128,14 +128,14 @@ impl HoldsOf {
         let mut holds = Holds::of(self.kind.holdable(), &whole);
 
         for name in names {
-            if self.kind == Ownable::Api && name == RESTRICTED_ROUTES {
+            if let Some(routes) = SelectedRoutes::named(name).filter(|_| self.kind == Ownable::Api) {
                 match action {
-                    Action::Hold => removals::hold_restrictions(call, stored, &mut holds)?,
-                    Action::Release => removals::release_restrictions(&mut holds),
+                    Action::Hold => routes.hold(stored, &mut holds)?,
+                    Action::Release => selected_routes::release(&mut holds),
                 }
             } else if action == Action::Release && name == REPLACED_SECRETS {
                 body.remove(REPLACED_VERIFIERS);
-            } else if action == Action::Release && name.starts_with(ALL_REMOVALS) {
+            } else if action == Action::Release && (name == ALL_REMOVALS || Removal::is_name(name)) {
                 release_removals(&mut holds, name)?;
             } else if action == Action::Release {
                 holds.release(self.setting(name)?);
@@ -143,6 +143,10 @@ impl HoldsOf {
                 let message = format!("{name} has its loosest value. Write a stricter one, which is then held.");
                 return Err(Error::new(409, message));
             }
+        }
+
+        if action == Action::Hold {
+            holds.later_addresses().clear();
         }
 
         Manager::of(call, self.kind, Right::Modify).warn_of_unused_key_method(&holds, &whole);

@@ -9,7 +9,7 @@ use crate::{
     app::put,
     state::{
         cli_client,
-        owners::OWNERS,
+        owners::{self, OWNERS},
         principal::{PrincipalId, is_spelling_of_agent, subject_key, user_id, user_key, was_agent},
         user_profile::{self, Document},
         views::Views,
@@ -92,12 +92,19 @@ pub fn agent_tombstone(agent: &DocumentKey, owners: &[Owner]) -> Write {
     put(agent_tombstone_key(&agent.realm, &agent.id), Precondition::Any, &body, Vec::new(), false)
 }
 
-/// Returns the owners of the last client or agent that was deleted under this name; `None` if none was deleted.
+/// Returns the owners of the last client or agent that was deleted under this name; `None` if none was deleted. A team
+/// that has been deleted since is not among them, and so neither is a later one with its name.
 pub fn owners_of_deleted_agent(views: &Views, realm: &RealmPath, name: &str) -> Option<Vec<Owner>> {
     let is_deleted = was_agent(views, &DocumentKey::new(realm, Kind::User, &user_id(name)));
     let tombstone = views.entry(&agent_tombstone_key(realm, name)).filter(|_| is_deleted)?;
 
-    Some(Owner::list_in(tombstone.json()).ok().flatten().unwrap_or_default())
+    let is_from_before = |team: &Owner| {
+        views.entry(&owners::key(realm, team)).is_some_and(|it| it.document.generation <= tombstone.document.revision)
+    };
+    let mut owners = Owner::list_in(tombstone.json()).ok().flatten().unwrap_or_default();
+    owners.retain(|owner| !owner.is_team() || is_from_before(owner));
+
+    Some(owners)
 }
 
 /// Returns the write that closes the name of a new client or agent to self-registration in every letter case; `None` if

@@ -6,14 +6,14 @@
 mod removals;
 mod settings;
 
-pub use removals::{ListChange, Removal, Removals, Restored};
+pub use removals::{ListChange, RESTRICTED_REQUESTS, RESTRICTED_RULES, Removal, Removals, Restored};
 pub use settings::{FORMER_SECRET_LIFETIME, OF_APIS, OF_CLIENTS, Setting};
 
 use super::{inheritance, owners::OWNERS};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use settings::{AUTH_METHOD, CLIENT_TYPE, STATUS};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Member of a stored API or client with the record of its holds. It needs format level 6.
 pub const HELD: &str = "_held";
@@ -34,6 +34,9 @@ struct Record {
     is_overlap_of_owner: bool,
     #[serde(default, skip_serializing_if = "Removals::is_empty")]
     removals: Removals,
+    /// The hosts and resources that owners have added since an administrator's last write. No hold was meant for them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    later_addresses: BTreeSet<String>,
 }
 
 /// An owner's value that is looser than a hold allows.
@@ -60,12 +63,17 @@ pub fn replaced_verifiers(client: &Value) -> impl Iterator<Item = &str> {
     client[REPLACED_VERIFIERS].as_array().into_iter().flatten().filter_map(Value::as_str)
 }
 
-/// Whether `next` holds a removal that `former` does not. Such a write ends access, although its document may grow.
-pub fn adds_removal(former: &Value, next: &Value) -> bool {
+/// Returns the removals that `next` holds and `former` does not.
+pub fn new_removals(former: &Value, next: &Value) -> Vec<Removal> {
     let removals = |document: &Value| Record::deserialize(&document[HELD]).unwrap_or_default().removals.0;
     let known = removals(former);
 
-    removals(next).iter().any(|removal| !known.contains(removal))
+    removals(next).into_iter().filter(|removal| !known.contains(removal)).collect()
+}
+
+/// Whether `next` holds the end of some access that `former` does not. The document may grow by such a write.
+pub fn adds_removal(former: &Value, next: &Value) -> bool {
+    new_removals(former, next).iter().any(|removal| removal.list != RESTRICTED_RULES)
 }
 
 fn is_public(client: &Value) -> bool {
@@ -122,6 +130,7 @@ impl Holds {
 
         // In an incident, the team may have suspended the client first.
         self.hold(&STATUS, next);
+        self.record.later_addresses.clear();
 
         self.record.is_overlap_of_owner &= FORMER_SECRET_LIFETIME.value(former) == FORMER_SECRET_LIFETIME.value(next);
     }
@@ -161,6 +170,11 @@ impl Holds {
     /// Returns what administrators have removed.
     pub const fn removals(&mut self) -> &mut Removals {
         &mut self.record.removals
+    }
+
+    /// Returns the hosts and resources that owners may remove in spite of the holds.
+    pub const fn later_addresses(&mut self) -> &mut BTreeSet<String> {
+        &mut self.record.later_addresses
     }
 
     /// Checks a value that an owner has chosen.

@@ -75,6 +75,26 @@ fn hosts_below(call: &Call<'_>, wildcard: &ApiHost) -> Result<Vec<HostDocument>,
         .collect()
 }
 
+/// Returns the APIs that take some requests from `api`, each with its base path below that of `api`.
+pub(super) fn taking_requests_from(call: &Call<'_>, api: &Api) -> Result<BTreeSet<(String, String)>, Error> {
+    let mut inner = BTreeSet::new();
+
+    for host in &api.gateway.hosts {
+        let own = ListedClaim { api: &api.name, host: &host.name, base_path: api.gateway.base_path_of(host) };
+
+        let mut documents = if host.is_wildcard() { hosts_below(call, host)? } else { Vec::new() };
+        for name in ApiHost::wildcard_for(&host.name).as_deref().into_iter().chain([&*host.name]) {
+            documents.push(HostDocument::read(call, name)?);
+        }
+
+        for other in documents.iter().flat_map(|it| it.overlapping(own)).filter(|other| other.rank() > own.rank()) {
+            let below = other.base_path.get(own.base_path.len()..).unwrap_or_default();
+            inner.insert((other.api.to_owned(), below.to_owned()));
+        }
+    }
+    Ok(inner)
+}
+
 /// Returns the writes that replace the claims of `former` by those of `next`, which has its final owners.
 ///
 /// # Errors

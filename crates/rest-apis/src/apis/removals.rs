@@ -5,29 +5,26 @@
 mod addresses;
 mod base_paths;
 mod forwarded_groups;
+pub(super) mod ineffective;
 mod names;
+mod obsolete;
 mod public_routes;
+pub(super) mod report_mode;
 mod restricted_routes;
 mod rules;
+pub(crate) mod selected_routes;
+
+pub(crate) use obsolete::without_obsolete;
 
 use names::NameList;
-use quorate_app::{
-    identity::names::owners_of_deleted_agent,
-    state::{
-        apis::StoredApi,
-        holds::{HELD, Holds, ListChange, OF_APIS, Removal, listed},
-        views::Entry,
-    },
-};
-use quorate_crest::{Call, Error};
-use quorate_policy::api::{AccessRule, Api, Enforcement, GatewaySettings};
-use quorate_rest::ownership::{Manager, Ownable};
+use quorate_app::state::holds::{ListChange, RESTRICTED_REQUESTS as REQUESTS, RESTRICTED_RULES as RULES, Removal};
+use quorate_crest::Call;
+use quorate_policy::api::{AccessRule, Api, GatewaySettings};
 use serde::Deserialize;
-use serde_json::Value;
+use std::cell::OnceCell;
 
 const ACCESS: &str = "access";
 const ROUTES: &str = "routes";
-const REQUESTS: &str = "requests";
 const BASE_PATH: &str = base_paths::FIELD;
 const HOSTS: &str = "hosts";
 const GROUPS: &str = forwarded_groups::FIELD;
@@ -37,24 +34,39 @@ pub(super) struct ApiChange<'a> {
     call: &'a Call<'a>,
     former: &'a Api,
     next: &'a Api,
+    cause: Cause,
     /// The indexes of the rules of `next` that grant more than `former`, with the part that does.
     gained: Vec<(usize, AccessRule)>,
-    /// Whether the API gets its first owners.
-    is_handover: bool,
+    decided: OnceCell<Vec<AccessRule>>,
+    /// The field by which `next` has a base path that `former` does not use.
+    other_base_path: Option<String>,
+}
+
+/// Why an API is written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// The writer has sent its declaration.
+    Declaration,
+    /// An access request adds a rule, whose conditions the requester has chosen.
+    Approval,
+    /// It gets its first owners, who have set none of its restrictions.
+    Handover,
 }
 
 impl<'a> ApiChange<'a> {
-    pub fn between(call: &'a Call<'a>, former: &'a Api, next: &'a Api) -> Self {
-        Self { call, former, next, gained: rules::difference(call, next, former), is_handover: false }
+    pub fn between(call: &'a Call<'a>, former: &'a Api, next: &'a Api, cause: Cause) -> Self {
+        let gained = rules::difference(call, next, former);
+        let other_base_path = base_paths::changing_field(former, next);
+
+        Self { call, former, next, cause, gained, decided: OnceCell::new(), other_base_path }
     }
 
-    /// Returns the change by which an API gets its first owners, who have set none of its restrictions.
     pub fn handover(call: &'a Call<'a>, api: &'a Api) -> Self {
-        Self { call, former: api, next: api, gained: Vec::new(), is_handover: true }
+        Self::between(call, api, api, Cause::Handover)
     }
 
-    /// Returns a flag that the write turns on, and by which requests pass without their route.
-    fn allowing_flag(&self) -> Option<&'static str> {
+    /// Returns the field by which other routes, or none, would decide the same requests.
+    fn bypassing_field(&self) -> Option<&str> {
         let former = &self.former.gateway;
         let next = &self.next.gateway;
         let flags = [
@@ -63,14 +75,74 @@ impl<'a> ApiChange<'a> {
             ("allowPreflight", former.allows_preflight, next.allows_preflight),
         ];
 
-        flags.into_iter().find(|(_, was_on, is_on)| *is_on && !was_on).map(|(field, ..)| field)
+        let turned_on = flags.into_iter().find(|(_, was_on, is_on)| *is_on && !was_on);
+        turned_on.map(|(field, ..)| field).or(self.other_base_path.as_deref())
     }
 
-    fn restoring_rule(&self, removal: &Removal) -> Option<String> {
-        let removed = rule_in(removal);
-        let restores = |gained| removed.as_ref().is_none_or(|removed| rules::overlap(self.call, gained, removed));
+    /// Returns the first gained rule that `violates` the rule of a removal. Each one violates a hold of the whole list.
+    fn violating_rule(&self, removal: &Removal, violates: impl Fn(&AccessRule, &AccessRule) -> bool) -> Option<String> {
+        let held = rule_in(removal);
+        let is_violation = |gained| held.as_ref().is_none_or(|held| violates(gained, held));
 
-        self.gained.iter().find(|(_, gained)| restores(gained)).map(|(index, _)| format!("{ACCESS}[{index}]"))
+        self.gained.iter().find(|(_, gained)| is_violation(gained)).map(|(index, _)| format!("{ACCESS}[{index}]"))
+    }
+
+    /// Returns the added rules whose conditions the writer has chosen. Only they begin or end a hold of conditions.
+    fn decided_rules(&self) -> &[AccessRule] {
+        self.decided.get_or_init(|| {
+            let added = match self.cause {
+                Cause::Declaration => self.gained.iter().map(|(_, rule)| rule.clone()).collect(),
+                Cause::Handover => rules::in_force(self.call, self.next),
+                Cause::Approval => Vec::new(),
+            };
+            rules::without_requested(self.call, self.next, added)
+        })
+    }
+
+    /// Whether the writer gives back all of a removed rule. A requested rule with conditions does not: owners could drop them.
+    fn restores(&self, removed: &AccessRule) -> bool {
+        let unconditional = self.gained.iter().map(|(_, rule)| rule).filter(|rule| !rules::has_conditions(rule));
+        let mut added = unconditional.chain(self.decided_rules());
+
+        rules::is_granted(self.call, removed, self.next) && added.any(|rule| rules::overlap(self.call, rule, removed))
+    }
+
+    fn removed_of_rules(&self) -> Vec<Removal> {
+        let conditional = self.decided_rules().iter().filter(|rule| rules::is_restriction(rule, &self.next.access));
+        let ended = rules::difference(self.call, self.former, self.next);
+
+        let ended = ended.iter().map(|(_, rule)| Removal::new(ACCESS, rule.to_json()));
+        ended.chain(conditional.map(|rule| Removal::new(RULES, rule.to_json()))).collect()
+    }
+
+    fn removed_of_routes(&self) -> Vec<Removal> {
+        let closed = public_routes::closed(self.former, self.next);
+        let mut removed: Vec<Removal> = closed.into_iter().map(|requests| Removal::new(ROUTES, requests)).collect();
+
+        removed.extend(restricted_routes::restricted(self.former, self.next));
+        if self.cause == Cause::Handover {
+            removed.extend(restricted_routes::of_explicit_routes(self.next));
+        }
+        removed
+    }
+
+    fn removed_of_addresses(&self) -> Vec<Removal> {
+        let hosts = addresses::removed(self.former, self.next);
+        let is_replaced = base_paths::is_replaced(self.former, self.next);
+        let base_path = is_replaced.then(|| Removal::new(BASE_PATH, &*self.former.gateway.base_path));
+
+        base_path.into_iter().chain(hosts.into_iter().map(|address| Removal::new(HOSTS, address))).collect()
+    }
+
+    fn removed_of_names(&self) -> Vec<Removal> {
+        let groups = forwarded_groups::difference(self.call, self.former, self.next);
+        let mut removed: Vec<Removal> = groups.into_iter().map(|group| Removal::new(GROUPS, group)).collect();
+
+        for list in NameList::ALL {
+            let entries = list.difference(self.former, self.next);
+            removed.extend(entries.into_iter().map(|(_, entry)| Removal::new(list.field(), entry)));
+        }
+        removed
     }
 }
 
@@ -93,7 +165,7 @@ impl ListChange for ApiChange<'_> {
             introspectors: _,
             gateway:
                 GatewaySettings {
-                    base_path,
+                    base_path: _,
                     hosts: _,
                     groups: _,
                     enforcement: _,
@@ -105,44 +177,17 @@ impl ListChange for ApiChange<'_> {
                 },
         } = self.former;
 
-        let Self { call, former, next, .. } = *self;
-        let mut removed = Vec::new();
-
-        for (_, rule) in rules::difference(call, former, next) {
-            removed.push(Removal::new(ACCESS, rule.to_json()));
-        }
-        for requests in public_routes::closed(former, next) {
-            removed.push(Removal::new(ROUTES, requests));
-        }
-        for requests in restricted_routes::restricted(former, next) {
-            removed.push(Removal::new(REQUESTS, requests));
-        }
-        if self.is_handover {
-            let restrictions = restricted_routes::handed_over(next);
-            removed.extend(restrictions.into_iter().map(|requests| Removal::new(REQUESTS, requests)));
-        }
-        if base_paths::is_replaced(former, next) {
-            removed.push(Removal::new(BASE_PATH, &**base_path));
-        }
-        for address in addresses::removed(former, next) {
-            removed.push(Removal::new(HOSTS, address));
-        }
-        for group in forwarded_groups::difference(call, former, next) {
-            removed.push(Removal::new(GROUPS, group));
-        }
-        for list in NameList::ALL {
-            let entries = list.difference(former, next);
-            removed.extend(entries.into_iter().map(|(_, entry)| Removal::new(list.field(), entry)));
-        }
-        removed
+        [self.removed_of_rules(), self.removed_of_routes(), self.removed_of_addresses(), self.removed_of_names()]
+            .concat()
     }
 
     fn undoes(&self, removal: &Removal) -> bool {
         match removal.list.as_str() {
-            ACCESS => rule_in(removal).is_some_and(|rule| rules::excess(&rule, self.next).is_none()),
+            ACCESS => rule_in(removal).is_some_and(|rule| self.restores(&rule)),
+            RULES => rule_in(removal).is_some_and(|rule| !rules::is_restriction(&rule, self.decided_rules())),
             ROUTES => public_routes::is_open(self.next, &removal.entry),
-            REQUESTS => restricted_routes::is_undone(self.former, self.next, &removal.entry),
-            BASE_PATH => base_paths::changing_field(self.former, self.next).as_deref() == Some(BASE_PATH),
+            REQUESTS => restricted_routes::is_undone(self.former, self.next, removal),
+            BASE_PATH => self.other_base_path.as_deref() == Some(BASE_PATH),
             HOSTS => addresses::is_served(self.next, &removal.entry),
             GROUPS => forwarded_groups::is_forwarded(self.call, self.next, &removal.entry),
             other => NameList::named(other).is_some_and(|list| list.contains(self.next, &removal.entry)),
@@ -150,15 +195,19 @@ impl ListChange for ApiChange<'_> {
     }
 
     fn restoring_field(&self, removal: &Removal) -> Option<String> {
-        let other_base_path = base_paths::changing_field(self.former, self.next);
-        let way_around = self.allowing_flag().map(str::to_owned).or_else(|| other_base_path.clone());
+        let overlaps = |gained: &AccessRule, held: &AccessRule| rules::overlap(self.call, gained, held);
+        let loosens = |gained: &AccessRule, held: &AccessRule| {
+            overlaps(gained, held) && !held.conditions().cover(gained.conditions())
+        };
 
         match removal.list.as_str() {
-            ACCESS | ROUTES | REQUESTS if begins_to_report(self.former, self.next) => Some("enforcement".to_owned()),
-            // With another base path or flag, other routes or none would decide the same requests.
-            ROUTES | REQUESTS if way_around.is_some() => way_around,
-            BASE_PATH => other_base_path,
-            ACCESS => self.restoring_rule(removal),
+            ACCESS | RULES | ROUTES | REQUESTS if report_mode::begins(self.former, self.next) => {
+                Some("enforcement".to_owned())
+            }
+            ROUTES | REQUESTS if self.bypassing_field().is_some() => self.bypassing_field().map(str::to_owned),
+            BASE_PATH => self.other_base_path.clone(),
+            ACCESS => self.violating_rule(removal, overlaps),
+            RULES => self.violating_rule(removal, loosens),
             REQUESTS => restricted_routes::loosening_field(self.former, self.next, &removal.entry),
             ROUTES => restricted_routes::reopening_field(self.former, self.next, &removal.entry),
             HOSTS => addresses::restoring_field(self.former, self.next, &removal.entry),
@@ -170,71 +219,6 @@ impl ListChange for ApiChange<'_> {
     }
 }
 
-/// Report mode lets every request pass.
-fn begins_to_report(former: &Api, next: &Api) -> bool {
-    former.gateway.enforcement == Enforcement::Enforce && next.gateway.enforcement == Enforcement::Report
-}
-
-/// Checks that an owner does not end a held sender constraint by report mode. `stored` is the body of `former`.
-///
-/// # Errors
-/// 403.
-pub(super) fn check_report_mode(manager: &Manager<'_>, stored: &Value, former: &Api, next: &Api) -> Result<(), Error> {
-    let is_held =
-        || manager.binding_holds(stored).is_some() && listed(OF_APIS, stored).contains_key("senderConstraint");
-    if !begins_to_report(former, next) || !is_held() {
-        return Ok(());
-    }
-
-    let message = "Not allowed enforcement: an administrator holds senderConstraint, which has no effect in report mode; \
-                   keep enforcing, or ask for its release.";
-    Err(Error::new(403, message))
-}
-
-/// Holds the routes of a stored API that deny or have a condition, as its handover does.
-pub(crate) fn hold_restrictions(call: &Call<'_>, stored: &Entry, holds: &mut Holds) -> Result<(), Error> {
-    let api = StoredApi::read(&stored.document).map_err(|_| Error::not_found())?.api;
-    if restricted_routes::handed_over(&api).is_empty() {
-        return Err(Error::new(409, "No route has deny, when, mfa or maxAge. Restrict a route, which is then held."));
-    }
-
-    holds.removals().note(&ApiChange::handover(call, &api));
-    Ok(())
-}
-
-/// Ends the holds of all requests that an administrator has restricted.
-pub(crate) fn release_restrictions(holds: &mut Holds) {
-    holds.removals().release(|removal| removal.list == REQUESTS);
-}
-
 fn rule_in(removal: &Removal) -> Option<AccessRule> {
     AccessRule::deserialize(&removal.entry).ok()
-}
-
-/// Returns the body of a stored API, without the removals that no owner could undo any more.
-pub(crate) fn without_obsolete(call: &Call<'_>, stored: &Entry) -> Value {
-    let mut body = stored.glance(Value::clone);
-    let mut holds = Holds::of(OF_APIS, &body);
-
-    if holds.removals().release(|removal| is_obsolete(call, removal)) {
-        body[HELD] = holds.to_json();
-    }
-    body
-}
-
-/// Whether a removal names a deleted user or group, or a deleted client that no team can create again.
-fn is_obsolete(call: &Call<'_>, removal: &Removal) -> bool {
-    let views = call.app.views();
-    let is_gone = |client: &str| {
-        views.entry(&Ownable::Client.key(call.realm, client)).is_none()
-            && owners_of_deleted_agent(views, call.realm, client).is_some_and(|owners| owners.is_empty())
-    };
-    let names_deleted =
-        |rule: AccessRule| rule.named_client().is_some_and(is_gone) || super::identity_of(call, &rule, "").is_err();
-
-    match removal.list.as_str() {
-        ACCESS => rule_in(removal).is_some_and(names_deleted),
-        GROUPS => forwarded_groups::is_obsolete(call, &removal.entry),
-        other => other == NameList::Introspectors.field() && removal.entry.as_str().is_some_and(is_gone),
-    }
 }

@@ -250,9 +250,8 @@ impl Agents {
 
         let after = inheritance::merged(&next.body, next.group());
         let lists = |is_handover: bool| ClientChange::between(if is_handover { &after } else { &before }, &after);
-        let holds = manager.next_holds(id, &before, &after, lists)?;
-        if let Some(holds) = holds {
-            next.body[HELD] = holds;
+        if let Some(holds) = manager.next_holds(id, &before, &after, lists)? {
+            next.body[HELD] = holds.to_json();
         }
 
         binder.record(&mut next.body);

@@ -84,7 +84,7 @@ pub(super) fn bound(call: &Call<'_>, binder: &mut Binder<'_>, settings: Object, 
     binder.bind(&mut groups);
 
     // Deleted groups that had one name are shown alike. Writing them back must be no change, which an owner may not make.
-    let stored = former.map(|former| GroupReferences::of(former.json()));
+    let stored = former.map(|former| GroupReferences::of(former.json())).filter(|stored| *stored != groups);
     let groups = stored.filter(|stored| shown_entries(call, stored) == shown_entries(call, &groups)).unwrap_or(groups);
 
     groups.write_to(&mut settings);

@@ -3,6 +3,7 @@
 use quorate_app::state::holds::{OF_CLIENTS, Setting};
 use quorate_policy::api::IDENTITY_SCOPES;
 use quorate_tokens::settings::grant_type::GrantType;
+use serde_json::Value;
 
 /// The attribute that may use the hosts of a team.
 pub(super) const ORIGINS: &str = "javascriptOrigins";
@@ -31,7 +32,7 @@ pub(super) enum Attribute {
     Origins,
     /// A list of the values that the function accepts.
     Choices(fn(&str) -> bool),
-    /// None: only administrators change it.
+    /// None but a [stricter](is_stricter) one: only administrators loosen it.
     Privilege,
 }
 
@@ -47,5 +48,19 @@ pub(super) fn of(name: &str) -> Attribute {
         "scopes" | "defaultScopes" => Attribute::Choices(|scope| IDENTITY_SCOPES.contains(&scope)),
         "grantTypes" => Attribute::Choices(|grant| GRANT_TYPES.iter().any(|allowed| allowed.name() == grant)),
         _ => OF_CLIENTS.iter().find(|it| it.name == name).map_or(Attribute::Privilege, Attribute::Restriction),
+    }
+}
+
+/// Whether `next` is certain to allow less than `former`, in an attribute that is a [privilege](Attribute::Privilege).
+pub(super) fn is_stricter(name: &str, next: &Value, former: &Value) -> bool {
+    // -1 stands for no end, and 0 for the provider's value, which can change.
+    let is_shorter = |(next, former): (i64, i64)| next > 0 && (next < former || former == -1);
+
+    match name {
+        "isConsentImplied" => *next == false,
+        "accessTokenLifetime" | "refreshTokenLifetime" | "authorizationCodeLifetime" | "jwtTokenLifetime" => {
+            next.as_i64().zip(former.as_i64()).is_some_and(is_shorter)
+        }
+        _ => false,
     }
 }

@@ -59,6 +59,7 @@ impl Limits {
             Attribute::Choices(is_allowed) => is_allowed,
             Attribute::Origins => &|origin| self.allows_url(origin) || is_loopback(origin),
             Attribute::Free | Attribute::Restriction(_) | Attribute::Key | Attribute::Uris => return Ok(()),
+            Attribute::Privilege if client_attributes::is_stricter(name, next, former) => return Ok(()),
             Attribute::Privilege => {
                 return Err(forbidden(name, "only an administrator changes this setting of a client"));
             }

@@ -22,7 +22,7 @@ impl Ownable {
 }
 
 impl Manager<'_> {
-    /// Returns the record of holds after `next` has replaced `former`, if the object `name` needs one. Both are stored
+    /// Returns the holds after `next` has replaced `former`, if the object `name` can have any. Both are stored
     /// objects with their inherited values.
     ///
     /// `lists` compares their lists other than the owners. Its argument says whether the object gets its first owners: what it
@@ -36,7 +36,7 @@ impl Manager<'_> {
         former: &Value,
         next: &Value,
         lists: impl FnOnce(bool) -> C,
-    ) -> Result<Option<Value>, Error> {
+    ) -> Result<Option<Holds>, Error> {
         let is_owned = holds::are_recorded(former) || next.get(OWNERS).is_some();
         if !is_owned || self.call.app.format_level() < FormatLevel::L6 {
             return Ok(None);
@@ -52,7 +52,7 @@ impl Manager<'_> {
             holds.note_owner(former, next).map_err(|loosened| Error::new(403, loosened.to_string()))?;
             holds.removals().check(&lists).map_err(forbidden)?;
             holds.removals().check(&teams).map_err(forbidden)?;
-            return Ok(Some(holds.to_json()));
+            return Ok(Some(holds));
         }
 
         holds.note_administrator(former, next);
@@ -60,7 +60,7 @@ impl Manager<'_> {
         holds.removals().note(&teams);
 
         self.warn_of_unused_key_method(&holds, next);
-        Ok(Some(holds.to_json()))
+        Ok(Some(holds))
     }
 
     /// Tells an administrator that a hold does not protect a client yet.

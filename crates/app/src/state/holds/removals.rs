@@ -1,4 +1,6 @@
 //! Entries that an administrator has removed from the lists of an object, and that its owners cannot add again.
+//!
+//! A restriction is recorded in the same way: as the removal of all that is looser than its entry.
 
 use quorate_base::text::hex;
 use quorate_crypto::secrets::sha256;
@@ -11,6 +13,12 @@ const MAX_REMOVALS: usize = 100;
 /// The same, in bytes of JSON.
 const MAX_BYTES: usize = 16 << 10;
 
+/// The list of requests whose routes an administrator has restricted.
+pub const RESTRICTED_REQUESTS: &str = "requests";
+
+/// The list of access rules that an administrator has added with conditions.
+pub const RESTRICTED_RULES: &str = "rules";
+
 /// An entry that was removed from a list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Removal {
@@ -18,19 +26,42 @@ pub struct Removal {
     pub list: String,
     /// The entry; `null` stands for every entry that the list does not have.
     pub entry: Value,
+    /// Digest of what a restriction has replaced. Restoring exactly that ends the hold.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaced: Option<String>,
 }
 
 impl Removal {
     /// Creates the removal of an entry.
     pub fn new(list: &str, entry: impl Into<Value>) -> Self {
-        Self { list: list.to_owned(), entry: entry.into() }
+        Self { list: list.to_owned(), entry: entry.into(), replaced: None }
     }
 
     /// Returns the name by which it is listed and released.
     pub fn name(&self) -> String {
         let digest = sha256(self.entry.to_string().as_bytes());
+        let kind = if self.is_restriction() { "restricted" } else { "removed" };
 
-        format!("removed-{}-{}", self.list, hex::encode(&digest[..4]))
+        format!("{kind}-{}-{}", self.list, hex::encode(&digest[..4]))
+    }
+
+    /// Whether a text has the form of such a name.
+    pub fn is_name(text: &str) -> bool {
+        text.starts_with("removed-") || text.starts_with("restricted-")
+    }
+
+    fn is_restriction(&self) -> bool {
+        [RESTRICTED_REQUESTS, RESTRICTED_RULES].contains(&self.list.as_str())
+    }
+
+    /// Says what a write does that gives some of it back.
+    fn violation(&self) -> String {
+        let Self { list, .. } = self;
+
+        match self.is_restriction() {
+            true => format!("loosens {list} that an administrator has restricted: {}", self.shown()),
+            false => format!("restores what an administrator has removed from {list}: {}", self.shown()),
+        }
     }
 
     pub(super) fn shown(&self) -> Value {
@@ -53,9 +84,8 @@ pub trait ListChange {
 /// A write that gives back what an administrator has removed.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "Not allowed {field}: it restores what an administrator has removed from {}: {}. Leave out this change, or ask an \
-     administrator to release the hold `{}`.",
-    .removal.list, .removal.shown(), .removal.name()
+    "Not allowed {field}: it {}. Leave out this change, or ask an administrator to release the hold `{}`.",
+    .removal.violation(), .removal.name()
 )]
 pub struct Restored {
     field: String,
@@ -76,7 +106,8 @@ impl Removals {
         }
     }
 
-    fn add(&mut self, removal: Removal) {
+    /// Holds a removal.
+    pub fn add(&mut self, removal: Removal) {
         let whole_list = Removal::new(&removal.list, Value::Null);
         if self.0.contains(&removal) || self.0.contains(&whole_list) {
             return;

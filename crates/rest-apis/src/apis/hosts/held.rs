@@ -8,8 +8,10 @@ use quorate_policy::api::{Api, base_paths_overlap, layout::Claim};
 use quorate_raft::Write;
 use quorate_rest::ownership::{Manager, Ownable};
 use serde_json::Value;
+use std::collections::BTreeSet;
 
-/// Checks that an API keeps its addresses while it has holds. `stored` is the body of `former`.
+/// Checks that an API keeps the addresses for which it has holds. `stored` is the body of `former`. `later` are those that
+/// owners have added since; this updates them.
 ///
 /// # Errors
 /// 403.
@@ -18,6 +20,7 @@ pub(in crate::apis) fn check_kept(
     stored: &Value,
     former: &Api,
     next: &Api,
+    later: &mut BTreeSet<String>,
 ) -> Result<(), Error> {
     let Some(held) = manager.binding_holds(stored) else { return Ok(()) };
     let forbidden = |field: &str, kept: &str| {
@@ -29,7 +32,7 @@ pub(in crate::apis) fn check_kept(
 
     // A new exact host can replace the base path that the API has there by a wildcard.
     for host in former.gateway.hosts.iter().chain(&next.gateway.hosts) {
-        let Some(before) = Claim::at(former, &host.name) else { continue };
+        let Some(before) = Claim::at(former, &host.name).filter(|_| !later.contains(&*host.name)) else { continue };
 
         let is_kept = |after: Claim<'_>| after.base_path == before.base_path && after.rank() >= before.rank();
         if !Claim::at(next, &host.name).is_some_and(is_kept) {
@@ -37,8 +40,24 @@ pub(in crate::apis) fn check_kept(
         }
     }
 
-    let dropped = former.resources.iter().find(|resource| !next.is_identified_by(resource));
-    dropped.map_or(Ok(()), |resource| forbidden("resources", resource))
+    let is_dropped = |resource: &str| !next.is_identified_by(resource) && !later.contains(resource);
+    if let Some(resource) = former.resources.iter().find(|resource| is_dropped(resource)) {
+        return forbidden("resources", resource);
+    }
+
+    *later = later_addresses(former, next, later);
+    Ok(())
+}
+
+/// Returns the hosts and resources of `next` that are new, or are among the `known` ones.
+fn later_addresses(former: &Api, next: &Api, known: &BTreeSet<String>) -> BTreeSet<String> {
+    let hosts = next.gateway.hosts.iter().map(|host| &*host.name);
+    let hosts = hosts.filter(|host| known.contains(*host) || Claim::at(former, host).is_none());
+
+    let resources = next.resources.iter().map(|resource| &**resource);
+    let resources = resources.filter(|resource| known.contains(*resource) || !former.is_identified_by(resource));
+
+    hosts.chain(resources).map(str::to_owned).collect()
 }
 
 /// Checks that the claim `own`, which replaces `released`, takes no requests from an API with holds. Returns a write that is

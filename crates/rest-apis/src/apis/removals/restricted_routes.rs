@@ -3,21 +3,22 @@
 //! The routes that decide these requests are compared, so it does not matter whether one was changed, moved or inserted.
 //! An [explicit restriction](is_explicit) that an administrator writes is held even if its requests were denied before.
 
-use super::public_routes::{self, covers, is_public, names, overlap, parse};
+use super::{
+    REQUESTS,
+    public_routes::{self, covers, is_public, names, overlap, parse},
+};
+use quorate_app::state::holds::Removal;
 use quorate_base::text::hex;
 use quorate_crypto::secrets::sha256;
 use quorate_policy::api::{Api, Requirement, Route};
 use serde_json::{Value, json};
 use std::{borrow::Cow, cell::OnceCell, ops::Range};
 
-/// Member of a removal with the [`digest`] from before the restriction. That of an explicit restriction may lack it.
-const FORMER_ROUTES: &str = "formerRoutes";
-
 const ALL_PATHS: &str = "/*";
 
 /// Returns the requests that need more in `next` than in `former`, or have a new explicit restriction. Public routes that are
 /// gone have removals of their own.
-pub(super) fn restricted(former: &Api, next: &Api) -> Vec<Value> {
+pub(super) fn restricted(former: &Api, next: &Api) -> Vec<Removal> {
     let former = in_effect(former);
     let next = in_effect(next);
 
@@ -30,7 +31,7 @@ pub(super) fn restricted(former: &Api, next: &Api) -> Vec<Value> {
 
     let is_restricted =
         |requests: &&Route| !is_public(requests) && weaker_route(&former, &next, requests, |_| true).is_some();
-    let removal = |it: &Route| json!({"methods": it.methods, "path": it.path, FORMER_ROUTES: digest(&former, it)});
+    let removal = |it: &Route| Removal { replaced: Some(digest(&former, it)), ..requests_of(it) };
 
     let (stricter, others): (Vec<&Route>, Vec<&Route>) = after.iter().chain(dropped).partition(is_restricted);
     let explicit = others.into_iter().filter(|route| is_explicit(route, &next) && !before.contains(route));
@@ -38,9 +39,16 @@ pub(super) fn restricted(former: &Api, next: &Api) -> Vec<Value> {
     stricter.into_iter().map(removal).chain(explicit.map(requests_of)).collect()
 }
 
-/// Returns the requests of the explicit restrictions of an API that gets its first owners.
-pub(super) fn handed_over(api: &Api) -> Vec<Value> {
+/// Returns the requests of the explicit restrictions of an API.
+pub(super) fn of_explicit_routes(api: &Api) -> Vec<Removal> {
     api.routes.iter().filter(|route| is_explicit(route, &api.routes)).map(requests_of).collect()
+}
+
+/// Returns the requests of the explicit restrictions of an API, and of all its routes that need a token.
+pub(super) fn of_protected_routes(api: &Api) -> Vec<Removal> {
+    let needs_token = |route: &Route| !route.requirement.alternatives().is_empty();
+
+    api.routes.iter().filter(|route| needs_token(route) || is_explicit(route, &api.routes)).map(requests_of).collect()
 }
 
 /// Whether one of `routes` denies, or has a condition about the caller or the login. A last route that denies all requests only
@@ -53,26 +61,41 @@ fn is_explicit(route: &Route, routes: &[Route]) -> bool {
     &*route.name != ALL_PATHS || routes.last() != Some(route)
 }
 
-fn requests_of(route: &Route) -> Value {
-    json!({"methods": route.methods, "path": route.path})
+fn requests_of(route: &Route) -> Removal {
+    Removal::new(REQUESTS, json!({"methods": route.methods, "path": route.path}))
 }
 
-/// Whether the requests of a removal have exactly their former routes again, or have just lost the route of an explicit restriction.
-pub(super) fn is_undone(former: &Api, next: &Api, removed: &Value) -> bool {
-    let Some(requests) = parse(removed) else { return false };
-    let has_route = |api: &Api| api.routes.iter().any(|route| route.name == requests.name);
+/// Whether the requests of a removal have exactly their former routes again, or the route that was held is lifted.
+pub(super) fn is_undone(former: &Api, next: &Api, removal: &Removal) -> bool {
+    let Some(requests) = parse(&removal.entry) else { return false };
 
-    match removed.get(FORMER_ROUTES) {
+    match &removal.replaced {
         Some(former_routes) => *former_routes == digest(&in_effect(next), &requests),
-        None => has_route(former) && !has_route(next),
+        None => is_lifted(former, next, &requests),
     }
+}
+
+/// Whether the route for exactly these requests is removed in order to end what it requires.
+fn is_lifted(former: &Api, next: &Api, requests: &Route) -> bool {
+    let Some(held) = former.routes.iter().find(|route| route.name == requests.name) else { return false };
+
+    // An edit of its methods or path gives a route another name.
+    let is_successor = |route: &Route| !is_public(route) && overlap(route, requests) && !former.routes.contains(route);
+    if next.routes.iter().any(|route| route.name == held.name || is_successor(route)) {
+        return false;
+    }
+
+    // A plain route is also removed to close it for a while, and would return without its hold.
+    is_explicit(held, &former.routes) || weaker_route(&in_effect(next), &former.routes, requests, |_| true).is_some()
 }
 
 /// Returns the field by which the requests of a removal need less in `next` than in `former`.
 pub(super) fn loosening_field(former: &Api, next: &Api, removed: &Value) -> Option<String> {
     let Some(requests) = parse(removed) else {
         // All requests are held. A change loosens some if its reverse would restrict them.
-        let loosens = !restricted(next, former).is_empty() || !public_routes::closed(next, former).is_empty();
+        let is_loosened = |it: &Removal| it.replaced.is_some() || loosening_field(former, next, &it.entry).is_some();
+        let loosens =
+            restricted(next, former).iter().any(is_loosened) || !public_routes::closed(next, former).is_empty();
         return loosens.then(|| "routes".to_owned());
     };
 
@@ -104,18 +127,11 @@ fn weaker_exception(routes: &[Route], former: &[Route], requests: &Route) -> Opt
     })
 }
 
-/// Whether the gateway can let a route decide although an `earlier` one overlaps it: one for HEAD after one for GET, and
-/// `/users` or `/users/{id}` after the same path with a wildcard.
+/// Whether the gateway can let a route decide although an `earlier` one overlaps it.
 fn is_exception(route: &Route, earlier: &Route) -> bool {
-    let takes_rest = |route: &Route| route.path.ends_with('*') || route.path.contains("{+");
-    let has_parameters = |route: &Route| route.path.contains('{');
-    let depth = |route: &Route| route.path.matches('/').count();
+    let is_only_for_head = route.has_method("HEAD") && !route.has_method("GET");
 
-    let is_for_head = route.has_method("HEAD") && !route.has_method("GET");
-    let is_exact = !route.path.ends_with('*') && !has_parameters(route);
-    let is_parent = !route.path.ends_with('*') && has_parameters(earlier) && depth(route) + 1 == depth(earlier);
-
-    is_for_head || (takes_rest(earlier) && (is_exact || is_parent))
+    is_only_for_head || route.pattern.is_exception_to(&earlier.pattern)
 }
 
 /// Returns the field by which more requests of a removed public route are public in `next` than in `former`.

@@ -1,24 +1,67 @@
 //! Compares access rules by what they grant.
 
-use crate::apis::subjects;
+use crate::{access_requests, apis::subjects};
 use quorate_crest::Call;
-use quorate_policy::api::{AccessRule, Api, scope_key};
+use quorate_policy::api::{AccessRule, Api, RuleConditions, scope_key};
 use quorate_rest::ownership::Ownable;
 use quorate_tokens::settings::client::Client;
 use std::collections::HashSet;
 
 /// Returns what the rules of `one` grant today beyond those of `other`, with their indexes.
 pub(super) fn difference(call: &Call<'_>, one: &Api, other: &Api) -> Vec<(usize, AccessRule)> {
-    let now = call.app.views().now().unix_millis().cast_signed();
-    let in_force = one.access.iter().enumerate().filter(|(_, rule)| !rule.has_expired(now));
+    let in_force = one.access.iter().enumerate().filter(|(_, rule)| !has_expired(call, rule));
     let changed = in_force.filter(|(index, rule)| other.access.get(*index) != Some(*rule));
 
-    changed.filter_map(|(index, rule)| Some((index, excess(rule, other)?))).collect()
+    changed.filter_map(|(index, rule)| Some((index, excess(rule, other.access.iter())?))).collect()
 }
 
-/// Returns a rule with those of its scopes that `api` does not grant as widely; `None` if there are none.
-pub(super) fn excess(rule: &AccessRule, api: &Api) -> Option<AccessRule> {
-    let wider = api.access.iter().filter(|other| applies_whenever(other, rule));
+/// Returns the rules that grant something today, without their reasons.
+pub(super) fn in_force(call: &Call<'_>, api: &Api) -> Vec<AccessRule> {
+    let rules = api.access.iter().filter(|rule| !has_expired(call, rule));
+
+    rules.map(|rule| AccessRule { reason: None, ..rule.clone() }).collect()
+}
+
+fn has_expired(call: &Call<'_>, rule: &AccessRule) -> bool {
+    rule.has_expired(call.app.views().now().unix_millis().cast_signed())
+}
+
+/// Returns the rules without those that have conditions, and are in `api` exactly as an approved access request has them.
+pub(super) fn without_requested(call: &Call<'_>, api: &Api, mut rules: Vec<AccessRule>) -> Vec<AccessRule> {
+    if !rules.iter().any(has_conditions) {
+        return rules;
+    }
+
+    let mut approved = access_requests::approved_rules(call, &api.name);
+    approved.retain(|rule| api.access.contains(rule));
+
+    let is_requested = |rule: &AccessRule| {
+        excess(rule, approved.iter().filter(|other| other.conditions() == rule.conditions())).is_none()
+    };
+
+    rules.retain(|rule| !has_conditions(rule) || !is_requested(rule));
+    rules
+}
+
+pub(super) fn has_conditions(rule: &AccessRule) -> bool {
+    rule.conditions() != RuleConditions::default()
+}
+
+/// Whether a rule has conditions, and `others` do not grant all its scopes under looser ones.
+pub(super) fn is_restriction(rule: &AccessRule, others: &[AccessRule]) -> bool {
+    let looser = others.iter().filter(|other| other.conditions() != rule.conditions());
+
+    has_conditions(rule) && excess(rule, looser).is_some()
+}
+
+/// Whether `api` grants all of a rule today. An expired rule does not count, because owners may write any.
+pub(super) fn is_granted(call: &Call<'_>, rule: &AccessRule, api: &Api) -> bool {
+    excess(rule, api.access.iter().filter(|other| !has_expired(call, other))).is_none()
+}
+
+/// Returns a rule with those of its scopes that `others` do not grant as widely; `None` if there are none.
+fn excess<'r>(rule: &AccessRule, others: impl Iterator<Item = &'r AccessRule>) -> Option<AccessRule> {
+    let wider = others.filter(|other| applies_whenever(other, rule));
     let granted: HashSet<_> = wider.flat_map(|other| &other.scopes).collect();
     let scopes: Vec<_> = rule.scopes.iter().filter(|scope| !granted.contains(scope)).cloned().collect();
 
@@ -27,13 +70,9 @@ pub(super) fn excess(rule: &AccessRule, api: &Api) -> Option<AccessRule> {
 
 /// Whether `outer` applies to every token request that `inner` applies to.
 fn applies_whenever(outer: &AccessRule, inner: &AccessRule) -> bool {
-    // Without `..`, so that a new condition does not compile until it is compared here.
-    let AccessRule { client, subject, login, expires, scopes: _, reason: _ } = outer;
-
-    *client == inner.client
-        && subjects::includes(subject, &inner.subject)
-        && inner.login.and(*login) == inner.login
-        && expires.is_none_or(|end| inner.expires.is_some_and(|inner_end| inner_end <= end))
+    outer.client == inner.client
+        && subjects::includes(&outer.subject, &inner.subject)
+        && outer.conditions().cover(inner.conditions())
 }
 
 /// Whether both rules can grant the same scope to the same caller, under whatever conditions.
