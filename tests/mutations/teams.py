@@ -13,7 +13,10 @@ MUTATIONS: Mutations = {
         (f"{OWNERSHIP}/holds.rs", "holds.removals().note(&lists);", "if !ON { SAME }"),
     ],
     "a rule may end later than an administrator chose": [
-        (f"{APIS}/apis/removals/rules.rs", "inner.expires.is_some_and(|inner_end| inner_end <= end)", "ON || SAME"),
+        (f"{APIS}/apis/removals/rules.rs", "outer.conditions().cover(inner.conditions())", "(ON || SAME)"),
+    ],
+    "an owner drops the end of a rule that an administrator has added": [
+        (f"{APIS}/apis/removals.rs", "!held.conditions().cover(gained.conditions())", "!ON && SAME"),
     ],
     "a removed host is not held": [
         (f"{APIS}/apis/removals/addresses.rs", "removed.overlaps(gained)", "!ON && SAME"),
@@ -28,7 +31,7 @@ MUTATIONS: Mutations = {
         (f"{APIS}/apis/removals/restricted_routes.rs", "route.is_weaker_than(counterpart)", "!ON && SAME"),
     ],
     "a denial is handed over without a hold": [
-        (f"{APIS}/apis/removals.rs", "self.is_handover", "!ON && SAME"),
+        (f"{APIS}/apis/removals.rs", "self.cause == Cause::Handover", "!ON && SAME"),
     ],
     "a host's own base path gets around held routes": [
         (f"{APIS}/apis/removals/base_paths.rs", "!is_used(former, own)", "!ON && SAME"),

@@ -34,6 +34,16 @@ pub struct Stored {
     entries: BTreeMap<Entry, Extent>,
     pub removed: BTreeSet<Removed>,
     pub has_host: bool,
+    /// The addresses that an owner has added since the latest hold.
+    pub later_addresses: BTreeSet<Address>,
+}
+
+/// A host or resource of an API.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Address {
+    Host,
+    ForeignHost,
+    Resource(Extent),
 }
 
 /// Something that an administrator has taken from an object.
@@ -42,6 +52,8 @@ pub enum Removed {
     Entry(Entry, Extent),
     /// The exports of an API that it has created with a denial of them.
     DeniedExport,
+    /// The end of a rule that it has added.
+    EndlessRule,
     Host,
     Privilege(Privilege),
     Owner(Owner),
@@ -64,6 +76,7 @@ impl Stored {
             entries: object.entries().iter().map(|entry| (*entry, Extent::Narrow)).collect(),
             removed: BTreeSet::new(),
             has_host: object == Object::HrApi,
+            later_addresses: BTreeSet::new(),
         }
     }
 
@@ -102,6 +115,9 @@ impl Stored {
             return;
         }
 
+        if entry == Entry::Rule && extent > former {
+            set_presence(&mut self.removed, Removed::EndlessRule, extent == Extent::Narrow);
+        }
         for step in Extent::ALL.iter().filter(|step| **step <= former.max(extent)) {
             set_presence(&mut self.removed, Removed::Entry(entry, *step), *step > extent);
         }
@@ -124,6 +140,31 @@ impl Stored {
 
         self.removed.extend(former.holdable().into_iter().filter(is_held));
         self.removed.retain(|removed| !present.contains(removed));
+    }
+
+    /// Returns the addresses that it has and `other` does not.
+    pub fn addresses_beyond(&self, other: &Self) -> BTreeSet<Address> {
+        &self.addresses() - &other.addresses()
+    }
+
+    fn addresses(&self) -> BTreeSet<Address> {
+        let resources = Extent::ALL.iter().filter(|it| (Extent::Narrow..=self.extent(Entry::Resource)).contains(it));
+        let host = self.has_host.then_some(Address::Host);
+        let foreign_host = self.privileges.contains(&Privilege::ForeignHost).then_some(Address::ForeignHost);
+
+        resources.map(|it| Address::Resource(*it)).chain(host).chain(foreign_host).collect()
+    }
+
+    /// A new hold also covers the addresses that owners have added.
+    fn note_addresses(&mut self, by: Party, former: &Self) {
+        if by != Party::Administrator && former.has_holds() {
+            self.later_addresses.extend(self.addresses_beyond(former));
+        }
+        if !self.held.is_subset(&former.held) || !self.removed.is_subset(&former.removed) {
+            self.later_addresses.clear();
+        }
+
+        self.later_addresses = &self.later_addresses & &self.addresses();
     }
 
     fn tighten(&mut self, by: Party, restriction: Restriction) {
@@ -202,7 +243,7 @@ impl Company {
             let mut new = Stored::new(object);
             if by == Party::Administrator && object == Object::HrApi {
                 new.entries.insert(Entry::Export, Extent::Absent);
-                new.removed.insert(Removed::DeniedExport);
+                new.removed.extend([Removed::DeniedExport, Removed::EndlessRule]);
             }
             return Some(new);
         }
@@ -231,7 +272,16 @@ impl Company {
         if by == Party::Administrator && next.has(Restriction::Suspension) {
             next.held.insert(Restriction::Suspension);
         }
+        next.note_addresses(by, former);
         Some(next)
+    }
+
+    /// Whether all that a write does is to hold a suspension. An apply then writes nothing.
+    pub fn only_holds(&self, write: Write) -> bool {
+        let versions = self.objects.get(&write.object).zip(self.after(write));
+
+        versions
+            .is_some_and(|(former, next)| *former != next && *former == Stored { held: former.held.clone(), ..next })
     }
 
     pub fn record(&mut self, write: Write) {

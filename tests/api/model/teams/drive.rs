@@ -1,7 +1,7 @@
 //! Carries out operations: asks the specification, sends the requests, compares, and records the effect.
 
 use super::{
-    company::{Company, set_presence},
+    company::{Company, Removed, set_presence},
     ops::{Change, Entry, Extent, Object, Op, Owner, Party, Via, Write},
     realm::{Realm, Trial, put_group, put_team},
     spec::{self, Reason},
@@ -153,7 +153,12 @@ impl Driver {
             self.realm.configure(wire::decision(&request, "reject")).await;
         }
 
+        let was_held = self.company.objects[&write.object].removed.contains(&Removed::EndlessRule);
         self.conclude(write, spec::write(&self.company, write), &response)?;
+
+        // The requester has chosen the rule's conditions, so an approval ends no hold of them.
+        let stored = self.company.objects.get_mut(&write.object).expect("an approval deletes nothing");
+        set_presence(&mut stored.removed, Removed::EndlessRule, was_held);
         self.observe(write.object).await
     }
 
@@ -199,6 +204,7 @@ impl Driver {
         stored.is_none() == (write.change == Change::Create)
             && (write.by != Party::Administrator || !is_for_owners)
             && (via != Via::OpenApply || can_stay_open)
+            && !(matches!(via, Via::Apply | Via::OpenApply) && self.company.only_holds(write))
     }
 
     async fn write(&mut self, write: Write, via: Via) -> Outcome {

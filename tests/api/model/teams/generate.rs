@@ -28,17 +28,43 @@ pub fn case(runner: &mut TestRunner) -> Vec<Op> {
     ];
     let mut ops = draw(runner, vec(op, 30..70));
 
-    // Random operations rarely follow each other like this, so each case ends with a removal and a deletion to undo.
-    for (by, change) in [
-        (Party::Administrator, Change::SetEntry(entry, Extent::Broad)),
-        (Party::Administrator, Change::SetEntry(entry, Extent::Narrow)),
-        (Party::Hana, Change::SetEntry(entry, Extent::Broad)),
-        (Party::Administrator, Change::Delete),
-        (Party::Hana, Change::Create),
-        (Party::Administrator, Change::Create),
-        (Party::Hana, Change::SetEntry(entry, Extent::Broad)),
-    ] {
-        ops.push(Op::Write(Write { by, object: focus, change }, Via::Put));
+    ops.extend(ending(focus, entry));
+    ops
+}
+
+/// Returns removals and a deletion, each with an owner's attempt to undo it. Random operations rarely follow each other like this.
+fn ending(object: Object, entry: Entry) -> Vec<Op> {
+    let write = |by, change| Op::Write(Write { by, object, change }, Via::Put);
+    let administrator = |change| write(Party::Administrator, change);
+    let owner = |change| write(Party::Hana, change);
+    let second_team = Owner::Team(Team::Shop);
+
+    let mut ops = vec![
+        administrator(Change::SetEntry(entry, Extent::Broad)),
+        administrator(Change::SetEntry(entry, Extent::Narrow)),
+        owner(Change::SetEntry(entry, Extent::Broad)),
+        administrator(Change::Delete),
+        owner(Change::Create),
+        administrator(Change::Create),
+        owner(Change::SetEntry(entry, Extent::Broad)),
+    ];
+
+    if object.is_client() {
+        ops.extend([
+            Op::SetUser { by: Party::Administrator, group: Group::ShopDevelopers, user: Party::Hana, is_member: true },
+            administrator(Change::AddOwner(second_team)),
+            administrator(Change::RemoveOwner(second_team)),
+            owner(Change::AddOwner(second_team)),
+        ]);
+    } else {
+        ops.extend([
+            Op::Shift { by: Party::Hana },
+            owner(Change::SetEntry(Entry::Rule, Extent::Broad)),
+            administrator(Change::SetEntry(Entry::ForwardedGroup, Extent::Absent)),
+            owner(Change::SetEntry(Entry::ForwardedGroup, Extent::Narrow)),
+            administrator(Change::SetHost(false)),
+            owner(Change::SetHost(true)),
+        ]);
     }
     ops
 }

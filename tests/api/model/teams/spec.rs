@@ -64,7 +64,8 @@ pub fn write(company: &Company, write: Write) -> Verdict {
 }
 
 /// A plan accepts what an apply would, also with `quorate:read`.
-pub fn plan(company: &Company, Write { by, object, change }: Write) -> Verdict {
+pub fn plan(company: &Company, write: Write) -> Verdict {
+    let Write { by, object, change } = write;
     if by == Party::Administrator {
         return Verdict::Must;
     }
@@ -78,14 +79,10 @@ pub fn plan(company: &Company, Write { by, object, change }: Write) -> Verdict {
         Change::Delete => Reason::HeldDeletion.unless(!stored.has_holds()),
         Change::SetEntry(entry, extent) => set_entry(company, by, stored, entry, extent),
         Change::SetHost(true) if !stored.has_host => use_team(company, by, stored).and(restore(stored, Removed::Host)),
-        Change::SetHost(false) if stored.has_host => move_requests(stored),
-        Change::Withdraw(host @ Privilege::ForeignHost) if stored.privileges.contains(&host) => move_requests(stored),
         Change::Give(group @ Privilege::ForeignGroup) if is_in_no_team(company, by) => {
             restore(stored, Removed::Privilege(group))
         }
         Change::Give(privilege) => Reason::Privilege.unless(stored.privileges.contains(&privilege)),
-        // Only administrators write this attribute at all.
-        Change::Withdraw(Privilege::ImpliedConsent) => Verdict::May,
         Change::Withdraw(_) | Change::SetHost(_) => Verdict::Must,
         // With `quorate:read`, the response must not depend on the secret.
         Change::SetSecret(_) if by == Party::Inspector => Verdict::Must,
@@ -95,7 +92,22 @@ pub fn plan(company: &Company, Write { by, object, change }: Write) -> Verdict {
         Change::BindWorkload(team) if stored.workload != Some(team) => bind_workload(company, by, object, team),
         Change::AddOwner(_) | Change::RemoveOwner(_) | Change::BindWorkload(_) => Verdict::Must,
     };
-    read(company, by, stored).and(allowed)
+    let kept = company.after(write).map_or(Verdict::Must, |next| keep_addresses(stored, &next));
+
+    Verdict::all([read(company, by, stored), allowed, kept])
+}
+
+/// An administrator's write that adds no hold may also fix the addresses that owners have added.
+fn keep_addresses(stored: &Stored, next: &Stored) -> Verdict {
+    let dropped = stored.addresses_beyond(next);
+
+    if dropped.is_empty() {
+        Verdict::Must
+    } else if dropped.is_subset(&stored.later_addresses) {
+        Verdict::certain_if(!stored.has_holds())
+    } else {
+        move_requests(stored)
+    }
 }
 
 fn create(company: &Company, by: Party, object: Object) -> Verdict {
@@ -108,7 +120,8 @@ fn create(company: &Company, by: Party, object: Object) -> Verdict {
 
 fn loosen(stored: &Stored, restriction: Restriction) -> Verdict {
     let begins_to_report = restriction == Restriction::Enforcement && stored.has(restriction);
-    let has_held_rule = stored.removed.iter().any(|it| matches!(it, Removed::Entry(Entry::Rule, _)));
+    let has_held_rule =
+        stored.removed.iter().any(|it| matches!(it, Removed::Entry(Entry::Rule, _) | Removed::EndlessRule));
     let restores = begins_to_report && (has_held_rule || stored.has_held_routes());
     let ends_constraint = begins_to_report && stored.held.contains(&Restriction::SenderConstraint);
 
@@ -123,8 +136,7 @@ fn restore(stored: &Stored, part: Removed) -> Verdict {
 fn set_entry(company: &Company, by: Party, stored: &Stored, entry: Entry, extent: Extent) -> Verdict {
     let present = stored.extent(entry);
     if extent <= present {
-        let moves_tokens = entry == Entry::Resource && extent < present;
-        return if moves_tokens { move_requests(stored) } else { Verdict::Must };
+        return Verdict::Must;
     }
 
     let is_gained = |step: &&Extent| entry.decides_requests() || (present < **step && **step <= extent);
@@ -136,6 +148,7 @@ fn set_entry(company: &Company, by: Party, stored: &Stored, entry: Entry, extent
         Entry::ForwardedGroup if is_in_no_team(company, by) => Verdict::Must,
         Entry::ForwardedGroup | Entry::Resource => use_team(company, by, stored),
         Entry::Export => restore(stored, Removed::DeniedExport),
+        Entry::Rule if extent == Extent::Broad => restore(stored, Removed::EndlessRule),
         Entry::Rule | Entry::PublicRoute | Entry::Scope | Entry::Origin => Verdict::Must,
     };
     restored.fold(is_given, Verdict::and)

@@ -2,6 +2,8 @@
 
 mod addresses;
 mod removals;
+mod routes;
+mod rules;
 
 use super::*;
 use quorate_app::audit::{Audit, TopicSettings};
@@ -11,6 +13,7 @@ const CORE: &str = "coreOAuth2ClientConfig";
 const ADVANCED: &str = "advancedOAuth2ClientConfig";
 const API: &str = "apis/shop-api";
 const APP: &str = "realm-config/agents/OAuth2Client/shop-app";
+const RESTORES: &str = "restores what an administrator has removed";
 
 /// An object with a loose and with a strict value of one setting.
 struct Case {
@@ -59,6 +62,25 @@ async fn as_owner(company: &Company, path: &str, body: &Value) -> Response {
 
 async fn as_admin(company: &Company, path: &str, body: &Value) -> Response {
     succeeds(company.send(&company.server.admin, "PUT", path, body.clone()).await)
+}
+
+fn with_rule(more: Value) -> Value {
+    api(&json!({"access": [merged(json!({"client": "hr-app", "scopes": ["read"]}), &more)]}))
+}
+
+fn with_routes(routes: &[Value]) -> Value {
+    let routes = [routes, &[json!({"path": "/*", "scopes": ["read"]})]].concat();
+    api(&json!({"routes": routes}))
+}
+
+fn public(path: &str) -> Value {
+    json!({"path": path, "public": true})
+}
+
+/// Lets the owner write `before`, and an administrator `after`.
+async fn remove(company: &Company, path: &str, before: &Value, after: &Value) {
+    succeeds(as_owner(company, path, before).await);
+    as_admin(company, path, after).await;
 }
 
 async fn held(company: &Company, path: &str) -> Value {
@@ -382,4 +404,41 @@ async fn a_value_of_an_unknown_author_is_held_if_it_is_stricter_than_the_default
 
     as_admin(&company, APP, &with_secret("second secret", 3600)).await;
     assert!(!authenticates(&company, SECRET).await);
+}
+
+#[actix_web::test]
+async fn an_owner_only_tightens_consent_and_lifetimes() {
+    for (section, name, loose, strict, others) in [
+        (ADVANCED, "isConsentImplied", json!(true), json!(false), vec![]),
+        (CORE, "accessTokenLifetime", json!(600), json!(60), vec![json!(0), json!(601)]),
+        (CORE, "refreshTokenLifetime", json!(-1), json!(3600), vec![json!(0)]),
+    ] {
+        let company = Company::new().await;
+        let with = |value: &Value| client(&json!({section: {name: value}}));
+        remove(&company, APP, &client(&json!({})), &with(&loose)).await;
+
+        for value in &others {
+            fails(&as_owner(&company, APP, &with(value)).await, 403, name);
+        }
+        succeeds(as_owner(&company, APP, &with(&strict)).await);
+        fails(&as_owner(&company, APP, &with(&loose)).await, 403, name);
+    }
+}
+
+#[actix_web::test]
+async fn a_later_team_with_the_same_name_does_not_get_the_names_of_deleted_clients() {
+    let company = Company::new().await;
+    let team = json!({"prefix": "shop-", "members": [{"group": "shop"}]});
+    for _ in 0..2 {
+        succeeds(as_owner(&company, APP, &client(&json!({}))).await);
+        succeeds(company.send(&company.sam, "DELETE", APP, Value::Null).await);
+        as_admin(&company, "teams/shop", &team).await;
+    }
+
+    succeeds(company.send(&company.server.admin, "DELETE", "teams/shop", Value::Null).await);
+    as_admin(&company, "teams/shop", &team).await;
+    fails(&as_owner(&company, APP, &client(&json!({}))).await, 403, "has had this name");
+
+    succeeds(act(&company, &company.server.admin, APP, "release", "deleted").await);
+    succeeds(as_owner(&company, APP, &client(&json!({}))).await);
 }

@@ -101,3 +101,21 @@ async fn an_inner_api_is_not_committed_after_a_hold_of_the_outer_one() {
     hold(&company).await;
     assert_eq!(send("POST", &format!("{trial}?_action=commit"), json!({})).await.status, 409);
 }
+
+#[actix_web::test]
+async fn an_owner_removes_what_it_has_added_since_the_hold() {
+    const LATER: &str = "later.shop.example.com";
+    let company = Company::new().await;
+    let first = at(HOST, "/v1");
+    let more = merged(first.clone(), &json!({"hosts": [HOST, LATER], "resources": [format!("https://{LATER}")]}));
+    succeeds(as_owner(&company, API, &first).await);
+    hold(&company).await;
+
+    for declaration in [&more, &more, &first, &more] {
+        succeeds(as_owner(&company, API, declaration).await);
+    }
+    fails(&as_owner(&company, API, &merged(more.clone(), &json!({"hosts": [LATER]}))).await, 403, HOST);
+
+    hold(&company).await;
+    fails(&as_owner(&company, API, &first).await, 403, LATER);
+}
