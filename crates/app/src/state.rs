@@ -37,6 +37,7 @@ pub mod realm_creation;
 pub mod references;
 pub mod reused_names;
 pub mod scim_problems;
+pub mod scim_requests;
 pub mod settings;
 pub mod sources;
 pub mod user_profile;

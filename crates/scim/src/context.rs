@@ -15,7 +15,7 @@ use quorate_crest::{Call, Match};
 use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath};
 use quorate_rest::warnings;
 use serde_json::{Value, json};
-use std::sync::Arc;
+use std::{cell::OnceCell, sync::Arc};
 
 /// The users and groups of a realm, as one client sees them. Reading them blocks on the disk.
 #[derive(Clone)]
@@ -87,6 +87,8 @@ pub struct Context<'c> {
     pub directory: Directory,
     /// Its header `If-Match`.
     pub when: Match,
+    /// The first part of the write that was not applied, and why.
+    pub omission: OnceCell<String>,
 }
 
 impl Context<'_> {
@@ -103,7 +105,10 @@ impl Context<'_> {
 
         let warning = match problem {
             Problem::Rejected(_) => return,
-            Problem::Partial(detail) => detail.to_owned(),
+            Problem::Partial(detail) => {
+                self.omission.get_or_init(|| detail.to_owned());
+                detail.to_owned()
+            }
             Problem::UnknownAttribute(name) => format!("{name} was ignored, because there is no such attribute"),
             Problem::InitialPassword | Problem::NewPassword => {
                 "password was ignored, because the client is not in security.scimPasswordClients".to_owned()

@@ -42,7 +42,7 @@ use quorate_app::{
         base_url::{BaseUrl, RealmForm},
         realms,
     },
-    state::scim_problems::Problem,
+    state::{provisioned::SCIM_PATH, scim_problems::Problem, scim_requests::ScimRequest},
 };
 use quorate_crest::{
     Call, Fields, Match, Object, Params, Protocol, Version,
@@ -53,10 +53,7 @@ use quorate_raft::RealmPath;
 use quorate_rest::groups::{turn_to_read, turn_to_write};
 use schema::{GROUP, USER};
 use serde_json::Value;
-use std::cell::Cell;
-
-/// Path of the top-level realm's endpoints, below the context path.
-const PREFIX: &str = "/scim/v2";
+use std::cell::{Cell, OnceCell};
 
 /// First segments of the paths below a realm.
 pub const ENDPOINTS: [&str; 8] =
@@ -66,7 +63,7 @@ const MEDIA_TYPE: &str = "application/scim+json";
 
 /// Mounts the endpoints, in a scope with [`AppState`] as `web::Data`.
 pub fn configure(config: &mut web::ServiceConfig) {
-    config.service(web::resource(format!("{PREFIX}/{{tail:.*}}")).to(serve));
+    config.service(web::resource(format!("{SCIM_PATH}/{{tail:.*}}")).to(serve));
 }
 
 async fn serve(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
@@ -88,8 +85,11 @@ async fn respond(app: &AppState, http: &HttpRequest, payload: web::Payload) -> R
     let caller = administration::authenticate_scim(state, http).await.map_err(|_| Error::new(503, "Try again."))?;
     let caller = caller.filter(|caller| caller.realm() == realm);
     administration::count_scim_request(app, http, realm, caller.is_some());
-    let unauthorized = || Error::new(401, "Send an access token of this realm with the scope quorate:scim.");
-    let caller = caller.ok_or_else(unauthorized)?;
+    let Some(caller) = caller else {
+        app.views().scim_requests.record_unauthorized(realm, app.views().now().unix_millis());
+        return Err(Error::new(401, "Send an access token of this realm with the scope quorate:scim."));
+    };
+
     let params = Params::parse(http.query_string())?;
     let call = Call {
         app,
@@ -112,7 +112,7 @@ async fn respond(app: &AppState, http: &HttpRequest, payload: web::Payload) -> R
         url: url_of(app, realm, http),
         client: caller.session.data.subject.id.clone(),
     };
-    let context = Context { call, directory, when: if_match(http) };
+    let context = Context { call, directory, when: if_match(http), omission: OnceCell::new() };
 
     let path = addressed.rest.trim_end_matches('/');
     let response = dispatch(&context, path, &body).await;
@@ -121,7 +121,26 @@ async fn respond(app: &AppState, http: &HttpRequest, payload: web::Payload) -> R
     {
         context.report(Problem::Rejected(error.detail()));
     }
+
+    record(&context, path, response.as_ref().map(HttpResponse::status));
     response
+}
+
+/// Adds a request to the list of the last ones.
+fn record(context: &Context<'_>, path: &str, result: std::result::Result<StatusCode, &Error>) {
+    let Directory { views, realm, client, .. } = &context.directory;
+    let http = context.call.request;
+
+    // Clients look for users and groups that may not exist.
+    let is_failure = |error: &Error| error.status != 404 || is_rejected_write(http, path, error);
+    let (status, problem) = match result {
+        Ok(status) => (status.as_u16(), context.omission.get().cloned()),
+        Err(error) => (error.status, is_failure(error).then(|| error.detail().to_owned())),
+    };
+
+    let request = format!("{} /{path}", http.method());
+    let at = views.now().unix_millis();
+    views.scim_requests.record(realm, ScimRequest { at, client: client.clone(), request, status, problem });
 }
 
 /// Whether an error has prevented a change. After a repeated deletion, the state is what the client wants.
@@ -143,7 +162,7 @@ fn purpose_of(http: &HttpRequest) -> Purpose {
 
 /// Returns the base URL of a realm's endpoints.
 fn url_of(app: &AppState, realm: &RealmPath, http: &HttpRequest) -> String {
-    BaseUrl::in_realm(app, realm, http).of_realm(PREFIX, realm, RealmForm::Long)
+    BaseUrl::in_realm(app, realm, http).of_realm(SCIM_PATH, realm, RealmForm::Long)
 }
 
 fn header_text(http: &HttpRequest, name: header::HeaderName) -> Option<String> {

@@ -1,5 +1,6 @@
 //! Usage of an API, for rollouts and access reviews: when each client last got each scope, recent denials, and gateway
-//! [`checks`] with their denied [`callers`]. Checks that belong to no API are [`unmatched`].
+//! [`checks`] with their denied [`callers`]. Checks that belong to no API are [`unmatched`]. Their numbers over time are
+//! in [`history`].
 //!
 //! Each node records in memory ([`recorder`]). The usage of the cluster is the [merge](Usage::merged) of what the nodes
 //! hold and of the API's stored usage, which is updated rarely. Every list is bounded, and says what it has [`Dropped`];
@@ -9,6 +10,7 @@ mod bounded;
 pub mod callers;
 pub mod checks;
 pub mod continuity;
+pub mod history;
 pub mod recorder;
 pub mod unmatched;
 

@@ -1,6 +1,12 @@
 //! Usage of one API that this node has seen, in memory.
 
-use crate::{Denial, Dropped, Usage, UsedGrant, bounded::Bounded, checks::CheckRecorder, locked};
+use crate::{
+    Denial, Dropped, Usage, UsedGrant,
+    bounded::Bounded,
+    checks::CheckRecorder,
+    history::{Counts, History},
+    locked,
+};
 use quorate_base::telemetry::ApiCounts;
 use std::{
     collections::HashMap,
@@ -42,6 +48,8 @@ pub struct UsageRecorder {
     pub checks: CheckRecorder,
     /// Its metrics.
     pub counts: ApiCounts,
+    /// Its checks over time.
+    pub history: History,
 }
 
 impl UsageRecorder {
@@ -53,7 +61,14 @@ impl UsageRecorder {
             denials: Mutex::default(),
             checks: CheckRecorder::default(),
             counts: ApiCounts::default(),
+            history: History::default(),
         }
+    }
+
+    /// Adds the checks since the last call to the history.
+    pub fn sample(&self, now: u64) {
+        let totals = Counts { allowed: self.counts.allowed_total(), denied: self.counts.denied_total() };
+        self.history.sample(totals, now);
     }
 
     fn clients(&self) -> RwLockReadGuard<'_, Clients> {

@@ -103,6 +103,7 @@ pub(super) fn start_maintenance(
     tasks.spawn("slow clients", Stop::AfterDrain, close_slow_connections(connections));
     tasks.spawn("cluster setup", Stop::BeforeDrain, setup::run(app.clone(), node.clone(), config.clone()));
     tasks.spawn("housekeeping", Stop::BeforeDrain, housekeeping(app.clone(), metrics));
+    tasks.spawn("history of checks", Stop::BeforeDrain, usage::history::run(app.clone()));
     tasks.spawn("usage continuity", Stop::BeforeDrain, usage_continuity::watch_members(app.clone(), node.clone()));
     tasks.spawn("password recovery", Stop::BeforeDrain, recovery::watch(app.clone(), config.data_dir.clone()));
     let upgrade = upgrade::run(app.clone(), node.clone(), config.data_dir.clone(), config.upgrade_after);

@@ -195,6 +195,14 @@ impl<T> Published<T> {
         known(Some(STALE))
     }
 
+    /// Fetches the document now, and does not keep it.
+    ///
+    /// # Errors
+    /// The cause, for an administrator.
+    pub async fn fetch_once(&self, app: &AppState) -> Result<Arc<T>, String> {
+        Ok(self.fetch(app).await?.document)
+    }
+
     async fn fetch(&self, app: &AppState) -> Result<Fetched<T>, String> {
         if !app.site().may_call(self.url.as_str()) {
             return Err("only https is allowed".into());

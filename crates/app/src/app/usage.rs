@@ -5,6 +5,7 @@
 //! removes such a reference when its target is deleted, and usage counts only while it has its references. So an API or
 //! a client that is created again inherits nothing.
 
+pub mod history;
 mod size;
 pub mod unmatched;
 

@@ -13,6 +13,9 @@ use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::Value;
 use std::sync::Arc;
 
+/// Path of the top-level realm's SCIM endpoints, below the context path.
+pub const SCIM_PATH: &str = "/scim/v2";
+
 /// Member of a user with the id of the SCIM client that created or adopted it.
 pub const CLIENT: &str = "_scimClient";
 

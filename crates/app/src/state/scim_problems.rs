@@ -94,7 +94,7 @@ type ByClient = BTreeMap<(RealmPath, Arc<str>), ClientProblems>;
 #[derive(Debug, Default)]
 pub struct ScimProblems(Mutex<ByClient>);
 
-fn printable(text: &str) -> String {
+pub(super) fn printable(text: &str) -> String {
     text.chars().filter(|c| !c.is_control()).take(MAX_CHARACTERS).collect()
 }
 

@@ -181,6 +181,8 @@ pub struct Views {
     pub is_free_of_shared_addresses: std::sync::atomic::AtomicBool,
     /// Recent writes of SCIM clients that this node has not applied in full.
     pub scim_problems: super::scim_problems::ScimProblems,
+    /// The last SCIM requests that this node has served.
+    pub scim_requests: super::scim_requests::ScimRequests,
     log_time: AtomicU64,
     /// Time at which log time was reached, in milliseconds of [`uptime`].
     reached: AtomicU64,

@@ -53,6 +53,16 @@ impl ApiCounts {
         self.denied_tokens.fetch_add(1, Relaxed);
     }
 
+    /// Returns the number of checks that have passed.
+    pub fn allowed_total(&self) -> u64 {
+        self.allowed_checks.load(Relaxed)
+    }
+
+    /// Returns the number of checks that were denied, or would have been without report mode.
+    pub fn denied_total(&self) -> u64 {
+        self.denied_checks().values().sum()
+    }
+
     fn denied_checks(&self) -> MutexGuard<'_, BTreeMap<&'static str, u64>> {
         self.denied_checks.lock().unwrap_or_else(PoisonError::into_inner)
     }
