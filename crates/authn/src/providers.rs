@@ -28,7 +28,8 @@ pub mod vendor;
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use login::ReportedLogin;
-use metadata::{METADATA, Metadata};
+use metadata::METADATA;
+pub use metadata::Metadata;
 use quorate_app::{
     app::{
         AppState,
@@ -64,6 +65,9 @@ const METADATA_PAUSE: Duration = Duration::from_secs(5);
 
 /// Largest number of values in a profile.
 const MAX_VALUES: usize = 4096;
+
+/// Start of the `state` of a test login. No other `state` has a dot.
+const TEST_STATE: &str = "test.";
 
 /// Reason why a provider does not tell who somebody is, for operators.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -190,6 +194,27 @@ pub fn all(app: &AppState, realm: &RealmPath) -> Vec<RealmProvider> {
     found
 }
 
+/// Whether a `state` is that of a [test login](Provider::test_request).
+pub fn is_test(state: &str) -> bool {
+    state.starts_with(TEST_STATE)
+}
+
+/// Fetches the metadata at a URL, as a provider with that `wellKnownEndpoint` would.
+///
+/// # Errors
+/// If they cannot be fetched, or lack what a login needs.
+pub async fn discover(app: &AppState, url: &str) -> Result<Arc<Metadata>, ProviderError> {
+    let url = Url::parse(url).map_err(|_| ProviderError::of("its address is not a URL"))?;
+    let published = Published::new(url, &METADATA, MAX_AGE, METADATA_PAUSE);
+    let metadata = published.fetch_once(app).await.map_err(ProviderError::of)?;
+
+    let needed = [&metadata.issuer, &metadata.authorization_endpoint, &metadata.token_endpoint];
+    if needed.iter().any(|value| value.is_empty()) {
+        return Err(ProviderError::of("it lacks issuer, authorization_endpoint or token_endpoint"));
+    }
+    Ok(metadata)
+}
+
 impl Provider {
     /// Creates a provider from its settings.
     pub fn new(settings: ProviderSettings) -> Self {
@@ -255,12 +280,37 @@ impl Provider {
         default_redirect_uri: String,
         wanted: LoginRequirement,
     ) -> Result<(Request, String), ProviderError> {
+        self.request_with(app, name, default_redirect_uri, wanted, random()).await
+    }
+
+    /// Like [`request`](Self::request), for an administrator's test. No journey waits for its response.
+    ///
+    /// # Errors
+    /// If the provider has no endpoint for that.
+    pub async fn test_request(
+        &self,
+        app: &AppState,
+        name: &str,
+        default_redirect_uri: String,
+    ) -> Result<(Request, String), ProviderError> {
+        let state = format!("{TEST_STATE}{}", random());
+        self.request_with(app, name, default_redirect_uri, LoginRequirement::default(), state).await
+    }
+
+    async fn request_with(
+        &self,
+        app: &AppState,
+        name: &str,
+        default_redirect_uri: String,
+        wanted: LoginRequirement,
+        state: String,
+    ) -> Result<(Request, String), ProviderError> {
         let ProviderSettings { authorization_endpoint, redirect_uri, .. } = &self.settings;
         let endpoint = self.endpoint(app, authorization_endpoint, |metadata| &metadata.authorization_endpoint).await;
         let endpoint = endpoint.ok_or_else(|| ProviderError::of("its authorizationEndpoint is not known"))?;
         let request = Request {
             provider: name.to_owned(),
-            state: random(),
+            state,
             nonce: random(),
             verifier: random(),
             redirect_uri: if redirect_uri.is_empty() { default_redirect_uri } else { redirect_uri.clone() },

@@ -7,12 +7,19 @@ use serde::Deserialize;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub struct Metadata {
+    /// Its issuer.
     pub issuer: String,
+    /// Address to which browsers go.
     pub authorization_endpoint: String,
+    /// Address that exchanges codes.
     pub token_endpoint: String,
+    /// Address with profiles.
     pub userinfo_endpoint: String,
+    /// Address that describes tokens.
     pub introspection_endpoint: String,
+    /// Address of its public keys.
     pub jwks_uri: String,
+    /// Whether its responses have `iss` (RFC 9207).
     pub authorization_response_iss_parameter_supported: bool,
 }
 

@@ -78,15 +78,22 @@ fn awaited(app: &AppState, http: &HttpRequest, query: &Fields) -> Option<Parked>
     cookies::values(http, &name).find_map(|value| parked::fetch(app, &value))
 }
 
-/// Sends a browser that comes from a provider to the login page at which its journey began. `None` if it does not come from
+/// Sends a browser that comes from a provider to the login page at which its journey began, or after a test
+/// login to the console. `None` if it does not come from
 /// one, or is there already.
 pub fn forward(app: &AppState, http: &HttpRequest) -> Option<HttpResponse> {
     let query = Fields::parse(http.query_string().as_bytes());
     if query.get(BACK).is_some() {
         return None;
     }
-    let address = awaited(app, http, &query)?.address;
     let said = ANSWER.iter().filter_map(|name| Some((*name, query.get(name)?)));
+
+    if is_answer(&query) && query.get("state").is_some_and(providers::is_test) {
+        let console = format!("{}/console/provider-test", app.site().context_path);
+        return Some(response::redirect(StatusCode::FOUND, &response::with_query(console, said)));
+    }
+
+    let address = awaited(app, http, &query)?.address;
     Some(response::redirect(StatusCode::FOUND, &response::with_query(address, said.chain([(BACK, "true")]))))
 }
 

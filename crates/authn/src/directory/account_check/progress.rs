@@ -120,11 +120,22 @@ impl Progress {
         self.interval
     }
 
-    /// Returns a finding if the last round was not complete, or if a complete one is overdue.
-    pub fn finding(&self) -> Option<Finding> {
+    /// Returns the key of the node or module.
+    pub const fn source(&self) -> &DocumentKey {
+        &self.source
+    }
+
+    /// Returns why the last round was not complete, or that a complete one is overdue.
+    pub fn problem(&self) -> Option<&str> {
         let allowed = self.interval.as_secs().saturating_mul(2).saturating_add(ALLOWANCE);
         let overdue = self.record.is_older_than(allowed).then_some("no round has ended in time");
-        let problem = self.record.problem.as_deref().or(overdue)?;
+
+        self.record.problem.as_deref().or(overdue)
+    }
+
+    /// Returns a finding if there is a [problem](Self::problem).
+    pub fn finding(&self) -> Option<Finding> {
+        let problem = self.problem()?;
 
         let last = match self.record.completed {
             Some(completed) => format!("was last checked completely {} s ago", now().saturating_sub(completed)),

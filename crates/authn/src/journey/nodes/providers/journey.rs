@@ -61,8 +61,7 @@ fn answer(visit: &NodeContext<'_, '_>) -> Option<ProviderResponse> {
     let (app, params) = (visit.context.app, &visit.context.request.params);
     let text = |name: &str| params.get(name).filter(|text| !text.is_empty()).map(str::to_owned);
     if let Some(posted) = params.get(POSTED) {
-        let posted: Posted = serde_json::from_slice(&aead::decrypt(&app.ring().ok()?, LABEL, posted)?).ok()?;
-        return (app.views().now() < posted.until).then_some(posted.answer);
+        return open_posted(app, posted);
     }
     let answer = ProviderResponse {
         state: text("state")?,
@@ -72,6 +71,12 @@ fn answer(visit: &NodeContext<'_, '_>) -> Option<ProviderResponse> {
         user: None,
     };
     (answer.code.is_some() || answer.error.is_some()).then_some(answer)
+}
+
+/// Returns the answer in a value of [`POSTED`], unless it has expired.
+pub fn open_posted(app: &AppState, posted: &str) -> Option<ProviderResponse> {
+    let posted: Posted = serde_json::from_slice(&aead::decrypt(&app.ring().ok()?, LABEL, posted)?).ok()?;
+    (app.views().now() < posted.until).then_some(posted.answer)
 }
 
 /// Returns what a journey requires of a login at a provider. A transaction is confirmed by a new login.
