@@ -1,11 +1,12 @@
 //! Data that only one node has, and that administrators read through any node: audit files, usage of APIs,
-//! trials, version, disk space, the id of the next master key.
+//! SCIM requests, trials, version, disk space, the id of the next master key.
 
 use super::{forwarded_trials::ForwardedTrials, master_key, operate};
 use futures_util::future::join;
 use quorate_app::{
     app::usage::{
         self, UsageInquiry,
+        history::{self, HistoryInquiry},
         unmatched::{self, UnmatchedInquiry},
     },
     audit::{Audit, trail::TrailSearch},
@@ -18,6 +19,7 @@ use quorate_cluster::{
     wire::{admin::AdminResponse, status::FaultTolerance},
 };
 use quorate_rest::trials::forwarding;
+use quorate_rest_authn::provisioning;
 use serde_json::{Value, json};
 
 fn facts(space: Space) -> Value {
@@ -52,6 +54,14 @@ pub fn respond(
     if let Some(inquiry) = question.get(unmatched::INQUIRY) {
         let inquiry: UnmatchedInquiry = serde_json::from_value(inquiry.clone()).ok()?;
         return serde_json::to_vec(&inquiry.respond(views)).ok();
+    }
+    if let Some(inquiry) = question.get(history::INQUIRY) {
+        let inquiry: HistoryInquiry = serde_json::from_value(inquiry.clone()).ok()?;
+        return serde_json::to_vec(&inquiry.respond(views)).ok();
+    }
+    if let Some(realm) = question.get(provisioning::INQUIRY) {
+        let realm = serde_json::from_value(realm.clone()).ok()?;
+        return serde_json::to_vec(&provisioning::log_of_node(views, &realm)).ok();
     }
     if let Some(request) = question.get(forwarding::INQUIRY) {
         return serde_json::to_vec(&trials.respond(serde_json::from_value(request.clone()).ok()?)?).ok();

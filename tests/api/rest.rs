@@ -8,6 +8,7 @@ pub(crate) mod audit;
 pub(crate) mod authenticate;
 pub(crate) mod authentication;
 pub(crate) mod authorization;
+mod console;
 pub(crate) mod dashboard;
 pub(crate) mod environment;
 mod framework;

@@ -19,7 +19,7 @@ fn right_for_action(endpoint: Endpoint, name: &str) -> Option<Right> {
     Some(match (endpoint, name) {
         (Endpoint::Policies, "evaluate" | "evaluateTree") => Right::Evaluate,
         (Endpoint::Policies, "check" | "explain" | "explainExchange" | "whatif") => Right::Explain,
-        (Endpoint::Apis, "explain" | "test" | "proposeRules" | "inspectToken") => Right::Explain,
+        (Endpoint::Apis, "explain" | "test" | "proposeRules" | "inspectToken" | "reachable") => Right::Explain,
         (Endpoint::SessionProperties, "getProperty" | "getPropertyNames" | "setProperty" | "deleteProperty") => {
             Right::Modify
         }
@@ -32,7 +32,7 @@ fn right_for_action(endpoint: Endpoint, name: &str) -> Option<Right> {
         (Endpoint::Configuration, "setDescription" | "setShared" | "changestatus" | "restart" | "rotate" | "test") => {
             Right::Modify
         }
-        (Endpoint::Configuration, "rotations" | "check" | "search")
+        (Endpoint::Configuration, "rotations" | "check" | "search" | "summarize" | "relations")
         | (Endpoint::Users, "lockout" | "idFromSession") => Right::Read,
         // `groups` is a part of the configuration.
         (Endpoint::Users | Endpoint::Configuration, "import") | (Endpoint::Users, "tryMapping") => Right::Modify,

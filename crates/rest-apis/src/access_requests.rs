@@ -1,6 +1,7 @@
 //! `access-requests`: the owner of a client asks for an access rule, and an owner of the API decides. AM has no such API.
 //!
-//! A request never changes before its decision, so an approval grants what its approver has read. It references its API
+//! A request never changes before its decision, so an approval grants what its approver has read, or the same for a
+//! shorter time. It references its API
 //! and its client, and is void once either is deleted. Only the record of an approval outlasts the client.
 //!
 //! | topic                                      | code        |
@@ -26,6 +27,7 @@ use quorate_app::{
     audit::topic::timestamp,
     state::{
         consensus::Unavailable,
+        owners,
         privileges::{Endpoint, Right},
         references::{self, Binder},
         views::{Entry, Views},
@@ -102,6 +104,9 @@ struct Shown {
     request: AccessRequest,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     weakens: Vec<AccessRule>,
+    /// The teams that own the client.
+    #[serde(rename = "clientTeams", skip_serializing_if = "Vec::is_empty")]
+    client_teams: Vec<String>,
 }
 
 impl AccessRequest {
@@ -140,7 +145,11 @@ impl AccessRequest {
         }
         self.basis = None;
 
-        let shown = Shown { request: self, weakens };
+        let client = call.app.views().entry(&Ownable::Client.key(call.realm, &self.client));
+        let owners = client.filter(|_| !self.client_deleted).map(|client| owners::of(&client)).unwrap_or_default();
+        let client_teams = owners.iter().filter(|owner| owner.is_team()).map(|team| team.parts().1.to_owned());
+
+        let shown = Shown { request: self, weakens, client_teams: client_teams.collect() };
         Item::new(id, Some(revision), object(json!(shown)))
     }
 
@@ -293,14 +302,15 @@ impl Resource for AccessRequests {
     fn describe(&self) -> Description {
         let text = json!({"type": "string"});
         let comment = json!({"type": "object", "properties": {"comment": text}});
-        let decide = |name, text| ActionDescription::new(name, text).on_instance().takes(comment.clone());
+        let approval = json!({"type": "object", "properties": {"comment": text, "expires": text}});
+        let decide = |name, text| ActionDescription::new(name, text).on_instance();
         Description::of(Shape::Collection)
             .titled("Access requests", "Access rules that the owner of a client has requested")
             .can([Operation::Create, Operation::Read, Operation::Delete, Operation::Query])
             .written(request_schema())
             .shown(json!({"type": "object"}))
-            .action(decide("approve", "Adds the rule, or returns its line if a file manages the API"))
-            .action(decide("reject", "Rejects the request"))
+            .action(decide("approve", "Adds the rule, or returns its line if a file manages the API").takes(approval))
+            .action(decide("reject", "Rejects the request").takes(comment))
             .action(ActionDescription::new(
                 "listApis",
                 "Names, descriptions, scopes and teams of all APIs of the realm",

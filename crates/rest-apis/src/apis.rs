@@ -16,6 +16,7 @@
 //! | `_action=test`                                               | `test_run`                          |
 //! | `_action=proposeRules`                                       | `proposal`                          |
 //! | `_action=inspectToken`                                       | `inspection`                        |
+//! | `_action=reachable`                                          | `reach`                             |
 //! | OpenAPI                                                      | `schema`                            |
 //!
 //! Names are case-sensitive, as they are in tokens. Two APIs cannot differ only in case, because policy sets cannot.
@@ -26,6 +27,7 @@ mod hosts;
 mod inspection;
 mod names;
 mod proposal;
+mod reach;
 pub(crate) mod removals;
 mod reservations;
 mod schema;
@@ -396,6 +398,7 @@ impl Resource for Apis {
             (Some(id), "test") => test_run::run(call, &*api(id)?).await,
             (Some(id), "proposeRules") => proposal::propose(call, &*api(id)?).await,
             (None, "inspectToken") => inspection::inspect(call, content).await,
+            (None, "reachable") => Box::pin(reach::of_user(call, content)).await,
             _ => Err(Error::no_action(name)),
         };
         result.map(Into::into)

@@ -2,14 +2,57 @@
 
 use quorate_app::{
     audit::topic::timestamp,
-    identity::{access_token::TokenRights, names},
-    state::{agent_identity, privileges::Privilege},
+    identity::{access_token::TokenRights, caller::Caller, names},
+    state::{
+        agent_identity,
+        owners::Memberships,
+        privileges::{Endpoint, Privilege, Right},
+    },
 };
 use quorate_crest::{Call, Description, Error, Item, Operation, Resource, Shape, Verb};
 use quorate_policy::api::{READ_SCOPE, WRITE_SCOPE};
-use quorate_raft::Kind;
+use quorate_raft::{Kind, RealmPath};
 use quorate_rest::authorization::object;
-use serde_json::json;
+use serde_json::{Value, json};
+
+/// The groups of resources whose rights are listed, by their names in the response.
+const AREAS: [(&str, Endpoint); 8] = [
+    ("configuration", Endpoint::Configuration),
+    ("users", Endpoint::Users),
+    ("agents", Endpoint::Agents),
+    ("apis", Endpoint::Apis),
+    ("policies", Endpoint::Policies),
+    ("applications", Endpoint::Applications),
+    ("resourceTypes", Endpoint::ResourceTypes),
+    ("realms", Endpoint::Realms),
+];
+
+const RIGHTS: [(&str, Right); 4] =
+    [("read", Right::Read), ("modify", Right::Modify), ("explain", Right::Explain), ("support", Right::Support)];
+
+/// Returns the rights that the caller's privileges give, by area. The scope of a token can limit them further.
+fn rights(caller: &Caller, realm: &RealmPath) -> Value {
+    let of = |endpoint: Endpoint, realm: &RealmPath| -> Value {
+        let held = RIGHTS.into_iter().filter(|(_, right)| caller.may(endpoint, *right, realm));
+        held.map(|(name, _)| name).collect()
+    };
+
+    let in_realm = AREAS.into_iter().map(|(name, endpoint)| (name, of(endpoint, realm)));
+    in_realm.chain([("cluster", of(Endpoint::Configuration, &RealmPath::root()))]).collect()
+}
+
+/// Returns the names of the APIs and clients that the caller owns.
+fn owned(call: &Call<'_>, memberships: &Memberships) -> Value {
+    let own = |kind: Kind| {
+        let rows = call.app.rows(call.realm, kind);
+        rows.iter().filter(|row| memberships.own(&row.entry)).cloned().collect::<Vec<_>>()
+    };
+
+    // The id of an API's document is not spelled as its name is.
+    let apis = own(Kind::Api).into_iter().map(|row| row.entry.glance(|api| api["name"].clone()));
+    let clients = own(Kind::OAuth2Client).into_iter().map(|row| json!(row.id));
+    json!({"apis": apis.collect::<Value>(), "clients": clients.collect::<Value>()})
+}
 
 /// The resource.
 pub struct CallerInfo;
@@ -21,7 +64,10 @@ impl Resource for CallerInfo {
 
     fn describe(&self) -> Description {
         Description::of(Shape::Singleton)
-            .titled("Caller", "The caller's name, privileges, teams and scope, and the end of its login")
+            .titled(
+                "Caller",
+                "The caller's name, privileges, rights, teams, objects and scope, and the end of its login",
+            )
             .can([Operation::Read])
     }
 
@@ -65,7 +111,9 @@ impl Resource for CallerInfo {
             "realm": caller.realm().as_str(),
             "workload": caller.workload(),
             "privileges": privileges,
+            "rights": rights(caller, call.realm),
             "teams": teams,
+            "owns": owned(call, &memberships),
             "scope": scope,
             "expires": timestamp(i64::try_from(end.unix_millis()).unwrap_or(i64::MAX)),
         });

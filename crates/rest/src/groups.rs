@@ -62,7 +62,7 @@ fn key(realm: &RealmPath, id: &str) -> DocumentKey {
 }
 
 /// Returns the key of the group that a path addresses: by its present name, or by the form `NAME~~NUMBER`.
-fn addressed(call: &Call<'_>, text: &str) -> Option<DocumentKey> {
+pub fn addressed(call: &Call<'_>, text: &str) -> Option<DocumentKey> {
     let views = call.app.views();
     let is_pinned = original_name(text) != text;
     let named = views.group_with_name(call.realm, text).map(|id| key(call.realm, &id));

@@ -15,7 +15,7 @@
 //! | `{realm}/realm-config/applied`                                  | the last `quorate apply`, and changes since         | [`applied`]        |
 //! | `global-config/security-review`                                 | unsafe settings, each with its fix                  | [`security_review`] |
 //! | `global-config/cluster`                                         | state of the nodes                                  | [`cluster`]        |
-//! | `{realm}/realm-audit/trail`                                     | search in the audit files of all nodes              | [`trail`]          |
+//! | `{realm}/realm-audit/trail`, `realm-audit/failed-logins`        | search in the audit files of all nodes              | [`trail`]          |
 //! | `{realm}/dashboard/…`                                           | applications that a console offers                  | [`dashboard`]      |
 //! | `{realm}/serverinfo/*`, `{realm}/serverinfo/version`            | server information for clients                      | [`serverinfo`]     |
 //! | `global-audit/{topic}`, `{realm}/realm-audit/{topic}`           | audit events reported by agents                     | [`audit`]          |
@@ -122,6 +122,7 @@ pub fn routes() -> Routes {
         .resource(Scope::Global, "global-config/security-review", security_review::SecurityReview)
         .resource(Scope::Realm, quorate_app::state::applied::PATH, applied::Applied)
         .resource(Scope::Realm, "realm-audit/trail", trail::AuditTrail)
+        .resource(Scope::Realm, "realm-audit/failed-logins", trail::failed_logins::FailedLogins)
         .below(Scope::Realm, "applications/{set}/questions", |ids| authorization::SavedQuestions(ids.concat()))
         .resource(Scope::Realm, "dashboard", dashboard::Dashboard)
         .resource(Scope::Realm, "token/macaroon", macaroons::Macaroons)

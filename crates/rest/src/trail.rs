@@ -1,6 +1,8 @@
 //! `realm-audit/trail?_action=search`: audit events of a realm from the files of all nodes, for its administrators. AM
 //! has no such API.
 
+pub mod failed_logins;
+
 use futures_util::future::join;
 use jiff::Timestamp;
 use quorate_app::state::privileges::Endpoint;
@@ -66,6 +68,39 @@ fn earliest(call: &Call<'_>, search: &TrailSearch) -> Result<Option<String>, Err
     Ok(of_caller.max(of_name))
 }
 
+/// The events of all nodes, in no order.
+struct Found {
+    page: TrailPage,
+    silent_nodes: Vec<u64>,
+}
+
+impl Found {
+    const fn is_complete(&self) -> bool {
+        !self.page.is_partial && self.silent_nodes.is_empty()
+    }
+}
+
+/// Searches the files of all nodes.
+async fn run(call: &Call<'_>, search: TrailSearch) -> Result<Found, Error> {
+    let _permit = SEARCHES.try_acquire().map_err(|_| Error::too_many_requests(1))?;
+    let (audit, others) = (call.app.audit().clone(), call.app.ask_others(json!({"trail": search})));
+    let (own, others) = join(actix_web::web::block(move || audit.search(&search)), others).await;
+
+    let mut page = own.map_err(|_| Error::from(Unavailable::Overloaded))?;
+    let mut silent_nodes = Vec::new();
+    for (id, answer) in others {
+        match serde_json::from_value::<TrailPage>(answer) {
+            Ok(theirs) => {
+                page.is_partial |= theirs.is_partial;
+                page.since = page.since.max(theirs.since);
+                page.events.extend(theirs.events);
+            }
+            Err(_) => silent_nodes.push(id),
+        }
+    }
+    Ok(Found { page, silent_nodes })
+}
+
 impl Resource for AuditTrail {
     fn shape(&self) -> Shape {
         Shape::Singleton
@@ -87,23 +122,17 @@ impl Resource for AuditTrail {
         if name != "search" {
             return Err(Error::no_action(name));
         }
-        let search = conditions(call, content)?;
-        let _permit = SEARCHES.try_acquire().map_err(|_| Error::too_many_requests(1))?;
-        let (audit, others) = (call.app.audit().clone(), call.app.ask_others(json!({"trail": search})));
-        let (own, others) = join(actix_web::web::block(move || audit.search(&search)), others).await;
-        let mut page = own.map_err(|_| Error::from(Unavailable::Overloaded))?;
-        let mut silent = Vec::new();
-        for (id, answer) in others {
-            match serde_json::from_value::<TrailPage>(answer) {
-                Ok(theirs) => {
-                    page.is_partial |= theirs.is_partial;
-                    page.since = page.since.max(theirs.since);
-                    page.events.extend(theirs.events);
-                }
-                Err(_) => silent.push(id),
-            }
-        }
-        let (cursor, is_complete) = (page.cut(), !page.is_partial && silent.is_empty());
-        Ok(json!({"result": page.events, "cursor": cursor, "complete": is_complete, "since": page.since, "silentNodes": silent}).into())
+
+        let mut found = run(call, conditions(call, content)?).await?;
+        let cursor = found.page.cut();
+
+        let result = json!({
+            "result": found.page.events,
+            "cursor": cursor,
+            "complete": found.is_complete(),
+            "since": found.page.since,
+            "silentNodes": found.silent_nodes,
+        });
+        Ok(result.into())
     }
 }

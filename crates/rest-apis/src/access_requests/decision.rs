@@ -12,7 +12,7 @@ use quorate_app::{
     },
 };
 use quorate_crest::{Call, Error, Object};
-use quorate_policy::api::{Api, MAX_TEXT};
+use quorate_policy::api::{AccessRule, Api, MAX_TEXT};
 use quorate_raft::Precondition;
 use quorate_rest::ownership::{Manager, Ownable, invalid};
 use serde::{Deserialize, Serialize};
@@ -42,10 +42,12 @@ pub(super) struct Decision {
 /// 403 unless the caller may decide; 400 if the API cannot have the rule; 409 if the request is decided, or outdated.
 pub(super) async fn decide(call: &Call<'_>, id: &str, status: Status, content: &Object) -> Result<Value, Error> {
     let comment = comment(content)?;
+    let expires = content.get("expires").filter(|expires| !expires.is_null());
+
     let mut retries = call.app.retries(&(call.realm, id));
     loop {
         retries.next().await?;
-        match attempt(call, id, status, comment).await {
+        match attempt(call, id, status, comment, expires).await {
             Err(error) if error.code() == 412 => {}
             decided => return decided,
         }
@@ -61,7 +63,13 @@ fn comment(content: &Object) -> Result<Option<&str>, Error> {
 }
 
 /// Decides a request. Fails with 412 if the request or its API has changed meanwhile.
-async fn attempt(call: &Call<'_>, id: &str, status: Status, comment: Option<&str>) -> Result<Value, Error> {
+async fn attempt(
+    call: &Call<'_>,
+    id: &str,
+    status: Status,
+    comment: Option<&str>,
+    expires: Option<&Value>,
+) -> Result<Value, Error> {
     let (mut request, entry) = find(call, id)?;
     let api = Current::named(call, &request.api)?;
 
@@ -85,6 +93,9 @@ async fn attempt(call: &Call<'_>, id: &str, status: Status, comment: Option<&str
         let author = checked_author(call, &request)?;
         approver::check_approval(call, &api.api, &author)?;
         check_weakened(call, &request, &api.api)?;
+        if let Some(expires) = expires {
+            shorten(call, &mut request.rule, &api.api, expires)?;
+        }
 
         // The next apply would remove a rule that its file does not have, so the approver gets the line for that file.
         decision.source = source_of(call, &request.api);
@@ -108,6 +119,23 @@ async fn attempt(call: &Call<'_>, id: &str, status: Status, comment: Option<&str
         call.write_all(vec![write, api.unchanged(call)]).await?
     };
     Ok(request.into_item(call, &api_reader(call), id, revision).whole())
+}
+
+/// Lets a requested rule expire earlier.
+fn shorten(call: &Call<'_>, rule: &mut AccessRule, api: &Api, expires: &Value) -> Result<(), Error> {
+    let mut declared = rule.to_json();
+    declared["expires"] = expires.clone();
+    let shortened = api.parse_rule(&declared).map_err(invalid)?;
+
+    let is_later = rule.expires.is_some() && shortened.expires > rule.expires;
+    if is_later || shortened.expires.is_none() || shortened.has_expired(now(call)) {
+        return Err(Error::bad_request(
+            "Invalid expires: choose a time in the future, and not after the requested one.",
+        ));
+    }
+
+    rule.expires = shortened.expires;
+    Ok(())
 }
 
 /// Returns the source of the file that manages an API.

@@ -43,6 +43,7 @@ pub(super) fn description() -> Description {
         )
         .action(propose.on_instance().answers(proposal))
         .action(inspect.takes(token).answers(inspected))
+        .action(ActionDescription::new("reachable", "The access rules of all APIs that apply to a `user`"))
         .error(429)
 }
 

@@ -1,10 +1,13 @@
 //! `users/{user}?_action=lockout` and `unlock`: what keeps an active user out after failed logins. AM has no such API.
 
-use super::{Stored, change, find, not_found};
+use super::{Stored, change, find, not_found, outranked};
 use quorate_app::{
     audit::topic::timestamp,
     identity::sessions,
-    state::credentials::{self, WRONG_CODES},
+    state::{
+        credentials::{self, WRONG_CODES},
+        provisioned,
+    },
 };
 use quorate_authn::{
     attempts::Attempt,
@@ -12,7 +15,7 @@ use quorate_authn::{
     profile::{INVALID_ATTEMPTS, RETRIES, WRONG_ANSWERS},
 };
 use quorate_crest::{Call, Error, Object};
-use quorate_raft::Timestamp;
+use quorate_raft::{DocumentKey, Timestamp};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::net::IpAddr;
@@ -21,7 +24,8 @@ use std::net::IpAddr;
 const MAX_ADDRESSES: usize = 50;
 
 /// Tells the end of the realm's lockout, and that of the pause for logins from `addresses`. Counters of addresses are
-/// stored under hashes, so they cannot be listed.
+/// stored under hashes, so they cannot be listed. It also tells whether the caller may change the account, and which
+/// SCIM client manages it.
 pub(super) async fn read(call: &Call<'_>, id: &str, content: &Object) -> Result<Value, Error> {
     let addresses = content.get("addresses").map_or(Ok(Vec::new()), Vec::<IpAddr>::deserialize);
     let addresses = addresses.map_err(|_| Error::invalid_value("addresses"))?;
@@ -38,15 +42,26 @@ pub(super) async fn read(call: &Call<'_>, id: &str, content: &Object) -> Result<
     if credentials::is_any_code_blocked(&body) {
         state["codesBlocked"] = true.into();
     }
+    if outranked(call, &key).is_err() || is_own_without_privilege(call, &key)? {
+        state["isProtected"] = true.into();
+    }
+    if let Some(client) = body.get(provisioned::CLIENT) {
+        state["scimClient"] = client.clone();
+    }
     Ok(state)
+}
+
+/// Whether a user is the caller, and does not administer the realm.
+fn is_own_without_privilege(call: &Call<'_>, user: &DocumentKey) -> Result<bool, Error> {
+    let caller = call.signed_in()?;
+    Ok(!caller.administers(call.realm) && *user == caller.session.data.subject)
 }
 
 /// Ends the realm's lockout, and forgets the failures that journeys have counted. Pauses end only with their time.
 pub(super) async fn unlock(call: &Call<'_>, id: &str) -> Result<Value, Error> {
     // Otherwise the password of a help desk user would be enough to guess that user's codes without limit.
-    let caller = call.signed_in()?;
-    if !caller.administers(call.realm)
-        && find(call, id).await.is_some_and(|user| user.key == caller.session.data.subject)
+    if let Some(user) = find(call, id).await
+        && is_own_without_privilege(call, &user.key)?
     {
         return Err(Error::new(
             403,

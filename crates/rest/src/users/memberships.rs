@@ -29,7 +29,7 @@ fn names<'c>(member: &str, list: &'c [Value]) -> Result<Vec<&'c str>, Error> {
 }
 
 /// Returns the names of the sources of a direct membership. `upstream` are its providers and directories.
-fn source_names(given_by: MemberSources, upstream: Vec<&str>) -> Vec<&str> {
+pub fn source_names(given_by: MemberSources, upstream: Vec<&str>) -> Vec<&str> {
     let mut names = if given_by.includes(MemberSources::UPSTREAM) { upstream } else { Vec::new() };
     let others = [
         (MemberSources::SCIM, "scim"),
