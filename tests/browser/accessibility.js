@@ -8,15 +8,18 @@ const axe = await readFile(new URL('./node_modules/axe-core/axe.min.js', import.
  * Checks the open screen with axe, light and dark, and at the width of a phone. With SCREENSHOTS=DIR, it also
  * saves pictures at both widths.
  * @param {import('playwright-core').Page} page
+ * @param {string[]} [more] tags of further rules
  */
-export async function assertAccessible(page) {
+export async function assertAccessible(page, more = []) {
   const directory = process.env.SCREENSHOTS;
   const picture = async () => directory && page.screenshot({ path: `${directory}/${Date.now()}.png`, fullPage: true });
+  await page.locator('main[aria-busy], .loading, .rows:empty').first().waitFor({ state: 'detached' });
   await picture();
   await page.evaluate(axe);
   for (const colorScheme of /** @type {const} */ (['dark', 'light'])) {
     await page.emulateMedia({ colorScheme });
-    const rules = colorScheme === 'dark' ? ['color-contrast'] : ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa'];
+    /** @type {string[]} */
+    const rules = colorScheme === 'dark' ? ['color-contrast'] : ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa', ...more];
     /** @type {import('axe-core').AxeResults} */
     const { violations } = await page.evaluate(`axe.run({ runOnly: ${JSON.stringify(rules)} })`);
     assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html)}`), []);

@@ -51,7 +51,7 @@ const token = (client, scope, more) =>
 /** @param {string} title of its tab */
 async function snippet(title) {
   await page.getByRole('tab', { name: title, exact: true }).click();
-  return await page.getByRole('tabpanel').textContent() ?? '';
+  return await page.getByRole('tabpanel', { name: title, exact: true }).textContent() ?? '';
 }
 
 test('an API is declared, and a denial becomes a rule in one step', async () => {
@@ -84,13 +84,15 @@ test('an API is declared, and a denial becomes a rule in one step', async () => 
   const asBabs = { grant_type: 'password', username: 'babs', password: PASSWORD };
   assert.equal((await token('orders', 'api://stock/read')).error, 'invalid_scope');
   assert.equal((await token('orders', 'api://stock/write', asBabs)).error, 'invalid_scope');
-  await page.reload();
+  await open('/apis/stock?tab=denials');
   await press('Why? read to orders, acting for itself');
   await region('Why?').getByText('Not allowed').waitFor();
   await assertAccessible(page);
   await press('Allow read to orders, acting for itself');
   await says(page, 'A rule now grants read to orders');
+  await at(page).tab('Access rules');
   await region('Who may call it').getByRole('link', { name: 'orders' }).waitFor();
+  await at(page).tab('Denials');
   await press('Allow write to orders, acting for user babs');
   await says(page, 'A rule now grants write to orders');
   assert.equal((await token('orders', 'api://stock/read api://stock/write')).scope, 'read');
@@ -105,8 +107,9 @@ test('a policy that denies is listed, explained, and not overridden by a new rul
     active: true, subject: { type: 'JwtClaim', claimName: 'client', claimValue: 'orders' },
   }, '2.1');
   assert.equal((await token('orders', 'api://payroll/read')).error, 'invalid_scope');
-  await open('/apis/payroll');
+  await open('/apis/payroll?tab=access');
   await region('Policies').getByRole('row', { name: 'freeze Denies' }).waitFor();
+  await at(page).tab('Denials');
   await press('Allow read to orders, acting for itself');
   await says(page, 'A policy still denies it');
   await says(page, 'Has a rule');
@@ -130,8 +133,10 @@ test('a request that a gateway denied is listed and explained, and so is its tok
   await open('/apis/shop');
   await says(page, 'Report mode');
   await region('Calls through gateways').getByRole('row', { name: 'orders GET /items/{id} 1' }).waitFor();
+  await at(page).tab('Denials');
   await region('Denied at gateways').getByText('lacks write').waitFor();
   await press('Why? DELETE /items/7');
+  await says(page, 'Would be denied with 403, if the API were enforced');
   await says(page, 'The caller lacks the scope write. Its route is routes[2], DELETE /items/{id}');
   await says(page, 'No rule gives orders the scope write. Its rules have: read for itself.');
   await assertAccessible(page);
@@ -184,7 +189,7 @@ test('the service map marks an unused grant, and removes it', async () => {
   const access = ['orders', 'reports'].map((client) => ({ client, scopes: ['read'] }));
   await am.put('/apis/prices', { scopes: { read: '' }, access });
   assert.equal((await token('orders', 'api://prices/read')).scope, 'read');
-  await open('/service-map');
+  await open('/service-map?tab=services');
   await says(page, 'is known for less than 30 days');
   /** @type {string[]} */
   const requests = [];
@@ -237,11 +242,13 @@ test('the page of a client shows what it may call, its API, and its workload bin
   await press('Create');
   await says(page, 'kubernetes is saved.');
 
-  await open('/clients/reports');
-  await region('What it may call').getByText('reports for any user').waitFor();
+  await open('/clients/reports?tab=workloads');
   await region('Workload bindings').getByText('system:serviceaccount:shop:reports').waitFor();
-  await page.getByRole('link', { name: 'the API reports' }).click();
+  await at(page).tab('Access');
+  await region('What it may call').getByRole('row', { name: /^reports .*any user list/ }).getByRole('link').click();
   await region('Who may call it').waitFor();
+  await page.goBack();
+  await page.getByText('It stands for the API').getByRole('link', { name: 'reports' }).waitFor();
 });
 
 test('names and descriptions stay text, on pages and in snippets that work', async (context) => {
@@ -258,6 +265,7 @@ test('names and descriptions stay text, on pages and in snippets that work', asy
   await says(page, MARKUP);
   assert.equal(await page.locator('img[src=x]').count(), 0);
 
+  await at(page).tab('Integration');
   const command = await snippet('Token request');
   const response = execFileSync('bash', ['-c', command], { input: 'secret\n', encoding: 'utf8' });
   const { access_token: accessToken } = JSON.parse(response);

@@ -206,8 +206,9 @@ const ACTIONS = {
   'remove a user from a group': ['/edit-user/nina', pressing(/^Remove/, 'Save'), 'these groups: shop'],
   'lock a user in the form': ['/edit/users/nina', editing((user) => { user.inetUserStatus = ['Inactive']; }), 'tokens of the user end'],
   'remove a member of a group': ['/edit/groups/shop', pressing('Remove nina', 'Save'), 'that the group gives: nina'],
+  'remove a member on the page of a group': ['/groups/shop', pressing('Remove nina'), 'nina loses the access'],
   'remove a subgroup': ['/edit/groups/staff', editing((group) => { group.subgroups = []; }), 'that the group gives: shop'],
-  'remove a member of a team': ['/teams/shop', pressing(/^Remove/, 'Save'), 'APIs and clients: group shop'],
+  'remove a member of a team': ['/teams/shop/edit', pressing(/^Remove/, 'Save'), 'APIs and clients: group shop'],
   'end the tokens of a client': ['/clients/shop-web', pressing('End all its tokens'), 'Its requests fail'],
   'delete a client': ['/clients/shop-web', pressing('Delete'), 'All its tokens end now'],
   'deactivate a client': [CLIENT_FORM, editing((client) => { client.coreOAuth2ClientConfig.status = 'Inactive'; }), 'ends all tokens'],
@@ -216,6 +217,9 @@ const ACTIONS = {
   'set a secret in the form':
     [CLIENT_FORM, editing((client) => { client.coreOAuth2ClientConfig.userpassword = 'other'; }), 'The current secret stops working now'],
   'delete an API': ['/apis/shop-cart', pressing('Delete'), 'Its tokens stop working now'],
+  'remove one rule': ['/apis/shop-cart?tab=access', pressing(/^Remove read/), 'read for shop-web'],
+  'remove one route': ['/apis/shop-items?tab=routes', pressing('Remove POST /items'), 'The next route that matches'],
+  'switch to report mode': ['/apis/shop-items', pressing('Switch to report mode'), 'let every request pass'],
   'remove an access rule': ['/edit/apis/shop-cart', editing((api) => { api.access = []; }), 'read for shop-web'],
   'remove one of two routes of a path': ['/edit/apis/shop-items', editing((api) => { api.routes.splice(1, 1); }), 'routes: POST /items.'],
   'limit a route to one method':
@@ -243,7 +247,7 @@ test('each interrupting action states its effect, and cancelling it writes nothi
   /** @type {string[]} */
   const writes = [];
   page.on('request', (/** @type {import('playwright-core').Request} */ request) => {
-    if (['PUT', 'DELETE'].includes(request.method()) || /_action=(logout|setGroups)/.test(request.url())) writes.push(request.url());
+    if (['PUT', 'DELETE'].includes(request.method()) || /_action=(logout|setGroups|updateMemberships)/.test(request.url())) writes.push(request.url());
   });
 
   for (const [name, [screen, act, effect]] of Object.entries(ACTIONS)) {

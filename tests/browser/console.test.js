@@ -40,7 +40,7 @@ async function open(screen = '', options = {}) {
 const go = (page, ...screens) => page.evaluate(async (addresses) => {
   const refused = [];
   const has = (selector) => document.querySelector(selector) !== null;
-  const isReady = () => has('main:not([aria-busy]) h1') && !has('main .rows:empty');
+  const isReady = () => has('main:not([aria-busy]) h1') && !has('main .rows:empty, main .loading');
   for (const address of addresses) {
     document.querySelector('main').replaceChildren();
     history.pushState(null, '', `/am/console${address}`);
@@ -90,7 +90,7 @@ async function askAboutShop(person) {
 /** Tasks with the most steps they may take, the privilege they need, and the way. `round` makes names unique. */
 const TASKS = {
   'register a client and get its first token': [6, 'AgentAdmin', async (page, person, round) => {
-    await person.click('Register a client', 'link');
+    await person.click('New client', 'link');
     await person.fill('Client ID', `robot${round}`);
     await person.fill('Scopes', 'read');
     await person.click('Register');
@@ -152,9 +152,10 @@ const TASKS = {
     await says(page, 'carl can sign in again.');
     assert.ok(await session('carl'));
   }],
-  'let somebody administer a realm': [5, 'RealmAdmin', async (page, person, round) => {
+  'let somebody administer a realm': [6, 'RealmAdmin', async (page, person, round) => {
     await am.put(`/groups/staff${round}`, { username: `staff${round}` }, '4.1');
     await person.find(`staff${round}`);
+    await person.click('Edit', 'link');
     await person.fill('Members', 'babs');
     await person.click('Manage clients and agents', 'checkbox');
     await person.click('Save');
@@ -470,7 +471,6 @@ test('people see what their rights allow, and are told what not', async () => {
   await says(page, 'write-stock');
   assert.equal((await go(page, '/cluster', '/keys', '/audit')).filter((said) => said.includes('Your groups')).length, 3);
   await go(page, '/transfer');
-  await at(page).click('Export this realm');
   await says(page, 'Your groups do not allow this');
   // Whoever administers nothing has an account page.
   await am.put('/users/paul', { username: 'paul', userpassword: PASSWORD }, '4.1');

@@ -76,7 +76,7 @@ test('the page of a client explains its denials at the API of another team', asy
   }
 
   for (const page of [admin, member]) {
-    await open(page, '/clients/shop-web');
+    await open(page, '/clients/shop-web?tab=denials');
     await at(page).click('Why? hr-staff: scope write');
     await says(page, 'No rule grants the scope write.');
     await says(page, 'The API belongs to the team hr.');
@@ -96,8 +96,8 @@ test('the page of a client explains its denials at the API of another team', asy
 
 test('only the APIs and clients that the user may open are links', async () => {
   for (const [screen, title, own, foreign] of /** @type {const} */ ([
-    ['/clients/shop-web', 'What it may call', 'shop-cart', 'hr-staff'],
-    ['/apis/shop-cart', 'Who may call it', 'shop-web', 'hr-portal'],
+    ['/clients/shop-web?tab=access', 'What it may call', 'shop-cart', 'hr-staff'],
+    ['/apis/shop-cart?tab=access', 'Who may call it', 'shop-web', 'hr-portal'],
   ])) {
     await open(member, screen);
     await region(member, title).getByRole('link', { name: own }).waitFor();
@@ -127,8 +127,9 @@ test('lists say when they are filtered by ownership', async () => {
 test('workloads and held settings are shown to owners and administrators', async () => {
   for (const page of [member, admin]) {
     await open(page, '/clients/shop-web');
-    await says(region(page, 'Workload bindings'), 'system:serviceaccount:shop:web');
     await says(region(page, 'Held by an administrator'), /require_pushed_authorization_requests\s*true/);
+    await at(page).tab('Workloads');
+    await says(region(page, 'Workload bindings'), 'system:serviceaccount:shop:web');
     assert.equal(await page.getByText('you need the privilege RealmAdmin').count(), 0);
 
     await open(page, '/apis/shop-cart');
@@ -142,7 +143,7 @@ test('workloads and held settings are shown to owners and administrators', async
 });
 
 test('saving a team or an API keeps its limits', async () => {
-  for (const screen of ['/teams/shop', '/apis/shop-cart/edit']) {
+  for (const screen of ['/teams/shop/edit', '/apis/shop-cart/edit']) {
     await open(admin, screen);
     await at(admin).fill('Description', 'Changed');
     await at(admin).click('Save');

@@ -42,7 +42,15 @@ export function at(page, { hasMouse = true } = {}) {
     click: (name, role = 'button') =>
       press(page.getByRole('main').getByRole(role, { name, exact: true }).first(), role === 'checkbox' ? 'Space' : 'Enter'),
     confirm: (name) => press(page.getByRole('dialog').getByRole('button', { name, exact: true })),
-    menu: (name) => press(page.getByRole('navigation').getByRole('link', { name, exact: true })),
+    tab: (name) => press(page.getByRole('tablist', { name: 'Sections' }).getByRole('tab', { name, exact: true })),
+    async menu(name) {
+      const menu = page.getByRole('navigation', { name: 'Console' });
+      await page.locator('main:not([aria-busy]) h1').waitFor();
+
+      const fold = menu.locator('details:not([open])', { has: page.getByText(name, { exact: true }) });
+      if (await fold.count()) await press(fold.locator('summary'));
+      await press(menu.getByRole('link', { name, exact: true }));
+    },
     fill: (name, text) =>
       step(labelled(name), (it) => it.fill(text), () => keyboard.press('Control+a').then(() => keyboard.insertText(text))),
     choose: (name, label) => step(labelled(name), (it) => it.selectOption({ label }), () => keyboard.type(label[0])),

@@ -124,9 +124,10 @@ test('an identity provider is added, and its users sign in', async () => {
   });
   await employer.put('/users/erik', { userpassword: NEW_PASSWORD, mail: ['erik@example.com'], givenName: ['Erik'], sn: ['Berg'] }, '4.1');
   await admin.menu('Identity providers');
+  await admin.click('Add provider');
   const fields = { 'Name': 'employer', 'Button text': 'Example Ltd', 'Issuer URL': `${employer.base}/am/oauth2`, 'Client ID': 'am', 'Client secret': 'secret' };
   for (const [label, text] of Object.entries(fields)) await admin.fill(label, text);
-  await admin.click('Add provider');
+  await admin.confirm('Add provider');
   await page.getByRole('row', { name: /employer/ }).waitFor();
   await assertAccessible(page);
   await admin.click('Show the providers on the login page');

@@ -145,6 +145,7 @@ test('the page of an API shows its routes in words, and its snippets have its ho
   await open('/apis/orders');
 
   await says(page, 'orders.example.com/v1, *.tenants.example.com/v1, api.example.com/orders, old.example.com');
+  await at(page).tab('Routes');
   for (const name of [
     /\/internal\/\* Denies everyone/,
     /\/docs\/\* Public No upgrade/,
@@ -153,12 +154,15 @@ test('the page of an API shows its routes in words, and its snippets have its ho
     /Only for a client that acts for itself Only if \{job\} is the client’s ID/,
     /\/closed read No request passes/,
   ]) await region('Routes').getByRole('row', { name }).waitFor();
+  await assertAccessible(page);
+  await at(page).tab('Tests');
   await region('Tests').getByText(MARKUP).waitFor();
   assert.equal(await page.locator('img[src=x]').count(), 0);
   await assertAccessible(page);
 
+  await at(page).tab('Integration');
   await page.getByRole('tab', { name: 'nginx', exact: true }).click();
-  const configuration = await page.getByRole('tabpanel').textContent() ?? '';
+  const configuration = await page.getByRole('tabpanel', { name: 'nginx' }).textContent() ?? '';
   assert.match(configuration, /^# Serves api\.example\.com\/orders$/m);
   assert.match(configuration, /^# .*any other host are denied/m);
 });
@@ -171,9 +175,9 @@ test('the YAML file of an API restores it', async (context) => {
   const tests = ORDERS.tests.filter(({ expect }) => expect !== 'allow');
   await am.put('/apis/orders', { ...ORDERS, tests });
   const stored = await read('/apis/orders');
-  await open('/apis/orders');
+  await open('/apis/orders?tab=snippets');
   await page.getByRole('tab', { name: 'YAML file' }).click();
-  await writeFile(join(directory, 'orders.yaml'), await page.getByRole('tabpanel').textContent() ?? '');
+  await writeFile(join(directory, 'orders.yaml'), await page.getByRole('tabpanel', { name: 'YAML file' }).textContent() ?? '');
 
   await am.put('/apis/orders', { scopes: ['other'], routes: [{ path: '/*', deny: true }] });
   const env = { QUORATE_URL: `${am.base}/am`, QUORATE_ADMIN_PASSWORD: ADMIN };
@@ -183,7 +187,7 @@ test('the YAML file of an API restores it', async (context) => {
 
 test('a run of the tests shows failures and warnings', async () => {
   await am.put('/apis/orders', ORDERS);
-  await open('/apis/orders');
+  await open('/apis/orders?tab=tests');
   await press('Run tests');
 
   await says(page, 'Tests that pass: 2 of 3.');
@@ -194,7 +198,7 @@ test('a run of the tests shows failures and warnings', async () => {
 
 test('an explanation takes a host and a login, and shows the conditions', async () => {
   await am.put('/apis/orders', ORDERS);
-  await open('/apis/orders');
+  await open('/apis/orders?tab=why');
   const why = region('Why?');
 
   await why.getByLabel('Client').fill(CLIENT);
@@ -235,7 +239,7 @@ test('denied callers are listed, and no rule is offered where none would help', 
       'X-Forwarded-Method': 'GET', 'X-Forwarded-Host': 'apps.example.com', 'X-Forwarded-Uri': path,
     } });
   }
-  await open('/apis/crm');
+  await open('/apis/crm?tab=denials');
 
   await region('Denied callers').getByText(/^Every caller .* since .* is listed/).waitFor();
   const caller = region('Denied callers').getByRole('row', { name: /^billing/ });
@@ -257,7 +261,7 @@ test('“Why?” asks for the values that the record of a route with conditions 
   await fetch(`${am.base}/am/oauth2/apis/files/forward-auth`, { headers: {
     'Authorization': `Bearer ${accessToken}`, 'X-Forwarded-Method': 'GET', 'X-Forwarded-Uri': '/own/other',
   } });
-  await open('/apis/files');
+  await open('/apis/files?tab=denials');
 
   await press('Why? GET /own/{id}');
   await region('Why?').getByText('The values of this route are not recorded.').waitFor();
@@ -273,7 +277,7 @@ test('usage says that it is incomplete, and what was dropped', async () => {
   const deniedCallers = [{ client: CLIENT, user: MARKUP, outcomes: ['no_route'], missingScopes: [], count: 1, lastDenied }];
   const json = { ...await read('/apis/tax/usage'), completeSince: undefined, dropped, deniedCallers };
   await page.route('**/apis/tax/usage', (route) => route.fulfill({ json }), { times: 1 });
-  await open('/apis/tax');
+  await open('/apis/tax?tab=denials');
 
   await region('Denied callers').getByText('This list may be incomplete').waitFor();
   await region('Denied callers').getByText(MARKUP).waitFor();
@@ -297,7 +301,7 @@ test('the list of APIs shows the requests of no API by host', async () => {
 test('the form of a team tells an empty list of groups from none', async () => {
   /** @param {() => Promise<unknown>} change */
   async function changed(change) {
-    await open('/teams/hr');
+    await open('/teams/hr/edit');
     await change();
     await save('hr');
     const { allowedGroups, allowedAttributes } = await read('/teams/hr');

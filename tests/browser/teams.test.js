@@ -47,7 +47,7 @@ test('an administrator creates a team', async () => {
   await admin.click('Add member');
   await page.getByRole('group', { name: 'Member 1' }).getByLabel('Name').fill('hr');
   await admin.click('Create');
-  await says(page, 'overlaps with that of the team `shop`');
+  await says(page, 'overlaps with that of the team shop');
   await assertAccessible(page);
   await admin.fill('Prefix', 'hr-');
   await admin.click('Create');
@@ -79,6 +79,7 @@ test('one team declares an API, and approves the request of another', async () =
   await ofHana.goto(`${am.base}/am/console`);
   await says(ofHana, '<b>Staff</b> discounts');
   await assertAccessible(ofHana);
+  await hana.click('Decide on shop-web to hr-staff', 'link');
   await hana.click('Approve');
   await says(ofHana, 'The request of shop-web is approved.');
   await ofHana.getByRole('button', { name: 'Delete' }).waitFor();

@@ -30,14 +30,16 @@ export async function world({ host = '127.0.0.1', count = 1, env = {} } = {}) {
   });
   const { tokenId } = await login.json();
   if (!tokenId) throw new Error('the administrator cannot sign in');
-  const put = async (path, body, version = '1.0') => {
+  const send = async (method, path, body, version = '1.0') => {
     const response = await fetch(`${base}/am/json${path}`, {
-      method: 'PUT',
+      method,
       headers: { ...headers, 'Accept-API-Version': `protocol=2.1,resource=${version}`, iPlanetDirectoryPro: tokenId },
       body: JSON.stringify(body),
     });
     if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
+    return response.json();
   };
+  const put = (path, body, version = '1.0') => send('PUT', path, body, version);
 
   /** Creates a realm: by default an active one, below the top-level realm. */
   const realm = async (settings) => {
@@ -83,7 +85,7 @@ export async function world({ host = '127.0.0.1', count = 1, env = {} } = {}) {
 
   const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--no-sandbox'] });
   return {
-    base, put, realm, journey, authorize, end, nodes, posted,
+    base, send, put, realm, journey, authorize, end, nodes, posted,
     /** Opens a browser window without cookies; every violation of the policy of a page is collected. */
     async page(options = {}) {
       const context = await browser.newContext({ locale: 'en-GB', ...options });

@@ -49,11 +49,14 @@ export function keep(name, value) {
   history.replaceState(null, '', `${location.pathname}${query.size ? `?${query}`.replaceAll('%2F', '/') : ''}`);
 }
 
-/** Opens a screen. `main.js` shows it. @param {string} address */
-export function go(address) {
-  history.pushState(null, '', address);
+/** Opens a screen. `main.js` shows it. @param {string} address @param {{ replace?: boolean }} [options] */
+export function go(address, { replace = false } = {}) {
+  history[replace ? 'replaceState' : 'pushState'](null, '', address);
   dispatchEvent(new PopStateEvent('popstate'));
 }
+
+/** Shows the screen again, with the present state of its object. */
+export const refresh = () => go(location.href, { replace: true });
 
 /** Address of the login that comes back to this screen. @param {string} at realm; empty for that of the host */
 export const login = (at) =>

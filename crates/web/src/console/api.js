@@ -20,10 +20,10 @@ import { sourceOf } from './managed.js';
  */
 /** @typedef {{ status: number, data: any, headers: Headers, milliseconds: number }} Answer */
 /** @typedef {Record<string, string> | null} Position parameters that lead to a page; the first has none */
-/** @typedef {{ result: any[], next: Position, onlyOwned?: boolean }} Page */
+/** @typedef {{ result: any[], next: Position, total?: number, onlyOwned?: boolean }} Page */
 
 /** What 403 means to somebody who can ask for more rights. */
-function notAllowed() {
+export function notAllowed() {
   const where = realm() === '/' ? 'the top-level realm' : realm();
   return `Your groups do not allow this in ${where}. Somebody who administers the realm can change that.`;
 }
@@ -85,9 +85,12 @@ export function whenSignedOut(how) {
   signIn = how;
 }
 
-/** @type {{ path: string, request: Request, status: number, milliseconds: number } | null} */
+/** @type {{ path: string, request: Request } | null} */
 let last = null;
 export const lastRequest = () => last;
+
+/** Whether a request is one that the menu sends for every screen. @param {string} path @param {Request} request */
+const isOfFrame = (path, { query }) => path.endsWith('/serverinfo/caller') || (path.endsWith('/access-requests') && query?._fields === '_id');
 
 /** Returns how an update would interrupt users or services. @param {string} path @param {Request} request */
 async function effectsOf(path, { body, revision = '*', version }) {
@@ -138,8 +141,7 @@ export async function ask(path, request = {}) {
     });
     const data = await response.json().catch(() => null);
     const milliseconds = Math.round(performance.now() - start);
-    last = { path, request: { ...request, method }, status: response.status, milliseconds };
-    dispatchEvent(new Event('asked'));
+    if (!isOfFrame(path, request)) last = { path, request: { ...request, method } };
     if (response.ok) return { status: response.status, data, headers: response.headers, milliseconds };
     // Of a token that was sent to be examined, 401 says that it is not valid.
     if (response.status === 401 && path.startsWith('/json/')) await signIn();
@@ -202,19 +204,39 @@ export const isPaged = (name) => PAGED.some((names) => names.test(name));
 /**
  * Objects of a collection, a page at a time.
  * @param {string} name
- * @param {{ filter?: string, from?: Position, fields?: string, size?: number, version?: string }} [options]
+ * @param {{ filter?: string, from?: Position, fields?: string, size?: number, sort?: string, version?: string }} [options]
  * @returns {Promise<Page>}
  */
-export async function query(name, { filter = 'true', from, fields, size = 50, version } = {}) {
+export async function query(name, { filter = 'true', from, fields, size = 50, sort, version } = {}) {
   const paging = isPaged(name) ? { _pageSize: String(size), ...from } : {};
-  const parameters = { _queryFilter: filter, ...(fields && { _fields: fields }), ...paging };
+  const parameters = { _queryFilter: filter, ...(fields && { _fields: fields }), ...(sort && { _sortKeys: sort }), ...paging };
   const { data } = await ask(path(name), { query: parameters, version });
-  const { result, pagedResultsCookie, remainingPagedResults } = data;
+  const { result, pagedResultsCookie, remainingPagedResults, totalPagedResults } = data;
+
+  // The remaining results are those that are not on this page, also earlier ones.
+  const uncounted = remainingPagedResults >= 0 ? remainingPagedResults + result.length : undefined;
+  const total = totalPagedResults >= 0 ? totalPagedResults : uncounted;
+
   // Some collections go on from a cookie, others from a number.
   const offset = Number(from?._pagedResultsOffset ?? 0) + result.length;
-  const rest = remainingPagedResults > 0 ? { _pagedResultsOffset: String(offset) } : null;
+  const rest = uncounted > offset && result.length > 0 ? { _pagedResultsOffset: String(offset) } : null;
   const next = pagedResultsCookie ? { _pagedResultsCookie: pagedResultsCookie } : rest;
-  return { result, next, onlyOwned: data.filteredByOwnership === true };
+  return { result, next, total, onlyOwned: data.filteredByOwnership === true };
+}
+
+/** Maximum number of objects that `queryAll` reads. */
+const MAX_OBJECTS = 5000;
+
+/** Some fields of all objects of a collection. @param {string} name @param {string} fields */
+export async function queryAll(name, fields) {
+  let page = await query(name, { fields, size: 1000 });
+  const { result } = page;
+
+  while (page.next && result.length < MAX_OBJECTS) {
+    page = await query(name, { fields, size: 1000, from: page.next });
+    result.push(...page.result);
+  }
+  return { result, isComplete: !page.next };
 }
 
 /** Text for a filter. @param {string} text */

@@ -2,6 +2,7 @@
 // What there is to administer, as the API describes itself (`?_api`, OpenAPI), and which screen shows it.
 import { to } from './address.js';
 import { act, ask, isPaged, noneIf, path, query, quoted, Refused } from './api.js';
+import { areaOf, caller, may, mayList } from './rights.js';
 
 /**
  * @typedef {object} Kind a collection, or the settings of one thing
@@ -31,6 +32,9 @@ const SCREENS = {
   // The older API for realms lists only their paths.
   'realms': 'list/global-config/realms',
   'users': 'users',
+  'groups': 'groups',
+  'realm-audit/checks': 'apis',
+  'realm-audit/provisioning': 'provisioning',
   'scripts': 'scripts',
   'sessions': 'sessions',
   'global-config/cluster': 'cluster',
@@ -168,6 +172,13 @@ const FILTERS = {
 /** Whether somebody wrote a filter of the API, such as `mail sw "babs"`. @param {string} text */
 const isFilter = (text) => /^!?\(*\/?[\w/.-]+ (eq|co|sw|lt|le|gt|ge|pr)\b/.test(text);
 
+/** Whether the user may list a collection, or at least its own objects in it. @param {string} name */
+export function maySearch(name) {
+  if (name === 'apis') return mayList('apis');
+  if (name === 'realm-config/agents/OAuth2Client') return mayList('clients');
+  return may(areaOf(name)) || (name === 'teams' && caller().teams.length > 0);
+}
+
 /**
  * Finds objects by a text or a filter.
  * @param {string} name
@@ -189,7 +200,8 @@ export async function search(name, text, options = {}) {
   const page = await query(name, { ...options, size: 1000 });
   const fits = (/** @type {any} */ row) =>
     JSON.stringify([row._id, row.name, row.displayName]).toLowerCase().includes(wanted.toLowerCase());
-  return { ...page, result: page.result.filter(fits) };
+  const result = page.result.filter(fits);
+  return { ...page, result, total: page.next ? undefined : result.length };
 }
 
 /** Runs `schema` or `template`, where a collection has it. @param {Kind} kind @param {string} action */

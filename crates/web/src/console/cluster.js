@@ -3,6 +3,7 @@
 import { go } from './address.js';
 import { ask, path } from './api.js';
 import { button, h, message, table } from './dom.js';
+import { badge } from './page.js';
 
 /** @param {any} node */
 const isShort = (node) => node.freeBytes < 2 * node.neededBytes;
@@ -25,7 +26,7 @@ export async function cluster() {
   const rows = data.nodes.map((/** @type {any} */ node) => [
     node.id,
     node.id === data.leader ? 'leader' : node.votes ? 'follower' : 'learner',
-    [h(`span.mark.${node.state === 'healthy' ? 'yes' : 'no'}`, node.state), h('div.hint', node.reason)],
+    [badge(node.state === 'healthy' ? 'yes' : 'no', node.state), h('div.hint', node.reason)],
     node.behind,
     node.freeBytes !== undefined && `${(node.freeBytes / 1e9).toFixed(1)} GB`,
     node.version,

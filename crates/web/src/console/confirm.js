@@ -29,7 +29,7 @@ export function confirmAction({ title, effects, action, fields }, source) {
   // Without fields, the focus starts on Cancel, so that a repeated Enter confirms nothing.
   const cancel = button('Cancel', () => dialog.close(), { autofocus: !fields });
   const form = h('form.stack', { onsubmit: submitted(() => dialog.close('confirmed')) },
-    heading, description, fields, h('div.buttons', h('button.main', action), cancel));
+    heading, description, fields, h('div.buttons', h('button', { class: /^(Delete|Remove|End|Lock)/.test(action) ? 'main danger' : 'main' }, action), cancel));
 
   /** @type {HTMLDialogElement} */
   const dialog = h('dialog.confirm', { 'aria-labelledby': heading.id, 'aria-describedby': description.id }, form);

@@ -63,10 +63,10 @@ export const button = (text, onclick, more) => h('button', { type: 'button', onc
 /** @param {Child} text @param {string} address @param {string} [classes] */
 export const link = (text, address, classes) => h('a', { href: address, class: classes }, text);
 
-/** The first few of some names. @param {string[]} names */
-export function tags(names) {
-  const shown = names.slice(0, 6).flatMap((name) => [h('span.tag', name), ' ']);
-  return [...shown, names.length > 6 && h('span.hint', `and ${names.length - 6} more`)];
+/** The first few of some names. @param {string[]} names @param {number} [most] */
+export function tags(names, most = 6) {
+  const shown = names.slice(0, most).flatMap((name) => [h('span.tag', name), ' ']);
+  return [...shown, names.length > most && h('span.hint', `and ${names.length - most} more`)];
 }
 
 /**
@@ -140,6 +140,12 @@ export function facts(pairs) {
 export const message = (kind, ...children) =>
   h(`div.message.${kind}`, { role: kind === 'no' ? 'alert' : 'status' }, ...children);
 
+/** The server writes names between backticks. @param {string} text @returns {Child[]} */
+export const withCode = (text) => text.split(/`([^`]+)`/).map((part, at) => (at % 2 ? h('code', part) : part));
+
+/** The message of an error. @param {unknown} error */
+export const problem = (error) => message('no', withCode(/** @type {Error} */ (error).message));
+
 /** The user has not confirmed an action. */
 export class Cancelled extends Error {}
 
@@ -153,7 +159,7 @@ export const attempt = (place, work) => async () => {
     await work();
   } catch (error) {
     if (error instanceof Cancelled) return;
-    fill(place, message('no', /** @type {Error} */ (error).message));
+    fill(place, problem(error));
   }
 };
 
@@ -197,6 +203,9 @@ export function moment(time) {
     ? ''
     : date.toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' });
 }
+
+/** @param {string | number} time */
+export const day = (time) => new Date(time).toLocaleDateString(undefined, { dateStyle: 'medium' });
 
 /** @param {number} seconds */
 export function span(seconds) {

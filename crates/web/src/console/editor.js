@@ -3,10 +3,11 @@
 import { go } from './address.js';
 import { ask, path, Refused } from './api.js';
 import { screenOf } from './catalogue.js';
-import { fill, freshId, h, message, submitted } from './dom.js';
+import { fill, freshId, h, problem, submitted, withCode } from './dom.js';
 import { idInput, members, text } from './fields.js';
 import { warnings } from './generated/shape.js';
 import { notice } from './notice.js';
+import { mayWrite } from './rights.js';
 import { saver } from './save.js';
 
 /**
@@ -22,7 +23,7 @@ function placeOf(error, places) {
 
 /** Shows an error at a field. Returns a function that removes it. @param {HTMLElement} place @param {string} error */
 function mark(place, error) {
-  const note = place.appendChild(h('span.wrong', { id: freshId(), role: 'alert' }, error));
+  const note = place.appendChild(h('span.wrong', { id: freshId(), role: 'alert' }, withCode(error)));
   const control = /** @type {HTMLElement | null} */ (place.querySelector('input, textarea, select, button'));
   const hint = control?.getAttribute('aria-describedby') ?? '';
   control?.setAttribute('aria-describedby', `${note.id} ${hint}`);
@@ -37,12 +38,23 @@ function mark(place, error) {
 }
 
 /**
+ * Shows an error at the field that it names. Returns a function that removes it; `undefined` if it names no field.
+ * @param {string} error @param {import('./fields.js').Places} places
+ */
+export function markError(error, places) {
+  const place = placeOf(error, places);
+  return place && mark(place, error);
+}
+
+/**
  * @param {string} collection
  * @param {any} stored `null` for a new object
  * @param {string} nameHint
  * @param {Record<string, import('./fields.js').Part>} parts by member; other members of `stored` are kept
+ * @param {(id: string, typed: any, create: (body: unknown) => Promise<any>) => Promise<unknown>} [around] does more when
+ *   a new object is created
  */
-export function editor(collection, stored, nameHint, parts) {
+export function editor(collection, stored, nameHint, parts, around = (_, typed, create) => create(typed)) {
   const name = text('Name', idInput(), nameHint);
   const fields = members('div.stack', parts);
   const initial = fields.read('', new Map());
@@ -52,18 +64,25 @@ export function editor(collection, stored, nameHint, parts) {
   /** @param {string} id @param {import('./api.js').Request} request */
   async function write(id, request) {
     const { data, headers } = await ask(path(collection, id), { method: 'PUT', ...request });
-    fill(place);
     notice(`${data._id} is saved. `, warnings(headers));
-    go(screenOf(collection, data._id));
+    return data;
   }
 
-  /** @param {string | undefined} id @param {unknown} body */
-  async function create(id, body) {
+  /** @param {string} id */
+  function leave(id) {
+    fill(place);
+    go(screenOf(collection, id));
+  }
+
+  /** @param {string | undefined} id @param {unknown} typed */
+  async function create(id, typed) {
     // Browsers remove dot segments from a URL.
     if (!id || /^\.+$/.test(id)) throw new Error('Invalid name: enter a name with letters or digits.');
-    await write(id, { body, isNew: true }).catch((error) => {
+
+    await around(id, typed, (body) => write(id, { body, isNew: true }).catch((error) => {
       throw error instanceof Refused && error.status === 412 ? new Error(`Invalid name: ${id} exists already.`) : error;
-    });
+    }));
+    leave(id);
   }
 
   async function submit() {
@@ -78,22 +97,22 @@ export function editor(collection, stored, nameHint, parts) {
         JSON.stringify(value) !== JSON.stringify(initial[member]));
       await update({ ...stored, ...Object.fromEntries(changes) }, stored);
     } catch (error) {
-      const reason = /** @type {Error} */ (error).message;
-      const named = placeOf(reason, places);
-      if (named) unmark = mark(named, reason);
-      else fill(said, message('no', reason));
+      const marked = markError(/** @type {Error} */ (error).message, places);
+      if (marked) unmark = marked;
+      else fill(said, problem(error));
     }
   }
 
+  const mayEdit = !stored || mayWrite(collection, stored._id);
   const change = () => {
     form.dataset.changed = '';
   };
   const form = h('form.sheet.detail.wide', { novalidate: true, oninput: change, onsubmit: submitted(submit) },
     !stored && name.element,
     fields.element,
-    h('div.stack.bottom', said, h('div', h('button.main', stored ? 'Save' : 'Create'))));
+    h('div.stack.bottom', said, h('div', mayEdit && h('button.main', stored ? 'Save' : 'Create'))));
   const place = h('div', form);
   const update = saver(place, async () => (await ask(path(collection, stored._id))).data,
-    (body, revision) => write(stored._id, { body, revision }));
+    (body, revision) => write(stored._id, { body, revision }).then(() => leave(stored._id)));
   return place;
 }

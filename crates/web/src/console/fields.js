@@ -1,7 +1,7 @@
 // @ts-check
 // Parts of hand-made forms. A part reports its path when it is read, so that an error about `access[2].client`
 // can be shown at that field.
-import { search } from './catalogue.js';
+import { maySearch, search } from './catalogue.js';
 import { button, field, fill, freshId, h, select } from './dom.js';
 
 /** @typedef {Map<string, HTMLElement>} Places elements by the path of their value */
@@ -51,6 +51,8 @@ export function picker(collection, value) {
   async function suggest() {
     const typed = input.value;
     const name = typeof collection === 'string' ? collection : collection();
+    if (!maySearch(name)) return;
+
     const page = await search(name, typed, { size: 20, fields: '_id' }).catch(() => null);
     if (typed !== input.value) return;
     fill(options, page?.result.map(({ _id }) => h('option', { value: _id })));

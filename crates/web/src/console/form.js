@@ -1,7 +1,7 @@
 // @ts-check
 // A form for any object. It changes what was changed, and leaves the rest of the object as it was.
 import { control, parsed } from './controls.js';
-import { attempt, button, field, fill, freshId, h, message, submitted } from './dom.js';
+import { attempt, button, field, fill, freshId, h, message, submitted, withCode } from './dom.js';
 import { reference } from './references.js';
 import { isEmpty, isSame, isWrapped, plain, put, settings } from './schema.js';
 
@@ -29,7 +29,7 @@ function row({ path, schema, initial, standard, section }) {
 
   const isInherited = isWrapped(initial) && initial.inherited;
   const hint = isInherited ? 'From its group, until you change it' : schema.noEffect ? `No effect: ${schema.noEffect}` : schema.description;
-  const more = [hint && h('span.hint', hint), !hint && !schema.isMain && title !== name && !isEncoded && h('span.hint.id', name)];
+  const more = [hint && h('span.hint', withCode(hint)), !hint && !schema.isMain && title !== name && !isEncoded && h('span.hint.id', name)];
   const label = h('label', { for: input.id }, title);
   const isGroup = input instanceof HTMLFieldSetElement;
   if (isGroup) input.prepend(h('legend', title), h('div', more));
@@ -46,7 +46,7 @@ function row({ path, schema, initial, standard, section }) {
     field: h('div.field.setting', line, wrong),
     /** @param {string} text */
     refuse(text) {
-      wrong.textContent = text;
+      fill(wrong, withCode(text));
       wrong.hidden = !text;
       input.setAttribute('aria-invalid', String(Boolean(text)));
       if (text) input.focus();
@@ -61,6 +61,12 @@ function row({ path, schema, initial, standard, section }) {
   };
 }
 /** @typedef {ReturnType<typeof row>} Row */
+
+/** @param {Row} one */
+function disable(one) {
+  for (const action of one.field.querySelectorAll('button')) action.remove();
+  for (const input of one.field.querySelectorAll('input, select, textarea')) input.toggleAttribute('disabled', true);
+}
 
 /** Settings that matter first, and the others by section. @param {Row[]} rows @param {boolean} hasDefaults */
 function arrange(rows, hasDefaults) {
@@ -87,11 +93,13 @@ function arrange(rows, hasDefaults) {
  * @param {(object: any) => Promise<void>} options.save gets the whole object
  * @param {import('./dom.js').Child[]} [options.before] fields in front of the settings
  * @param {string} [options.button]
+ * @param {boolean} [options.isReadOnly] the user may not save it
  */
 export function form(options) {
-  const { schema, object, template, save, before = [], button: label = 'Save' } = options;
-  const rows = settings(schema, object, template).map(row);
+  const { schema, object, template, save, before = [], button: label = 'Save', isReadOnly } = options;
+  const rows = settings(schema, object, template).filter((setting) => !setting.schema.isHidden).map(row);
   const { first, folded } = arrange(rows, Boolean(template));
+  if (isReadOnly) rows.forEach(disable);
   const said = h('div.said');
   const what = 'Find a setting';
   const find = h('input', { type: 'search', placeholder: what, 'aria-label': what, oninput: filter });
@@ -107,7 +115,7 @@ export function form(options) {
 
   /** @param {Event} event */
   function change(event) {
-    if (event.target !== find) element.dataset.changed = '';
+    if (event.target !== find && !isReadOnly) element.dataset.changed = '';
   }
 
   /** The object with all changes; `null` if one of them is wrong. */
@@ -131,7 +139,7 @@ export function form(options) {
   async function submit(event) {
     event.preventDefault();
     const result = changed();
-    if (!result) return;
+    if (!result || isReadOnly) return;
     fill(said);
     try {
       await save(result);
@@ -154,7 +162,7 @@ export function form(options) {
     const words = text.split(/[^\w-]+/);
     const meant = rows.find(({ title }) => text.endsWith(title)) ?? rows.find(({ name }) => words.includes(name));
     if (meant) show(meant, text);
-    else fill(said, message('no', text));
+    else fill(said, message('no', withCode(text)));
   }
 
   function showJson() {
@@ -163,13 +171,15 @@ export function form(options) {
   }
 
   const element = h('form.sheet.form', { novalidate: true, oninput: change, onsubmit: submit },
-    h('div.head.bar-of-form', views(0, showJson), rows.length > MANY && find, h('button.main', label)),
+    h('div.head.bar-of-form', views(0, showJson), rows.length > MANY && find, isReadOnly ? readOnly() : h('button.main', label)),
     said,
     before.length > 0 && h('div.settings', before),
     first,
     folded);
   return element;
 }
+
+const readOnly = () => h('span.badge.off', 'Read only');
 
 /** @param {number} current index of the view that is shown @param {() => void} showOther */
 function views(current, showOther) {
@@ -195,7 +205,7 @@ function jsonForm(options) {
     element.dataset.changed = '';
   };
   const element = h('form.sheet.form', { oninput: change, onsubmit: submitted(save) },
-    h('div.head.bar-of-form', views(1, showForm), h('button.main', options.button ?? 'Save')),
+    h('div.head.bar-of-form', views(1, showForm), options.isReadOnly ? readOnly() : h('button.main', options.button ?? 'Save')),
     said,
     h('div.detail', options.before, field('JSON', area)));
   return element;

@@ -1,10 +1,12 @@
 // @ts-check
-// What stands around all screens: realm, search, menu, keys, and the last request.
+// What stands around all screens: the realm, the search, the menu and keyboard shortcuts.
 import { CONTEXT, go, parts, realm, to } from './address.js';
-import { ask, lastRequest, path, query } from './api.js';
+import { ask, path, query } from './api.js';
 import { asCurl } from './curl.js';
 import { copyButton, fill, h, link, select } from './dom.js';
-import { limitToOwner, menu } from './menu.js';
+import { icon } from './icons.js';
+import { menu } from './menu.js';
+import { may } from './rights.js';
 import { searchBox } from './search.js';
 import { alarm, forgetRealm } from './session.js';
 
@@ -22,12 +24,7 @@ function inAnotherRealm([screen = '', ...rest]) {
 
 /** @param {string} own realm of the user */
 async function realmChoice(own) {
-  const found = await query('global-config/realms').catch(() => null);
-  if (!found) {
-    const may = (/** @type {string} */ name) => query(name, { size: 1, fields: '_id' }).then(() => true, () => false);
-    const [apis, ...others] = await Promise.all(['apis', 'policies', 'users', 'realm-config/agents/groups'].map(may));
-    if (apis && !others.includes(true)) limitToOwner();
-  }
+  const found = may('realms') ? await query('global-config/realms').catch(() => null) : null;
   const pathOf = (/** @type {any} */ { name, parentPath }) =>
     parentPath ? `${parentPath === '/' ? '' : parentPath}/${name}` : '/';
   const paths = [...new Set([own, realm(), ...(found?.result ?? []).map(pathOf)])].sort();
@@ -36,7 +33,9 @@ async function realmChoice(own) {
   const change = () => go(choice.value
     ? to(inAnotherRealm(parts()), { realm: choice.value })
     : to(['new', 'global-config', 'realms']));
-  const choice = select(realm(), [...options, ['', 'New realm…']], { id: 'realm', onchange: change });
+  if (may('realms', 'modify')) options.push(['', 'New realm…']);
+
+  const choice = select(realm(), options, { id: 'realm', onchange: change });
   const follow = () => {
     choice.value = realm();
     if (choice.selectedIndex < 0) choice.add(new Option(nameOf(realm()), realm(), true, true), choice.length - 1);
@@ -46,14 +45,18 @@ async function realmChoice(own) {
   return choice;
 }
 
-/** @param {string} cookieName */
-function footer(cookieName) {
-  const told = h('span.hint.id');
-  addEventListener('asked', () => {
-    const last = lastRequest();
-    if (last) told.textContent = `${last.request.method} ${last.path}  ${last.status} in ${last.milliseconds} ms`;
-  });
-  return h('footer.foot', told, copyButton('Copy as curl', () => asCurl(cookieName)));
+/** Shows the menu on a narrow screen, until another screen is opened. */
+function menuButton() {
+  /** @param {boolean} isOpen */
+  function set(isOpen) {
+    document.body.classList.toggle('menu-open', isOpen);
+    toggle.ariaExpanded = String(isOpen);
+  }
+
+  const attributes = { 'type': 'button', 'aria-label': 'Menu', 'aria-controls': menu.id, 'aria-expanded': 'false' };
+  const toggle = h('button.menu-button', { ...attributes, onclick: () => set(toggle.ariaExpanded !== 'true') }, icon('menu'));
+  addEventListener('popstate', () => set(false));
+  return toggle;
 }
 
 function keyHelp() {
@@ -73,15 +76,19 @@ export async function drawFrame(me) {
   fill(document.body,
     h('header.bar',
       link('Skip to content', '#work', 'skip'),
-      h('a.home', { href: to([]) }, mark, 'Quorate'),
-      h('label.unseen', { for: 'realm' }, 'Realm'),
-      choice,
+      menuButton(),
+      h('a.home', { href: to([]) }, mark, h('span', 'Quorate')),
+      h('div.realm', h('label.unseen', { for: 'realm' }, 'Realm'), choice),
       find.element,
-      link(me.id, `${CONTEXT}/account?${own}`, 'state'),
-      h('a', { href: `${CONTEXT}/UI/Logout?${own}`, onclick: forgetRealm }, 'Sign out')),
+      h('div.account',
+        Object.assign(copyButton('Copy as curl', () => asCurl(server.data.cookieName)), { title: 'Copies the last request' }),
+        h('a.me', { href: `${CONTEXT}/account?${own}` }, icon('user'), me.id),
+        h('a', { href: `${CONTEXT}/UI/Logout?${own}`, onclick: forgetRealm }, 'Sign out'))),
     menu,
-    h('div.column', alarm, work, footer(server.data.cookieName)),
+    h('div.column', alarm, work),
     help);
+  const home = /** @type {HTMLAnchorElement} */ (mark.parentElement);
+  addEventListener('popstate', () => setTimeout(() => home.setAttribute('href', to([]))));
   document.addEventListener('keydown', (event) => press(event, find.input, help));
 }
 
@@ -93,7 +100,7 @@ function press(event, find, help) {
     event.preventDefault();
     (document.activeElement?.closest('form') ?? work.querySelector('form'))?.requestSubmit();
   } else if (event.key === 'Escape' && !event.defaultPrevented) {
-    /** @type {HTMLElement | null} */ (work.querySelector('.head .hint a'))?.click();
+    /** @type {HTMLElement | null} */ (work.querySelector('.above a'))?.click();
   } else if (event.key === '/' && !isTyping) {
     event.preventDefault();
     find.focus();

@@ -3,8 +3,9 @@
 import { go, realm } from './address.js';
 import { act, ask, noneIf, path, query } from './api.js';
 import { screenOf } from './catalogue.js';
-import { attempt, button, field, h, link, moment, span, table } from './dom.js';
+import { attempt, button, field, h, link, message, moment, span, table } from './dom.js';
 import { notice } from './notice.js';
+import { may } from './rights.js';
 
 const MAPPINGS = 'global-config/secrets/stores/KeyStoreSecretStore/default-keystore/mappings';
 const OWN = 'realm-config/secrets/mappings';
@@ -36,6 +37,12 @@ function life(alias, isActive, steps) {
 /** @returns {Promise<import('./main.js').Screen>} */
 export async function keys() {
   const hasOwn = realm() !== '/' && Boolean((await query(OWN).catch(noneIf(404)))?.result.length);
+  const area = hasOwn ? 'configuration' : 'cluster';
+  if (!may(area)) {
+    return { title: 'Keys', content: [message('note', 'This realm uses the keys of the cluster. Administrators of the top-level realm rotate them.')] };
+  }
+
+  const mayRotate = may(area, 'modify');
   const collection = hasOwn ? OWN : MAPPINGS;
   const [mappings, rotations] = await Promise.all([query(collection), act(collection, 'rotations')]);
   const said = h('div');
@@ -58,14 +65,14 @@ export async function keys() {
     return [
       link(useOf(_id), screenOf(collection, _id)),
       aliases.map((/** @type {string} */ alias) => life(alias, alias === aliases[0], steps)),
-      steps.length ? 'Under way' : button('Rotate', rotate, { 'aria-label': `Rotate ${useOf(_id)}` }),
+      steps.length ? 'Under way' : mayRotate && button('Rotate', rotate, { 'aria-label': `Rotate ${useOf(_id)}` }),
     ];
   });
   return {
     title: 'Keys',
     hint: hasOwn ? `Signing keys of ${realm()}` : 'Keys of the cluster',
     content: [
-      h('div.sheet.ask',
+      mayRotate && h('div.sheet.ask',
         field('Hours until a new key takes over', hours, 'Clients need time to fetch it.'),
         field('Days to keep the old key after that', days, 'At least as long as your tokens live.')),
       said,

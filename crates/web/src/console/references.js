@@ -1,7 +1,7 @@
 // @ts-check
 // Settings that hold the ID of another object, which is chosen by its name.
 import { query } from './api.js';
-import { screenOf } from './catalogue.js';
+import { maySearch, screenOf } from './catalogue.js';
 import { oneOf } from './controls.js';
 import { fill, h, link } from './dom.js';
 
@@ -27,8 +27,8 @@ const REFERENCES = [
 ];
 
 /** Returns the objects of a collection; none without the privilege to list them. @param {string} collection */
-export const objectsOf = (collection, fields = '') =>
-  query(collection, { size: 1000, fields }).then(({ result }) => result, () => []);
+export const objectsOf = async (collection, fields = '') =>
+  (maySearch(collection) ? query(collection, { size: 1000, fields }).then(({ result }) => result, () => []) : []);
 
 /**
  * Returns the control of a setting that refers to another object, or `null` for other settings.

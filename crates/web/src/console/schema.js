@@ -16,6 +16,7 @@
  * @property {any} [required]
  * @property {(value: any) => import('./controls.js').Control} [control] replaces the control of its type
  * @property {boolean} [isMain] it stands first in the form, outside of its section
+ * @property {boolean} [isHidden] the form leaves it as it is
  */
 /**
  * @typedef {object} Setting

@@ -1,14 +1,17 @@
 // @ts-check
 // One search box for everything in the realm. A token is not searched for, but explained: it gets into no address.
 import { go, to } from './address.js';
-import { screenOf, search } from './catalogue.js';
+import { maySearch, screenOf, search } from './catalogue.js';
 import { fill, h } from './dom.js';
+import { icon } from './icons.js';
 import { screensFor } from './menu.js';
+import { isOffered } from './screens.js';
 
 /** @type {[string, string][]} */
 const PLACES = [
   ['Client', 'realm-config/agents/OAuth2Client'],
   ['API', 'apis'],
+  ['Team', 'teams'],
   ['User', 'users'],
   ['Group', 'groups'],
   ['Policy', 'policies'],
@@ -33,13 +36,16 @@ export function takePasted() {
   return token;
 }
 
+/** @param {string} text */
+const note = (text) => h('li', { 'id': 'found-nothing', 'role': 'option', 'aria-disabled': 'true' }, text);
+
 export function searchBox() {
   const found = h('ul', { id: 'found', role: 'listbox', 'aria-label': 'Found', hidden: true });
   const input = h('input', {
     id: 'find',
     type: 'search',
     role: 'combobox',
-    placeholder: 'Find a client, user, policy … or paste a token',
+    placeholder: 'Search, or paste a token',
     autocomplete: 'off',
     spellcheck: 'false',
     'aria-expanded': 'false',
@@ -52,7 +58,7 @@ export function searchBox() {
         if (!element.contains(document.activeElement)) close();
       }, 100),
   });
-  const element = h('div.find', { role: 'search' }, h('label.unseen', { for: 'find' }, 'Find anything'), input,
+  const element = h('div.find', { role: 'search' }, h('label.unseen', { for: 'find' }, 'Find anything'), icon('search'), input,
     h('kbd', { 'aria-hidden': 'true' }, '/'), found);
   let timer = 0;
   let asked = 0;
@@ -69,18 +75,19 @@ export function searchBox() {
   async function look() {
     const [text, mine] = [input.value.trim(), ++asked];
     if (!text) return close();
+    if (isToken(text) && !isOffered('token')) return show([note('This looks like a token, so it is not searched for.')], false);
     if (isToken(text)) {
       return show([option('Token', 'What is this token?', () => {
         pasted = text;
         go(to(['token']));
       })], true);
     }
+    const places = PLACES.filter(([, name]) => maySearch(name));
     /** @type {HTMLElement[][]} */
-    const results = PLACES.map(() => []);
+    const results = places.map(() => []);
     const isExact = (/** @type {HTMLElement} */ one) => one.firstChild?.textContent?.toLowerCase() === text.toLowerCase();
-    let left = PLACES.length;
-    await Promise.all(PLACES.map(async ([kind, name], at) => {
-      // What one may not read is not found.
+    let left = places.length;
+    await Promise.all(places.map(async ([kind, name], at) => {
       const page = await search(name, text, { size: 5, fields: '_id,name' }).catch(() => ({ result: [] }));
       results[at] = page.result.slice(0, 5).map((row) =>
         option(kind, row.name && row.name !== row._id && typeof row.name === 'string' ? row.name : row._id,
@@ -91,7 +98,7 @@ export function searchBox() {
       const screens = screensFor(text).map(({ title, address }) => option('Screen', title, () => go(address)));
       const all = [...results.flat(), ...screens].sort((a, b) => Number(isExact(b)) - Number(isExact(a)));
       show(all, left === 0);
-      if (left === 0 && !all.length) fill(found, h('li', { role: 'option', 'aria-disabled': 'true' }, 'No results.'));
+      if (left === 0 && !all.length) fill(found, note('No results.'));
     }));
   }
 

@@ -10,6 +10,7 @@ import { button, field, h, link, tags, tick } from './dom.js';
 import { editor } from './editor.js';
 import { asText, idInput, members, pairs, part, picker, rows, text } from './fields.js';
 import { list } from './list.js';
+import { administers } from './rights.js';
 
 /** @typedef {{ client: string, claims: Record<string, unknown> }} Binding */
 
@@ -52,7 +53,7 @@ function form(stored) {
 }
 
 /** @returns {import('./main.js').Screen} */
-export const newIssuer = () => ({ title: 'New workload issuer', hint: above(), content: [form(null)] });
+export const newIssuer = () => ({ title: 'New workload issuer', above: above(), content: [form(null)] });
 
 /** @param {string} [name] @returns {Promise<import('./main.js').Screen>} */
 export async function issuers(name) {
@@ -61,9 +62,9 @@ export async function issuers(name) {
     const around = h('div');
     const warning = 'If it has a bearer token, that cannot be restored. ';
     const options = { above: to([ISSUERS]), around, hasSecret: !data.jwkSet, warning };
-    const remove = button('Delete', () => deleting(ISSUERS, name, data, options));
+    const remove = administers() && button('Delete', () => deleting(ISSUERS, name, data, options), { class: 'danger' });
     const actions = [historyLink(ISSUERS, name), remove];
-    return { title: name, isName: true, hint: above(), actions, content: [around, form(data)] };
+    return { title: name, isName: true, above: above(), actions, content: [around, form(data)] };
   }
   const all = list({
     title: 'Workload issuers',
@@ -79,7 +80,7 @@ export async function issuers(name) {
   return {
     title: 'Workload issuers',
     hint: 'Services authenticate with a token from Kubernetes, GitHub Actions or SPIFFE, and need no secret.',
-    actions: [link('New workload issuer', to(['new-workload-issuer']), 'button main')],
+    actions: [administers() && link('New workload issuer', to(['new-workload-issuer']), 'button main')],
     content: [all.element],
   };
 }

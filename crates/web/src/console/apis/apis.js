@@ -3,39 +3,62 @@
 import { to } from '../address.js';
 import { path, query } from '../api.js';
 import { h, link, tags } from '../dom.js';
-import { list, pageOf } from '../list.js';
-import { ownerTags } from '../teams/owners.js';
-import { editApi } from './form.js';
+import { apiLink } from '../links.js';
+import { list, numberColumn } from '../list.js';
+import { readChecks, totals } from '../overview/checks.js';
+import { badge } from '../page.js';
+import { mayCreate } from '../rights.js';
+import { OWNERS, teamFacet } from '../teams/owners.js';
 import { readUsage } from './grants.js';
-import { apiPage } from './page.js';
 import { unmatchedRequests } from './unmatched.js';
 
 /** @typedef {import('./rules.js').Api} Api */
+/** @typedef {import('../list.js').Column} Column */
+
+/** @param {Pick<Api, 'enforcement'>} api */
+export const mode = ({ enforcement }) => (enforcement ? badge('warn', 'Report only') : badge('yes', 'Enforced'));
+
+/** @type {import('../list.js').Facet} */
+const MODE = {
+  name: 'mode',
+  label: 'Mode',
+  options: [['', 'All modes'], ['enforce', 'Enforced'], ['report', 'Report only']],
+  matches: (api, wanted) => (api.enforcement ?? 'enforce') === wanted,
+};
+
+/** @param {import('../overview/checks.js').Checks} checks of the last day @returns {Column[]} */
+export const apiColumns = (checks) => [
+  { title: 'API', cell: (api) => [apiLink(api.name), h('div.hint', api.description)], order: (api) => api.name },
+  { title: 'Mode', cell: mode, order: (api) => api.enforcement ?? '' },
+  OWNERS,
+  { title: 'Scopes', cell: (api) => tags(Object.keys(api.scopes), 3) },
+  numberColumn('Rules', (api) => api.access.length),
+  numberColumn('Checks, 24 h', (api) => totals(checks, [api.name]).all),
+  numberColumn('Denied', (api) => totals(checks, [api.name]).denied),
+];
 
 /** @param {string} [name] @param {string} [action] @returns {Promise<import('../main.js').Screen>} */
 export async function apis(name, action) {
-  if (name !== undefined) return action === 'edit' ? editApi(name) : apiPage(name);
-  /** @type {[{ result: Api[], onlyOwned?: boolean }, any]} */
-  const [{ result: all, onlyOwned }, usage] = await Promise.all([query('apis'), readUsage(path('api-usage'))]);
-  const matching = (/** @type {string} */ text) =>
-    all.filter((api) => `${api.name} ${api.description ?? ''}`.toLowerCase().includes(text.trim().toLowerCase()));
+  if (name !== undefined && action === 'edit') return (await import('./form.js')).editApi(name);
+  if (name !== undefined && action === 'enforce') return (await import('./enforce.js')).enforce(name);
+  if (name !== undefined) return (await import('./page.js')).apiPage(name);
+
+  const [{ result: all, onlyOwned }, usage, checks] = await Promise.all([query('apis'), readUsage(path('api-usage')), readChecks('day')]);
   const rows = list({
     title: 'APIs',
     hint: 'Filter by name or description',
     empty: 'No API yet. Declare one with its scopes, and name the clients that may call it.',
-    load: async (text, from) => pageOf(matching(text), from, 50, onlyOwned),
-    columns: [
-      { title: 'API', cell: (api) => [link(api.name, to(['apis', api.name]), 'id'), h('div.hint', api.description)] },
-      { title: 'Scopes', cell: (api) => tags(Object.keys(api.scopes)) },
-      { title: 'Owners', cell: (api) => ownerTags(api.owners) },
-      { title: 'Access rules', cell: (api) => api.access.length },
-      { title: 'Routes', cell: (api) => api.routes.length },
-      { title: 'Gateways', cell: (api) => (api.enforcement ? h('span.mark.warn', 'Report only') : 'Enforce') },
-    ],
+    rows: all,
+    onlyOwned,
+    textOf: (api) => `${api.name} ${api.description ?? ''}`,
+    facets: [teamFacet(all), MODE],
+    columns: apiColumns(checks),
   });
+
   return {
     title: 'APIs',
-    actions: [link('Service map', to(['service-map']), 'button'), link('New API', to(['new-api']), 'button main')],
+    hint: 'The services that Quorate protects, with their scopes, access rules and routes',
+    actions: [mayCreate('apis') && link('New API', to(['new-api']), 'button main')],
     content: [rows.element, unmatchedRequests(usage, all.some((api) => api.hosts))],
   };
 }

@@ -1,8 +1,9 @@
 // @ts-check
 // What gateways have asked about an API: its calls, and the callers and requests that were denied.
-import { button, h, message, moment } from '../dom.js';
-import { list, pageOf } from '../list.js';
-import { clientLink, completeness, droppedWarning } from './grants.js';
+import { button, h, message, moment, tags } from '../dom.js';
+import { clientLink } from '../links.js';
+import { list, numberColumn } from '../list.js';
+import { completeness, droppedWarning } from './grants.js';
 import { outcomeText } from './outcomes.js';
 
 /** @typedef {{ client?: string, route?: string, count: number, lastCalled: string }} Calls */
@@ -23,35 +24,21 @@ import { outcomeText } from './outcomes.js';
 
 /** @typedef {Omit<DeniedCheck, 'method' | 'path' | 'route' | 'outcome' | 'passed'> & { outcomes: string[] }} DeniedCaller */
 
-/**
- * @param {string} title
- * @param {any[]} rows
- * @param {Parameters<typeof list>[0]['columns']} columns
- * @param {object} [options]
- * @param {import('../dom.js').Child[]} [options.notes] shown above the rows
- * @param {{ hint: string, textOf: (row: any) => string }} [options.filter]
- */
-export function section(title, rows, columns, { notes = [], filter } = {}) {
-  const matching = (/** @type {string} */ text) => rows.filter((row) => filter?.textOf(row).includes(text.trim()) ?? true);
-  const { element } = list({
-    title,
-    columns,
-    hint: rows.length > 10 ? filter?.hint : undefined,
-    empty: 'None is recorded.',
-    load: async (text, from) => pageOf(matching(text), from, 10),
-  });
-
-  element.prepend(h('h2.title', title), h('div', notes));
-  return element;
-}
-
 /** @param {Calls[]} all */
-export const calls = (all) => section('Calls through gateways', [...all].sort((a, b) => b.count - a.count), [
-  { title: 'Client', cell: ({ client }) => (client ? clientLink(client) : h('span.hint', 'no token')) },
-  { title: 'Route', cell: ({ route }) => (route ? h('span.id', route) : h('span.hint', 'other')) },
-  { title: 'Count', cell: ({ count }) => count },
-  { title: 'Last called', cell: ({ lastCalled }) => moment(lastCalled) },
-]);
+export const calls = (all) => list({
+  title: 'Calls through gateways',
+  card: { hint: 'Allowed checks, by client and route' },
+  rows: [...all].sort((one, other) => other.count - one.count),
+  columns: [
+    { title: 'Client', cell: ({ client }) => (client ? clientLink(client) : h('span.hint', 'no token')) },
+    { title: 'Route', cell: ({ route }) => (route ? h('span.id', route) : h('span.hint', 'other')) },
+    numberColumn('Count', ({ count }) => count),
+    { title: 'Last called', cell: ({ lastCalled }) => moment(lastCalled), order: ({ lastCalled }) => lastCalled },
+  ],
+}).element;
+
+/** @type {import('../list.js').Column} */
+export const LAST_DENIED = { title: 'Last denied', cell: ({ lastDenied }) => h('time', moment(lastDenied)), order: ({ lastDenied }) => lastDenied };
 
 /** @param {DeniedCheck} denial */
 const reason = ({ outcome, missingScopes, passed }) => [
@@ -61,7 +48,7 @@ const reason = ({ outcome, missingScopes, passed }) => [
 
 /** @param {DeniedCheck | DeniedCaller} denial */
 const caller = ({ client, user, address }) =>
-  [client ? clientLink(client) : 'unknown', user && ` for ${user}`, h('div.hint', address)];
+  [client ? clientLink(client) : 'No valid token', user && ` for ${user}`, h('div.hint', address)];
 
 /** Says which callers are known to be listed. @param {any} usage of one API */
 const coverage = ({ completeSince, internalCompleteSince, hasChecks, untrustedProxies = [], dropped }) => [
@@ -76,25 +63,41 @@ const coverage = ({ completeSince, internalCompleteSince, hasChecks, untrustedPr
   droppedWarning(dropped?.deniedCallers),
 ];
 
-/** @param {any} usage of one API */
-export const deniedCallers = (usage) => section('Denied callers', usage.deniedCallers ?? [], [
-  { title: 'Caller', cell: caller },
-  { title: 'Reasons', cell: (/** @type {DeniedCaller} */ { outcomes }) => outcomes.map((one) => h('div', outcomeText(one))) },
-  { title: 'Missing scopes', cell: ({ missingScopes }) => h('span.id', missingScopes.join(', ')) },
-  { title: 'Count', cell: ({ count }) => count },
-  { title: 'Last denied', cell: ({ lastDenied }) => moment(lastDenied) },
-], {
-  notes: coverage(usage),
-  filter: { hint: 'Filter by client, user or address', textOf: ({ client, user, address }) => [client, user, address].join(' ') },
-});
+/**
+ * @param {any} usage of one API
+ * @param {string} [title]
+ * @param {import('../list.js').Column[]} [more]
+ */
+export const deniedCallers = (usage, title = 'Denied callers', more = []) => list({
+  title,
+  card: { notes: coverage(usage) },
+  rows: usage.deniedCallers ?? [],
+  hint: 'Filter by client, user or address',
+  textOf: ({ client, user, address }) => [client, user, address].join(' '),
+  empty: 'None is recorded.',
+  columns: [
+    { title: 'Caller', cell: caller },
+    { title: 'Reasons', cell: (/** @type {DeniedCaller} */ { outcomes }) => outcomes.map((one) => h('div', outcomeText(one))) },
+    { title: 'Missing scopes', cell: ({ missingScopes }) => tags(missingScopes) },
+    numberColumn('Count', ({ count }) => count),
+    LAST_DENIED,
+    ...more,
+  ],
+}).element;
 
 /** @param {any} usage of one API @param {(denial: DeniedCheck) => void} showWhy */
-export const deniedChecks = ({ deniedChecks: all = [], dropped }, showWhy) => section('Denied at gateways', all, [
-  { title: 'Caller', cell: caller },
-  { title: 'Request', cell: ({ method, path, route }) => [h('span.id', `${method} ${path}`), h('div.hint', route)] },
-  { title: 'Reason', cell: reason },
-  { title: 'Count', cell: ({ count }) => count },
-  { title: 'Last denied', cell: ({ lastDenied }) => moment(lastDenied) },
-  { title: 'Actions', cell: (denial) => denial.path
-    && button('Why?', () => showWhy(denial), { 'aria-label': `Why? ${denial.method} ${denial.path}` }) },
-], { notes: [h('p.title.hint', 'Samples of the requests of the denied callers.'), droppedWarning(dropped?.deniedChecks)] });
+export const deniedChecks = ({ deniedChecks: all = [], dropped }, showWhy) => list({
+  title: 'Denied at gateways',
+  card: { hint: 'Samples of the requests of the denied callers', notes: [droppedWarning(dropped?.deniedChecks)] },
+  rows: all,
+  empty: 'None is recorded.',
+  columns: [
+    { title: 'Caller', cell: caller },
+    { title: 'Request', cell: ({ method, path, route }) => [h('span.id', `${method} ${path}`), h('div.hint', route)] },
+    { title: 'Reason', cell: reason },
+    numberColumn('Count', ({ count }) => count),
+    LAST_DENIED,
+    { title: '', cell: (denial) => denial.path
+      && button('Why?', () => showWhy(denial), { 'aria-label': `Why? ${denial.method} ${denial.path}` }) },
+  ],
+}).element;

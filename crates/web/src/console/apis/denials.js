@@ -1,10 +1,13 @@
 // @ts-check
 // Recent denials of an API, each with a button that turns it into an access rule.
-import { go } from '../address.js';
-import { attempt, button, h, moment } from '../dom.js';
-import { list, pageOf } from '../list.js';
+import { refresh } from '../address.js';
+import { attempt, button, h } from '../dom.js';
+import { clientLink } from '../links.js';
+import { list, numberColumn } from '../list.js';
 import { notice } from '../notice.js';
-import { clientLink, droppedWarning } from './grants.js';
+import { mayChange } from '../rights.js';
+import { LAST_DENIED } from './checks.js';
+import { droppedWarning } from './grants.js';
 import { actsFor, allow } from './rules.js';
 import { explain } from './why.js';
 
@@ -30,32 +33,30 @@ export function denials({ name, scopes, access }, { denials: all, dropped }, sho
       await allow(name, { client, user }, scope);
       const result = await explain(name, { client, user, scope }).catch(() => null);
       notice(`A rule now grants ${what}.`, result?.denied.length > 0 && ' A policy still denies it: see “Why?”.');
-      go(location.href);
+      refresh();
     });
     const hasRule = access.some((rule) => rule.client === client && !rule.group && rule.scopes.includes(scope)
       && (rule.user === user || (rule.user === '*' && Boolean(user))));
     // In a rule, `*` means every user.
-    const canAllow = !hasRule && user !== '*';
+    const canAllow = !hasRule && user !== '*' && mayChange('apis', name);
     return h('span.buttons',
       button('Why?', () => showWhy(denial), { 'aria-label': `Why? ${what}` }),
       canAllow && button('Allow', add, { 'aria-label': `Allow ${what}` }),
       hasRule && h('span.hint', 'Has a rule'));
   }
 
-  const rows = list({
+  return list({
     title: 'Recent denials',
+    card: { hint: 'Of token requests', notes: [droppedWarning(dropped?.denials), said] },
+    rows: all,
     empty: 'No denial is recorded.',
-    load: async (_, from) => pageOf(all, from, 10),
     columns: [
       { title: 'Client', cell: ({ client }) => clientLink(client) },
       { title: 'Acts for', cell: actsFor },
-      { title: 'Scope', cell: ({ scope }) => h('span.id', scope) },
-      { title: 'Count', cell: ({ count }) => count },
-      { title: 'Last denied', cell: ({ lastDenied }) => moment(lastDenied) },
-      { title: 'Actions', cell: actions },
+      { title: 'Scope', cell: ({ scope }) => h('span.tag', scope) },
+      numberColumn('Count', ({ count }) => count),
+      LAST_DENIED,
+      { title: '', cell: actions },
     ],
-  });
-  rows.element.prepend(h('div.title', h('h2', 'Recent denials'), h('span.hint', 'Of token requests')),
-    h('div', droppedWarning(dropped?.denials)), said);
-  return rows.element;
+  }).element;
 }

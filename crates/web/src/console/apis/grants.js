@@ -1,12 +1,8 @@
 // @ts-check
 // Grants, each one scope for one caller, joined with what the server knows about their use.
-import { to } from '../address.js';
 import { ask } from '../api.js';
-import { CLIENTS } from '../clients/settings.js';
-import { h, link, message, moment } from '../dom.js';
-import { isOwner } from '../menu.js';
-import { openable } from '../teams/owners.js';
-import { actsFor, callerKey, SELF_REGISTERED } from './rules.js';
+import { h, message, moment } from '../dom.js';
+import { actsFor, callerKey } from './rules.js';
 
 /** @typedef {{ client: string, user?: string, scope: string, forAllScopes?: boolean, count: number, lastDenied: string }} Denial */
 /** @typedef {{ count: number, lastDenied: string }} Dropped */
@@ -33,7 +29,7 @@ export function usageWarning({ error, unreachableNodes }) {
 
 /** Says since when a list has every entry. @param {string | undefined} since @param {string} noun for an entry */
 export const completeness = (since, noun) => (since
-  ? h('p.title.hint', `Every ${noun} since ${moment(since)} is listed.`)
+  ? h('p.hint', `Every ${noun} since ${moment(since)} is listed.`)
   : message('warn', 'This list may be incomplete: a node did not respond or runs release 0.4, or the cluster has no quorum.'));
 
 /** Says what a full list lacks. @param {Dropped | undefined} dropped */
@@ -70,27 +66,10 @@ export function grantsOf({ name: api, access, scopes }, uses) {
   return grants;
 }
 
-/** @type {((client: string) => boolean) | null} */
-let ownsClient = null;
-
-/** A screen calls this before it links to clients: a user without privileges can open only their own. */
-export async function loadOwnClients() {
-  ownsClient = isOwner() ? await openable(CLIENTS) : null;
-}
-
-/** @param {string} client */
-export const mayOpenClient = (client) => ownsClient?.(client) ?? true;
-
-/** @param {string | undefined} client `undefined` for self-registered clients */
-export function clientLink(client) {
-  if (!client) return SELF_REGISTERED;
-  return mayOpenClient(client) ? link(client, to(['clients', client]), 'id') : h('span.id', client);
-}
-
 /** @param {Grant} grant */
 export const subjectOf = ({ caller, hasRule }) =>
   (hasRule ? actsFor(caller) : h('span.hint', 'no rule: a policy, or a removed rule'));
 
-/** @param {Grant} grant */
+/** @param {Pick<Grant, 'lastIssued'>} grant */
 export const lastUse = ({ lastIssued }) =>
   (lastIssued ? moment(lastIssued) : h('span.hint', lastIssued === null ? 'unknown' : 'none recorded'));

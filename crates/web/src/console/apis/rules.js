@@ -1,6 +1,8 @@
 // @ts-check
-// Access rules of an API: their shape, their wording, and changes of a single scope.
+// Access rules of an API: their shape, their wording, and changes of single rules.
 import { ask, path, Refused } from '../api.js';
+import { day, h, moment } from '../dom.js';
+import { badge, counted } from '../page.js';
 
 /** @typedef {{ mfa?: boolean, maxAge?: number }} Login */
 /** @typedef {{ expires?: string, reason?: string } & Login} Term */
@@ -53,16 +55,52 @@ export function callerKey(caller) {
 export const loginText = ({ mfa, maxAge }) =>
   (mfa || maxAge ? `Login${mfa ? ' with a second factor' : ''}${maxAge ? ` within ${maxAge} s` : ''}` : '');
 
-/** Changes the current rules of an API. @param {string} name @param {(rules: Rule[]) => Rule[]} change */
-async function changeRules(name, change) {
+/** A rule expires soon if it has fewer days left. */
+export const SOON_DAYS = 30;
+
+/** @param {Term} rule */
+const daysLeft = ({ expires = '' }) => (Date.parse(expires) - Date.now()) / 86_400_000;
+
+/** @param {Term} rule */
+export const expiresSoon = (rule) => daysLeft(rule) > 0 && daysLeft(rule) < SOON_DAYS;
+
+/** @param {Term} rule */
+export function expiry(rule) {
+  if (!rule.expires) return h('span.hint', 'Never');
+
+  const left = daysLeft(rule);
+  if (left >= SOON_DAYS) return h('span', { title: moment(rule.expires) }, day(rule.expires));
+
+  const mark = left > 0 ? badge('warn', `In ${counted(Math.ceil(left), 'day')}`) : badge('no', `Expired ${day(rule.expires)}`);
+  return Object.assign(mark, { title: moment(rule.expires) });
+}
+
+/**
+ * Changes some members of the current version of an API.
+ * @param {string} name
+ * @param {(api: Api) => Partial<Api>} change
+ * @param {import('../confirm.js').Question} [confirm]
+ */
+export async function changeApi(name, change, confirm) {
   const place = path('apis', name);
   const { data } = await ask(place);
-  const body = { ...data, access: change(data.access) };
-  await ask(place, { method: 'PUT', body, revision: data._rev }).catch((error) => {
+
+  await ask(place, { method: 'PUT', body: { ...data, ...change(data) }, revision: data._rev, confirm }).catch((error) => {
     const isStale = error instanceof Refused && error.status === 412;
     throw isStale ? new Error(`${name} was changed at the same time. Try again.`) : error;
   });
 }
+
+/** Returns the position that a rule or route from the screen has now. @template T @param {T[]} current @param {T} shown */
+export function positionOf(current, shown) {
+  const position = current.findIndex((one) => JSON.stringify(one) === JSON.stringify(shown));
+  if (position < 0) throw new Error('Somebody has changed or removed it in the meantime. Reload the page.');
+
+  return position;
+}
+
+/** @param {string} name @param {(rules: Rule[]) => Rule[]} change */
+const changeRules = (name, change) => changeApi(name, ({ access }) => ({ access: change(access) }));
 
 /**
  * Adds a scope to the caller's rule, or adds a rule.

@@ -4,7 +4,7 @@ import { ask, path } from '../api.js';
 import { CLIENTS } from '../clients/settings.js';
 import { attempt, button, field, fill, h, message, select, tick } from '../dom.js';
 import { idInput, members, part, picker, seconds, text } from '../fields.js';
-import { list, pageOf } from '../list.js';
+import { list } from '../list.js';
 import { outcomeText, TEST_OUTCOMES } from './outcomes.js';
 
 /** @typedef {{ mfa?: boolean, age?: number }} AssumedLogin */
@@ -76,30 +76,34 @@ const caller = ({ client, user, scopes, login }) => [
 const findings = (kind, title, all) => all.length > 0
   && message(kind, h('strong', title), h('ul', all.map((one) => h('li', `Test ${one.index + 1}: ${one.message}`))));
 
+/** @typedef {{ index: number, message: string }} Finding */
+/** @typedef {{ tests: number, failures: Finding[], warnings?: Finding[] }} TestRun */
+
+/** @param {string} name of an API @returns {Promise<TestRun>} */
+export const runTests = async (name) => (await ask(path('apis', name), { query: { _action: 'test' }, body: {} })).data;
+
+/** @param {TestRun} run */
+export const testResults = ({ tests, failures, warnings = [] }) => [
+  message(failures.length ? 'note' : 'yes', `Tests that pass: ${tests - failures.length} of ${tests}.`),
+  findings('no', 'Failures', failures),
+  findings('warn', 'Warnings', warnings),
+];
+
 /** @param {import('./rules.js').Api} api */
 export function testList({ name, tests = [] }) {
   const said = h('div.stack.close');
-  const run = attempt(said, async () => {
-    const { data } = await ask(path('apis', name), { query: { _action: 'test' }, body: {} });
-    const { tests: count, failures, warnings = [] } = data;
+  const run = attempt(said, async () => fill(said, testResults(await runTests(name))));
 
-    fill(said,
-      message(failures.length ? 'note' : 'yes', `Tests that pass: ${count - failures.length} of ${count}.`),
-      findings('no', 'Failures', failures),
-      findings('warn', 'Warnings', warnings));
-  });
-
-  const numbered = tests.map((test, at) => ({ ...test, number: at + 1 }));
-  const { element } = list({
+  return list({
     title: 'Tests',
-    load: async (_, from) => pageOf(numbered, from, 10),
+    card: { hint: 'Requests, and what a gateway must decide', actions: [tests.length > 0 && button('Run tests', run)], notes: [said] },
+    rows: tests.map((test, at) => ({ ...test, number: at + 1 })),
+    empty: 'No test yet. Tests keep a later change from opening or closing a route. They are in the form of the API.',
     columns: [
       { title: 'Test', cell: ({ number }) => number },
       { title: 'Request', cell: request },
       { title: 'Caller', cell: caller },
       { title: 'Expects', cell: ({ expect, outcome }) => [expect, outcome && h('div.hint', outcomeText(outcome))] },
     ],
-  });
-  element.prepend(h('div.title', h('h2', 'Tests'), button('Run tests', run)), said);
-  return element;
+  }).element;
 }

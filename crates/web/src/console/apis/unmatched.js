@@ -1,7 +1,8 @@
 // @ts-check
 // The requests that gateways have asked about, and that belong to no API, by host.
-import { h, moment } from '../dom.js';
-import { section } from './checks.js';
+import { h } from '../dom.js';
+import { list, numberColumn } from '../list.js';
+import { LAST_DENIED } from './checks.js';
 import { completeness, droppedWarning, usageWarning } from './grants.js';
 
 /** @typedef {{ method: string, path: string, address?: string, count: number }} Sample */
@@ -13,7 +14,7 @@ function samples({ host, requests }) {
 
   if (!requests.length) return h('span.hint', 'none is left');
   const title = `Show ${requests.length}`;
-  return h('details', h('summary', { 'aria-label': `${title} of ${host}` }, title), requests.map(line));
+  return h('details.more', h('summary', { 'aria-label': `${title} of ${host}` }, title), requests.map(line));
 }
 
 /**
@@ -33,10 +34,16 @@ export function unmatchedRequests(usage, isExpected) {
     droppedWarning(dropped.requests, 'the realm’s samples'),
   ];
 
-  return section('Requests of no API', [...hosts].sort((a, b) => b.count - a.count), [
-    { title: 'Host', cell: ({ host }) => h('span.id', host) },
-    { title: 'Count', cell: ({ count }) => count },
-    { title: 'Last denied', cell: ({ lastDenied }) => moment(lastDenied) },
-    { title: 'Samples', cell: samples },
-  ], { notes });
+  return list({
+    title: 'Requests of no API',
+    card: { hint: 'Gateways asked about them, and no API has their host and path.', notes },
+    rows: [...hosts].sort((one, other) => other.count - one.count),
+    empty: 'None is recorded.',
+    columns: [
+      { title: 'Host', cell: ({ host }) => h('span.id', host) },
+      numberColumn('Count', ({ count }) => count),
+      LAST_DENIED,
+      { title: 'Samples', cell: samples },
+    ],
+  }).element;
 }

@@ -2,8 +2,9 @@
 // Explains whether a client would get a scope of an API, or whether a request would pass its gateway.
 import { ask, path } from '../api.js';
 import { CLIENTS } from '../clients/settings.js';
-import { attempt, field, fill, h, select, submitted, tick } from '../dom.js';
+import { attempt, field, fill, h, select, submitted, tick, withCode } from '../dom.js';
 import { idInput, picker } from '../fields.js';
+import { cardHead } from '../page.js';
 import { explained } from '../policies/answer.js';
 import { conditionText } from './conditions.js';
 import { hostServing, needsHost } from './hosts.js';
@@ -41,6 +42,12 @@ const conditionResults = ({ routes, conditions = [] }) => conditions.map((/** @t
     ` routes[${route}].when[${alternative}]: ${conditionText(when[alternative])}`);
 });
 
+/** @param {import('./rules.js').Api} api @param {number} status of the check */
+function verdictOf({ enforcement }, status) {
+  if (status === 200) return 'Passes';
+  return enforcement ? `Would be denied with ${status}, if the API were enforced` : `Denied with ${status}`;
+}
+
 /** @param {import('./rules.js').Api} api */
 export function why(api) {
   const optional = { placeholder: 'optional' };
@@ -70,7 +77,7 @@ export function why(api) {
 
       const { check, explanations = [] } = await explain(api.name, isRequest ? { ...sender, ...sent } : { ...typed, login });
       const verdict = check && h(`div.answer.${check.status === 200 ? 'yes' : 'no'}`, h('h2', request.value),
-        h('strong', check.status === 200 ? 'Passes' : `Denied with ${check.status}`), h('span', check.message),
+        h('strong', verdictOf(api, check.status)), h('span', withCode(check.message ?? '')),
         conditionResults(check),
         !hasToken && typed.user && h('span', `This assumes ${assumedLoginText(login)}.`));
       fill(result, verdict, explanations.flatMap((/** @type {any} */ row) => ofScope(api, typed, row)));
@@ -82,7 +89,8 @@ export function why(api) {
     field('Client', inputs.client), field('User', inputs.user), loginFields.element, field('IP address', inputs.address),
     field('Or a token', token), field('Scope', inputs.scope), field('Or a request', request), field('Host', host),
     tick('Asks for an upgrade', upgrade), h('button.main', 'Explain'));
-  const element = h('section.sheet', { 'aria-label': 'Why?' }, h('h2.title', 'Why?'), form, result);
+  const element = h('section.sheet', { 'aria-label': 'Why?' },
+    cardHead('Why?', 'Ask whether a client gets a scope, or whether a request passes. Nothing is changed.'), form, result);
 
   /** @param {Question & { outcome?: string, route?: string }} question */
   function show({ client = '', user = '', scope = inputs.scope.value, method, path: target, outcome, route }) {
@@ -96,7 +104,7 @@ export function why(api) {
     const parameter = /\{[^}]+\}/.exec(route ? request.value : '');
     if (!parameter) return submit();
 
-    fill(result, h('p.hint', `The values of this route are not recorded. Replace ${parameter[0]} and any other parameter, then press “Explain”.`));
+    fill(result, h('p.detail.hint', `The values of this route are not recorded. Replace ${parameter[0]} and any other parameter, then press “Explain”.`));
     request.focus();
     return request.setSelectionRange(parameter.index, parameter.index + parameter[0].length);
   }

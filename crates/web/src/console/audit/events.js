@@ -27,7 +27,7 @@ export function nameIn(id) {
 }
 
 /** @param {unknown} name such as `AM-SESSION-LOGGED_OUT` */
-const inWords = (name) => String(name).replace(/^AM-/, '').replace(/[-_]/g, ' ').toLowerCase();
+export const inWords = (name) => String(name).replace(/^AM-/, '').replace(/[-_]/g, ' ').toLowerCase();
 
 /** @param {any} event */
 function happened({ eventName, operation, objectId, realm, result, entries, revision }) {
@@ -55,6 +55,7 @@ export function events(title, conditions, empty) {
   const rows = list({
     title,
     empty,
+    card: { notes: [gaps] },
     async load(_, from) {
       const { result, cursor, complete, silentNodes } = await act('realm-audit/trail', 'search', { ...conditions, ...from });
       const why = silentNodes.length
@@ -70,5 +71,5 @@ export function events(title, conditions, empty) {
       { title: 'More', cell: details },
     ],
   });
-  return h('div.stack', h('h2', title), gaps, rows.element);
+  return rows.element;
 }

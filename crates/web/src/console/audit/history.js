@@ -7,6 +7,7 @@ import { describe, openingOf, screenOf } from '../catalogue.js';
 import { changes, differences } from '../diff.js';
 import { attempt, button, h, link, message, moment } from '../dom.js';
 import { notice } from '../notice.js';
+import { mayWrite } from '../rights.js';
 import { nameIn } from './events.js';
 
 /** @param {string} name of a collection, or of settings @param {string} [id] */
@@ -34,14 +35,14 @@ export async function history(...parts) {
     const differs = differences(content, current).length > 0;
     return h('section.sheet.detail',
       h('div.head', h('h2', `Until ${nameIn(replacedBy)} changed it, ${until}`),
-        h('div.end', differs && button('Bring back this version', restore))),
+        h('div.end', differs && mayWrite(name, id) && button('Bring back this version', restore))),
       said,
       differs ? changes(readable(content), readable(current), ['Then', 'Now']) : h('p.hint', 'The settings were as they are now.'));
   }
   const rule = 'Secrets, keys, and a client’s status, group and way to prove itself stay as they are now. Ended tokens stay ended.';
   return {
     title: `History of ${title}`,
-    hint: link(title, id === undefined ? openingOf(kind) : screenOf(name, id)),
+    above: link(title, id === undefined ? openingOf(kind) : screenOf(name, id)),
     content: [message('note', result.length ? rule : 'There is no earlier version.'), ...result.map(section)],
   };
 }

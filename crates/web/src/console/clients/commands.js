@@ -3,6 +3,7 @@
 import { to } from '../address.js';
 import { ask } from '../api.js';
 import { attempt, button, fill, h, link, message, span } from '../dom.js';
+import { mayList } from '../rights.js';
 import { sampleTabs } from '../tabs.js';
 import { curl, endpoints, java, node } from './snippets.js';
 
@@ -28,7 +29,7 @@ async function tryNow({ id, scopes, method }, secret) {
 export function commands(client, secret) {
   if (client.scopes.length === 0) {
     return h('p', 'It has no scopes of its own, and gets those of an API from access rules. The page of ',
-      link('each API', to(['apis'])), ' shows the token request.');
+      mayList('apis') ? link('each API', to(['apis'])) : 'each API', ' shows the token request.');
   }
   const isService = client.grants.includes('client_credentials') && !client.isPublic;
   const programs = { curl: curl(client), ...(isService && { Node: node(client), Java: java(client) }) };

@@ -2,6 +2,7 @@
 // What an application needs to connect, and a login that tests the client.
 import { ask } from '../api.js';
 import { attempt, copyButton, facts, fill, h } from '../dom.js';
+import { copyable } from '../page.js';
 import { newSecret } from '../secret.js';
 import { endpoints } from './snippets.js';
 
@@ -27,7 +28,7 @@ export function connection(client) {
     const { issuer, authorization_endpoint: endpoint } = (await ask(endpoints() + DISCOVERY)).data;
     const values = Object.entries({ 'Issuer': issuer, 'Discovery URL': issuer + DISCOVERY, 'Client ID': client.id });
     fill(place,
-      facts(values.map(([name, value]) => [name, h('div.beside.copy', h('span.id', value), copyButton('Copy', () => value))])),
+      facts(values.map(([name, value]) => [name, copyable(value)])),
       client.grants.includes('authorization_code') && client.redirects.length > 0 && testLogin(endpoint, client));
   })();
   return place;

@@ -3,6 +3,7 @@
 import { realm, to } from '../address.js';
 import { ask, path, Refused } from '../api.js';
 import { attempt, field, fill, h, link, submitted, tick } from '../dom.js';
+import { administers, may } from '../rights.js';
 import { newSecret, shownOnce } from '../secret.js';
 import { commands } from './commands.js';
 import { connection } from './connection.js';
@@ -48,11 +49,12 @@ const PROVIDER = ['realm-config', 'services', 'oauth-oidc'];
 
 /** @returns {Promise<import('../main.js').Screen>} */
 export async function newClient() {
-  const provider = await ask(path(PROVIDER.join('/'))).catch(() => null);
+  const provider = may('configuration') ? await ask(path(PROVIDER.join('/'))).catch(() => null) : null;
   const canSkipConsent = provider?.data.consent?.clientsCanSkipConsent === true;
+  const isOwner = !may('agents', 'modify');
   const name = h('input.id', { required: true, autocomplete: 'off', spellcheck: 'false' });
   const redirect = h('input.id', { type: 'url', placeholder: 'https://shop.example.com/callback' });
-  const scopes = h('input.id', { placeholder: 'orders:read orders:write' });
+  const scopes = h('input.id', { placeholder: isOwner ? 'openid profile' : 'orders:read orders:write' });
   const isOurs = h('input', { type: 'checkbox', checked: canSkipConsent });
   const hasGroups = h('input', { type: 'checkbox' });
   const isInBrowser = h('input', { type: 'checkbox', checked: true });
@@ -63,7 +65,7 @@ export async function newClient() {
     tick('Send the user’s groups as the claim groups', hasGroups),
     canSkipConsent
       ? tick('First-party application: do not ask users for consent', isOurs)
-      : h('p.hint', 'Users are asked for consent. ', link('Let clients skip it', to(['settings', ...PROVIDER]))));
+      : h('p.hint', 'Users are asked for consent. ', administers() && link('Let clients skip it', to(['settings', ...PROVIDER]))));
 
   let kind = /** @type {Kind} */ (KINDS.service);
   const choices = Object.values(KINDS).map((one) => {
@@ -116,10 +118,10 @@ export async function newClient() {
 
   const place = h('div', h('form.sheet.detail.narrow', { onsubmit: submitted(register) },
     h('fieldset', h('legend', 'Client type'), choices),
-    field('Client ID', name, 'For example, shop'),
+    field('Client ID', name, isOwner ? 'It begins with the prefix of your team.' : 'For example, shop'),
     returns,
-    field('Scopes', scopes, 'Separated by spaces. The scopes of declared APIs need not be listed.'),
+    field('Scopes', scopes, `${isOwner ? 'Only those of OpenID Connect, separated' : 'Separated'} by spaces. The scopes of declared APIs need not be listed.`),
     said,
     h('div', h('button.main', 'Register'))));
-  return { title: 'Register a client', hint: link('Clients', to(['clients'])), content: [place] };
+  return { title: 'Register a client', above: link('Clients', to(['clients'])), content: [place] };
 }

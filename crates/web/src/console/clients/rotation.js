@@ -4,6 +4,7 @@ import { ask, path } from '../api.js';
 import { confirmAction } from '../confirm.js';
 import { attempt, button, Cancelled, fill, freshId, h, message, moment, tick } from '../dom.js';
 import { sourceOf } from '../managed.js';
+import { mayChange } from '../rights.js';
 import { newSecret } from '../secret.js';
 import { CLIENTS } from './settings.js';
 
@@ -62,7 +63,7 @@ export function secretRotation(id) {
     const problem = h('div');
     fill(element, formerValidUntil && message('warn', h('div.stack.close',
       h('p', `The former secret works until ${moment(formerValidUntil)}.`),
-      h('div', button('End the former secret', attempt(problem, () => endFormer(revision)))),
+      mayChange('clients', id) && h('div', button('End the former secret', attempt(problem, () => endFormer(revision)))),
       problem)));
   }
 

@@ -1,7 +1,6 @@
 // @ts-check
 // What the console knows of OAuth 2.0 clients.
-
-import { h } from '../dom.js';
+import { badge } from '../page.js';
 
 export const CLIENTS = 'realm-config/agents/OAuth2Client';
 
@@ -50,4 +49,7 @@ export function summary(client) {
 /** @typedef {ReturnType<typeof summary>} Client */
 
 /** @param {Client} client */
-export const state = (client) => (client.isActive ? h('span.mark.yes', 'Active') : h('span.mark.off', 'Inactive'));
+export const state = (client) => (client.isActive ? badge('yes', 'Active') : badge('off', 'Inactive'));
+
+/** @param {Client} client */
+export const grantNames = ({ grants }) => grants.map((grant) => GRANTS[grant] ?? grant).join(', ');

@@ -2,6 +2,8 @@
 // The tokens that a client holds, and the button that ends them.
 import { ask, path } from '../api.js';
 import { attempt, button, fill, h, message } from '../dom.js';
+import { card } from '../page.js';
+import { mayChange } from '../rights.js';
 import { CLIENTS } from './settings.js';
 
 /** @param {string} id */
@@ -23,6 +25,7 @@ export function tokens(id) {
     await count();
   });
   count();
-  return h('div.stack', h('div.head', h('h3', 'Tokens'), h('div.end', button('End all its tokens', end))),
-    h('div', held, h('div.hint', 'JWT access tokens cannot be counted, but end, too.')), said);
+
+  const actions = [mayChange('clients', id) && button('End all its tokens', end, { class: 'danger' })];
+  return card({ title: 'Tokens', actions }, h('div', held, h('div.hint', 'JWT access tokens cannot be counted, but they end too.')), said);
 }

@@ -6,7 +6,7 @@ import { picker } from '../fields.js';
 /** @typedef {import('../schema.js').Schema} Schema */
 
 /** The first ones are given most often. @type {Record<string, string>} */
-const PRIVILEGES = {
+export const PRIVILEGES = {
   RealmAdmin: 'Administer everything in the realm',
   PolicyAdmin: 'Manage APIs, policies, policy sets and resource types',
   AgentAdmin: 'Manage clients and agents',

@@ -3,7 +3,6 @@
 import { to } from '../address.js';
 import { ask, path } from '../api.js';
 import { oneOf } from '../controls.js';
-import { notice } from '../notice.js';
 import { objectsOf } from '../references.js';
 import { LINES, schemaOf } from './schema.js';
 
@@ -23,13 +22,15 @@ export async function realm() {
   });
 }
 
-/** Gives a new realm the recommended settings, and returns the address of its first screen. @param {Realm} created */
+/** Gives a new realm the recommended settings, and returns the address of its first screen, with any warning. @param {Realm} created */
 export async function setUp(created) {
   const put = (/** @type {string} */ name, /** @type {object} */ body) =>
     ask(path(`realm-config/${name}`, undefined, pathOf(created)), { method: 'PUT', body });
-  await Promise.all([
+
+  const warning = await Promise.all([
     put('authentication', { general: { mfaPolicy: 'optional' } }),
     put('services/oauth-oidc', { consent: { clientsCanSkipConsent: true } }),
-  ]).catch((error) => notice(`${created.name} is created, but check its MFA policy and provider: ${error.message}`));
-  return to([], { realm: pathOf(created) });
+  ]).then(() => '', (error) => `Check its MFA policy and provider: ${error.message}`);
+
+  return { address: to([], { realm: pathOf(created) }), warning };
 }

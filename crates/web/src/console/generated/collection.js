@@ -5,6 +5,7 @@ import { act } from '../api.js';
 import { addressOf, describe, search, words } from '../catalogue.js';
 import { h, link, moment } from '../dom.js';
 import { list } from '../list.js';
+import { mayWrite } from '../rights.js';
 import { isTexts } from '../schema.js';
 
 /** @typedef {import('../catalogue.js').Kind} Kind */
@@ -60,7 +61,7 @@ export async function collection(...parts) {
     load: (text, from) => search(name, text, { from, version: kind.version }),
   });
   // Services are not created under a name of one's own: there is one of each type.
-  const types = name.endsWith('/services')
+  const types = name.endsWith('/services') && mayWrite(name)
     ? (await act(name, 'getCreatableTypes', {}, { version: kind.version }).catch(() => null))?.result
     : null;
   const missing = types?.length > 0
@@ -69,7 +70,7 @@ export async function collection(...parts) {
         types.map((/** @type {any} */ type) => h('li', link(type.name, to(['settings', ...parts, type._id]))))));
   return {
     title: kind.title,
-    actions: kind.isCreatable && !types ? [link('New', to(['new', ...parts]), 'button main')] : [],
+    actions: kind.isCreatable && !types && mayWrite(name) ? [link('New', to(['new', ...parts]), 'button main')] : [],
     content: [rows.element, missing],
   };
 }

@@ -15,6 +15,9 @@ async function example(name) {
   return Object.fromEntries(Object.entries(page?.result[0] ?? {}).filter(([member]) => !member.startsWith('_')));
 }
 
+/** Returns the noun for one object, such as `policy` for `Policies`. @param {string} title of its collection */
+const singular = (title) => title.replace(/ies$/, 'y').replace(/(?<!s)s$/, '').replace(/^[A-Z](?=[^A-Z]*$)/, (first) => first.toLowerCase());
+
 /** @param {...string} parts @returns {Promise<import('../main.js').Screen>} */
 export async function create(...parts) {
   const name = parts.join('/');
@@ -38,11 +41,13 @@ export async function create(...parts) {
     if (!chosen) throw new Error('It needs a name.');
     const { data, headers } = await send(chosen, content);
     document.querySelector('form[data-changed]')?.removeAttribute('data-changed');
-    notice(`${chosen} is created. `, warnings(headers));
-    const isRealm = name === 'global-config/realms';
-    go(isRealm ? await (await import('../forms/realm.js')).setUp(data) : screenOf(name, data._id || chosen));
+
+    // The notice comes last, so that nobody moves on while a realm is still being set up.
+    const realm = name === 'global-config/realms' ? await (await import('../forms/realm.js')).setUp(data) : null;
+    notice(`${chosen} is created. `, realm?.warning, warnings(headers));
+    go(realm?.address ?? screenOf(name, data._id || chosen));
   };
 
   const body = form({ ...told, object, save, button: 'Create', before: isNamed ? [] : [field('Name', id)] });
-  return { title: `New: ${kind.title}`, hint: link(kind.title, to(['list', ...parts])), content: [body] };
+  return { title: `New ${singular(kind.title)}`, above: link(kind.title, to(['list', ...parts])), content: [body] };
 }

@@ -2,12 +2,13 @@
 // Everything that the API offers, so that nothing is out of reach.
 import { everything as all, openingOf } from '../catalogue.js';
 import { fill, h, link } from '../dom.js';
+import { areaOf, may } from '../rights.js';
 
 /** @typedef {import('../catalogue.js').Kind} Kind */
 
 /** @returns {Promise<import('../main.js').Screen>} */
 export async function everything() {
-  const kinds = (await all()).sort((a, b) => a.title.localeCompare(b.title));
+  const kinds = (await all()).filter(({ name }) => may(areaOf(name))).sort((a, b) => a.title.localeCompare(b.title));
   const body = h('div.columns');
   const find = h('input', { type: 'search', 'aria-label': 'Filter', placeholder: 'Filter by name or path',
     oninput: show });

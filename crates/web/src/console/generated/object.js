@@ -3,10 +3,11 @@
 import { to } from '../address.js';
 import { ask, path, Refused } from '../api.js';
 import { historyLink } from '../audit/history.js';
-import { describe, openingOf } from '../catalogue.js';
+import { describe, openingOf, screenOf } from '../catalogue.js';
 import { deleting } from '../delete.js';
 import { button, fill, h, json, link, message } from '../dom.js';
 import { form } from '../form.js';
+import { areaOf, may, mayWrite } from '../rights.js';
 import { saver } from '../save.js';
 import { shape, warnings } from './shape.js';
 import { inOrder } from './starts.js';
@@ -15,11 +16,17 @@ import { inOrder } from './starts.js';
 /** @typedef {Awaited<ReturnType<typeof shape>>} Shape */
 /** @typedef {{ title: string, address: string }} Above the list that an object is in */
 
+/** Collections whose objects have a page besides their form. */
+const HAVE_PAGES = ['realm-config/agents/OAuth2Client', 'groups', 'users'];
+
 /** @param {...string} parts collection and id @returns {Promise<Screen>} */
 export async function edit(...parts) {
   const [collection, id] = [parts.slice(0, -1), parts.at(-1)];
   const kind = await describe(collection.join('/'));
-  return screen(kind, id, { title: kind.title, address: openingOf(kind) });
+  const hasPage = id !== undefined && HAVE_PAGES.includes(kind.name);
+
+  const above = hasPage ? { title: id, address: screenOf(kind.name, id) } : { title: kind.title, address: openingOf(kind) };
+  return screen(kind, id, above);
 }
 
 /** @param {...string} parts @returns {Promise<Screen>} */
@@ -40,6 +47,7 @@ export async function settings(...parts) {
 async function screen(kind, id, above) {
   const { name, version, isWritable, isDeletable } = kind;
   const place = path(name, id);
+  const mayEdit = mayWrite(name, id);
   const [found, told] = await Promise.all([
     ask(place, { version }).catch((error) => {
       if (id === undefined && error instanceof Refused && error.status === 404) return null;
@@ -53,7 +61,7 @@ async function screen(kind, id, above) {
   function editor(stored) {
     if (!isWritable) return json('Content', stored);
     const object = last ? inOrder(name, stored) : told.template ?? {};
-    return form({ ...told, object, save: (changed) => save(changed, stored) });
+    return form({ ...told, object, isReadOnly: !mayEdit, save: (changed) => save(changed, stored) });
   }
 
   let last = found?.data;
@@ -63,18 +71,18 @@ async function screen(kind, id, above) {
     fill(body, message('yes', 'Saved. ', warnings(headers)), editor(data));
   });
 
-  const hint = link(above.title, above.address);
+  const back = link(above.title, above.address);
   if (!found) {
     const why = 'This is not set up here: the defaults of the cluster apply. Saving sets it up.';
     fill(body, message('note', why), editor({}));
-    return { title: kind.title, hint, content: [body] };
+    return { title: kind.title, above: back, content: [body] };
   }
   fill(body, editor(found.data));
   const title = id === undefined ? kind.title : typeof found.data.name === 'string' ? found.data.name : id;
   const hasSecret = name.endsWith('/secrets') || JSON.stringify(told.schema ?? '').includes('"format":"password"');
-  const options = { above: above.address, hasSecret, around: said, name: title, version };
-  const remove = isDeletable && button('Delete', () => deleting(name, id, last, options));
-  const trail = ['users', 'groups'].includes(name) && link('History', to(['audit'], { topic: 'activity', object: id ?? '' }), 'button');
+  const options = { above: id === undefined ? above.address : openingOf(kind), hasSecret, around: said, name: title, version };
+  const remove = isDeletable && may(areaOf(name), 'modify') && button('Delete', () => deleting(name, id, last, options), { class: 'danger' });
+  const trail = ['users', 'groups'].includes(name) && may('configuration') && link('History', to(['audit'], { topic: 'activity', object: id ?? '' }), 'button');
   const actions = [kind.hasHistory ? historyLink(name, id) : trail, remove];
-  return { title, isName: id !== undefined, hint, actions, content: [said, body] };
+  return { title, isName: id !== undefined, above: back, actions, content: [said, body] };
 }

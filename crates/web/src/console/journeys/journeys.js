@@ -10,6 +10,7 @@ import { warnings } from '../generated/shape.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
 import { TREES } from '../references.js';
+import { administers } from '../rights.js';
 import { saver } from '../save.js';
 import { depths, graph } from './graph.js';
 import { templates } from './templates.js';
@@ -40,7 +41,8 @@ export async function journeys(name) {
     ],
   });
   const settings = link('Choose the default', to(['settings', 'realm-config', 'authentication']), 'button');
-  return { title: 'Journeys', actions: [settings], content: [rows.element, templates(), creation()] };
+  if (!administers()) return { title: 'Journeys', content: [rows.element] };
+  return { title: 'Journeys', actions: [settings], content: [rows.element, h('div.two', templates(), creation())] };
 }
 
 /** The form for a new journey. Without steps, it refuses everybody. */
@@ -152,7 +154,7 @@ async function journey(name) {
       h('div',
         added.has(id) ? displayName : opening(id, step), ' ',
         h('span.hint', nodeType.replace(/Node$/, '')), ' ',
-        isLost && button('Remove', () => remove(id), { 'aria-label': `Remove ${displayName}` }),
+        isLost && administers() && button('Remove', () => remove(id), { 'aria-label': `Remove ${displayName}` }),
         trouble(id),
         inside.length > 0 && h('ul.links', { 'aria-label': `On the page ${displayName}` }, inside)),
       h('ul.outcomes', ways));
@@ -184,7 +186,7 @@ async function journey(name) {
       h('div.sheet.drawing', { tabindex: 0, role: 'img', 'aria-label': 'Drawing of the steps below' }, drawing),
       h('section.sheet', { 'aria-label': 'Steps' }, h('ol.steps', steps.map((step) => row(step, false)))),
       lost.length > 0 && h('section.sheet.detail', h('h2', 'Nobody gets here'), h('ul.steps', lost.map((step) => row(step, true)))),
-      h('div.sheet.ask', field('First step', target('entry', tree, 'entryNodeId')), field('New step', type),
+      administers() && h('div.sheet.ask', field('First step', target('entry', tree, 'entryNodeId')), field('New step', type),
         button('Add', add), h('button.main', 'Save')));
   }
 
@@ -205,12 +207,13 @@ async function journey(name) {
   // The trial ignores the administrator's session and starts none, so it can be made as anybody.
   const login = { realm: realm(), service: name, arg: 'newsession', noSession: 'true', goto: to(['journeys', name], { tried: 'yes' }) };
   const tried = parameter('tried') && message('yes', 'The trial ended with success. It has signed nobody in.');
-  const discard = button('Delete', () => deleting(TREES, name, stored, { above: to(['journeys']), around: said }));
+  const discard = button('Delete', () => deleting(TREES, name, stored, { above: to(['journeys']), around: said }), { class: 'danger' });
+  const edit = link('Edit', to(['edit', ...TREES.split('/'), name]), 'button');
   const trial = h('a.button', { target: '_blank', href: `${CONTEXT}/UI/Login?${new URLSearchParams(login)}` }, 'Try it');
   return {
     title: name,
-    hint: link('Journeys', to(['journeys'])),
-    actions: [trial, historyLink(TREES, name), link('Edit', to(['edit', ...TREES.split('/'), name]), 'button'), discard],
+    above: link('Journeys', to(['journeys'])),
+    actions: [trial, historyLink(TREES, name), ...administers() ? [edit, discard] : []],
     content: [tried, form, said],
   };
 }

@@ -2,6 +2,7 @@
 // An explained decision: the answer first, then each policy with what it compared.
 import { to } from '../address.js';
 import { button, h, link, table } from '../dom.js';
+import { may } from '../rights.js';
 
 /** What can be tried with a policy. `client` is one that could be let in.
  * @typedef {{ change: (policy: string, letsIn: boolean) => void, client: string }} Trial */
@@ -64,11 +65,11 @@ function details(policy, action, trial) {
       policy.fault && h('p', policy.fault),
       action in (policy.actions ?? {}) && h('p', `It says ${policy.actions[action] ? 'yes' : 'no'} to ${action}.`),
       change && h('p', 'It would apply if ', h('span.id', difference(change)), '.'),
-      api ? h('div.buttons', link('Edit the rules', to(['apis', api, 'edit']), 'button')) : h('div.buttons',
+      api ? h('div.buttons', link('Open the rules', to(['apis', api], { tab: 'access' }), 'button')) : h('div.buttons',
         trial?.client && policy.verdict === 'subjectDiffers'
           && button(`What if ${trial.client} were let in?`, () => trial.change(name, true)),
         trial && button('What if I change it?', () => trial.change(name, false)),
-        link('Open', to(['edit', 'policies', name]), 'button'))));
+        may('policies') && link('Open', to(['edit', 'policies', name]), 'button'))));
 }
 
 /** Why the answer is what it is, in a sentence. @param {any} row @param {any[]} policies @param {string} action */

@@ -4,6 +4,7 @@ import { keep, parameter, to } from '../address.js';
 import { why } from '../apis/why.js';
 import { act, query } from '../api.js';
 import { attempt, button, field, fill, h, link, select, submitted } from '../dom.js';
+import { may } from '../rights.js';
 import { explained, isAllowed } from './answer.js';
 import { draft } from './draft.js';
 import { ASKERS, environment, subject } from './question.js';
@@ -75,7 +76,7 @@ export async function ask() {
     const kept = { claims, resource: told.what.trim(), action: told.action, environment: question.environment };
     const save = attempt(saved, () => store(told.set, { ...kept, expected: isAllowed(before, told.action) }, true).then(check));
     fill(now, explained('As it is now', before, action.value, { client, change }),
-      claims && h('div.detail', button('Keep this question and answer', save)));
+      claims && may('policies', 'modify') && h('div.detail', button('Keep this question and answer', save)));
     await check();
   });
 
@@ -90,7 +91,7 @@ export async function ask() {
     field('Environment', circumstances),
     h('button.main', 'Ask'));
   return {
-    title: 'Why is this allowed, or refused?',
+    title: 'Why is this allowed or denied?',
     hint: 'The address holds your question: keep it, or send it to somebody.',
     actions: [link('All policies', to(['list', 'policies']), 'button')],
     content: [form, both, ofApi, saved],

@@ -3,6 +3,7 @@
 import { act, ask, path } from '../api.js';
 import { parsed } from '../controls.js';
 import { attempt, button, field, fill, h, message } from '../dom.js';
+import { may } from '../rights.js';
 import { saver } from '../save.js';
 import { explained, isAllowed } from './answer.js';
 import { named } from './question.js';
@@ -49,7 +50,7 @@ export async function draft(place, { policy: name, question, action, client, bef
   const { createdBy, creationDate } = stored;
   const save = attempt(answer, () => write({ ...parsed(area.value), createdBy, creationDate }, stored));
 
-  const buttons = h('div.buttons', button('Try it', tryOut, { class: 'main' }), button(`Save ${name}`, save));
+  const buttons = h('div.buttons', button('Try it', tryOut, { class: 'main' }), may('policies', 'modify') && button(`Save ${name}`, save));
   fill(place, h('div.detail', field(`Change ${name}`, area), buttons), answer);
   if (client) tryOut();
   else area.focus();

@@ -3,6 +3,7 @@
 import { to } from '../address.js';
 import { act, ask, path } from '../api.js';
 import { attempt, button, fill, h, link, message, table } from '../dom.js';
+import { may } from '../rights.js';
 
 /** @param {boolean} isAllowed */
 const word = (isAllowed) => (isAllowed ? 'allowed' : 'not allowed');
@@ -33,7 +34,7 @@ export async function showSaved(place, set) {
       link(text(one), to(['ask'], asked)),
       word(one.allowed),
       one.allowed === one.expected ? h('span.mark.yes', 'yes') : h('span.mark.no', 'no'),
-      button('Forget', forget, { 'aria-label': `Forget ${text(one)}` }),
+      may('policies', 'modify') && button('Forget', forget, { 'aria-label': `Forget ${text(one)}` }),
     ];
   });
   fill(place, rows.length > 0

@@ -7,6 +7,7 @@ import { decoded, encoded } from '../base64.js';
 import { deleting } from '../delete.js';
 import { attempt, button, field, fill, h, json, link, select, submitted } from '../dom.js';
 import { notice } from '../notice.js';
+import { administers } from '../rights.js';
 import { saver } from '../save.js';
 import { editor } from './editor.js';
 import { samples } from './samples.js';
@@ -113,10 +114,10 @@ export async function script(id) {
     form.dataset.changed = '';
   };
   const form = h('form.stack', { oninput: changed, onsubmit: submitted(save) },
-    h('div.sheet.ask', field('Name', name), field('Runs for', context), h('button.main', 'Save')),
+    h('div.sheet.ask', field('Name', name), field('Runs for', context), administers() && h('button.main', 'Save')),
     h('div.two.wide-first',
       h('section.sheet', { 'aria-label': 'Editor' }, source.element, h('div.listfoot', said)),
-      h('section.sheet.detail', { 'aria-label': 'Test' },
+      administers() && h('section.sheet.detail', { 'aria-label': 'Test' },
         field('Run it with', bindings, 'Made-up data: no user, session or setting is read or changed.'),
         h('div', button('Run', tryOut)),
         run)));
@@ -125,8 +126,8 @@ export async function script(id) {
   const remove = () => deleting('scripts', id, last, { above: to(['scripts']), around: said, name: last.name });
   return {
     title: isNew ? 'New script' : stored.name,
-    hint: link('Scripts', to(['scripts'])),
-    actions: [!isNew && historyLink('scripts', id), !isNew && !stored.default && button('Delete', remove)],
+    above: link('Scripts', to(['scripts'])),
+    actions: [!isNew && historyLink('scripts', id), !isNew && !stored.default && administers() && button('Delete', remove, { class: 'danger' })],
     content: [both, form],
   };
 }

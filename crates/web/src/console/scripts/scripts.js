@@ -4,6 +4,7 @@ import { to } from '../address.js';
 import { search } from '../catalogue.js';
 import { h, link, moment } from '../dom.js';
 import { list } from '../list.js';
+import { administers } from '../rights.js';
 import { inWords, script } from './script.js';
 
 /** @param {string} [id] @returns {Promise<import('../main.js').Screen>} */
@@ -22,6 +23,6 @@ export async function scripts(id) {
       { title: 'Changed', cell: (row) => (row.default ? h('span.hint', 'as shipped') : moment(row.lastModifiedDate)) },
     ],
   });
-  const create = link('New script', to(['scripts', 'new']), 'button main');
+  const create = administers() && link('New script', to(['scripts', 'new']), 'button main');
   return { title: 'Scripts', actions: [create], content: [rows.element] };
 }

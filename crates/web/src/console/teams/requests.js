@@ -1,20 +1,24 @@
 // @ts-check
 // Access requests: the owner of a client asks, and an owner of the API approves or rejects.
-import { go, parameter, to } from '../address.js';
-import { act, ask, noneIf, path, query } from '../api.js';
+import { refresh, to } from '../address.js';
+import { ask, path, query } from '../api.js';
 import { actsFor } from '../apis/rules.js';
-import { CLIENTS } from '../clients/settings.js';
-import { attempt, button, copyButton, facts, field, fill, h, link, moment, select, submitted, tick } from '../dom.js';
-import { picker } from '../fields.js';
+import { nameIn } from '../audit/events.js';
+import { attempt, button, copyButton, facts, field, h, link, moment } from '../dom.js';
+import { apiLink, clientLink, joined, teamLink } from '../links.js';
 import { notice } from '../notice.js';
+import { badge, nothing } from '../page.js';
+import { caller, mayChange, mayList, mayRequestAccess } from '../rights.js';
+
+/** @typedef {import('../apis/rules.js').Api} Api */
 
 const REQUESTS = 'access-requests';
 
 /** Maximum number of requests that a list shows. */
 const MAX_SHOWN = 100;
 
-/** The name in a universal id. @param {string} id */
-const nameIn = (id) => /^id=(.*?),ou=/.exec(id)?.[1] ?? id;
+/** @type {Record<string, import('../page.js').Tone>} */
+const TONES = { pending: 'warn', approved: 'yes' };
 
 /** Titles of the further fields of a rule. A field without one is shown under its name. @type {Record<string, string>} */
 const TITLES = { mfa: 'Second factor', maxAge: 'Login age in seconds', reason: 'Reason' };
@@ -41,83 +45,103 @@ const weakened = (rules) => h('div.message.warn', { role: 'note' },
   h('p', 'This rule weakens the following ones. They stay, but the client does not have to meet their conditions.'),
   rules.map(ruleFacts));
 
-/** @param {any} request @param {boolean} mayDecide */
-function card({ _id, api, client, rule, weakens, status, requestedBy, requestedAt, decision }, mayDecide) {
-  const [said, comment] = [h('div'), h('input', { autocomplete: 'off' })];
-  const send = (/** @type {import('../api.js').Request} */ request, /** @type {string} */ done) => attempt(said, async () => {
-    const { data } = await ask(path(REQUESTS, _id), request);
-    const hasLine = request.method !== 'DELETE' && data.decision?.line;
+/** What a client may do at an API now. @param {Api} api @param {string} client */
+function presentAccess({ access }, client) {
+  const rules = access.filter((rule) => rule.client === client && !(Date.parse(rule.expires ?? '') < Date.now()));
+  return rules.map((rule) => `${rule.scopes.join(', ')} for ${actsFor(rule)}`).join('; ') || 'None';
+}
+
+/** @param {any} request @param {Api | undefined} api if the user may read it */
+const context = ({ client, clientTeams = [], status, requestedAt, requestedBy, decision }, api) => facts([
+  ['Team of the client', joined(clientTeams.map(teamLink))],
+  ['Present access', status === 'pending' && api && presentAccess(api, client)],
+  ['Requested', `${moment(requestedAt)} by ${nameIn(requestedBy)}`],
+  ['Decided', decision && `${moment(decision.at)} by ${nameIn(decision.by)}`],
+  ['Comment', decision?.comment],
+]);
+
+/** @param {any} request */
+const lineToAdd = ({ api, decision }) => decision?.line && h('div.stack.close',
+  h('p', `The access begins when this line is in “access” of ${api}, in ${decision.source || 'the realm’s files'}, and is applied:`),
+  h('pre.lines', decision.line),
+  h('div', copyButton('Copy the line', () => decision.line)));
+
+/** The fields and buttons that the user has for a request. @param {any} request @param {Api | undefined} api */
+function controls(request, api) {
+  const { _id, client, status, requestedBy } = request;
+  const said = h('div');
+  const comment = h('input', { autocomplete: 'off' });
+  const expires = h('input', { type: 'date' });
+
+  const send = (/** @type {import('../api.js').Request} */ sent, /** @type {string} */ done) => attempt(said, async () => {
+    const { data } = await ask(path(REQUESTS, _id), sent);
+    const hasLine = sent.method !== 'DELETE' && data.decision?.line;
     notice(`The request of ${client} is ${done}.`, hasLine && ' A file manages the API: add the line below to it.');
-    go(to([REQUESTS]));
+    refresh();
   })();
-  const decide = (/** @type {string} */ _action, /** @type {string} */ done) => () =>
-    send({ query: { _action }, body: { comment: comment.value.trim() || undefined } }, done);
-  const isOpen = status === 'pending' && mayDecide;
-  return h('section.sheet.detail', { 'aria-label': `${client} to ${api}` },
-    h('div.head', h('h3', `${client} → ${api}`),
-      h('div.end', h(`span.mark.${status === 'pending' ? 'warn' : status === 'approved' ? 'yes' : 'no'}`, status))),
-    ruleFacts(rule),
-    weakens && weakened(weakens),
-    facts([
-      ['Requested', `${moment(requestedAt)} by ${nameIn(requestedBy)}`],
-      ['Decided', decision && `${moment(decision.at)} by ${nameIn(decision.by)}`],
-      ['Comment', decision?.comment],
-    ]),
-    decision?.line && h('div.stack.close',
-      h('p', `The access begins when this line is in “access” of ${api}, in ${decision.source || 'the realm’s files'}, and is applied:`),
-      h('pre.lines', decision.line), h('div', copyButton('Copy the line', () => decision.line))),
-    isOpen && field('Comment', comment),
+  const decide = (/** @type {string} */ _action, /** @type {string} */ done, more = {}) =>
+    send({ query: { _action }, body: { comment: comment.value.trim() || undefined, ...more } }, done);
+
+  const mayDecide = mayChange('apis', request.api);
+  if (status !== 'pending' || !mayDecide) {
+    const action = status === 'pending' ? 'Withdraw' : 'Delete';
+    const confirm = { title: `${action} this request?`, effects: ['It is removed from the list. No access rule changes.'], action };
+    const mayRemove = mayDecide || (status !== 'approved' && mayChange('clients', client));
+    return [said, mayRemove && h('div', button(action, () => send({ method: 'DELETE', confirm }, 'deleted')))];
+  }
+
+  const needsOther = api?.requireSecondPerson && nameIn(requestedBy).toLowerCase() === caller().name.toLowerCase();
+  return [
     said,
-    h('div.buttons',
-      isOpen && [button('Approve', decide('approve', 'approved'), { class: 'main' }), button('Reject', decide('reject', 'rejected'))],
-      !isOpen && (status !== 'approved' || mayDecide) && button(status === 'pending' ? 'Withdraw' : 'Delete', () => send({ method: 'DELETE' }, 'deleted'))));
+    needsOther && nothing('This API requires that another person approves your request.'),
+    h('div.ask.decision',
+      field('Comment', comment),
+      !needsOther && field('End the access earlier, on', expires),
+      h('div.buttons',
+        !needsOther && button('Approve', () => decide('approve', 'approved', { expires: expires.value || undefined }), { class: 'main' }),
+        button('Reject', () => decide('reject', 'rejected')))),
+  ];
 }
 
-/** Lists the pending requests, or the decided ones; newest first. @param {'pending' | 'decided'} which */
-export async function requestList(which) {
-  const filter = which === 'pending' ? 'status eq "pending"' : '!(status eq "pending")';
-  const [{ result }, own] = await Promise.all([query(REQUESTS, { filter }), query('apis', { fields: '_id' }).catch(noneIf(403))]);
-  const shown = result.sort((a, b) => b.requestedAt.localeCompare(a.requestedAt)).slice(0, MAX_SHOWN);
-  return h('div.stack', h('h2', which === 'pending' ? 'Pending requests' : 'Decided requests'),
-    shown.map((request) => card(request, Boolean(own?.result.some(({ _id }) => _id === request.api)))),
-    result.length > MAX_SHOWN && h('p.hint', `${result.length - MAX_SHOWN} older ones are not shown.`),
-    result.length === 0 && h('p.hint', 'None.'));
+/** @param {any} request @param {Api | undefined} api */
+function requestCard(request, api) {
+  const { client, rule, weakens, status } = request;
+
+  return h('section.sheet.detail', { 'aria-label': `${client} to ${request.api}` },
+    h('div.head',
+      h('h3', clientLink(client), ' → ', apiLink(request.api, 'access')),
+      h('div.end', badge(TONES[status] ?? 'no', status))),
+    h('div.columns', ruleFacts(rule), context(request, api)),
+    weakens && weakened(weakens),
+    lineToAdd(request),
+    controls(request, api));
+}
+
+/** Lists requests, newest first. @param {string} title @param {any[]} all @param {Api[]} apis */
+function requestList(title, all, apis) {
+  const shown = all.toSorted((one, other) => other.requestedAt.localeCompare(one.requestedAt)).slice(0, MAX_SHOWN);
+
+  return h('div.stack',
+    h('h2', title),
+    shown.map((request) => requestCard(request, apis.find(({ name }) => name === request.api))),
+    all.length > MAX_SHOWN && nothing(`${all.length - MAX_SHOWN} older ones are not shown.`),
+    all.length === 0 && h('p.sheet.none', `There are no ${title.toLowerCase()}.`));
 }
 
 /** @returns {Promise<import('../main.js').Screen>} */
-export const requests = async () => ({
-  title: 'Access requests',
-  actions: [link('Request access', to(['new-access-request']), 'button main')],
-  content: await Promise.all([requestList('pending'), requestList('decided')]),
-});
+export async function requests() {
+  const [{ result: all }, { result: apis }] = await Promise.all([
+    query(REQUESTS),
+    mayList('apis') ? query('apis', { fields: 'name,access,requireSecondPerson' }) : { result: [] },
+  ]);
 
-/** @returns {Promise<import('../main.js').Screen>} */
-export async function newRequest() {
-  /** @type {{ name: string, description: string | null, scopes: Record<string, string> }[]} */
-  const apis = (await act(REQUESTS, 'listApis')).result;
-  const [client, scopes, said] = [picker(CLIENTS, parameter('client')), h('div.ticks'), h('div')];
-  const wanted = parameter('scopes').split(' ');
-  const draw = () => fill(scopes, Object.entries(apis.find(({ name }) => name === api.value)?.scopes ?? {}).map(([value, text]) =>
-    tick(text ? `${value}: ${text}` : value, h('input', { type: 'checkbox', value, checked: wanted.includes(value) }))));
-  const api = select(parameter('api'), apis.map(({ name }) => [name, name]), { onchange: draw });
-  const subject = select(parameter('user'), [['', 'Itself'], ['*', 'Any user']]);
-  const [expires, reason] = [h('input', { type: 'date' }), h('textarea', { required: true })];
-  const send = attempt(said, async () => {
-    await act(REQUESTS, 'create', {
-      api: api.value,
-      client: client.value.trim(),
-      user: subject.value || undefined,
-      scopes: [...scopes.querySelectorAll(':checked')].map((box) => /** @type {HTMLInputElement} */ (box).value),
-      expires: expires.value || undefined,
-      reason: reason.value.trim(),
-    });
-    notice(`The owners of ${api.value} now see the request.`);
-    go(to([REQUESTS]));
-  });
-  draw();
-  const form = h('form.sheet.detail.narrow', { onsubmit: submitted(send) },
-    field('Client', client, 'One that you own'), field('API', api), h('fieldset.field', h('legend', 'Scopes'), scopes),
-    field('Acts for', subject), field('Expires', expires, 'Optional. Access ends at the start of this day, in UTC.'),
-    field('Reason', reason), said, h('div', h('button.main', 'Send request')));
-  return { title: 'Request access', hint: link('Access requests', to([REQUESTS])), content: [form] };
+  return {
+    title: 'Access requests',
+    hint: 'The owner of a client asks, and an owner of the API decides.',
+    actions: [mayRequestAccess() && link('Request access', to(['new-access-request']), 'button main')],
+    content: [
+      requestList('Pending requests', all.filter(({ status }) => status === 'pending'), apis),
+      requestList('Decided requests', all.filter(({ status }) => status !== 'pending'), apis),
+    ],
+  };
 }

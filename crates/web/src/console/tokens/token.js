@@ -3,9 +3,9 @@
 import { to } from '../address.js';
 import { act, ask, noneIf, path } from '../api.js';
 import { decoded } from '../base64.js';
-import { screenOf } from '../catalogue.js';
-import { CLIENTS } from '../clients/settings.js';
 import { attempt, button, facts, field, fill, h, json, link, message, moment, submitted } from '../dom.js';
+import { clientLink } from '../links.js';
+import { may, mayOpen } from '../rights.js';
 import { takePasted } from '../search.js';
 
 /** Content of a JWT; its signature is not checked here. @param {string} token */
@@ -19,7 +19,7 @@ function claims(token) {
 }
 
 /** @param {string} realm @param {string} name @param {string} text */
-const person = (realm, name, text) => link(text, to(['users', name], { realm }));
+const person = (realm, name, text) => (may('users') ? link(text, to(['users', name], { realm })) : text);
 
 /** @param {string} token */
 async function session(token) {
@@ -58,10 +58,10 @@ function described(found) {
   const { type, state, reason, realm, client, user, api, scopes, grantType, expires } = found;
   const status = state === 'unknown' ? '' : `, which is ${state === 'active' ? 'valid' : state}`;
   return [h('h2', TYPES[type] + status), state !== 'active' && h('p', reason), facts([
-    ['Of the client', client && link(client, screenOf(CLIENTS, client), 'id')],
+    ['Of the client', client && clientLink(client)],
     ['For', user && person(realm, user, user)],
     ['Realm', realm],
-    ['API', api && link(api, to(['apis', api], { realm }), 'id')],
+    ['API', api && (mayOpen('apis', api) ? link(api, to(['apis', api], { realm }), 'name') : api)],
     ['Scopes', scopes?.map((/** @type {string} */ scope) => h('div.id', scope))],
     ['Grant type', grantType],
     ['Expires', expires && moment(expires)],

@@ -40,5 +40,5 @@ export async function editUser(name) {
   const form = h('form.sheet.detail.narrow', { onsubmit: submitted(save) },
     inputs.map(({ label, input }) => field(label, input)), groups.element, said, h('div', h('button.main', 'Save')));
   const all = link('All attributes', to(['edit', 'users', name]), 'button');
-  return { title: `Edit ${name}`, hint: link(name, to(['users', name])), actions: [all], content: [form] };
+  return { title: `Edit ${name}`, above: link(name, to(['users', name])), actions: [all], content: [form] };
 }

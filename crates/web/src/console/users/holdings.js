@@ -2,6 +2,7 @@
 // What belongs to a user and can be taken away: connected applications and second factors.
 import { ask, noneIf, path, query } from '../api.js';
 import { attempt, button, fill, h, message, moment } from '../dom.js';
+import { card } from '../page.js';
 
 /** @typedef {import('../dom.js').Child} Child */
 /**
@@ -36,8 +37,8 @@ export async function of(name, what) {
   return page?.result ?? [];
 }
 
-/** @param {string} title @param {string} none @param {Holding[]} all */
-function section(title, none, all) {
+/** @param {string} title @param {string} none @param {boolean} mayRemove @param {Holding[]} all */
+function section(title, none, mayRemove, all) {
   const said = h('div');
   const row = (/** @type {Holding} */ { collection, id, text, verb, title, effect, done }) => {
     const confirm = { title, effects: [effect, 'This cannot be undone.'], action: verb };
@@ -46,18 +47,18 @@ function section(title, none, all) {
       item.remove();
       fill(said, message('yes', `${done}, in ${milliseconds} ms.`));
     });
-    const item = h('li', h('div', text), button(verb, remove, { 'aria-label': `${verb} ${id}` }));
+    const item = h('li', h('div', text), mayRemove && button(verb, remove, { 'aria-label': `${verb} ${id}` }));
     return item;
   };
   const content = all.length ? h('ul.items', all.map(row)) : h('p.hint', none);
-  return h('section.sheet.detail', { 'aria-label': title }, h('h2', title), said, content);
+  return card(title, said, content);
 }
 
-/** @param {string} name */
-export async function applications(name) {
+/** @param {string} name @param {boolean} mayRemove */
+export async function applications(name, mayRemove) {
   const all = await of(name, 'oauth2/applications');
   const scopes = (/** @type {any} */ one) => Object.keys(one.scopes ?? {}).map((scope) => h('span.tag', scope));
-  return section('Connected applications', 'No application holds a token for this account.', all.map((one) => ({
+  return section('Connected applications', 'No application holds a token for this account.', mayRemove, all.map((one) => ({
     collection: `${below(name)}/oauth2/applications`,
     id: one._id,
     text: [h('b', one.name ?? one._id), ' ', ...scopes(one), one.expiryDateTime && h('div.hint', `until ${moment(one.expiryDateTime)}`)],
@@ -68,8 +69,8 @@ export async function applications(name) {
   })));
 }
 
-/** @param {string} name */
-export async function factors(name) {
+/** @param {string} name @param {boolean} mayRemove */
+export async function factors(name, mayRemove) {
   const all = await Promise.all(Object.entries(FACTORS).map(async ([kind, title]) => {
     const devices = await of(name, `devices/2fa/${kind}`);
     return devices.map((one) => ({
@@ -82,5 +83,5 @@ export async function factors(name) {
       done: 'It is removed: the next login offers to set up another',
     }));
   }));
-  return section('Second factors', 'None is set up.', all.flat());
+  return section('Second factors', 'None is set up.', mayRemove, all.flat());
 }

@@ -44,5 +44,5 @@ export function newUser() {
       fill(said, message('no', isTaken ? `There is already a user ${id}.` : /** @type {Error} */ (error).message));
     }
   }
-  return { title: 'New user', hint: link('Users', to(['users'])), content: [place] };
+  return { title: 'New user', above: link('Users', to(['users'])), content: [place] };
 }

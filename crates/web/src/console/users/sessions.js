@@ -3,6 +3,8 @@
 import { go, parameter, realm, to } from '../address.js';
 import { ask, path, query, quoted } from '../api.js';
 import { attempt, button, field, fill, h, message, moment, submitted, table } from '../dom.js';
+import { card } from '../page.js';
+import { helpsUsers } from '../rights.js';
 
 /** @param {string} name @returns {Promise<any[]>} */
 async function sessionsOf(name) {
@@ -10,11 +12,11 @@ async function sessionsOf(name) {
   return (await query('sessions', { filter })).result;
 }
 
-/** The sessions as a table, with buttons to end one or all. @param {string} name */
-export async function sessionsTable(name) {
+/** The sessions as a table, with buttons to end one or all. @param {string} name @param {boolean} mayEnd */
+export async function sessionsTable(name, mayEnd) {
   const said = h('div');
-  const content = h('div.stack');
-  const place = h('section.sheet.detail', { 'aria-label': 'Sessions' }, content, said);
+  const [content, actions] = [h('div.stack'), h('div')];
+  const place = card({ title: 'Sessions', actions: [actions] }, content, said);
 
   /** @param {string} action @param {any} body @param {string} which */
   const end = (action, body, which) => attempt(said, async () => {
@@ -33,10 +35,10 @@ export async function sessionsTable(name) {
       moment(one.latestAccessTime),
       moment(one.maxIdleExpirationTime),
       moment(one.maxSessionExpirationTime),
-      button('End', end('logoutByHandle', { sessionHandles: [one.sessionHandle] }, '1 session')),
+      mayEnd && button('End', end('logoutByHandle', { sessionHandles: [one.sessionHandle] }, '1 session')),
     ]);
+    fill(actions, mayEnd && all.length > 0 && endAll);
     fill(content,
-      h('div.head', h('h2', 'Sessions'), all.length > 0 && h('div.end', endAll)),
       all.length > 0
         ? table(['Last used', 'Idle timeout', 'Ends at the latest', ''], rows)
         : h('p.hint', `${name} is signed in nowhere in this realm.`));
@@ -52,5 +54,5 @@ export async function sessions() {
   const find = submitted(() => go(to(['sessions'], { of: input.value.trim() })));
   const form = h('form.sheet.detail.narrow', { onsubmit: find },
     field('Whose sessions?', input, 'The user name'), h('div', h('button.main', 'Show')));
-  return { title: 'Sessions', content: [form, name && await sessionsTable(name)] };
+  return { title: 'Sessions', content: [form, name && await sessionsTable(name, helpsUsers())] };
 }

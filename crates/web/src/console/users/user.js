@@ -1,75 +1,77 @@
 // @ts-check
-// One person, with everything that help desks are asked for.
-import { accountUrl, go, to } from '../address.js';
-import { act, ask, path } from '../api.js';
-import { events } from '../audit/events.js';
+// One user, with everything that a help desk is asked for.
+import { refresh, to } from '../address.js';
+import { ask, path } from '../api.js';
+import { inWords } from '../audit/events.js';
 import { deleting } from '../delete.js';
-import { attempt, button, facts, fill, h, link, message, moment } from '../dom.js';
+import { attempt, button, day, fill, h, link, message, moment, problem } from '../dom.js';
 import { LOCK, NEW_PASSWORD } from '../effects.js';
+import { clientLink } from '../links.js';
+import { list } from '../list.js';
 import { notice } from '../notice.js';
+import { badge, figures } from '../page.js';
+import { helpsUsers, may } from '../rights.js';
 import { newSecret, shownOnce } from '../secret.js';
-import { applications, factors, of } from './holdings.js';
+import { pageTabs } from '../tabs.js';
+import { groupList, reach, readMemberships } from './access.js';
+import { applications, factors } from './holdings.js';
+import { isActive, profile, state, text } from './profile.js';
 import { sessionsTable } from './sessions.js';
 
-/** @param {any} user */
-const isActive = (user) => (user.inetUserStatus?.[0] ?? 'Active') === 'Active';
-/** @param {any} user */
-export const state = (user) => (isActive(user) ? h('span.mark.yes', 'Active') : h('span.mark.no', 'Locked'));
-/** Attributes can have several values. @param {any} values */
-export const text = (values) => [values ?? []].flat().join(', ');
-/** `20261220120508Z`, as directories write it. @param {string} [time] */
-const stamp = (time) => time?.replace(/^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d).*/, '$1-$2-$3T$4:$5:$6Z');
+/** @typedef {{ failures: { time: string, reason?: string, address?: string }[], hasMore?: boolean, complete?: boolean, error?: Error }} Failures */
+/** @typedef {{ lockedUntil: string | null, pausedUntil: string | null, isProtected?: boolean, scimClient?: string }} Limits */
 
-/** @param {string} name */
-const refusals = (name) => ({ topics: ['authentication'], person: name, result: 'FAILED' });
+/** The page is needed also while the audit trail cannot be read. @param {string} name @returns {Promise<Failures>} */
+const readFailures = (name) => ask(path('realm-audit/failed-logins', name)).then(({ data }) => data, (error) => ({ failures: [], error }));
 
-/**
- * Until when failed logins keep somebody out. Pauses are per address: the audit trail tells which to ask about.
- * @param {string} name
- * @returns {Promise<{ lockedUntil: string | null, pausedUntil: string | null }>}
- */
-async function lockout(name) {
-  const from = new Date(Date.now() - 86_400_000).toJSON();
-  const found = await act('realm-audit/trail', 'search', { ...refusals(name), from }).catch(() => ({ result: [] }));
-  const addresses = [...new Set(found.result.flatMap((/** @type {any} */ one) => one.entries?.[0]?.info?.ipAddress ?? []))];
+/** Pauses are by address, so the failed logins tell which to ask about. @param {string} name @param {Failures} failed @returns {Promise<Limits>} */
+async function readLimits(name, { failures }) {
+  const addresses = [...new Set(failures.flatMap(({ address }) => address ?? []))];
   return (await ask(path('users', name), { query: { _action: 'lockout' }, body: { addresses } })).data;
 }
 
-/** @param {string} name @returns {Promise<import('../main.js').Screen>} */
-export async function userScreen(name) {
-  const place = path('users', name);
-  const said = h('div');
-  const about = h('section.sheet.detail', { 'aria-label': 'About' });
-  const [user, limits, groups, ...others] = await Promise.all([
-    ask(place),
-    lockout(name),
-    of(name, 'groups'),
-    factors(name),
-    applications(name),
-    sessionsTable(name).catch((error) => message('no', error.message)),
-  ]);
-  let now = user.data;
+/** @param {Failures} failed */
+const failureList = ({ failures, hasMore, complete, error }) => list({
+  title: 'Failed sign-ins',
+  card: {
+    hint: hasMore && `The latest ${failures.length}`,
+    notes: [error ? problem(error) : !complete && message('warn', 'Some may be missing: the audit trail of a node could not be searched in full.')],
+  },
+  rows: failures,
+  size: 5,
+  empty: error ? 'Unknown.' : 'None is recorded.',
+  columns: [
+    { title: 'When', cell: ({ time }) => moment(time) },
+    { title: 'Result', cell: ({ reason }) => [h('span.mark.no', 'Refused'), `: ${inWords(reason ?? 'login failed')}`] },
+    { title: 'Address', cell: ({ address }) => h('span.id', address) },
+  ],
+}).element;
 
-  /** @param {Record<string, any>} attributes @param {import('../confirm.js').Question} [confirm] */
-  async function change(attributes, confirm) {
-    // Only these attributes are written, so no other change is lost, and the user's own attempts are no conflict.
-    now = (await ask(place, { method: 'PUT', body: attributes, revision: '*', confirm })).data;
-    show();
-  }
+/** The buttons of a help desk. @param {string} name @param {boolean} isOpen @param {Limits} limits @param {HTMLElement} said */
+function helpActions(name, isOpen, { pausedUntil }, said) {
+  const place = path('users', name);
+
+  // Only these attributes are written, so no other change is lost, and the user's own attempts are no conflict.
+  /** @param {object} body @param {import('../confirm.js').Question} [confirm] */
+  const change = (body, confirm) => ask(place, { method: 'PUT', body, revision: '*', confirm });
+
   async function lock() {
     await change({ inetUserStatus: ['Inactive'] }, { title: `Lock ${name}?`, effects: [LOCK], action: 'Lock' });
     notice(`${name} is locked: every session and token ended.`);
-    go(location.href);
+    refresh();
   }
+
   async function unlock() {
     await ask(place, { query: { _action: 'unlock' }, body: {} });
-    limits.lockedUntil = null;
     await change({ inetUserStatus: ['Active'] });
-    fill(said, message('yes', `${name} can sign in again${limits.pausedUntil ? ' when the pause is over' : ''}.`));
+    notice(`${name} can sign in again${pausedUntil ? ' when the pause is over' : ''}.`);
+    refresh();
   }
+
   async function renew() {
     const password = newSecret().slice(0, 16);
     const confirm = { title: `Replace the password of ${name}?`, effects: [NEW_PASSWORD], action: 'Create new password' };
+
     await change({ userpassword: password, pwdReset: 'true' }, confirm);
     fill(said, shownOnce(`The new password of ${name}`, password));
   }
@@ -79,44 +81,71 @@ export async function userScreen(name) {
     fill(said, message('yes', `A link for setting a password is on its way to ${data.sentTo}.`));
   }
 
-  function show() {
-    const { lockedUntil, pausedUntil } = limits;
-    const isOpen = isActive(now) && !lockedUntil;
-    const timed = lockedUntil && isActive(now) && h('span.mark.no', `Locked until ${moment(lockedUntil)}`);
-    fill(about,
-      facts([
-        ['State', timed || state(now)],
-        ['Paused', pausedUntil && `After too many wrong attempts, until ${moment(pausedUntil)}. This ends by itself.`],
-        ['Name', text(now.cn)],
-        ['Email', text(now.mail)],
-        ['Unverified', text(now.unverifiedMail)],
-        ['Unverified attributes', now.unverifiedAttributes?.length > 0 && [text(now.unverifiedAttributes),
-          h('div.hint', 'The user may have chosen their values, so they match no condition of a route. ',
-            'Check them, then remove their names from unverifiedAttributes in the JSON of ',
-            link('all attributes', to(['edit', 'users', name])), '.')]],
-        ['Account page', h('span.id', accountUrl())],
-        ['Phone', text(now.telephoneNumber)],
-        ['Groups', groups.map(({ _id, groupname }) => link(groupname ?? _id, to(['edit', 'groups', _id]), 'tag'))],
-        ['Changed', moment(stamp(now.modifyTimestamp?.[0]))],
-      ]),
-      h('div.buttons',
-        button(isOpen ? 'Lock' : 'Unlock', attempt(said, isOpen ? lock : unlock)),
-        button('New password', attempt(said, renew)),
-        button('Send a password link', attempt(said, invite))));
-  }
-  show();
+  return [
+    isOpen ? button('Lock', attempt(said, lock)) : button('Unlock', attempt(said, unlock), { class: 'main' }),
+    button('New password', attempt(said, renew)),
+    button('Send a password link', attempt(said, invite)),
+  ];
+}
 
-  const [second, held, sessions] = others;
-  const failures = events('Failed sign-ins', refusals(name), 'None is recorded.');
+/** @param {Limits} limits */
+const remarks = ({ pausedUntil, isProtected, scimClient }) => [
+  pausedUntil && message('warn', `After too many wrong attempts, until ${moment(pausedUntil)}, logins are paused. This ends by itself.`),
+  isProtected && helpsUsers() && message('note', 'You cannot change this account: it is your own, or has rights that you lack. Ask an administrator.'),
+  scimClient && message('note', 'The SCIM client ', clientLink(scimClient), ' manages this user. Make changes at the identity provider, or it may undo them.'),
+];
+
+/** @param {string} name @returns {Promise<import('../main.js').Screen>} */
+export async function userPage(name) {
+  const { data: user } = await ask(path('users', name));
+  const [failed, memberships] = await Promise.all([readFailures(name), readMemberships(name)]);
+  const limits = await readLimits(name, failed);
+
+  const { lockedUntil, isProtected, scimClient } = limits;
+  const mayHelp = helpsUsers() && !isProtected;
+  const mayEdit = may('users', 'modify') && !isProtected;
+  const said = h('div');
+
+  async function overview() {
+    const [second, held, sessions] = await Promise.all([factors(name, mayHelp), applications(name, mayHelp), sessionsTable(name, mayHelp).catch(problem)]);
+    return [h('div.two', h('div.stack', profile(name, user), second, held), h('div.stack', failureList(failed), sessions))];
+  }
+  const tabs = pageTabs([
+    { id: 'overview', title: 'Overview', content: overview },
+    memberships !== null && { id: 'groups', title: 'Groups', count: memberships.length, content: () => groupList(memberships) },
+    may('apis', 'explain') && { id: 'access', title: 'Access', content: () => reach(name, memberships ?? []) },
+  ]);
+
+  const recent = failed.failures.filter(({ time }) => Date.parse(time) > Date.now() - 86_400_000).length;
+  const [last] = failed.failures;
+  const direct = memberships?.filter(({ sources }) => sources.length > 0).length;
+  const remove = () => deleting('users', name, { ...user, _rev: '*' }, { above: to(['users']), hasSecret: true, around: said });
+
   return {
-    title: now.username ?? name,
+    title: user.username ?? name,
     isName: true,
-    hint: link('Users', to(['users'])),
-    actions: [
-      link('Edit', to(['edit-user', name]), 'button'),
-      link('History', to(['audit'], { topic: 'activity', object: name }), 'button'),
-      button('Delete', () => deleting('users', name, now, { above: to(['users']), hasSecret: true, around: said })),
+    icon: 'user',
+    above: link('Users', to(['users'])),
+    hint: [text(user.cn), text(user.mail)].filter((value) => value && value !== name).join(' · '),
+    badges: [
+      lockedUntil && isActive(user) ? badge('no', `Locked until ${moment(lockedUntil)}`) : state(user),
+      scimClient && badge('note', 'Managed by SCIM'),
     ],
-    content: [said, h('div.two', h('div.stack', about, second), h('div.stack', sessions, held)), failures],
+    actions: [
+      ...mayHelp ? helpActions(name, isActive(user) && !lockedUntil, limits, said) : [],
+      may('configuration') && link('History', to(['audit'], { topic: 'activity', object: name }), 'button'),
+      mayEdit && link('Edit', to(['edit-user', name]), 'button'),
+      mayEdit && button('Delete', remove, { class: 'danger' }),
+    ],
+    content: [
+      said,
+      ...remarks(limits),
+      figures([
+        { label: 'Failed sign-ins', value: failed.error ? 'Unknown' : recent, hint: `${failed.hasMore ? 'At least, in the last' : 'Last'} 24 hours`, tone: 'warn' },
+        memberships && { label: 'Groups', value: memberships.length, hint: `${direct} of them direct` },
+        { label: 'Last failure', value: last ? day(last.time) : 'None', hint: last && inWords(last.reason ?? 'login failed') },
+      ]),
+      tabs.element,
+    ],
   };
 }

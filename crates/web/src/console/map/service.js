@@ -1,51 +1,22 @@
 // @ts-check
-// The service map: a searchable list of all services, and one of them with its callers and the APIs that it calls.
-// A service is an API, a client, or both under one name. It takes at most four requests, however many services there are.
+// The service map by service: a searchable list of all services, and one of them with its callers and the APIs that it calls.
+// A service is an API, a client, or both under one name.
 import { keep, parameter, to } from '../address.js';
-import { path, query } from '../api.js';
+import { grantsOf, lastUse, subjectOf, usageWarning } from '../apis/grants.js';
+import { actsFor, allow, withdraw } from '../apis/rules.js';
 import { attempt, button, fill, h, link, message, moment, select, span, tick } from '../dom.js';
+import { apiLink, clientLink } from '../links.js';
 import { list, pageOf } from '../list.js';
+import { badge } from '../page.js';
+import { mayChange, mayOpen } from '../rights.js';
 import { callerOf, countUnused, drawing, label } from './drawing.js';
-import { clientLink, grantsOf, lastUse, loadOwnClients, mayOpenClient, readUsage, subjectOf, usageWarning } from './grants.js';
-import { actsFor, allow, withdraw } from './rules.js';
+import { load } from './load.js';
 
 /** @typedef {import('./drawing.js').Marked} Marked */
 /** @typedef {{ name: string, isApi: boolean, callers: Marked[], callees: Marked[], unused: number }} Service */
 
 /** Choices for the time without use, in hours. */
 const PERIODS = [1, 24, 7 * 24, 30 * 24, 90 * 24];
-
-/** @typedef {Pick<import('./rules.js').Api, 'name' | 'access' | 'scopes' | 'enforcement'> & { isForeign?: boolean }} Mapped */
-
-/**
- * Adds the APIs of other teams, with only the rules and the usage of the user's own clients.
- * @param {Mapped[]} apis @param {any} usage @param {import('../clients/access.js').ClientAccess[]} clients
- */
-function addForeign(apis, usage, clients) {
-  for (const { _id: client, apis: called } of clients) {
-    for (const { name, rules, since, grants, calls } of called) {
-      let api = apis.find((one) => one.name === name);
-      if (!api) {
-        api = { name, access: [], scopes: {}, isForeign: true };
-        apis.push(api);
-        usage.apis = { ...usage.apis, [name]: { since, grants: [], calls: [] } };
-      }
-      if (!api.isForeign) continue;
-
-      api.access.push(...rules);
-      for (const { scope } of grants) api.scopes[scope] = '';
-      usage.apis[name].grants.push(...grants.map((grant) => ({ ...grant, client })));
-      usage.apis[name].calls.push({ client, count: calls });
-    }
-  }
-}
-
-/** @returns {Promise<{ apis: Mapped[], usage: any, onlyOwned?: boolean }>} */
-async function load() {
-  const [{ result: apis, onlyOwned }, usage] = await Promise.all([query('apis'), readUsage(path('api-usage')), loadOwnClients()]);
-  if (onlyOwned) addForeign(apis, usage, (await query('client-access')).result);
-  return { apis, usage, onlyOwned };
-}
 
 /** @param {Awaited<ReturnType<typeof load>>} loaded @param {number} cutoff grants last issued before it are unused */
 function servicesOf({ apis, usage }, cutoff) {
@@ -78,19 +49,20 @@ function servicesOf({ apis, usage }, cutoff) {
 /** A grant of a service to itself is listed once. @param {{ callers: Marked[], callees: Marked[] }} service */
 const grantsAround = ({ callers, callees }) => [...new Set([...callers, ...callees])];
 
-/** @param {Marked[]} grants @param {(grant: Marked) => void} remove @param {(api: string) => boolean} isOwn */
-function grantTable(grants, remove, isOwn) {
+/** @param {Marked[]} grants @param {(grant: Marked) => void} remove */
+function grantTable(grants, remove) {
   const sorted = [...grants].sort((a, b) => Number(b.isUnused) - Number(a.isUnused));
-  const state = (/** @type {Marked} */ grant) => grant.isUnused && h('span.beside', h('span.mark.warn', 'Unused'),
-    isOwn(grant.api) && button('Remove', () => remove(grant), { 'aria-label': `Remove ${inWords(grant)}` }));
+  const state = (/** @type {Marked} */ grant) => grant.isUnused && h('span.beside', badge('warn', 'Unused'),
+    mayChange('apis', grant.api) && button('Remove', () => remove(grant), { 'aria-label': `Remove ${inWords(grant)}` }));
   return list({
     title: 'Grants',
+    card: {},
     empty: 'No grant to show.',
     load: async (_, from) => pageOf(sorted, from, 20),
     columns: [
       { title: 'Client', cell: ({ caller }) => clientLink(caller.client) },
       { title: 'Acts for', cell: subjectOf },
-      { title: 'API', cell: ({ api }) => link(api, to(['apis', api]), 'id') },
+      { title: 'API', cell: ({ api }) => apiLink(api) },
       { title: 'Scope', cell: ({ scope }) => h('span.id', scope) },
       { title: 'Last issued to the client', cell: (grant) => [lastUse(grant),
         grant.isUnused && grant.knownSince && h('span.hint', ` since ${moment(grant.knownSince)}`)] },
@@ -119,12 +91,8 @@ function summary(services, usage, hours) {
   ];
 }
 
-/** @returns {Promise<import('../main.js').Screen>} */
-export async function serviceMap() {
-  let loaded = await load();
-  if (!loaded.apis.length) {
-    return { title: 'Service map', content: [h('p', 'No API yet. ', link('Declare one', to(['new-api'])), '.')] };
-  }
+/** @param {Awaited<ReturnType<typeof load>>} loaded */
+export function byService(loaded) {
   const hours = PERIODS.includes(Number(parameter('hours'))) ? parameter('hours') : String(30 * 24);
   const period = select(hours, PERIODS.map((one) => [String(one), span(one * 3600)]), { onchange: adjust });
   const onlyUnused = h('input', { type: 'checkbox', checked: parameter('unused') !== '', onchange: adjust });
@@ -144,8 +112,7 @@ export async function serviceMap() {
       (onlyUnused.checked ? one.unused : one.callers.length + one.callees.length);
     listed = [...services.values()].filter(({ unused }) => unused > 0 || !onlyUnused.checked)
       .sort((a, b) => weight(b) - weight(a) || a.name.localeCompare(b.name));
-    fill(totals, summary(services, loaded.usage, Number(period.value)),
-      loaded.onlyOwned && h('p.hint', 'The map has only the callers of your APIs, and the calls of your clients.'));
+    fill(totals, summary(services, loaded.usage, Number(period.value)));
     draw();
   }
 
@@ -158,12 +125,12 @@ export async function serviceMap() {
     focus.ariaLabel = `Map of ${label(shown)}`;
     fill(focus,
       h('div.head', h('h2', label(shown)), h('div.end.hint',
-        loaded.apis.some((api) => api.name === shown && api.enforcement) && h('span.mark.warn', 'Report only'),
+        loaded.apis.some((api) => api.name === shown && api.enforcement) && badge('warn', 'Report only'),
         isOwn(shown) && link('Open the API', to(['apis', shown])),
-        shown && Boolean(service?.callees.length) && mayOpenClient(shown) && link('Open the client', to(['clients', shown])))),
+        shown && Boolean(service?.callees.length) && mayOpen('clients', shown) && link('Open the client', to(['clients', shown])))),
       drawing(shown, own, choose),
       h('p.hint', 'Arrows point from the caller to the API. A dashed line has only unused grants.'));
-    fill(grants, grantTable(grantsAround(own), remove, isOwn));
+    fill(grants, grantTable(grantsAround(own), remove));
   }
 
   function adjust() {
@@ -219,9 +186,6 @@ export async function serviceMap() {
       { title: 'Unused', cell: ({ unused }) => (unused ? h('span.mark.warn', unused) : !loaded.usage.error && 0) },
     ],
   });
-  return {
-    title: 'Service map',
-    actions: [h('label.beside.period', 'Unused for', period), tick('Only unused grants', onlyUnused)],
-    content: [totals, h('div.services', overview.element, focus), said, grants],
-  };
+  const controls = h('div.end', h('label.beside.period', 'Unused for', period), tick('Only unused grants', onlyUnused));
+  return [h('div.head', h('h2', 'Services and their grants'), controls), totals, h('div.services', overview.element, focus), said, grants];
 }

@@ -1,11 +1,11 @@
 // @ts-check
 // One service with its callers on the left, and the APIs that it calls on the right.
 import { h, svg } from '../dom.js';
-import { SELF_REGISTERED } from './rules.js';
+import { SELF_REGISTERED } from '../apis/rules.js';
 
 /**
  * A grant on the map. `knownSince` is set if the usage of its API is known for less than the chosen time.
- * @typedef {import('./grants.js').Grant & { isUnused: boolean, knownSince?: string, calls?: number }} Marked
+ * @typedef {import('../apis/grants.js').Grant & { isUnused: boolean, knownSince?: string, calls?: number }} Marked
  */
 
 /** Boxes on each side. The table below the drawing has all grants. */

@@ -1,0 +1,132 @@
+// @ts-check
+// From report mode to enforcement: who would be denied, the rules that they lack, and the API's tests.
+import { go, refresh, to } from '../address.js';
+import { ask, path } from '../api.js';
+import { attempt, button, h, link, message, tick, withCode } from '../dom.js';
+import { notice } from '../notice.js';
+import { badge, card, counted, figures, later, nothing } from '../page.js';
+import { mayChange } from '../rights.js';
+import { ruleText } from './access.js';
+import { deniedCallers } from './checks.js';
+import { usageWarning } from './grants.js';
+import { hostServing, needsHost } from './hosts.js';
+import { TEST_OUTCOMES } from './outcomes.js';
+import { changeApi } from './rules.js';
+import { runTests, testResults } from './tests.js';
+import { explain } from './why.js';
+
+/** @typedef {import('./rules.js').Api} Api */
+/** @typedef {import('./checks.js').DeniedCheck} DeniedCheck */
+/** @typedef {{ rules: import('./rules.js').Rule[], reasons: string[], remarks: string[], omittedRemarks: number }} Proposal */
+
+/** Decides the last recorded request of a caller again. @param {Api} api @param {DeniedCheck[]} samples of that caller */
+async function presentState(api, samples) {
+  const [last] = samples.toSorted((one, other) => other.lastDenied.localeCompare(one.lastDenied));
+
+  // The record lacks the token, the login and the values of parameters.
+  const isRepeatable = last?.path && !last.path.includes('{') && last.outcome in TEST_OUTCOMES
+    && last.outcome !== 'insufficient_user_authentication';
+  if (!isRepeatable) return badge('off', 'Unknown');
+
+  const { client, user, method, path: target, outcome } = last;
+  const host = needsHost(api) ? hostServing(api, target) : undefined;
+  const { check } = await explain(api.name, { client, user, method, path: target, host, upgrade: outcome === 'upgrade_denied' || undefined });
+  return check.status === 200 ? badge('yes', 'Can pass now') : badge('no', 'Still denied');
+}
+
+/** @param {Api} api @param {any} usage */
+function callerList(api, usage) {
+  /** @type {DeniedCheck[]} */
+  const samples = usage.deniedChecks ?? [];
+  const samplesOf = (/** @type {import('./checks.js').DeniedCaller} */ { client, user, address }) =>
+    samples.filter((one) => one.client === client && one.user === user && (client || one.address === address));
+
+  return deniedCallers(usage, '1. Who would be denied', [
+    { title: 'Its last request', cell: (caller) => later(() => presentState(api, samplesOf(caller))) },
+  ]);
+}
+
+/** @param {string} summary @param {string[]} lines */
+const folded = (summary, lines) => lines.length > 0
+  && h('details.more', h('summary', summary), h('ul.items', lines.map((line) => h('li', h('span', withCode(line))))));
+
+/** @param {string} name of the API @param {Proposal} proposal */
+function proposedRules(name, { rules, reasons, remarks, omittedRemarks }) {
+  const said = h('div');
+  const mayEdit = mayChange('apis', name);
+  const choices = rules.map((rule) => ({ rule, box: h('input', { type: 'checkbox' }) }));
+
+  const add = attempt(said, async () => {
+    const chosen = choices.filter(({ box }) => box.checked).map(({ rule }) => rule);
+    if (chosen.length === 0) throw new Error('Select the rules to add.');
+
+    await changeApi(name, ({ access }) => ({ access: [...access, ...chosen] }));
+    notice(`Added ${counted(chosen.length, 'rule')}. Each client needs a new token to get its scopes.`);
+    refresh();
+  });
+
+  return card({ title: '2. Proposed rules', hint: 'Review each one: a caller that was denied may deserve it.' },
+    rules.length > 0
+      ? h('ul.items', choices.map(({ rule, box }) => h('li', mayEdit ? tick(ruleText(rule), box) : ruleText(rule))))
+      : nothing('No rule is missing for the recorded requests.'),
+    folded('The requests that need these scopes', reasons),
+    folded(`Denials without a proposal (${remarks.length + omittedRemarks})`, remarks),
+    omittedRemarks > 0 && nothing(`Only the first ${remarks.length} are listed.`),
+    said,
+    mayEdit && rules.length > 0 && h('div', button('Add the selected rules', add)));
+}
+
+/** @param {string} name of the API @param {(string | false)[]} warnings */
+async function startEnforcing(name, warnings) {
+  const effects = ['Gateways start to reject the requests that they only report now.', ...warnings.filter((one) => one !== false)];
+
+  await changeApi(name, () => ({ enforcement: undefined }), { title: `Enforce ${name}?`, effects, action: 'Enforce' });
+  notice(`${name} is enforced.`);
+  go(to(['apis', name]));
+}
+
+/** @param {string} id @returns {Promise<import('../main.js').Screen>} */
+export async function enforce(id) {
+  const place = path('apis', id);
+  /** @type {Api} */
+  const api = (await ask(place)).data;
+  const { name } = api;
+
+  const head = { title: `Enforce ${name}`, above: link(name, to(['apis', name])) };
+  if (!api.enforcement) return { ...head, content: [message('yes', `${name} is enforced: its gateways reject denied requests.`)] };
+
+  const [{ data: usage }, { data: proposal }, run] = await Promise.all([
+    ask(`${place}/usage`),
+    ask(place, { query: { _action: 'proposeRules' }, body: {} }),
+    runTests(name),
+  ]);
+  const callers = usage.deniedCallers?.length ?? 0;
+
+  const said = h('div');
+  const start = attempt(said, () => startEnforcing(name, [
+    !usage.hasChecks && 'No gateway check is recorded, so its callers are unknown.',
+    callers > 0 && `Denials of ${counted(callers, 'caller')} are recorded.`,
+    proposal.rules.length > 0 && `You have not added ${counted(proposal.rules.length, 'proposed rule')}.`,
+    run.failures.length > 0 && `Tests that fail: ${run.failures.length} of ${run.tests}.`,
+  ]));
+
+  return {
+    ...head,
+    hint: 'Its gateways let denied requests pass. See what enforcement would change.',
+    actions: [mayChange('apis', name) && button('Enforce', start, { class: 'main' })],
+    content: [
+      said,
+      figures([
+        { label: 'Denied callers', value: callers, hint: 'Recorded at gateways', tone: 'warn' },
+        { label: 'Proposed rules', value: proposal.rules.length, hint: 'Not added yet', tone: 'warn' },
+        { label: 'Failing tests', value: run.failures.length, hint: `of ${run.tests}`, tone: 'no' },
+      ]),
+      usageWarning(usage),
+      callerList(api, usage),
+      h('div.two.wide-first',
+        proposedRules(name, proposal),
+        card({ title: '3. Tests', hint: 'Run just now, with the present rules and routes' },
+          run.tests > 0 ? testResults(run) : nothing('The API has no tests.'))),
+    ],
+  };
+}

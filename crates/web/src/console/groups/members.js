@@ -1,0 +1,117 @@
+// @ts-check
+// The users and subgroups of a group. Each is added and removed by itself.
+import { refresh } from '../address.js';
+import { ask, path, query } from '../api.js';
+import { formDialog } from '../dialog.js';
+import { attempt, button, h } from '../dom.js';
+import { picker, text } from '../fields.js';
+import { groupLink, userLink } from '../links.js';
+import { list } from '../list.js';
+import { notice } from '../notice.js';
+import { administers } from '../rights.js';
+import { readRelations, sourceTags } from './relations.js';
+
+/** @typedef {import('./relations.js').Member} Member */
+/** @typedef {import('../confirm.js').Question} Question */
+/**
+ * @typedef {object} Kind
+ * @property {string} noun
+ * @property {string} label of the field with its name
+ * @property {string} collection
+ * @property {(name: string) => Node} link
+ * @property {(group: string, name: string, isMember: boolean, confirm?: Question) => Promise<unknown>} set
+ */
+
+/** @param {string[]} names @param {string} name @param {boolean} isListed */
+const withName = (names, name, isListed) => [...names.filter((one) => one.toLowerCase() !== name.toLowerCase()), ...isListed ? [name] : []];
+
+/** The groups of a user are a short list, and the members of a group may be a very long one. @type {Kind} */
+const USER = {
+  noun: 'member',
+  label: 'User',
+  collection: 'users',
+  link: userLink,
+  async set(group, user, isMember, confirm) {
+    const memberships = `users/${encodeURIComponent(user)}/groups`;
+    const present = (await query(memberships)).result.map(({ _id, groupname }) => groupname ?? _id);
+
+    await ask(path(memberships), { query: { _action: 'updateMemberships' }, body: { groups: withName(present, group, isMember) }, confirm });
+  },
+};
+
+/** @type {Kind} */
+const SUBGROUP = {
+  noun: 'subgroup',
+  label: 'Group',
+  collection: 'groups',
+  link: groupLink,
+  async set(group, subgroup, isMember, confirm) {
+    const { data } = await ask(path('groups', group));
+    const body = { ...data, subgroups: withName(data.subgroups ?? [], subgroup, isMember) };
+
+    await ask(path('groups', group), { method: 'PUT', body, revision: data._rev, confirm });
+  },
+};
+
+/** @param {string} group @param {Kind} kind */
+const add = (group, { noun, label, collection, set }) => formDialog({
+  title: `Add a ${noun} to ${group}`,
+  hint: 'This gives the access and the privileges of the group.',
+  fields: text(label, Object.assign(picker(collection), { required: true })),
+  action: `Add ${noun}`,
+  async send(name) {
+    await set(group, name, true);
+    notice(`${name} is now in ${group}.`);
+    refresh();
+  },
+});
+
+/** @param {string} group @param {Kind} kind @param {Member} member */
+async function remove(group, { set }, { name, sources }) {
+  const effects = [`${name} loses the access and the privileges that the group gives.`];
+  if (sources.some((source) => source !== 'administrator')) effects.push('Its source can give the membership again, so also remove it there.');
+
+  await set(group, name, false, { title: `Remove ${name} from ${group}?`, effects, action: 'Remove' });
+  notice(`${name} is no longer in ${group}.`);
+  refresh();
+}
+
+/** The parts that both lists have. @param {string} group @param {Kind} kind @param {string} hint */
+function common(group, kind, hint) {
+  const said = h('div');
+  const removal = (/** @type {Member} */ member) => administers()
+    && button('Remove', attempt(said, () => remove(group, kind, member)), { 'class': 'danger', 'aria-label': `Remove ${member.name}` });
+
+  return {
+    card: { hint, notes: [said], actions: [administers() && button(`Add ${kind.noun}`, () => add(group, kind), { class: 'main' })] },
+    empty: `The group has no ${kind.noun}.`,
+    columns: [
+      { title: kind.label, cell: (/** @type {Member} */ { name }) => kind.link(name) },
+      { title: 'Source', cell: (/** @type {Member} */ { sources }) => sourceTags(sources) },
+      { title: '', cell: removal },
+    ],
+  };
+}
+
+/** @param {import('./relations.js').Summary} group */
+export const memberList = ({ name, memberCount }) => list({
+  title: 'Members',
+  ...common(name, USER, 'The users who are in the group directly'),
+  hint: memberCount > 10 ? 'Filter by user name' : undefined,
+  async load(filter, from) {
+    const offset = Number(from?.offset ?? 0);
+    const { members, matchingMembers: total } = await readRelations(name, { filter: filter.trim(), offset });
+
+    const end = offset + members.length;
+    return { result: members, total, next: end < total ? { offset: String(end) } : null };
+  },
+}).element;
+
+/** @param {import('./relations.js').Summary} group */
+export const subgroupList = ({ name, subgroups }) => list({
+  title: 'Subgroups',
+  ...common(name, SUBGROUP, 'Their members are members of this group too.'),
+  rows: subgroups,
+  hint: 'Filter by name',
+  textOf: (subgroup) => subgroup.name,
+}).element;

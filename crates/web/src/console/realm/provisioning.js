@@ -1,0 +1,111 @@
+// @ts-check
+// Provisioning: the SCIM clients with their last requests and errors, and the LDAP directories that are checked periodically.
+import { ask, path } from '../api.js';
+import { button, facts, fill, h, message, moment, span, withCode } from '../dom.js';
+import { clientLink } from '../links.js';
+import { list } from '../list.js';
+import { badge, card, copyable, later } from '../page.js';
+import { administers } from '../rights.js';
+import { connectScim } from './scim-client.js';
+
+/** @typedef {{ time: string, client?: string, request: string, status: number, problem?: string }} ScimRequest */
+/** @typedef {{ id: string, lastRequest?: ScimRequest, ignoredAttributes: string[] }} ScimClient */
+/** @typedef {{ id: string, intervalSeconds: number, lastCompleted?: string, problem?: string }} Directory */
+/**
+ * @typedef {object} Provisioning
+ * @property {string} scimUrl
+ * @property {ScimClient[]} clients
+ * @property {ScimRequest[]} requests
+ * @property {ScimRequest[]} failures
+ * @property {string} [lastUnauthorized]
+ * @property {number[]} unreachableNodes
+ * @property {Directory[]} directories
+ */
+
+/** @returns {Promise<Provisioning>} */
+export const readProvisioning = async () => (await ask(path('realm-audit/provisioning'))).data;
+
+/** @param {ScimClient} client */
+export function scimState({ lastRequest }) {
+  if (!lastRequest) return badge('off', 'No request seen');
+  return lastRequest.status < 400 ? badge('yes', 'Working') : badge('no', 'Last request failed');
+}
+
+/** @param {Directory} directory */
+export function directoryState({ lastCompleted, problem }) {
+  if (problem) return badge('no', 'Failing');
+  return lastCompleted ? badge('yes', 'Working') : badge('off', 'Not checked yet');
+}
+
+/** @param {string} title @param {ScimRequest[]} rows @param {string} empty */
+const requestList = (title, rows, empty) => list({
+  title,
+  card: { hint: 'At most 50. A node that restarts forgets those that it served.' },
+  rows,
+  empty,
+  columns: [
+    { title: 'When', cell: ({ time }) => moment(time) },
+    { title: 'Client', cell: ({ client }) => client && clientLink(client) },
+    { title: 'Request', cell: ({ request, problem }) => [h('span.id', request), h('div.hint', withCode(problem ?? ''))] },
+    { title: 'Status', cell: ({ status }) => badge(status < 400 ? 'yes' : 'no', String(status)) },
+  ],
+}).element;
+
+/** @param {ScimClient[]} rows */
+const clientList = (rows) => list({
+  title: 'SCIM clients',
+  card: {},
+  rows,
+  empty: 'None yet. With SCIM, Entra ID, Okta or another identity provider creates, changes and deactivates users and groups here.',
+  columns: [
+    { title: 'Client', cell: ({ id }) => clientLink(id) },
+    { title: 'State', cell: scimState },
+    { title: 'Last request', cell: ({ lastRequest }) => moment(lastRequest?.time) },
+    { title: 'Ignored attributes', cell: ({ ignoredAttributes }) => h('span.hint', ignoredAttributes.join(', ') || 'None') },
+  ],
+}).element;
+
+/** @param {Directory[]} rows */
+const directoryList = (rows) => list({
+  title: 'LDAP directories',
+  card: { hint: 'They are checked for leavers and changed groups.' },
+  rows,
+  columns: [
+    { title: 'Directory', cell: ({ id, problem }) => [id, h('div.hint', withCode(problem ?? ''))] },
+    { title: 'State', cell: directoryState },
+    { title: 'Interval', cell: ({ intervalSeconds }) => span(intervalSeconds) },
+    { title: 'Last complete check', cell: ({ lastCompleted }) => moment(lastCompleted) },
+  ],
+}).element;
+
+/** @param {Provisioning} state */
+const activity = ({ clients, requests, failures, lastUnauthorized, unreachableNodes, directories }) => [
+  unreachableNodes.length > 0 && message('warn', `The requests of node ${unreachableNodes.join(' and ')} are missing: it did not respond.`),
+  lastUnauthorized && message('warn', `The last request without a valid token came on ${moment(lastUnauthorized)}. `,
+    'If it was your identity provider’s, give it new credentials.'),
+  clientList(clients),
+  failures.length > 0 && requestList('Recent errors', failures, ''),
+  clients.length > 0 && requestList('Last requests', requests, 'None yet. Start provisioning at the identity provider.'),
+  directories.length > 0 && directoryList(directories),
+];
+
+/** @returns {Promise<import('../main.js').Screen>} */
+export async function provisioning() {
+  const first = await readProvisioning();
+  const credentials = h('div');
+  const body = h('div.stack', activity(first));
+
+  // The screen is not drawn again, because that would remove the credentials.
+  const reload = () => fill(body, later(async () => activity(await readProvisioning())));
+  const connect = () => connectScim((shown) => {
+    fill(credentials, shown);
+    reload();
+  });
+
+  return {
+    title: 'Provisioning',
+    hint: 'Users and groups that another system keeps up to date',
+    actions: [button('Refresh', reload), administers() && button('Connect with SCIM', connect, { class: 'main' })],
+    content: [card('SCIM endpoint', facts([['Base URL', copyable(first.scimUrl)]]), credentials), body],
+  };
+}
