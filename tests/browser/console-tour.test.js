@@ -133,7 +133,18 @@ test('one API calls another, set up by mouse', async () => {
     const found = await (await page.request.post(`http://127.0.0.1:${port}/am/json/alpha/realm-audit/trail?_action=search`, search)).json();
     assert.deepEqual([found.complete, ...found.result.map(({ operation }) => operation)], [true, 'UPDATE', 'UPDATE', 'CREATE']);
   }
+
+  // It also adds up their gateway checks and SCIM requests.
+  await am.put('/alpha/apis/prices', { scopes: ['read'] });
+  for (const { port } of am.nodes) {
+    await until('the node has the API', async () => (await fetch(`${endpoints(`http://127.0.0.1:${port}`)}/apis/prices/ext-authz/a`)).status === 401);
+  }
+  await menu('Overview');
+  await says(page, 'Denied: 3');
+  assert.deepEqual((await am.send('GET', '/alpha/realm-audit/provisioning')).unreachableNodes, []);
+
   await menu('Nodes');
+  await page.getByRole('heading', { name: 'Cluster health' }).waitFor();
   await says(page, 'It goes on if one more node fails.');
   assert.equal(await page.getByRole('cell', { name: /GB$/ }).count(), 3);
   await am.nodes[2].kill();
@@ -143,6 +154,8 @@ test('one API calls another, set up by mouse', async () => {
   await picture('nodes');
   await menu('Audit log');
   await says(page, 'Events may be missing: node 3 did not answer.');
+  await menu('Overview');
+  await says(page, 'The checks of node 3 are missing');
   assert.deepEqual(page.violations, []);
 
   await isForStock({ grant_type: 'client_credentials', scope: SCOPE }, 'orders');
