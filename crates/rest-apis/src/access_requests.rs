@@ -165,16 +165,6 @@ impl AccessRequest {
     }
 }
 
-/// Returns the rules of the approved requests for an API, as long as these are kept.
-pub(crate) fn approved_rules(call: &Call<'_>, api: &str) -> Vec<AccessRule> {
-    let api = Ownable::Api.key(call.realm, api);
-    let rows = call.app.rows(call.realm, Kind::AccessRequest);
-
-    let of_api = rows.iter().filter(|row| row.entry.document.references.contains(&api));
-    let requests = of_api.filter_map(|row| AccessRequest::read(call.app.views(), call.realm, &row.entry));
-    requests.filter(|request| request.status == Status::Approved).map(|request| request.rule).collect()
-}
-
 /// Returns the caller as a reader of APIs.
 fn api_reader<'c>(call: &'c Call<'c>) -> Manager<'c> {
     Manager::of(call, Ownable::Api, Right::Read)

@@ -146,13 +146,14 @@ pub(crate) async fn add_rule(
     call: &Call<'_>,
     former: &Current,
     rule: &AccessRule,
+    cause: Cause,
     beside: Write,
 ) -> Result<LogPosition, Error> {
     if former.api.access.contains(rule) {
         return Ok(call.write_all(vec![beside, former.unchanged(call)]).await?);
     }
 
-    let prepared = prepare_with_rule(call, former, rule)?;
+    let prepared = prepare_with_rule(call, former, rule, cause)?;
     let stored = prepared.store(call, vec![beside]).await?;
     stored.and(call.written.get()).ok_or_else(|| Error::stale(&former.api.name))
 }
@@ -165,7 +166,7 @@ pub(crate) fn check_may_add(call: &Call<'_>, former: &Current, rule: &AccessRule
     if former.api.access.contains(rule) {
         return Ok(());
     }
-    let prepared = prepare_with_rule(call, former, rule)?;
+    let prepared = prepare_with_rule(call, former, rule, Cause::Approval)?;
 
     // Owners apply the file, so the holds count even if an administrator approves.
     let mut holds = Holds::of(OF_APIS, &removals::without_obsolete(call, &former.entry));
@@ -173,7 +174,7 @@ pub(crate) fn check_may_add(call: &Call<'_>, former: &Current, rule: &AccessRule
     holds.removals().check(&change).map_err(|restored| Error::new(403, restored.to_string()))
 }
 
-fn prepare_with_rule(call: &Call<'_>, former: &Current, rule: &AccessRule) -> Result<Prepared, Error> {
+fn prepare_with_rule(call: &Call<'_>, former: &Current, rule: &AccessRule, cause: Cause) -> Result<Prepared, Error> {
     let mut api = Api::clone(&former.api);
     api.access.push(rule.clone());
     // The API may have too many rules now.
@@ -182,7 +183,7 @@ fn prepare_with_rule(call: &Call<'_>, former: &Current, rule: &AccessRule) -> Re
     let mut binder = binder(call, Some(former));
     binder.note(rule);
 
-    prepare(call, api, binder, Some(former), Cause::Approval)
+    prepare(call, api, binder, Some(former), cause)
 }
 
 /// Stores the declaration in a request, as [`Prepared::store`] does.

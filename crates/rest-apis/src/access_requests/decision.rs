@@ -1,7 +1,7 @@
 //! Approval and rejection of an access request.
 
 use super::{AccessRequest, Status, api_reader, approver, author::Author, find, line, now, weakening};
-use crate::apis::{self, Current};
+use crate::apis::{self, Current, removals::Cause};
 use quorate_app::{
     audit::topic::timestamp,
     state::{
@@ -114,7 +114,9 @@ async fn attempt(
     let write = request.write(call, id, Precondition::Revision(entry.document.revision));
 
     let revision = if adds_rule {
-        apis::add_rule(call, &api, &request.rule, write).await?
+        // An end that the approver has chosen is its own decision, as if it had written the rule.
+        let cause = if expires.is_some() { Cause::Declaration } else { Cause::Approval };
+        apis::add_rule(call, &api, &request.rule, cause, write).await?
     } else {
         call.write_all(vec![write, api.unchanged(call)]).await?
     };

@@ -10,6 +10,7 @@ mod names;
 mod obsolete;
 mod public_routes;
 pub(super) mod report_mode;
+mod requested;
 mod restricted_routes;
 mod rules;
 pub(crate) mod selected_routes;
@@ -44,8 +45,8 @@ pub(super) struct ApiChange<'a> {
 
 /// Why an API is written.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Cause {
-    /// The writer has sent its declaration.
+pub(crate) enum Cause {
+    /// The writer has chosen what it adds.
     Declaration,
     /// An access request adds a rule, whose conditions the requester has chosen.
     Approval,

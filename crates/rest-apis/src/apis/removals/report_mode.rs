@@ -14,7 +14,7 @@ pub(super) fn begins(former: &Api, next: &Api) -> bool {
 ///
 /// # Errors
 /// 403.
-pub(in crate::apis) fn check(manager: &Manager<'_>, stored: &Value, former: &Api, next: &Api) -> Result<(), Error> {
+pub(crate) fn check(manager: &Manager<'_>, stored: &Value, former: &Api, next: &Api) -> Result<(), Error> {
     let is_held =
         || manager.binding_holds(stored).is_some() && listed(OF_APIS, stored).contains_key("senderConstraint");
     if !begins(former, next) || !is_held() {

@@ -3,11 +3,8 @@
 //! The routes that decide these requests are compared, so it does not matter whether one was changed, moved or inserted.
 //! An [explicit restriction](is_explicit) that an administrator writes is held even if its requests were denied before.
 
-use super::{
-    REQUESTS,
-    public_routes::{self, covers, is_public, names, overlap, parse},
-};
-use quorate_app::state::holds::Removal;
+use super::public_routes::{self, covers, is_public, names, overlap, parse};
+use quorate_app::state::holds::{RESTRICTED_REQUESTS, Removal};
 use quorate_base::text::hex;
 use quorate_crypto::secrets::sha256;
 use quorate_policy::api::{Api, Requirement, Route};
@@ -62,7 +59,7 @@ fn is_explicit(route: &Route, routes: &[Route]) -> bool {
 }
 
 fn requests_of(route: &Route) -> Removal {
-    Removal::new(REQUESTS, json!({"methods": route.methods, "path": route.path}))
+    Removal::new(RESTRICTED_REQUESTS, json!({"methods": route.methods, "path": route.path}))
 }
 
 /// Whether the requests of a removal have exactly their former routes again, or the route that was held is lifted.

@@ -1,6 +1,7 @@
 //! Compares access rules by what they grant.
 
-use crate::{access_requests, apis::subjects};
+use super::requested;
+use crate::apis::subjects;
 use quorate_crest::Call;
 use quorate_policy::api::{AccessRule, Api, RuleConditions, scope_key};
 use quorate_rest::ownership::Ownable;
@@ -32,9 +33,7 @@ pub(super) fn without_requested(call: &Call<'_>, api: &Api, mut rules: Vec<Acces
         return rules;
     }
 
-    let mut approved = access_requests::approved_rules(call, &api.name);
-    approved.retain(|rule| api.access.contains(rule));
-
+    let approved = requested::rules_of(call, api);
     let is_requested = |rule: &AccessRule| {
         excess(rule, approved.iter().filter(|other| other.conditions() == rule.conditions())).is_none()
     };

@@ -145,3 +145,12 @@ async fn a_rule_of_an_administrator_is_held_although_an_approved_one_was_like_it
     as_admin(&company, HR_API, &granting(&json!({"group": "shop", "mfa": true}))).await;
     fails(&company.send(&company.hana, "PUT", HR_API, granting(&json!({"user": "*"}))).await, 403, LOOSENS);
 }
+
+#[actix_web::test]
+async fn the_end_that_an_administrator_gives_a_request_is_held() {
+    let company = Company::new().await;
+    let approval = format!("{}?_action=approve", company.request_access(&json!({})).await);
+    succeeds(company.send(&company.server.admin, "POST", &approval, json!({"expires": "2999-01-01"})).await);
+
+    fails(&company.send(&company.hana, "PUT", HR_API, granting(&json!({}))).await, 403, LOOSENS);
+}
