@@ -5,6 +5,7 @@ import { CONTEXT, realm } from './address.js';
 import { confirmAction } from './confirm.js';
 import { checkOf } from './effects.js';
 import { sourceOf } from './managed.js';
+import { dismissWarning, showWarning } from './notice.js';
 
 /**
  * @typedef {object} Request
@@ -122,6 +123,20 @@ async function confirmRequest(path, request) {
 }
 
 /**
+ * Shows what the server says about a write that it has accepted (RFC 7234, section 5.5).
+ * @param {string} path @param {string} method @param {Headers} headers
+ */
+function showWarningsOf(path, method, headers) {
+  const found = (headers.get('Warning') ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g);
+  const texts = [...found].map(([, text = '']) => text.replace(/\\(.)/g, '$1'));
+  const name = decodeURIComponent(path.slice(path.lastIndexOf('/') + 1));
+
+  // An action may only read, so it does not make the warnings of a write obsolete.
+  if (texts.length > 0) showWarning(path, `Check the change of ${name}:`, texts);
+  else if (method !== 'POST') dismissWarning(path);
+}
+
+/**
  * Sends a request to a path below the context path.
  * @param {string} path
  * @param {Request} [request]
@@ -142,6 +157,7 @@ export async function ask(path, request = {}) {
     const data = await response.json().catch(() => null);
     const milliseconds = Math.round(performance.now() - start);
     if (!isOfFrame(path, request)) last = { path, request: { ...request, method } };
+    if (response.ok && method !== 'GET') showWarningsOf(path, method, response.headers);
     if (response.ok) return { status: response.status, data, headers: response.headers, milliseconds };
     // Of a token that was sent to be examined, 401 says that it is not valid.
     if (response.status === 401 && path.startsWith('/json/')) await signIn();

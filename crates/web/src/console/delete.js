@@ -4,7 +4,6 @@ import { go, to } from './address.js';
 import { ask, path } from './api.js';
 import { screenOf } from './catalogue.js';
 import { attempt, button, field, h } from './dom.js';
-import { warnings } from './generated/shape.js';
 import { notice } from './notice.js';
 
 /**
@@ -69,8 +68,8 @@ export function deleting(collection, id, object, options) {
   };
 
   attempt(around, async () => {
-    const { headers } = await ask(place, { method: 'DELETE', revision: object._rev, version, confirm });
-    notice(`${name} is deleted. `, !isLost && button('Undo', undo), warnings(headers));
+    await ask(place, { method: 'DELETE', revision: object._rev, version, confirm });
+    notice(`${name} is deleted. `, !isLost && button('Undo', undo));
     go(above);
   })();
 }

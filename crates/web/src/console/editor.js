@@ -5,7 +5,6 @@ import { ask, path, Refused } from './api.js';
 import { screenOf } from './catalogue.js';
 import { fill, freshId, h, problem, submitted, withCode } from './dom.js';
 import { idInput, members, text } from './fields.js';
-import { warnings } from './generated/shape.js';
 import { notice } from './notice.js';
 import { mayWrite } from './rights.js';
 import { saver } from './save.js';
@@ -63,8 +62,8 @@ export function editor(collection, stored, nameHint, parts, around = (_, typed, 
 
   /** @param {string} id @param {import('./api.js').Request} request */
   async function write(id, request) {
-    const { data, headers } = await ask(path(collection, id), { method: 'PUT', ...request });
-    notice(`${data._id} is saved. `, warnings(headers));
+    const { data } = await ask(path(collection, id), { method: 'PUT', ...request });
+    notice(`${data._id} is saved.`);
     return data;
   }
 

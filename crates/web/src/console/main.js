@@ -54,7 +54,7 @@ async function load(isCurrent) {
 function draw(screen) {
   screenChanged();
   document.title = [screen.title, ...(realm() === '/' ? [] : [realm()]), 'Quorate'].join(' – ');
-  fill(work, notices, header(screen), screen.content);
+  fill(work, ...notices, header(screen), screen.content);
   work.ariaBusy = null;
 
   // Screen readers announce the first screen anyway, as a new page.

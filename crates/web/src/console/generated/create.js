@@ -6,7 +6,7 @@ import { describe, screenOf } from '../catalogue.js';
 import { field, h, link } from '../dom.js';
 import { form } from '../form.js';
 import { notice } from '../notice.js';
-import { shape, warnings } from './shape.js';
+import { shape } from './shape.js';
 import { STARTS } from './starts.js';
 
 /** Without schema and defaults, another object shows what belongs into one. @param {string} name */
@@ -39,12 +39,12 @@ export async function create(...parts) {
   const save = async (content) => {
     const chosen = isNamed ? content.name : id.value.trim();
     if (!chosen) throw new Error('It needs a name.');
-    const { data, headers } = await send(chosen, content);
+    const { data } = await send(chosen, content);
     document.querySelector('form[data-changed]')?.removeAttribute('data-changed');
 
     // The notice comes last, so that nobody moves on while a realm is still being set up.
     const realm = name === 'global-config/realms' ? await (await import('../forms/realm.js')).setUp(data) : null;
-    notice(`${chosen} is created. `, realm?.warning, warnings(headers));
+    notice(`${chosen} is created. `, realm?.warning);
     go(realm?.address ?? screenOf(name, data._id || chosen));
   };
 

@@ -9,7 +9,7 @@ import { button, fill, h, json, link, message } from '../dom.js';
 import { form } from '../form.js';
 import { areaOf, may, mayWrite } from '../rights.js';
 import { saver } from '../save.js';
-import { shape, warnings } from './shape.js';
+import { shape } from './shape.js';
 import { inOrder } from './starts.js';
 
 /** @typedef {import('../main.js').Screen} Screen */
@@ -66,9 +66,9 @@ async function screen(kind, id, above) {
 
   let last = found?.data;
   const save = saver(body, async () => (await ask(place, { version })).data, async (changed, revision) => {
-    const { data, headers } = await ask(place, { method: 'PUT', body: changed, revision, version });
+    const { data } = await ask(place, { method: 'PUT', body: changed, revision, version });
     last = data;
-    fill(body, message('yes', 'Saved. ', warnings(headers)), editor(data));
+    fill(body, message('yes', 'Saved.'), editor(data));
   });
 
   const back = link(above.title, above.address);

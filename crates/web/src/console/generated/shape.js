@@ -1,7 +1,6 @@
 // @ts-check
-// What the API says about an object before and after it is written.
+// What the API says about an object before it is written.
 import { described } from '../catalogue.js';
-import { h } from '../dom.js';
 import { STARTS } from './starts.js';
 
 /** @typedef {import('../schema.js').Schema} Schema */
@@ -28,11 +27,4 @@ export async function shape(kind) {
   const [told, template] = await Promise.all([asks ? ask('schema') : null, ask('template')]);
   const schema = told ?? kind.schema;
   return { schema: adapt && schema ? await adapt(schema) : schema, template };
-}
-
-/** What a change does not do here: the API tells it in headers (RFC 7234, section 5.5). @param {Headers} headers */
-export function warnings(headers) {
-  const told = (headers.get('Warning') ?? '').matchAll(/"((?:[^"\\]|\\.)*)"/g);
-  const texts = [...told].map(([, text = '']) => text.replace(/\\(.)/g, '$1'));
-  return texts.length > 0 && h('ul', texts.map((text) => h('li', text)));
 }

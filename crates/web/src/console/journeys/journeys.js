@@ -6,7 +6,6 @@ import { historyLink } from '../audit/history.js';
 import { search } from '../catalogue.js';
 import { deleting } from '../delete.js';
 import { attempt, button, field, fill, h, link, message, select, submitted } from '../dom.js';
-import { warnings } from '../generated/shape.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
 import { TREES } from '../references.js';
@@ -191,10 +190,10 @@ async function journey(name) {
   }
 
   const write = saver(said, read, async (content, revision) => {
-    const { headers } = await ask(path(TREES, name), { method: 'PUT', body: content, revision });
+    await ask(path(TREES, name), { method: 'PUT', body: content, revision });
     delete form.dataset.changed;
     fill(said);
-    notice('Saved. ', warnings(headers));
+    notice('Saved.');
     go(to(['journeys', name]));
   });
   const save = attempt(said, async () => {
