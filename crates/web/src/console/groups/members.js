@@ -2,11 +2,13 @@
 // The users and subgroups of a group. Each is added and removed by itself.
 import { refresh } from '../address.js';
 import { ask, path, query } from '../api.js';
+import { confirmAction } from '../confirm.js';
 import { formDialog } from '../dialog.js';
 import { attempt, button, h } from '../dom.js';
 import { picker, text } from '../fields.js';
 import { groupLink, userLink } from '../links.js';
 import { list } from '../list.js';
+import { sourceOf } from '../managed.js';
 import { notice } from '../notice.js';
 import { administers } from '../rights.js';
 import { readRelations, sourceTags } from './relations.js';
@@ -22,8 +24,38 @@ import { readRelations, sourceTags } from './relations.js';
  * @property {(group: string, name: string, isMember: boolean, confirm?: Question) => Promise<unknown>} set
  */
 
+/** Returns the names that `others` lack, in any case. @param {string[]} names @param {string[]} others */
+export const without = (names, others) => names.filter((name) => !others.some((other) => other.toLowerCase() === name.toLowerCase()));
+
 /** @param {string[]} names @param {string} name @param {boolean} isListed */
-const withName = (names, name, isListed) => [...names.filter((one) => one.toLowerCase() !== name.toLowerCase()), ...isListed ? [name] : []];
+const withName = (names, name, isListed) => [...without(names, [name]), ...isListed ? [name] : []];
+
+/**
+ * Asks before a change of memberships, if it has effects or if a file manages one of the groups.
+ * @param {string[]} groups @param {Question} question
+ */
+export async function confirmMemberships(groups, question) {
+  const sources = await Promise.all(groups.map((group) => sourceOf(path('groups', group))));
+  const managed = groups.flatMap((group, at) => (sources[at]
+    ? `The group ${group} is managed by ${sources[at]}. The next “quorate apply” undoes this change, unless you make it in the file too.`
+    : []));
+
+  const effects = [...question.effects, ...managed];
+  if (effects.length > 0) await confirmAction({ ...question, effects });
+}
+
+/**
+ * Adds a user to some groups, and removes the user from others. The server takes only the whole list, so nothing may
+ * wait between its read and its write: an outdated list would restore memberships that have ended.
+ * @param {string} user @param {string[]} joined @param {string[]} left
+ */
+export async function changeMemberships(user, joined, left) {
+  const memberships = `users/${encodeURIComponent(user)}/groups`;
+  const present = (await query(memberships)).result.map(({ _id, groupname }) => groupname ?? _id);
+
+  const groups = [...without(present, left), ...without(joined, present)];
+  await ask(path(memberships), { query: { _action: 'updateMemberships' }, body: { groups } });
+}
 
 /** The groups of a user are a short list, and the members of a group may be a very long one. @type {Kind} */
 const USER = {
@@ -32,10 +64,8 @@ const USER = {
   collection: 'users',
   link: userLink,
   async set(group, user, isMember, confirm) {
-    const memberships = `users/${encodeURIComponent(user)}/groups`;
-    const present = (await query(memberships)).result.map(({ _id, groupname }) => groupname ?? _id);
-
-    await ask(path(memberships), { query: { _action: 'updateMemberships' }, body: { groups: withName(present, group, isMember) }, confirm });
+    await confirmMemberships([group], confirm ?? { title: `Add ${user} to ${group}?`, effects: [], action: 'Add' });
+    await changeMemberships(user, isMember ? [group] : [], isMember ? [] : [group]);
   },
 };
 

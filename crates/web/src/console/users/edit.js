@@ -2,10 +2,10 @@
 // Name, addresses and groups of a user.
 import { go, to } from '../address.js';
 import { ask, path } from '../api.js';
-import { confirmAction } from '../confirm.js';
 import { attempt, field, h, link, submitted } from '../dom.js';
-import { listing, removed } from '../effects.js';
+import { listing } from '../effects.js';
 import { picker, rows, text } from '../fields.js';
+import { changeMemberships, confirmMemberships, without } from '../groups/members.js';
 import { notice } from '../notice.js';
 import { of } from './holdings.js';
 
@@ -28,12 +28,14 @@ export async function editUser(name) {
     const body = Object.fromEntries(changed.map(({ attribute, input }) =>
       [attribute, [input.value.trim(), ...user[attribute]?.slice(1) ?? []].filter(Boolean)]));
     const after = groups.read('groups', new Map()).filter(Boolean);
+    const joined = without(after, before);
+    const left = without(before, after);
 
-    const effect = listing(`${name} loses the privileges and the access of these groups`, removed(before, after));
-    if (effect) await confirmAction({ title: 'Save this change?', effects: [effect], action: 'Save' });
+    const effect = listing(`${name} loses the privileges and the access of these groups`, left);
+    await confirmMemberships([...joined, ...left], { title: 'Save this change?', effects: effect ? [effect] : [], action: 'Save' });
 
     if (changed.length) await ask(place, { method: 'PUT', body, revision: '*' });
-    if (after.join() !== before.join()) await ask(place, { query: { _action: 'setGroups' }, body: { groups: after } });
+    if (joined.length + left.length > 0) await changeMemberships(name, joined, left);
     notice(`${name} is saved.`);
     go(to(['users', name]));
   });
