@@ -1,10 +1,12 @@
 // @ts-check
-// Asks, deletes, and offers to undo it, unless a secret is lost with the object.
+// Asks, deletes, and offers to undo it, unless a secret or a hold is lost with the object.
 import { go, to } from './address.js';
 import { ask, path } from './api.js';
 import { screenOf } from './catalogue.js';
 import { attempt, button, field, h } from './dom.js';
+import { listing } from './effects.js';
 import { notice } from './notice.js';
+import { holdTexts, readHolds } from './teams/holds.js';
 
 /**
  * @typedef {object} Options
@@ -17,6 +19,9 @@ import { notice } from './notice.js';
  */
 
 const REALMS = 'global-config/realms';
+
+/** Collections whose objects can have holds. */
+const WITH_HOLDS = ['apis', 'realm-config/agents/OAuth2Client'];
 
 /** What a deletion causes, by collection. @type {Record<string, string>} */
 const EFFECTS = {
@@ -48,7 +53,6 @@ export function deleting(collection, id, object, options) {
   const { above, around, hasSecret = false, name = id ?? collection, version, warning } = options;
   const place = path(collection, id);
   const isRealm = collection === REALMS;
-  const isLost = hasSecret || isRealm;
 
   async function undo() {
     const content = { ...object, _id: undefined, _rev: undefined };
@@ -57,17 +61,17 @@ export function deleting(collection, id, object, options) {
     go(id === undefined ? to(['settings', ...collection.split('/')]) : screenOf(collection, id));
   }
 
-  const confirm = {
-    title: `Delete ${name}?`,
-    effects: [
-      EFFECTS[collection] ?? 'Whatever depends on it stops working.',
-      isLost ? warning ?? 'This cannot be undone.' : 'The next screen offers to restore it, but not what ends with it.',
-    ],
-    action: 'Delete',
-    fields: isRealm && nameField(object.name),
-  };
-
   attempt(around, async () => {
+    const holds = id !== undefined && WITH_HOLDS.includes(collection) ? holdTexts(await readHolds(collection, id)) : [];
+    const isLost = hasSecret || isRealm || holds.length > 0;
+
+    const effects = [
+      EFFECTS[collection] ?? 'Whatever depends on it stops working.',
+      listing('Its holds end, and do not return if it is created again', holds),
+      isLost ? warning ?? 'This cannot be undone.' : 'The next screen offers to restore it, but not what ends with it.',
+    ].filter((effect) => effect !== false);
+    const confirm = { title: `Delete ${name}?`, effects, action: 'Delete', fields: isRealm && nameField(object.name) };
+
     await ask(place, { method: 'DELETE', revision: object._rev, version, confirm });
     notice(`${name} is deleted. `, !isLost && button('Undo', undo));
     go(above);

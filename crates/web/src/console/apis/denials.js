@@ -6,9 +6,10 @@ import { clientLink } from '../links.js';
 import { list, numberColumn } from '../list.js';
 import { notice } from '../notice.js';
 import { mayChange } from '../rights.js';
+import { forbidsRule } from '../teams/holds.js';
 import { LAST_DENIED } from './checks.js';
 import { droppedWarning } from './grants.js';
-import { actsFor, allow } from './rules.js';
+import { actsFor, allow, hasExpired } from './rules.js';
 import { explain } from './why.js';
 
 /** @typedef {import('./grants.js').Denial} Denial */
@@ -17,8 +18,9 @@ import { explain } from './why.js';
  * @param {import('./rules.js').Api} api
  * @param {{ denials: Denial[], dropped?: { denials?: import('./grants.js').Dropped } }} usage
  * @param {(denial: Denial) => void} showWhy
+ * @param {import('../teams/holds.js').Held} held the holds that bind the user
  */
-export function denials({ name, scopes, access }, { denials: all, dropped }, showWhy) {
+export function denials({ name, scopes, access }, { denials: all, dropped }, showWhy, held) {
   const said = h('div');
 
   /** @param {Denial} denial */
@@ -35,13 +37,16 @@ export function denials({ name, scopes, access }, { denials: all, dropped }, sho
       notice(`A rule now grants ${what}.`, result?.denied.length > 0 && ' A policy still denies it: see “Why?”.');
       refresh();
     });
-    const hasRule = access.some((rule) => rule.client === client && !rule.group && rule.scopes.includes(scope)
+    const hasRule = access.some((rule) => rule.client === client && !rule.group && rule.scopes.includes(scope) && !hasExpired(rule)
       && (rule.user === user || (rule.user === '*' && Boolean(user))));
+    const isHeld = !hasRule && forbidsRule(held, { client, user, scopes: [scope] });
+
     // In a rule, `*` means every user.
-    const canAllow = !hasRule && user !== '*' && mayChange('apis', name);
+    const canAllow = !hasRule && !isHeld && user !== '*' && mayChange('apis', name);
     return h('span.buttons',
       button('Why?', () => showWhy(denial), { 'aria-label': `Why? ${what}` }),
       canAllow && button('Allow', add, { 'aria-label': `Allow ${what}` }),
+      isHeld && h('span.hint', 'Held: ask an administrator'),
       hasRule && h('span.hint', 'Has a rule'));
   }
 

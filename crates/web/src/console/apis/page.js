@@ -12,7 +12,7 @@ import { checkFigures, checksCard, readChecks } from '../overview/checks.js';
 import { card, counted, figures } from '../page.js';
 import { administers, mayChange } from '../rights.js';
 import { pageTabs, sampleTabs } from '../tabs.js';
-import { holdsOf } from '../teams/holds.js';
+import { forbidsReportMode, holdsOf } from '../teams/holds.js';
 import { ownerLinks } from '../teams/owners.js';
 import { accessTab } from './access.js';
 import { mode } from './apis.js';
@@ -21,7 +21,7 @@ import { denials } from './denials.js';
 import { readUsage, usageWarning } from './grants.js';
 import { addresses } from './hosts.js';
 import { routeList } from './routes.js';
-import { changeApi, expiresSoon, SOON_DAYS } from './rules.js';
+import { changeApi, expiresSoon, hasExpired, SOON_DAYS } from './rules.js';
 import { snippets } from './snippets.js';
 import { testList } from './tests.js';
 import { why } from './why.js';
@@ -59,8 +59,8 @@ function settings(api, mayReport) {
 const scopeList = ({ scopes }) => card('Scopes', h('ul.items',
   Object.entries(scopes).map(([scope, text]) => h('li', h('span.tag', scope), h('span.hint', text || 'No description')))));
 
-/** @param {Api} api @param {any} usage */
-function denialsTab(api, usage) {
+/** @param {Api} api @param {any} usage @param {import('../teams/holds.js').Held} held */
+function denialsTab(api, usage, held) {
   if (usage.error) return [];
 
   const explanation = why(api);
@@ -73,7 +73,7 @@ function denialsTab(api, usage) {
   return [
     Boolean(api.enforcement ?? usage.deniedCallers ?? usage.dropped?.deniedCallers) && deniedCallers(usage),
     (usage.deniedChecks?.length > 0 || usage.dropped?.deniedChecks) && deniedChecks(usage, showWhy),
-    denials(api, usage, showWhy),
+    denials(api, usage, showWhy, held),
     explanation.element,
   ];
 }
@@ -102,19 +102,20 @@ export async function apiPage(id) {
 
   const [usage, checks, holds] = await Promise.all([readUsage(`${path('apis', name)}/usage`), readChecks('day'), holdsOf('apis', name, api)]);
   const callers = usage.deniedCallers?.length ?? 0;
+  const clients = new Set(access.filter((rule) => !hasExpired(rule)).flatMap(({ client }) => client ?? []));
   const mayEdit = mayChange('apis', name);
   const around = h('div');
 
   const overview = () => [
     checksCard([name]),
-    h('div.cards.filled', settings(api, mayEdit && !api.enforcement && !holds.binds), scopeList(api), holds.element),
+    h('div.cards.filled', settings(api, mayEdit && !api.enforcement && !forbidsReportMode(holds.binding)), scopeList(api), holds.element),
     usage.calls?.length > 0 && calls(usage.calls),
   ];
   const tabs = pageTabs([
     { id: 'overview', title: 'Overview', content: overview },
     { id: 'access', title: 'Access rules', count: access.length, content: () => accessTab(api, usage) },
     { id: 'routes', title: 'Routes', count: routes.length, content: () => routeList(api) },
-    { id: 'denials', title: 'Denials', count: callers + (usage.denials?.length ?? 0), content: () => denialsTab(api, usage) },
+    { id: 'denials', title: 'Denials', count: callers + (usage.denials?.length ?? 0), content: () => denialsTab(api, usage, holds.binding) },
     { id: 'tests', title: 'Tests', count: tests.length, content: () => testList(api) },
     { id: 'why', title: 'Why?', content: () => why(api).element },
     { id: 'snippets', title: 'Integration', content: async () => card('Call it, and protect it', await snippetTabs(api)) },
@@ -139,7 +140,7 @@ export async function apiPage(id) {
       usageWarning(usage),
       figures([
         ...checkFigures(checks, [name]),
-        { label: 'Clients with access', value: new Set(access.flatMap(({ client }) => client ?? [])).size, hint: counted(access.length, 'rule') },
+        { label: 'Clients with access', value: clients.size, hint: counted(access.length, 'rule') },
         { label: 'Rules that expire soon', value: access.filter(expiresSoon).length, hint: `Within ${SOON_DAYS} days`, tone: 'warn' },
       ]),
       tabs.element,

@@ -3,6 +3,7 @@
 import { ask, path, Refused } from '../api.js';
 import { day, h, moment } from '../dom.js';
 import { badge, counted } from '../page.js';
+import { reportingHolds } from '../teams/holds.js';
 
 /** @typedef {{ mfa?: boolean, maxAge?: number }} Login */
 /** @typedef {{ expires?: string, reason?: string } & Login} Term */
@@ -62,6 +63,9 @@ export const SOON_DAYS = 30;
 const daysLeft = ({ expires = '' }) => (Date.parse(expires) - Date.now()) / 86_400_000;
 
 /** @param {Term} rule */
+export const hasExpired = (rule) => daysLeft(rule) <= 0;
+
+/** @param {Term} rule */
 export const expiresSoon = (rule) => daysLeft(rule) > 0 && daysLeft(rule) < SOON_DAYS;
 
 /** @param {Term} rule */
@@ -84,8 +88,9 @@ export function expiry(rule) {
 export async function changeApi(name, change, confirm) {
   const place = path('apis', name);
   const { data } = await ask(place);
+  const body = { ...data, ...change(data) };
 
-  await ask(place, { method: 'PUT', body: { ...data, ...change(data) }, revision: data._rev, confirm }).catch((error) => {
+  await reportingHolds(data, () => ask(place, { method: 'PUT', body, revision: data._rev, confirm })).catch((error) => {
     const isStale = error instanceof Refused && error.status === 412;
     throw isStale ? new Error(`${name} was changed at the same time. Try again.`) : error;
   });

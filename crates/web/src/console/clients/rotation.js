@@ -2,10 +2,11 @@
 // A new secret for a client, and the time for which the former one still works.
 import { ask, path } from '../api.js';
 import { confirmAction } from '../confirm.js';
-import { attempt, button, Cancelled, fill, freshId, h, message, moment, tick } from '../dom.js';
+import { attempt, button, Cancelled, fill, freshId, h, message, moment, span, tick } from '../dom.js';
 import { sourceOf } from '../managed.js';
 import { mayChange } from '../rights.js';
 import { newSecret } from '../secret.js';
+import { readBindingHolds } from '../teams/holds.js';
 import { CLIENTS } from './settings.js';
 
 const DAY_SECONDS = 86_400;
@@ -25,9 +26,10 @@ function option(label, hint, state) {
   return { input, element: h('div.field', tick(label, input), description) };
 }
 
-/** Returns the choice of an overlap. If there can be none, nothing is preselected. @param {Status} status */
-function keepOption({ canKeepFormer, responseKeySettings }) {
-  const label = 'Keep the current secret for one day';
+/** Returns the choice of an overlap. If there can be none, nothing is preselected. @param {Status} status @param {number} seconds */
+function keepOption({ canKeepFormer, responseKeySettings }, seconds) {
+  const label = `Keep the current secret for ${seconds > 0 && seconds < DAY_SECONDS ? span(seconds) : 'one day'}`;
+  if (seconds === 0) return option(label, 'An administrator holds formerSecretLifetime at 0. Ask one to rotate with an overlap.', { disabled: true });
   if (!canKeepFormer) return option(label, 'Available after an administrator has run “quorate cluster upgrade”.', { disabled: true });
 
   const hint = responseKeySettings.length > 0
@@ -79,14 +81,15 @@ export function secretRotation(id) {
   }
 
   async function confirmAndRotate() {
-    const [{ data: status }, source] = await Promise.all([ask(place), sourceOf(path(CLIENTS, id))]);
+    const [{ data: status }, source, held] = await Promise.all([ask(place), sourceOf(path(CLIENTS, id)), readBindingHolds(CLIENTS, id)]);
+    const overlap = Math.min(DAY_SECONDS, held.formerSecretLifetime ?? DAY_SECONDS);
 
-    const keep = keepOption(status);
+    const keep = keepOption(status, overlap);
     const end = option('End the current secret now', 'For a leak: all tokens end, and the service fails until it has the new secret.');
     const fields = h('fieldset.stack', { 'aria-label': 'Current secret' }, keep.element, end.element);
     await confirmAction({ title: `Replace the secret of ${id}?`, effects: effectsOf(status), fields, action: 'Create new secret' }, source);
 
-    const body = { secret: newSecret(), keepFormerSeconds: keep.input.checked ? DAY_SECONDS : 0, revision: status.revision };
+    const body = { secret: newSecret(), keepFormerSeconds: keep.input.checked ? overlap : 0, revision: status.revision };
     await ask(place, { query: { _action: 'rotate' }, body }).finally(refresh);
     return body.secret;
   }

@@ -2,43 +2,140 @@
 // What an administrator holds in an API or a client, so that its owners cannot loosen it.
 import { refresh } from '../address.js';
 import { ask, path } from '../api.js';
-import { attempt, button, h, problem } from '../dom.js';
-import { asText } from '../fields.js';
-import { notice } from '../notice.js';
+import { actsFor, loginText, SELF_REGISTERED } from '../apis/rules.js';
+import { attempt, button, h, moment, problem } from '../dom.js';
+import { dismissWarning, notice, showWarning } from '../notice.js';
 import { card, nothing } from '../page.js';
 import { areaOf, may } from '../rights.js';
+
+/** @typedef {import('../apis/rules.js').Rule} Rule */
+/** Held values and entries, by the name of the hold. @typedef {Record<string, any>} Held */
 
 const TITLE = 'Held by an administrator';
 
 const HINT = 'Owners cannot loosen these settings, add removed entries again, or delete the object, until an administrator releases them.';
 
+/** The holds of entries in words, by their list. @type {Record<string, string>} */
+const LISTS = { access: 'Removed rule', rules: 'Conditions of a rule', routes: 'Removed public route', requests: 'Restricted requests' };
+
+/** Returns the list that a hold is about; an empty text for a setting. @param {string} name of the hold */
+const listOf = (name) => /^(?:removed|restricted)-(.+)-[0-9a-f]+$/.exec(name)?.[1] ?? '';
+
+/** @param {any} entry @returns {string} */
+function entryText(entry) {
+  if (entry === null || typeof entry !== 'object') return String(entry);
+  if (Array.isArray(entry)) return entry.map(entryText).join(', ');
+  if (entry.path) return `${entry.methods?.join(', ') ?? ''} ${entry.path}`.trim();
+  if (!entry.scopes) return Object.entries(entry).map(([name, value]) => `${name} ${entryText(value)}`).join(', ');
+
+  const grant = `${entryText(entry.scopes)} for ${entry.client ?? SELF_REGISTERED}, acting for ${actsFor(entry)}`;
+  return [grant, entry.expires && `until ${moment(entry.expires)}`, loginText(entry).toLowerCase()].filter(Boolean).join(', ');
+}
+
+/** @param {string} name of the hold */
+function titleOf(name) {
+  const list = listOf(name);
+  return list ? LISTS[list] ?? `Removed from ${list}` : name;
+}
+
+/** Describes the holds that `others` lack, or have with another value. @param {Held} held @param {Held} [others] */
+export const holdTexts = (held, others = {}) => Object.entries(held)
+  .filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(others[name]))
+  .map(([name, value]) => `${titleOf(name)}: ${entryText(value)}`);
+
+/** @param {string} collection @param {string} id @returns {Promise<Held>} */
+export const readHolds = async (collection, id) => (await ask(`${path(collection, id)}/holds`)).data.held;
+
+/** Returns the holds that bind the user: none for an administrator. @param {string} collection @param {string} id @returns {Promise<Held>} */
+export const readBindingHolds = async (collection, id) => (may(areaOf(collection), 'modify') ? {} : readHolds(collection, id));
+
+/** @param {Held} held */
+export const forbidsReportMode = (held) =>
+  Object.keys(held).some((name) => ['enforcement', 'senderConstraint'].includes(name) || listOf(name) in LISTS);
+
+/** Whether two rules can apply to the same subject. A group may contain any user. @param {Rule} one @param {Rule} other */
+function shareSubject(one, other) {
+  const [first, second] = [one, other].map(({ user, group }) => (group ? '*' : user?.toLowerCase()));
+  return first === second || (Boolean(first && second) && [first, second].includes('*'));
+}
+
+/** Whether a rule has the conditions of a held one, or stricter ones. @param {Rule} rule @param {Rule} held */
+const meetsConditions = (rule, { mfa, maxAge, expires }) => (!mfa || rule.mfa)
+  && (!maxAge || (rule.maxAge ?? Infinity) <= maxAge)
+  && (!expires || Date.parse(rule.expires ?? '') <= Date.parse(expires));
+
+/** Whether holds keep an owner from adding a rule. @param {Held} held @param {Rule} rule */
+export const forbidsRule = (held, rule) => Object.entries(held).some(([name, entry]) => {
+  const list = listOf(name);
+  if (list !== 'access' && list !== 'rules') return false;
+
+  // With too many entries, the whole list is held.
+  if (!entry.scopes) return true;
+
+  const overlaps = entry.client === rule.client && shareSubject(entry, rule) && rule.scopes.some((scope) => entry.scopes.includes(scope));
+  return overlaps && (list === 'access' || !meetsConditions(rule, entry));
+});
+
 /**
- * Returns the card with the holds of an object, and whether any of them binds the user.
+ * Runs a write of an API, and tells an administrator which holds have begun or ended with it.
+ * @template T
+ * @param {{ name: string, owners?: unknown[] } | undefined} api @param {() => Promise<T>} write
+ */
+export async function reportingHolds(api, write) {
+  if (!api?.owners?.length || !may('apis', 'modify')) return write();
+
+  const before = await readHolds('apis', api.name);
+  const result = await write();
+
+  // The write has succeeded, whatever happens to this read.
+  const after = await readHolds('apis', api.name).catch(() => null);
+  const lines = after
+    ? [
+      ...holdTexts(before, after).map((text) => `No longer held, so its owners may change it. ${text}`),
+      ...holdTexts(after, before).map((text) => `Now held, until an administrator releases it. ${text}`),
+    ]
+    : ['They cannot be read now. Check them on the page of the API.'];
+
+  if (lines.length > 0) showWarning(`${path('apis', api.name)}/holds`, `Check the holds of ${api.name}:`, lines);
+  return result;
+}
+
+/**
+ * Returns the card with the holds of an object, those that bind the user, and whether there are any such.
  * @param {string} collection @param {string} id @param {import('./owners.js').Owned} object
+ * @returns {Promise<{ element: HTMLElement | null, binding: Held, binds: boolean }>}
  */
 export async function holdsOf(collection, id, { owners = [] }) {
-  if (owners.length === 0) return { element: null, binds: false };
+  if (owners.length === 0) return { element: null, binding: {}, binds: false };
 
   const place = `${path(collection, id)}/holds`;
   const found = await ask(place).catch((error) => ({ error }));
-  if ('error' in found) return { element: card(TITLE, problem(found.error)), binds: false };
+  if ('error' in found) return { element: card(TITLE, problem(found.error)), binding: {}, binds: false };
 
   const held = Object.entries(found.data.held);
   const mayRelease = may(areaOf(collection), 'modify');
   const said = h('div');
 
-  const release = (/** @type {string} */ setting) => attempt(said, async () => {
-    const confirm = { title: `Release ${setting}?`, effects: [`It keeps its value, and the owners of ${id} may change it.`], action: 'Release' };
-    await ask(place, { query: { _action: 'release' }, body: { settings: [setting] }, confirm });
-    notice(`${setting} is released.`);
+  const release = (/** @type {string} */ name, /** @type {string} */ label) => attempt(said, async () => {
+    const confirm = { title: `Release ${label}?`, effects: [`It keeps its value, and the owners of ${id} may change it.`], action: 'Release' };
+    await ask(place, { query: { _action: 'release' }, body: { settings: [name] }, confirm });
+    dismissWarning(place);
+    notice(`${label} is released.`);
     refresh();
   });
 
-  const items = held.map(([setting, value]) => h('li',
-    h('div', h('b', setting), ' ', h('span.id', asText(value))),
-    mayRelease && button('Release', release(setting), { 'aria-label': `Release ${setting}` })));
+  const items = held.map(([name, value]) => {
+    const isEntry = listOf(name) !== '';
+    const label = isEntry ? `“${titleOf(name)}: ${entryText(value)}”` : name;
+
+    // The server's errors and the command line know an entry by the name of its hold.
+    return h('li',
+      h('div', h('b', titleOf(name)), ' ', h(isEntry ? 'span' : 'span.id', entryText(value)), isEntry && h('div.hint', name)),
+      mayRelease && button('Release', release(name, label), { 'aria-label': `Release ${label}` }));
+  });
   return {
     element: card(TITLE, said, held.length > 0 ? [h('ul.items', items), nothing(HINT)] : nothing('Nothing is held.')),
+    binding: mayRelease ? {} : found.data.held,
     binds: held.length > 0 && !mayRelease,
   };
 }

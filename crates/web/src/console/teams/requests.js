@@ -9,8 +9,9 @@ import { apiLink, clientLink, joined, teamLink } from '../links.js';
 import { notice } from '../notice.js';
 import { badge, nothing } from '../page.js';
 import { caller, mayChange, mayList, mayRequestAccess } from '../rights.js';
+import { forbidsRule, readBindingHolds, reportingHolds } from './holds.js';
 
-/** @typedef {import('../apis/rules.js').Api} Api */
+/** With the holds that bind the user. @typedef {import('../apis/rules.js').Api & { held?: import('./holds.js').Held }} Api */
 
 const REQUESTS = 'access-requests';
 
@@ -74,7 +75,7 @@ function controls(request, api) {
   const expires = h('input', { type: 'date' });
 
   const send = (/** @type {import('../api.js').Request} */ sent, /** @type {string} */ done) => attempt(said, async () => {
-    const { data } = await ask(path(REQUESTS, _id), sent);
+    const { data } = await reportingHolds(sent.query?._action === 'approve' ? api : undefined, () => ask(path(REQUESTS, _id), sent));
     const hasLine = sent.method !== 'DELETE' && data.decision?.line;
     notice(`The request of ${client} is ${done}.`, hasLine && ' A file manages the API: add the line below to it.');
     refresh();
@@ -91,14 +92,20 @@ function controls(request, api) {
   }
 
   const needsOther = api?.requireSecondPerson && nameIn(requestedBy).toLowerCase() === caller().name.toLowerCase();
+
+  // The approver can end the access as early as a hold requires.
+  const isHeld = forbidsRule(api?.held ?? {}, { client, ...request.rule, expires: new Date().toJSON() });
+  const mayApprove = !needsOther && !isHeld;
+
   return [
     said,
+    isHeld && nothing('An administrator holds a restriction of this access. Ask one to release it, or to decide the request.'),
     needsOther && nothing('This API requires that another person approves your request.'),
     h('div.ask.decision',
       field('Comment', comment),
-      !needsOther && field('End the access earlier, on', expires),
+      mayApprove && field('End the access earlier, on', expires),
       h('div.buttons',
-        !needsOther && button('Approve', () => decide('approve', 'approved', { expires: expires.value || undefined }), { class: 'main' }),
+        mayApprove && button('Approve', () => decide('approve', 'approved', { expires: expires.value || undefined }), { class: 'main' }),
         button('Reject', () => decide('reject', 'rejected')))),
   ];
 }
@@ -132,15 +139,19 @@ function requestList(title, all, apis) {
 export async function requests() {
   const [{ result: all }, { result: apis }] = await Promise.all([
     query(REQUESTS),
-    mayList('apis') ? query('apis', { fields: 'name,access,requireSecondPerson' }) : { result: [] },
+    mayList('apis') ? query('apis', { fields: 'name,access,owners,requireSecondPerson' }) : { result: [] },
   ]);
+
+  const pending = all.filter(({ status }) => status === 'pending');
+  const toDecide = apis.filter(({ name }) => mayChange('apis', name) && pending.some(({ api }) => api === name));
+  await Promise.all(toDecide.map(async (api) => Object.assign(api, { held: await readBindingHolds('apis', api.name) })));
 
   return {
     title: 'Access requests',
     hint: 'The owner of a client asks, and an owner of the API decides.',
     actions: [mayRequestAccess() && link('Request access', to(['new-access-request']), 'button main')],
     content: [
-      requestList('Pending requests', all.filter(({ status }) => status === 'pending'), apis),
+      requestList('Pending requests', pending, apis),
       requestList('Decided requests', all.filter(({ status }) => status !== 'pending'), apis),
     ],
   };
