@@ -19,19 +19,30 @@ import { explain } from './why.js';
 /** @typedef {import('./checks.js').DeniedCheck} DeniedCheck */
 /** @typedef {{ rules: import('./rules.js').Rule[], reasons: string[], remarks: string[], omittedRemarks: number }} Proposal */
 
-/** Decides the last recorded request of a caller again. @param {Api} api @param {DeniedCheck[]} samples of that caller */
-async function presentState(api, samples) {
-  const [last] = samples.toSorted((one, other) => other.lastDenied.localeCompare(one.lastDenied));
+/** Maximum number of requests of one caller that are decided again. */
+const MAX_REPEATED = 20;
 
-  // The record lacks the token, the login and the values of parameters.
-  const isRepeatable = last?.path && !last.path.includes('{') && last.outcome in TEST_OUTCOMES
-    && last.outcome !== 'insufficient_user_authentication';
-  if (!isRepeatable) return badge('off', 'Unknown');
+/** The record lacks the token, the login and the values of parameters. @param {DeniedCheck} sample */
+const isRepeatable = ({ path: target, outcome }) =>
+  Boolean(target) && !target.includes('{') && outcome in TEST_OUTCOMES && outcome !== 'insufficient_user_authentication';
 
-  const { client, user, method, path: target, outcome } = last;
+/** Decides a recorded request again. @param {Api} api @param {DeniedCheck} sample */
+async function passesNow(api, { client, user, method, path: target, outcome }) {
   const host = needsHost(api) ? hostServing(api, target) : undefined;
   const { check } = await explain(api.name, { client, user, method, path: target, host, upgrade: outcome === 'upgrade_denied' || undefined });
-  return check.status === 200 ? badge('yes', 'Can pass now') : badge('no', 'Still denied');
+
+  return check.status === 200;
+}
+
+/** A caller can pass only if all its denied requests can. @param {Api} api @param {DeniedCheck[]} samples @param {number} denials of the caller */
+async function presentState(api, samples, denials) {
+  const repeated = samples.filter(isRepeatable).slice(0, MAX_REPEATED);
+  for (const sample of repeated) {
+    if (!await passesNow(api, sample)) return badge('no', 'Still denied');
+  }
+
+  const passing = repeated.reduce((sum, { count }) => sum + count, 0);
+  return passing >= denials ? badge('yes', 'Can pass now') : badge('off', 'Unknown');
 }
 
 /** @param {Api} api @param {any} usage */
@@ -42,7 +53,7 @@ function callerList(api, usage) {
     samples.filter((one) => one.client === client && one.user === user && (client || one.address === address));
 
   return deniedCallers(usage, '1. Who would be denied', [
-    { title: 'Its last request', cell: (caller) => later(() => presentState(api, samplesOf(caller))) },
+    { title: 'Its denied requests', cell: (caller) => later(() => presentState(api, samplesOf(caller), caller.count)) },
   ]);
 }
 

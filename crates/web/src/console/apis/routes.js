@@ -41,10 +41,14 @@ function editRoute({ name, scopes, routes }, route) {
   // After a route for all requests, a new one would never match.
   const initial = route ? routes.indexOf(route) : others.findIndex(({ methods, path }) => path === '/*' && !methods);
   const choices = others.map((one, at) => /** @type {[string, string]} */ ([String(at), `Before ${routeText(one)}`]));
-  const position = select(others[initial] ? String(initial) : 'last', [...choices, ['last', 'Last']]);
+  const preselected = others[initial] ? String(initial) : 'last';
+  const position = select(preselected, [...choices, ['last', 'Last']]);
 
   /** @param {Route[]} current @param {Route} typed */
   function placed(current, typed) {
+    // A route that the user has not moved stays before those that others have inserted behind it.
+    if (route && position.value === preselected) return current.with(positionOf(current, route), typed);
+
     const rest = route ? current.toSpliced(positionOf(current, route), 1) : current;
     const following = others[Number(position.value)];
 
