@@ -20,11 +20,11 @@ const nodes = (cluster) => [
 ];
 
 async function directories() {
-  const { clients, directories: checked } = await readProvisioning();
+  const { clients, directories: checked, lastUnauthorized } = await readProvisioning();
   const row = (/** @type {string} */ name, /** @type {Node} */ state) => h('li', link(name, to(['provisioning']), 'name'), state);
 
   const rows = [
-    ...clients.map((client) => row(`SCIM client ${client.id}`, scimState(client))),
+    ...clients.map((client) => row(`SCIM client ${client.id}`, scimState(client, lastUnauthorized))),
     ...checked.map((directory) => row(`Directory ${directory.id}`, directoryState(directory))),
   ];
   return rows.length > 0 ? h('ul.items', rows) : nothing('No SCIM client or checked LDAP directory is connected.');

@@ -1,6 +1,7 @@
 // @ts-check
 // Provisioning: the SCIM clients with their last requests and errors, and the LDAP directories that are checked periodically.
-import { ask, path } from '../api.js';
+import { ask, noneIf, path } from '../api.js';
+import { CLIENTS, summary } from '../clients/settings.js';
 import { button, facts, fill, h, message, moment, span, withCode } from '../dom.js';
 import { clientLink } from '../links.js';
 import { list } from '../list.js';
@@ -9,7 +10,7 @@ import { administers } from '../rights.js';
 import { connectScim } from './scim-client.js';
 
 /** @typedef {{ time: string, client?: string, request: string, status: number, problem?: string }} ScimRequest */
-/** @typedef {{ id: string, lastRequest?: ScimRequest, ignoredAttributes: string[] }} ScimClient */
+/** @typedef {{ id: string, lastRequest?: ScimRequest, ignoredAttributes: string[], isActive: boolean }} ScimClient */
 /** @typedef {{ id: string, intervalSeconds: number, lastCompleted?: string, problem?: string }} Directory */
 /**
  * @typedef {object} Provisioning
@@ -22,13 +23,26 @@ import { connectScim } from './scim-client.js';
  * @property {Directory[]} directories
  */
 
-/** @returns {Promise<Provisioning>} */
-export const readProvisioning = async () => (await ask(path('realm-audit/provisioning'))).data;
-
 /** @param {ScimClient} client */
-export function scimState({ lastRequest }) {
+async function withStatus(client) {
+  const found = await ask(path(CLIENTS, client.id)).catch(noneIf(403, 404));
+  return { ...client, isActive: !found || summary(found.data).isActive };
+}
+
+/** @returns {Promise<Provisioning>} */
+export async function readProvisioning() {
+  const { data } = await ask(path('realm-audit/provisioning'));
+  return { ...data, clients: await Promise.all(data.clients.map(withStatus)) };
+}
+
+/** @param {ScimClient} client @param {string} [lastUnauthorized] time of the realm's last request without a valid token */
+export function scimState({ isActive, lastRequest }, lastUnauthorized = '') {
+  if (!isActive) return badge('no', 'Deactivated');
   if (!lastRequest) return badge('off', 'No request seen');
-  return lastRequest.status < 400 ? badge('yes', 'Working') : badge('no', 'Last request failed');
+  if (lastRequest.status >= 400) return badge('no', 'Last request failed');
+
+  // A request without a valid token names no client, so it may be from any that has been silent since.
+  return Date.parse(lastUnauthorized) > Date.parse(lastRequest.time) ? badge('warn', 'Check its credentials') : badge('yes', 'Working');
 }
 
 /** @param {Directory} directory */
@@ -51,15 +65,15 @@ const requestList = (title, rows, empty) => list({
   ],
 }).element;
 
-/** @param {ScimClient[]} rows */
-const clientList = (rows) => list({
+/** @param {ScimClient[]} rows @param {string} [lastUnauthorized] */
+const clientList = (rows, lastUnauthorized) => list({
   title: 'SCIM clients',
   card: {},
   rows,
   empty: 'None yet. With SCIM, Entra ID, Okta or another identity provider creates, changes and deactivates users and groups here.',
   columns: [
     { title: 'Client', cell: ({ id }) => clientLink(id) },
-    { title: 'State', cell: scimState },
+    { title: 'State', cell: (client) => scimState(client, lastUnauthorized) },
     { title: 'Last request', cell: ({ lastRequest }) => moment(lastRequest?.time) },
     { title: 'Ignored attributes', cell: ({ ignoredAttributes }) => h('span.hint', ignoredAttributes.join(', ') || 'None') },
   ],
@@ -83,7 +97,7 @@ const activity = ({ clients, requests, failures, lastUnauthorized, unreachableNo
   unreachableNodes.length > 0 && message('warn', `The requests of node ${unreachableNodes.join(' and ')} are missing: it did not respond.`),
   lastUnauthorized && message('warn', `The last request without a valid token came on ${moment(lastUnauthorized)}. `,
     'If it was your identity provider’s, give it new credentials.'),
-  clientList(clients),
+  clientList(clients, lastUnauthorized),
   failures.length > 0 && requestList('Recent errors', failures, ''),
   clients.length > 0 && requestList('Last requests', requests, 'None yet. Start provisioning at the identity provider.'),
   directories.length > 0 && directoryList(directories),

@@ -3,7 +3,7 @@
 import { go, parameter, to } from '../address.js';
 import { act } from '../api.js';
 import { CLIENTS } from '../clients/settings.js';
-import { attempt, field, fill, h, link, select, submitted, tick } from '../dom.js';
+import { attempt, field, fill, h, link, message, select, submitted, tick } from '../dom.js';
 import { picker } from '../fields.js';
 import { notice } from '../notice.js';
 
@@ -17,7 +17,11 @@ export async function newRequest() {
   const wanted = parameter('scopes').split(' ');
   const draw = () => fill(scopes, Object.entries(apis.find(({ name }) => name === api.value)?.scopes ?? {}).map(([value, text]) =>
     tick(text ? `${value}: ${text}` : value, h('input', { type: 'checkbox', value, checked: wanted.includes(value) }))));
-  const api = select(parameter('api'), apis.map(({ name }) => [name, name]), { onchange: draw });
+
+  const linked = parameter('api');
+  const isMissing = linked !== '' && !apis.some(({ name }) => name === linked);
+  const choices = apis.map(({ name }) => /** @type {[string, string]} */ ([name, name]));
+  const api = select(linked, isMissing ? [['', 'Choose an API'], ...choices] : choices, { onchange: draw, required: true });
   const subject = select(parameter('user'), [['', 'Itself'], ['*', 'Any user']]);
   const [expires, reason] = [h('input', { type: 'date' }), h('textarea', { required: true, value: parameter('reason') })];
 
@@ -36,6 +40,7 @@ export async function newRequest() {
   draw();
 
   const form = h('form.sheet.detail.narrow', { onsubmit: submitted(send) },
+    isMissing && message('warn', `This realm has no API ${linked}. Check the link, or choose another API.`),
     field('Client', client, 'One that you own'), field('API', api), h('fieldset.field', h('legend', 'Scopes'), scopes),
     field('Acts for', subject), field('Expires', expires, 'Optional. Access ends at the start of this day, in UTC.'),
     field('Reason', reason), said, h('div', h('button.main', 'Send request')));

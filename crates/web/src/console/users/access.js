@@ -75,8 +75,8 @@ function grantedScopes({ rule, expired, granted = rule.scopes }) {
   return [...tags(granted, Infinity), denied.length > 0 && badge('no', `${denied.join(', ')}: ${expired ? 'expired' : 'denied by a policy'}`)];
 }
 
-/** @param {string} user @param {Membership[]} memberships */
-export async function reach(user, memberships) {
+/** @param {string} user @param {Membership[]} memberships @param {boolean} isActive */
+export async function reach(user, memberships, isActive) {
   const { result, omitted, apisWithPolicies } = await act('apis', 'reachable', { user });
 
   const rules = list({
@@ -100,6 +100,7 @@ export async function reach(user, memberships) {
   });
 
   return [
+    !isActive && message('warn', 'While the account is locked, no client gets a token for this user. These rules apply again afterwards.'),
     rules.element,
     apisWithPolicies.length > 0 && card('APIs with hand-written policies',
       nothing('Their policies may grant more. Open one to ask about a client and this user.'),

@@ -1,10 +1,10 @@
 // @ts-check
 // Sessions of a user, and how to end them.
 import { go, parameter, realm, to } from '../address.js';
-import { ask, path, query, quoted } from '../api.js';
+import { ask, noneIf, path, query, quoted } from '../api.js';
 import { attempt, button, field, fill, h, message, moment, submitted, table } from '../dom.js';
 import { card } from '../page.js';
-import { helpsUsers } from '../rights.js';
+import { administers, helpsUsers } from '../rights.js';
 
 /** @param {string} name @returns {Promise<any[]>} */
 async function sessionsOf(name) {
@@ -47,6 +47,15 @@ export async function sessionsTable(name, mayEnd) {
   return place;
 }
 
+/** The help desk cannot end the sessions of a user who has rights that it lacks. @param {string} name */
+async function mayEndSessions(name) {
+  if (!helpsUsers()) return false;
+  if (administers()) return true;
+
+  const limits = await ask(path('users', name), { query: { _action: 'lockout' }, body: {} }).catch(noneIf(404));
+  return limits !== null && !limits.data.isProtected;
+}
+
 /** @returns {Promise<import('../main.js').Screen>} */
 export async function sessions() {
   const name = parameter('of');
@@ -54,5 +63,5 @@ export async function sessions() {
   const find = submitted(() => go(to(['sessions'], { of: input.value.trim() })));
   const form = h('form.sheet.detail.narrow', { onsubmit: find },
     field('Whose sessions?', input, 'The user name'), h('div', h('button.main', 'Show')));
-  return { title: 'Sessions', content: [form, name && await sessionsTable(name, helpsUsers())] };
+  return { title: 'Sessions', content: [form, name && await sessionsTable(name, await mayEndSessions(name))] };
 }

@@ -10,6 +10,7 @@ import { clientLink } from '../links.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
 import { badge, figures } from '../page.js';
+import { readProvisioning } from '../realm/provisioning.js';
 import { helpsUsers, may } from '../rights.js';
 import { newSecret, shownOnce } from '../secret.js';
 import { pageTabs } from '../tabs.js';
@@ -30,6 +31,20 @@ async function readLimits(name, { failures }) {
   return (await ask(path('users', name), { query: { _action: 'lockout' }, body: { addresses } })).data;
 }
 
+/** Returns the sources of the blocks that *Unlock* does not lift, such as `scim:entra`. @param {any} user @returns {Promise<string[]>} */
+async function readForeignBlocks({ blockedBy = [] }) {
+  const foreign = blockedBy.filter((/** @type {string} */ source) => /^(scim|directory):/.test(source));
+  if (foreign.length === 0 || !may('configuration')) return foreign;
+
+  // The block of a source that no longer exists can be lifted.
+  const { clients, directories } = await readProvisioning();
+  const existing = [...clients.map(({ id }) => `scim:${id}`), ...directories.map(({ id }) => `directory:${id}`)];
+  return foreign.filter((/** @type {string} */ source) => existing.includes(source));
+}
+
+/** @param {string[]} sources of blocks */
+const sourceNames = (sources) => sources.map((source) => source.replace(/^scim:/, 'the SCIM client ').replace(/^directory:/, 'the directory ')).join(' and ');
+
 /** @param {Failures} failed */
 const failureList = ({ failures, hasMore, complete, error }) => list({
   title: 'Failed sign-ins',
@@ -47,8 +62,11 @@ const failureList = ({ failures, hasMore, complete, error }) => list({
   ],
 }).element;
 
-/** The buttons of a help desk. @param {string} name @param {boolean} isOpen @param {Limits} limits @param {HTMLElement} said */
-function helpActions(name, isOpen, { pausedUntil }, said) {
+/**
+ * The buttons of a help desk.
+ * @param {string} name @param {{ isOpen: boolean, canUnlock: boolean }} account @param {Limits} limits @param {HTMLElement} said
+ */
+function helpActions(name, { isOpen, canUnlock }, { pausedUntil }, said) {
   const place = path('users', name);
 
   // Only these attributes are written, so no other change is lost, and the user's own attempts are no conflict.
@@ -64,7 +82,10 @@ function helpActions(name, isOpen, { pausedUntil }, said) {
   async function unlock() {
     await ask(place, { query: { _action: 'unlock' }, body: {} });
     await change({ inetUserStatus: ['Active'] });
-    notice(`${name} can sign in again${pausedUntil ? ' when the pause is over' : ''}.`);
+    const { data: user } = await ask(place);
+
+    if (isActive(user)) notice(`${name} can sign in again${pausedUntil ? ' when the pause is over' : ''}.`);
+    else notice(`The lock is lifted, but ${name} still cannot sign in.`);
     refresh();
   }
 
@@ -82,14 +103,17 @@ function helpActions(name, isOpen, { pausedUntil }, said) {
   }
 
   return [
-    isOpen ? button('Lock', attempt(said, lock)) : button('Unlock', attempt(said, unlock), { class: 'main' }),
+    isOpen && button('Lock', attempt(said, lock)),
+    canUnlock && button('Unlock', attempt(said, unlock), { class: 'main' }),
     button('New password', attempt(said, renew)),
-    button('Send a password link', attempt(said, invite)),
+    (isOpen || canUnlock) && button('Send a password link', attempt(said, invite)),
   ];
 }
 
-/** @param {Limits} limits */
-const remarks = ({ pausedUntil, isProtected, scimClient }) => [
+/** @param {Limits} limits @param {string[]} foreignBlocks */
+const remarks = ({ pausedUntil, isProtected, scimClient }, foreignBlocks) => [
+  foreignBlocks.length > 0 && message('warn', `Blocked by ${sourceNames(foreignBlocks)}. Activate the user there. `,
+    'If that source no longer exists, an administrator can unlock the user.'),
   pausedUntil && message('warn', `After too many wrong attempts, until ${moment(pausedUntil)}, logins are paused. This ends by itself.`),
   isProtected && helpsUsers() && message('note', 'You cannot change this account: it is your own, or has rights that you lack. Ask an administrator.'),
   scimClient && message('note', 'The SCIM client ', clientLink(scimClient), ' manages this user. Make changes at the identity provider, or it may undo them.'),
@@ -99,9 +123,12 @@ const remarks = ({ pausedUntil, isProtected, scimClient }) => [
 export async function userPage(name) {
   const { data: user } = await ask(path('users', name));
   const [failed, memberships] = await Promise.all([readFailures(name), readMemberships(name)]);
-  const limits = await readLimits(name, failed);
+  const [limits, foreignBlocks] = await Promise.all([readLimits(name, failed), readForeignBlocks(user)]);
 
   const { lockedUntil, isProtected, scimClient } = limits;
+  const isOpen = isActive(user) && !lockedUntil;
+  const hasOnlyForeignBlocks = foreignBlocks.length > 0 && foreignBlocks.length === user.blockedBy.length;
+  const canUnlock = Boolean(lockedUntil) || (!isOpen && !hasOnlyForeignBlocks);
   const mayHelp = helpsUsers() && !isProtected;
   const mayEdit = may('users', 'modify') && !isProtected;
   const said = h('div');
@@ -113,7 +140,7 @@ export async function userPage(name) {
   const tabs = pageTabs([
     { id: 'overview', title: 'Overview', content: overview },
     memberships !== null && { id: 'groups', title: 'Groups', count: memberships.length, content: () => groupList(memberships) },
-    may('apis', 'explain') && { id: 'access', title: 'Access', content: () => reach(name, memberships ?? []) },
+    may('apis', 'explain') && { id: 'access', title: 'Access', content: () => reach(name, memberships ?? [], isActive(user)) },
   ]);
 
   const recent = failed.failures.filter(({ time }) => Date.parse(time) > Date.now() - 86_400_000).length;
@@ -132,14 +159,14 @@ export async function userPage(name) {
       scimClient && badge('note', 'Managed by SCIM'),
     ],
     actions: [
-      ...mayHelp ? helpActions(name, isActive(user) && !lockedUntil, limits, said) : [],
+      ...mayHelp ? helpActions(name, { isOpen, canUnlock }, limits, said) : [],
       may('configuration') && link('History', to(['audit'], { topic: 'activity', object: name }), 'button'),
       mayEdit && link('Edit', to(['edit-user', name]), 'button'),
       mayEdit && button('Delete', remove, { class: 'danger' }),
     ],
     content: [
       said,
-      ...remarks(limits),
+      ...remarks(limits, foreignBlocks),
       figures([
         { label: 'Failed sign-ins', value: failed.error ? 'Unknown' : recent, hint: `${failed.hasMore ? 'At least, in the last' : 'Last'} 24 hours`, tone: 'warn' },
         memberships && { label: 'Groups', value: memberships.length, hint: `${direct} of them direct` },
