@@ -106,7 +106,7 @@ function helpActions(name, { isOpen, canUnlock }, { pausedUntil }, said) {
     isOpen && button('Lock', attempt(said, lock)),
     canUnlock && button('Unlock', attempt(said, unlock), { class: 'main' }),
     button('New password', attempt(said, renew)),
-    (isOpen || canUnlock) && button('Send a password link', attempt(said, invite)),
+    button('Send a password link', attempt(said, invite)),
   ];
 }
 
