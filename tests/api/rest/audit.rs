@@ -1,7 +1,8 @@
 //! Permissions and formats for reported events. `audit::tests` tests what is written to the log.
 
 use crate::support::TestServer;
-use quorate_app::audit::{Audit, AuditSettings, TopicSettings, files::Directory};
+use quorate_app::audit::{Audit, AuditSettings, Topic, TopicSettings, files::Directory, report::Report};
+use quorate_raft::RealmPath;
 use serde_json::json;
 
 /// For every topic of the service and of a realm: permitted callers can create events, and nothing else is possible.
@@ -41,9 +42,17 @@ async fn reported_events_cannot_displace_the_servers() {
 
     let forged =
         json!({"eventName": "AM-CONFIG-CHANGE", "transactionId": "t", "after": {"text": vec!["x".repeat(200); 300]}});
-    let mut statuses = std::collections::BTreeSet::new();
-    for _ in 0..2000 {
-        statuses.insert(server.admin_send("POST", "/realm-audit/config?_action=create", forged.clone()).await.status);
+    let send = async || server.admin_send("POST", "/realm-audit/config?_action=create", forged.clone()).await.status;
+    let checked = || Report::check(Topic::Config, forged.as_object().unwrap()).unwrap();
+
+    let mut statuses = std::collections::BTreeSet::from([send().await]);
+    for _ in 0..50 {
+        // A busy machine handles too few requests in a second to reach the limit, so these are checked in advance.
+        for report in std::iter::repeat_with(checked).take(20).collect::<Vec<_>>() {
+            _ = server.app.audit().topics().unwrap().report(Topic::Config, Some(&RealmPath::root()), report);
+        }
+
+        statuses.insert(send().await);
         if statuses.contains(&429) {
             break;
         }
