@@ -418,7 +418,6 @@ fn has_export(path: &Path, depth: usize) -> bool {
     inside.filter(is_candidate).any(|path| has_export(&path, depth + 1))
 }
 
-/// Whether the name of a file in a directory says that it has users.
 /// Returns the format of a JSON file in a directory, if it has users. A single object with `email` may be about anything.
 fn json_with_users(path: &Path) -> Option<users::Format> {
     let format = is_json(path).then(|| users::Format::of_file(path)).flatten()?;
@@ -427,6 +426,7 @@ fn json_with_users(path: &Path) -> Option<users::Format> {
     has_users.then_some(format)
 }
 
+/// Whether the name of a file in a directory says that it has users.
 fn is_user_file(path: &Path) -> bool {
     let extension = path.extension().unwrap_or_default();
     !is_hidden(path)

@@ -36,7 +36,7 @@ impl Resource for FailedLogins {
     }
 
     async fn read(&self, call: &Call<'_>, user: &str) -> Result<Item, Error> {
-        // An unknown name may be a password that somebody typed into the wrong field.
+        // An unknown name may be a password that a user typed into the wrong field.
         find(call, user).await.ok_or_else(not_found)?;
 
         let wanted = object(json!({"topics": ["authentication"], "person": user, "result": "FAILED"}));
