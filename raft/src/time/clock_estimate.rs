@@ -313,8 +313,20 @@ impl ClockEstimate {
     /// Whether an item that expires at `next` should have expired by now, although log time has not reached `next`.
     /// Readers ignore expired records that are not removed yet. These hide the next expiration, which may then be at any
     /// time after `applied`.
+    ///
+    /// A node that is not [sure](Self::is_sure) of the time cannot rule this out: a clock that is behind hides how long
+    /// all nodes were down. So its reads wait for an entry, which waits for the comparison of clocks.
     pub fn is_overdue(&self, reading: Reading, applied: Timestamp, next: Option<Timestamp>) -> bool {
-        next.is_some_and(|next| next.max(applied) + OVERDUE < self.now(reading, applied))
+        let Some(next) = next else { return false };
+        let state = self.state();
+        let estimate = state.estimate(reading, applied);
+        let now = match state.source.filter(|source| source.corrects) {
+            // An entry that arrived late has set the estimate back. The next entry would have the agreed time.
+            Some(source) => estimate.max(reading.at(source.offset).in_era_of(estimate)),
+            None if state.followed => estimate,
+            None => return true,
+        };
+        next.max(applied) + OVERDUE < now
     }
 
     /// Returns the deadline for a new proposal: half a window from now. So the proposal is timely as long as the
@@ -462,6 +474,34 @@ mod tests {
         }
         // Before the first comparison, the clock of the host is used.
         assert_eq!(ClockEstimate::default().timestamp(host(5, 0), Timestamp(0)), day(5));
+    }
+
+    #[test]
+    fn after_a_start_anything_may_be_overdue_until_the_time_is_known() {
+        let (clock_estimate, now) = (ClockEstimate::default(), host(60_000, -HOUR));
+        let is_overdue = |next: Option<u64>| clock_estimate.is_overdue(now, day(0), next.map(day));
+        assert!(is_overdue(Some(3000)), "nothing was compared");
+        assert!(!is_overdue(None), "nothing expires");
+        clock_estimate.compare(now, true, &[other(60_000, 0)], 3);
+        assert!(is_overdue(Some(3000)), "no quorum agrees");
+        clock_estimate.compare(now, true, &[other(60_000, 0); 2], 3);
+        assert!(is_overdue(Some(3000)) && !is_overdue(Some(61_000)));
+
+        // Without an agreement, reads need no further entries once the node follows log time.
+        let undecided = ClockEstimate::default();
+        undecided.follow(now.steady, day(0), true, true);
+        undecided.follow(now.steady, day(100), true, true);
+        assert!(!undecided.is_overdue(now, day(100), Some(day(3000))));
+    }
+
+    #[test]
+    fn an_entry_that_arrives_late_hides_nothing_that_is_overdue() {
+        let (clock_estimate, now) = (ClockEstimate::default(), host(60_000, 0));
+        clock_estimate.follow(DurationMs(0), day(0), true, false);
+        clock_estimate.compare(now, true, &[other(60_000, 0)], 3);
+        clock_estimate.follow(now.steady, day(100), true, false);
+        assert!(clock_estimate.is_overdue(now, day(100), Some(day(3000))));
+        assert!(!clock_estimate.is_overdue(now, day(100), Some(day(61_000))));
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Simulation of the replicated core with faults, on one thread and in simulated time. Three real openraft nodes use
 //! the real log store, state machine, order of applying and vote check, over disks that lose power and a network that
 //! loses messages. `oracle` lists what must never happen. `groups` is a model of several such clusters, between which
-//! realms move. `deposed_leader` is a fixed schedule that random ones rarely produce.
+//! realms move. `deposed_leader` and `outage` are fixed schedules that random ones rarely produce.
 //!
 //! ```text
 //! cargo test -p quorate-raft --test replicated simulation              # new seeds each time, and old failures
@@ -18,6 +18,7 @@ mod groups;
 mod network;
 mod node;
 mod oracle;
+mod outage;
 mod rng;
 mod world;
 
@@ -33,7 +34,7 @@ use std::{
 };
 
 /// Seeds that failed in the past.
-const OLD_FAILURES: [u64; 1] = [5_185_290_658_376];
+const OLD_FAILURES: [u64; 2] = [5_185_290_658_376, 7_322_920_674_249];
 
 /// Default number of new seeds in a run: at most `SEEDS`, and no further ones after `BUDGET`.
 const SEEDS: u64 = 200;

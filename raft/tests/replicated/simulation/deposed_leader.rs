@@ -11,7 +11,7 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
 
 /// Waits until one of `nodes` acknowledges a write as the leader. Returns it with the index of the entry.
-async fn acknowledged_write(nodes: &[Arc<Node>]) -> (Arc<Node>, u64) {
+pub async fn acknowledged_write(nodes: &[Arc<Node>]) -> (Arc<Node>, u64) {
     for node in nodes.iter().cycle().take(1000) {
         if let Ok(Ok((index, _))) = timeout(Duration::from_secs(3), node.clone().tick()).await {
             return (node.clone(), index);

@@ -28,7 +28,7 @@ use std::{
     io,
     sync::{
         Arc, PoisonError,
-        atomic::{AtomicI64, AtomicUsize, Ordering},
+        atomic::{AtomicBool, AtomicI64, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -131,6 +131,8 @@ pub struct Node {
     reads: AtomicUsize,
     /// Notified after each comparison of clocks.
     compared: watch::Sender<()>,
+    /// Whether an entry has already waited in vain for clocks to agree. Later entries do not wait.
+    waited: AtomicBool,
     oracle: Arc<Oracle>,
 }
 
@@ -164,6 +166,7 @@ impl Node {
             vote_check,
             reads: AtomicUsize::new(0),
             compared: watch::Sender::new(()),
+            waited: AtomicBool::new(false),
             oracle: oracle.clone(),
         });
         tokio::spawn(node.clone().keep_time(network.clone()));
@@ -313,12 +316,14 @@ impl Node {
     /// Writes proposals with a timestamp, if this node is the leader.
     pub async fn propose(self: Arc<Self>, proposals: Vec<Proposal>) -> Result<(u64, Vec<Outcome>), Unsettled> {
         // This node may not know yet whether it is the leader. In any case, it must know the time first.
-        if !self.clock_estimate.is_sure() {
+        if !self.clock_estimate.is_sure() && !self.waited.load(Ordering::Relaxed) {
             let mut compared = self.compared.subscribe();
             let sure = compared.wait_for(|()| self.clock_estimate.is_sure());
             if timeout(Duration::from_secs(2), sure).await.is_err()
                 && self.raft.current_leader().await == Some(self.life.id)
+                && self.raft.metrics().borrow_watched().running_state.is_ok()
             {
+                self.waited.store(true, Ordering::Relaxed);
                 self.oracle.guessed();
             }
         }
@@ -347,7 +352,9 @@ impl Node {
             return Some(confirmed.index);
         }
 
-        let (index, _) = timeout(Duration::from_millis(500), self.clone().tick()).await.ok()?.ok()?;
+        // As in production, the entry is written even if the read stops waiting.
+        let tick = tokio::spawn(self.clone().tick());
+        let (index, _) = timeout(Duration::from_millis(500), tick).await.ok()?.ok()?.ok()?;
         Some(index)
     }
 

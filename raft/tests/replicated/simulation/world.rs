@@ -212,7 +212,7 @@ impl World {
     }
 
     /// Starts a node on its disks.
-    async fn start(self: Arc<Self>, id: u64) {
+    pub async fn start(self: Arc<Self>, id: u64) {
         let (disks, clock, life) = {
             let mut slots = self.slots();
             let Some(slot) = slots.get_mut(&id) else { return };
@@ -262,7 +262,7 @@ impl World {
     }
 
     /// Crashes a node.
-    fn crash(&self, id: u64) {
+    pub fn crash(&self, id: u64) {
         let Some(node) = self.network.leave(id) else { return };
         if let Some(slot) = self.slots().get_mut(&id) {
             self.lose_power(slot);
@@ -281,6 +281,14 @@ impl World {
         let (log, snap) = (keep(&slot.log), keep(&slot.snap));
         slot.log = slot.log.crash(log, &slot.faults);
         slot.snap = slot.snap.crash(snap, &slot.faults);
+    }
+
+    /// Sets the error of a node's clock, in milliseconds.
+    pub fn set_clock(&self, id: u64, off: i64) {
+        if let Some(slot) = self.slots().get(&id) {
+            slot.clock.off.store(off, Ordering::Relaxed);
+            self.oracle.trace(|| format!("the clock of node {id} is off by {off} ms"));
+        }
     }
 
     fn revive(self: &Arc<Self>, id: u64) {
@@ -361,11 +369,7 @@ impl World {
             }
             13 => {
                 let victim = self.odd.unwrap_or(victim);
-                if let Some(slot) = self.slots().get(&victim) {
-                    let off = self.roll(|rng| clock_of(victim, self.odd, rng));
-                    slot.clock.off.store(off, Ordering::Relaxed);
-                    self.oracle.trace(|| format!("the clock of node {victim} is off by {off} ms"));
-                }
+                self.set_clock(victim, self.roll(|rng| clock_of(victim, self.odd, rng)));
             }
             14 => {
                 if let Some(node) = self.network.node(victim) {
