@@ -247,7 +247,7 @@ test('each interrupting action states its effect, and cancelling it writes nothi
   /** @type {string[]} */
   const writes = [];
   page.on('request', (/** @type {import('playwright-core').Request} */ request) => {
-    if (['PUT', 'DELETE'].includes(request.method()) || /_action=(logout|setGroups|updateMemberships)/.test(request.url())) writes.push(request.url());
+    if (['PUT', 'DELETE'].includes(request.method()) || /_action=(logout|setGroups|editMemberships)/.test(request.url())) writes.push(request.url());
   });
 
   for (const [name, [screen, act, effect]] of Object.entries(ACTIONS)) {

@@ -25,9 +25,10 @@ fn right_for_action(endpoint: Endpoint, name: &str) -> Option<Right> {
         }
         (Endpoint::Apis, "approve" | "reject") => Right::Modify,
         (Endpoint::Apis, "listApis") => Right::Read,
-        (Endpoint::Users, "setGroups" | "updateMemberships" | "changePassword" | "unassignServices" | "reset") => {
-            Right::Modify
-        }
+        (
+            Endpoint::Users,
+            "setGroups" | "updateMemberships" | "editMemberships" | "changePassword" | "unassignServices" | "reset",
+        ) => Right::Modify,
         (Endpoint::Users, "unlock" | "invite") => Right::Support,
         (Endpoint::Configuration, "setDescription" | "setShared" | "changestatus" | "restart" | "rotate" | "test") => {
             Right::Modify

@@ -24,7 +24,7 @@ pub(crate) mod roster;
 use crate::users::{check_deleted, not_found, of_its_version, success};
 use content::{Changes, Stored, normal_name, refused};
 pub use large::{is_large, large_groups, turn_to_read, turn_to_write};
-pub(crate) use membership::{join, leaving};
+pub(crate) use membership::{GroupChange, join, leaving};
 use quorate_app::{
     app::{WriteError, put},
     state::{

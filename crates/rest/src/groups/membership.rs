@@ -57,21 +57,35 @@ fn ids_of(call: &Call<'_>, names: &[&str]) -> Result<BTreeSet<Arc<str>>, Error> 
     names.iter().map(id_of).collect()
 }
 
-/// Makes the user a member of exactly the groups in `names` and `kept`. If that needs several log entries, the user leaves
-/// groups first. Existing memberships keep their sources; those in `kept` also get the administrator's.
+/// A change of the groups of a user, by their names.
+pub(crate) enum GroupChange<'n> {
+    /// The user gets exactly the groups in both lists. Existing memberships keep their sources; those in `kept` also get the
+    /// administrator's.
+    Replace { wanted: Vec<&'n str>, kept: Vec<&'n str> },
+    /// The user's other memberships stay as they are.
+    Edit { added: Vec<&'n str>, removed: Vec<&'n str> },
+}
+
+/// Changes the groups of a user. If that needs several log entries, the user leaves groups first.
 ///
 /// # Errors
 /// 400 for an unknown group, 403 for a group with privileges that the caller does not have.
-pub(crate) async fn join(call: &Call<'_>, user: &DocumentKey, names: &[&str], kept: &[&str]) -> Result<(), Error> {
+pub(crate) async fn join(call: &Call<'_>, user: &DocumentKey, change: &GroupChange<'_>) -> Result<(), Error> {
     let mut retries = call.app.retries(&(call.realm, Kind::Group));
     loop {
         retries.next().await?;
-        let wanted = ids_of(call, names)?;
-        let mut joined = ids_of(call, kept)?;
-
         let now = call.app.views().direct_groups_of(&user.realm, &user.id);
+
+        let (wanted, mut joined, removed) = match change {
+            GroupChange::Replace { wanted, kept } => (ids_of(call, wanted)?, ids_of(call, kept)?, None),
+            GroupChange::Edit { added, removed } => {
+                (ids_of(call, added)?, ids_of(call, &[])?, Some(ids_of(call, removed)?))
+            }
+        };
         joined.extend(wanted.iter().filter(|id| !now.contains(id)).cloned());
-        let left = now.iter().filter(|id| !wanted.contains(*id) && !joined.contains(*id));
+
+        let others = now.iter().filter(|id| !wanted.contains(*id) && !joined.contains(*id));
+        let left = others.filter(|id| removed.as_ref().is_none_or(|removed| removed.contains(*id)));
 
         let mut bundles = Vec::new();
         for (id, joins) in left.map(|id| (id, false)).chain(joined.iter().map(|id| (id, true))) {

@@ -1,7 +1,7 @@
 //! `users/{user}/groups`: groups of a user.
 
 use super::{find, not_found, outranked, owner_or_administrator};
-use crate::groups;
+use crate::groups::{self, GroupChange};
 use quorate_app::state::{
     groups::sources::{self, MemberSources},
     privileges::Endpoint,
@@ -22,8 +22,11 @@ pub struct Memberships {
     pub user: String,
 }
 
-/// Returns the names of groups in a member of a request.
-fn names<'c>(member: &str, list: &'c [Value]) -> Result<Vec<&'c str>, Error> {
+/// Returns the names of groups in a member of a request; none if the member is absent.
+fn names<'c>(content: &'c Object, member: &str) -> Result<Vec<&'c str>, Error> {
+    let Some(list) = content.get(member) else { return Ok(Vec::new()) };
+    let list = list.as_array().ok_or_else(|| Error::invalid_value(member))?;
+
     Error::at_most(member, list.len(), MAX_GROUPS, "groups")?;
     list.iter().map(|name| name.as_str().ok_or_else(|| Error::invalid_value(member))).collect()
 }
@@ -47,17 +50,24 @@ pub fn source_names(given_by: MemberSources, upstream: Vec<&str>) -> Vec<&str> {
 /// # Errors
 /// 400 for an unknown group; 403 for a user or group with more privileges than the caller.
 pub(super) async fn set(call: &Call<'_>, id: &str, content: &Object) -> Result<(), Error> {
-    let missing = || Error::bad_request("'groups' attribute not set in JSON content.");
-    let named = content.get("groups").and_then(Value::as_array).ok_or_else(missing)?;
-    let wanted = names("groups", named)?;
-    let kept = match content.get("keep") {
-        Some(list) => names("keep", list.as_array().ok_or_else(|| Error::invalid_value("keep"))?)?,
-        None => Vec::new(),
-    };
+    if !content.get("groups").is_some_and(Value::is_array) {
+        return Err(Error::bad_request("'groups' attribute not set in JSON content."));
+    }
+    apply(call, id, &GroupChange::Replace { wanted: names(content, "groups")?, kept: names(content, "keep")? }).await
+}
 
+/// Adds the user `id` to the groups in `add`, and removes it from those in `remove`.
+async fn edit(call: &Call<'_>, id: &str, content: &Object) -> Result<(), Error> {
+    if content.is_empty() || content.keys().any(|member| member != "add" && member != "remove") {
+        return Err(Error::bad_request("Send the names of groups in add and remove."));
+    }
+    apply(call, id, &GroupChange::Edit { added: names(content, "add")?, removed: names(content, "remove")? }).await
+}
+
+async fn apply(call: &Call<'_>, id: &str, change: &GroupChange<'_>) -> Result<(), Error> {
     let key = find(call, id).await.ok_or_else(not_found)?.key;
     outranked(call, &key)?;
-    groups::join(call, &key, &wanted, &kept).await
+    groups::join(call, &key, change).await
 }
 
 impl Resource for Memberships {
@@ -66,10 +76,15 @@ impl Resource for Memberships {
     }
 
     fn describe(&self) -> Description {
-        Description::of(self.shape()).action(ActionDescription::new(
-            "updateMemberships",
-            "Puts the user into these groups, and out of all others",
-        ))
+        Description::of(self.shape())
+            .action(ActionDescription::new(
+                "updateMemberships",
+                "Puts the user into these groups, and out of all others",
+            ))
+            .action(ActionDescription::new(
+                "editMemberships",
+                "Adds the user to the groups in add, and removes it from those in remove",
+            ))
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
@@ -115,11 +130,10 @@ impl Resource for Memberships {
 
     async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
         match name {
-            "updateMemberships" => {
-                set(call, &self.user, content).await?;
-                Ok(json!({}).into())
-            }
-            _ => Err(Error::unsupported()),
+            "updateMemberships" => set(call, &self.user, content).await?,
+            "editMemberships" => edit(call, &self.user, content).await?,
+            _ => return Err(Error::unsupported()),
         }
+        Ok(json!({}).into())
     }
 }

@@ -1,7 +1,7 @@
 // @ts-check
 // The users and subgroups of a group. Each is added and removed by itself.
 import { refresh } from '../address.js';
-import { ask, path, query } from '../api.js';
+import { ask, path } from '../api.js';
 import { confirmAction } from '../confirm.js';
 import { formDialog } from '../dialog.js';
 import { attempt, button, h } from '../dom.js';
@@ -45,17 +45,11 @@ export async function confirmMemberships(groups, question) {
 }
 
 /**
- * Adds a user to some groups, and removes the user from others. The server takes only the whole list, so nothing may
- * wait between its read and its write: an outdated list would restore memberships that have ended.
- * @param {string} user @param {string[]} joined @param {string[]} left
+ * Adds a user to some groups, and removes the user from others. Its other memberships stay as they are on the server.
+ * @param {string} user @param {string[]} add @param {string[]} remove
  */
-export async function changeMemberships(user, joined, left) {
-  const memberships = `users/${encodeURIComponent(user)}/groups`;
-  const present = (await query(memberships)).result.map(({ _id, groupname }) => groupname ?? _id);
-
-  const groups = [...without(present, left), ...without(joined, present)];
-  await ask(path(memberships), { query: { _action: 'updateMemberships' }, body: { groups } });
-}
+export const changeMemberships = (user, add, remove) =>
+  ask(path(`users/${encodeURIComponent(user)}/groups`), { query: { _action: 'editMemberships' }, body: { add, remove } });
 
 /** The groups of a user are a short list, and the members of a group may be a very long one. @type {Kind} */
 const USER = {
