@@ -1,0 +1,55 @@
+//! The token profile `keycloak`, with which a client's tokens have the form and the claims that they had in Keycloak
+//! (ADR 81). This module has the claims; each other rule of the profile is where the usual rule is.
+//!
+//! | rule                                                        | implemented in                         |
+//! |-------------------------------------------------------------|----------------------------------------|
+//! | claims come from protocol mappers                           | [`mapper`], [`claims`]                 |
+//! | roles and groups of Keycloak are groups here                | [`roles`]                              |
+//! | access tokens are JWTs with RS256                           | `Provider::settings`                   |
+//! | tokens end with their session, and a refresh keeps it alive | `Details::by`, `grants::refresh_token` |
+//! | default scopes are added to each request                    | `quorate_oauth2::keycloak::scope`      |
+//! | a secret is accepted in the header and in the body          | `quorate_oauth2::client_auth`          |
+//! | clients with the profile introspect each other's tokens     | `endpoints::introspect`                |
+
+pub mod claims;
+pub mod mapper;
+pub mod roles;
+
+use crate::settings::config::{
+    client::{AdvancedClientConfig, OidcClientConfig},
+    values::AccessTokenProfile,
+};
+use mapper::Mapper;
+use roles::{Role, RoleScope};
+
+/// Settings of a client with the profile.
+#[derive(Clone, Debug, Default)]
+pub struct KeycloakProfile {
+    /// Sources of the claims.
+    pub mappers: Vec<Mapper>,
+    /// Roles of a user that the tokens may have.
+    role_scope: RoleScope,
+    /// Roles in the tokens of every user.
+    fixed_roles: Vec<Role>,
+    /// Roles in the client's own tokens.
+    service_roles: Vec<Role>,
+}
+
+impl KeycloakProfile {
+    /// Compiles a client's settings; `None` if it does not have the profile.
+    pub(crate) fn compile(advanced: &AdvancedClientConfig, oidc: &OidcClientConfig) -> Option<Self> {
+        let roles = |names: &[Box<str>]| names.iter().filter_map(|name| Role::of_group(name)).collect();
+
+        (advanced.access_token_profile == Some(AccessTokenProfile::Keycloak)).then(|| Self {
+            mappers: oidc.protocol_mappers.iter().filter_map(|row| row.parse().ok()).collect(),
+            role_scope: RoleScope::new(&oidc.role_scope),
+            fixed_roles: roles(&oidc.fixed_roles),
+            service_roles: roles(&oidc.service_account_roles),
+        })
+    }
+
+    /// Whether the tokens of every user have this role.
+    pub fn gives_all_users(&self, role: &Role) -> bool {
+        self.fixed_roles.contains(role)
+    }
+}
