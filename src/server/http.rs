@@ -25,7 +25,7 @@ use quorate_cluster::{Follower, Health, Reason};
 use quorate_crypto::keys::KeyError;
 use quorate_enforcement::{authzen, microservices, signals};
 use quorate_gateway::{self as gateway, Readiness};
-use quorate_oauth2::{self as oauth2, cors, uma};
+use quorate_oauth2::{self as oauth2, cors, request::Endpoint, routes::keycloak_endpoint, uma};
 use quorate_raft::{RealmPath, Write};
 use quorate_rest as rest;
 use quorate_rest::{
@@ -213,9 +213,10 @@ pub fn management(cfg: &mut web::ServiceConfig) {
 
 /// Returns the metric label of a request: the service, not the path, because clients could create any number of paths.
 fn route(path: &str, context: &str) -> &'static str {
-    let rest = path.strip_prefix(context).unwrap_or(path);
+    let keycloak = keycloak_endpoint(path).map(Endpoint::path);
+    let rest = keycloak.or(path.strip_prefix(context)).unwrap_or(path);
     let last = rest.rsplit('/').next().unwrap_or_default();
-    match (rest.starts_with("/oauth2/"), rest.starts_with("/json/"), last) {
+    match (keycloak.is_some() || rest.starts_with("/oauth2/"), rest.starts_with("/json/"), last) {
         (true, _, "ready") if gateway::is_health_check(path, context) => "health",
         (true, _, _) if gateway::is_check(path, context) => "oauth2/gateway",
         (_, _, "livez" | "readyz" | "metrics") if path.rfind('/') == Some(0) => "health",
@@ -361,6 +362,13 @@ pub fn service_with(
         .wrap(from_fn(settling::hold_back))
         .wrap(from_fn(measure))
         .service(gateway::service(&context, ready_for_checks))
+        // Before the context path, which may be Keycloak's prefix, too.
+        .service(
+            web::scope("")
+                .guard(guard::fn_guard(|request| keycloak_endpoint(request.head().uri.path()).is_some()))
+                .wrap(from_fn(cors::middleware))
+                .configure(oauth2::routes::configure_keycloak(registration::HANDLERS)),
+        )
         .service(
             web::scope(&context)
                 .wrap(from_fn(cors::middleware))

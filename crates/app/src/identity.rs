@@ -9,6 +9,7 @@ pub mod base_url;
 pub mod caller;
 pub mod earlier_release;
 pub mod issuers;
+pub mod keycloak_issuer;
 pub mod login;
 pub mod look_alikes;
 pub mod methods;

@@ -168,7 +168,8 @@ async fn check(
     let entry = app.views().client_at(&key);
     let client = entry.as_deref().map(|entry| Client::of(app.views(), realm, &presented.id, entry));
     let client = client.or_else(|| unstored_client::find(http, &presented.id));
-    if presented.proof.can_be_guessed() {
+    let is_secret_ignored = assertion.is_none() && client.as_ref().is_some_and(|(client, _)| ignores_secrets(client));
+    if presented.proof.can_be_guessed() && !is_secret_ignored {
         // No assertion can be correct then, so this is no failed attempt of the client.
         if assertion.is_some() && client.as_ref().is_some_and(|(client, _)| client.secrets.are_undecryptable(app)) {
             return Err(doubted(RejectionReason::UndecryptableSecret));
@@ -234,6 +235,11 @@ async fn check(
     Ok((AuthenticatedClient::verified(ClientData { id: ClientId(key.id), client, generation }), spend))
 }
 
+/// Whether a secret counts as none. Keycloak ignores that of a public client, so some of its applications send one.
+fn ignores_secrets(client: &Client) -> bool {
+    client.public && client.keycloak.is_some() && client.secrets.current.is_none()
+}
+
 /// Whether the certificate of a request has to prove that it comes from the client.
 fn is_certified(client: &Client, proof: &Proof<'_>) -> bool {
     !client.public && certificate::is_method(client.auth_method) && matches!(proof, Proof::Nothing)
@@ -250,6 +256,7 @@ fn is_registered(client: &Client, proof: &Proof<'_>) -> bool {
         Proof::Assertion(_) => AuthMethod::PrivateKey,
     };
     let are_secrets = [used, client.auth_method].iter().all(|it| matches!(it, AuthMethod::Basic | AuthMethod::Post));
-    let interchange = SECRET_METHODS_INTERCHANGE && are_secrets && client.scope("openid").is_none();
+    let is_unbound = client.scope("openid").is_none() || client.keycloak.is_some();
+    let interchange = SECRET_METHODS_INTERCHANGE && are_secrets && is_unbound;
     client.auth_method == used || interchange
 }

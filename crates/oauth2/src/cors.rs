@@ -17,7 +17,7 @@
 //! as usual: the browser hides the response from pages that may not read it. Preflights that are not granted go to the
 //! endpoint, which does not support `OPTIONS`.
 
-use crate::request::{self, Endpoint};
+use crate::request::{Address, Endpoint};
 use actix_web::{
     Error, HttpRequest, HttpResponse,
     body::{EitherBody, MessageBody},
@@ -31,7 +31,10 @@ use actix_web::{
 };
 use quorate_app::{
     app::AppState,
-    identity::realms::{self, InPath},
+    identity::{
+        base_url::RealmForm,
+        realms::{self, InPath},
+    },
     request::single_header,
     state::{
         layers::{Layers, cluster_instances},
@@ -141,19 +144,18 @@ enum ApiArea {
     /// Below `/json`.
     Json,
     /// OAuth 2.0 endpoint in a realm.
-    OAuth(Endpoint, InPath),
+    OAuth(Address),
 }
 
 impl ApiArea {
     /// Returns `None` for paths that do not support CORS: the authorization endpoint, pages, and everything not listed
     /// here.
     fn of(app: &AppState, path: &str) -> Option<Self> {
-        let below = path.strip_prefix(app.site().context_path.as_str())?;
-        if let Some(rest) = below.strip_prefix("/json") {
+        let below = path.strip_prefix(app.site().context_path.as_str());
+        if let Some(rest) = below.and_then(|below| below.strip_prefix("/json")) {
             return (rest.is_empty() || rest.starts_with('/')).then_some(Self::Json);
         }
-        let (endpoint, realm) = request::addressed(below.strip_prefix("/oauth2/")?)?;
-        (!endpoint.is_navigation_only()).then_some(Self::OAuth(endpoint, realm))
+        Address::of(app, path).filter(|address| !address.endpoint.is_navigation_only()).map(Self::OAuth)
     }
 }
 
@@ -209,10 +211,12 @@ fn granted(app: &AppState, place: &ApiArea, request: &HttpRequest, asked: &CorsR
         let origin = HeaderValue::from_str(asked.origin).ok()?;
         return Some(Grant { configuration: configuration.clone(), origin });
     }
-    if let ApiArea::OAuth(_, in_path) = place
-        && of_a_client(app, in_path, request, asked.origin)
+    if let ApiArea::OAuth(Address { endpoint, realm, form }) = place
+        && of_a_client(app, realm, request, asked.origin)
     {
-        let configuration = Arc::new(Configuration::of_clients());
+        // `keycloak-js` sends its token requests with credentials. The endpoint reads no cookie.
+        let credentials = *form == RealmForm::Keycloak && *endpoint == Endpoint::AccessToken;
+        let configuration = Arc::new(Configuration { credentials, ..Configuration::of_clients() });
         if asked.suits(&configuration) {
             return Some(Grant { configuration, origin: HeaderValue::from_str(asked.origin).ok()? });
         }
@@ -229,10 +233,10 @@ fn granted(app: &AppState, place: &ApiArea, request: &HttpRequest, asked: &CorsR
 /// Whether an agent in a browser needs the endpoint, in a realm where nobody registers its origin first. These endpoints
 /// read no cookies, so a page gains nothing over any other program (RFC 9700 §2.6).
 fn is_open_to_agents(app: &AppState, place: &ApiArea, request: &HttpRequest) -> bool {
-    let ApiArea::OAuth(Endpoint::Register | Endpoint::AccessToken | Endpoint::Revoke, in_path) = place else {
-        return false;
-    };
-    realm_of(app, in_path, request).is_some_and(|realm| Provider::of(app, &realm).registration.admits_anyone())
+    let ApiArea::OAuth(Address { endpoint, realm, .. }) = place else { return false };
+
+    matches!(endpoint, Endpoint::Register | Endpoint::AccessToken | Endpoint::Revoke)
+        && realm_of(app, realm, request).is_some_and(|realm| Provider::of(app, &realm).registration.admits_anyone())
 }
 
 /// Origins of the active clients of a realm, with the lists of clients and groups from which they were computed.

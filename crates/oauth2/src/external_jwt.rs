@@ -8,10 +8,11 @@
 //! | RFC 7523 §3, §5 | used once in the whole cluster: the log decides (G4)                                          | [`AcceptedAssertion::consume`] |
 //! | AM              | `jwtTokenUnreasonableLifetime`, `jwtTokenLifetimeValidationEnabled`, `jwtTokenRequiredClaims` | [`AssertionSettings::of`]      |
 
+use crate::request::Endpoint;
 use actix_web::HttpRequest;
 use quorate_app::{
     app::{AppState, Payer},
-    identity::base_url::BaseUrl,
+    identity::base_url::{BaseUrl, RealmForm},
     state::{layers::PROVIDER, views::Entry},
 };
 use quorate_crypto::{
@@ -106,9 +107,19 @@ impl AssertionSettings {
 
     /// Whether an audience is this realm: its issuer, one of its endpoints, or a name that it has chosen.
     pub fn is_own_audience(&self, app: &AppState, realm: &RealmPath, url: &str) -> bool {
-        const ENDPOINTS: [&str; 6] =
-            ["access_token", "introspect", "token/revoke", "par", "device/code", "bc-authorize"];
-        let issuer = ENDPOINTS.iter().find_map(|path| url.strip_suffix(path)?.strip_suffix('/')).unwrap_or(url);
+        const ENDPOINTS: [Endpoint; 6] = [
+            Endpoint::AccessToken,
+            Endpoint::Introspect,
+            Endpoint::Revoke,
+            Endpoint::PushedRequest,
+            Endpoint::DeviceCode,
+            Endpoint::Backchannel,
+        ];
+        // Keycloak's come first, because one of them ends like one of ours.
+        let paths = [RealmForm::Keycloak, RealmForm::Long].map(|form| ENDPOINTS.map(|endpoint| endpoint.path_in(form)));
+        let mut issuers = paths.as_flattened().iter().filter_map(|path| url.strip_suffix(path)?.strip_suffix('/'));
+
+        let issuer = issuers.next().unwrap_or(url);
         self.provider.audiences.iter().any(|audience| **audience == *url) || is_own_issuer(app, realm, issuer)
     }
 }

@@ -52,6 +52,7 @@ pub mod endpoints;
 pub mod exchange;
 pub mod external_jwt;
 pub mod grants;
+pub mod keycloak;
 pub mod oidc;
 mod optimistic;
 pub mod params;

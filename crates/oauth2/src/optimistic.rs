@@ -54,7 +54,7 @@ impl<'a> Optimistic<'a> {
         self,
         app: &AppState,
         http: &HttpRequest,
-        in_path: &InPath,
+        (in_path, form): (&InPath, RealmForm),
         params: &Params<'_>,
     ) -> Result<HttpResponse, Unconfirmed> {
         if *in_path == InPath::Nothing && !http.query_string().is_empty() {
@@ -64,8 +64,7 @@ impl<'a> Optimistic<'a> {
         let realm = realms::find(app, http, in_path, None).map_err(|_| Unconfirmed::NeedsBarrier)?;
         provider::check(app.views(), &realm).map_err(|_| Unconfirmed::NeedsBarrier)?;
         context::in_realm(&realm);
-        let (form, reads) = (RealmForm::of(in_path), Reads::Unconfirmed);
-        let request = Request { app, http, realm, form, params, reference: None, reads };
+        let request = Request { app, http, realm, form, params, reference: None, reads: Reads::Unconfirmed };
         let response = match self {
             Self::Issue => token::issue_optimistically(&request).await?,
             Self::Revoke => revoke::handle(&request).await?,

@@ -6,6 +6,7 @@ use quorate_app::{
     app::{AppState, consistent::Consistent},
     identity::{
         base_url::{BaseUrl, RealmForm},
+        keycloak_issuer::{self, KeycloakPath},
         realms::{self, InPath},
     },
 };
@@ -55,6 +56,10 @@ pub enum Endpoint {
     OpenIdConfiguration,
     /// `.well-known/oauth-authorization-server`
     AuthorizationServer,
+    /// `account`, only at Keycloak's paths
+    Account,
+    /// `3p-cookies/step1.html`, only at Keycloak's paths
+    CookieProbe,
 }
 
 /// Source of an endpoint's parameters. All endpoints read `realm` from the query string.
@@ -69,7 +74,7 @@ pub enum Source {
 }
 
 impl Endpoint {
-    /// All endpoints.
+    /// All endpoints below `oauth2`.
     pub const ALL: [Self; 18] = [
         Self::AccessToken,
         Self::Authorize,
@@ -112,6 +117,30 @@ impl Endpoint {
             Self::ConsentJwks => "consent_agents/jwk_uri",
             Self::OpenIdConfiguration => ".well-known/openid-configuration",
             Self::AuthorizationServer => ".well-known/oauth-authorization-server",
+            Self::Account => "account",
+            Self::CookieProbe => "protocol/openid-connect/3p-cookies/step1.html",
+        }
+    }
+
+    /// Path below an issuer of this form.
+    pub const fn path_in(self, form: RealmForm) -> &'static str {
+        if !matches!(form, RealmForm::Keycloak) {
+            return self.path();
+        }
+        match self {
+            Self::AccessToken => "protocol/openid-connect/token",
+            Self::Authorize => "protocol/openid-connect/auth",
+            Self::PushedRequest => "protocol/openid-connect/ext/par/request",
+            Self::DeviceCode => "protocol/openid-connect/auth/device",
+            Self::DeviceUser => "device",
+            Self::Backchannel => "protocol/openid-connect/ext/ciba/auth",
+            Self::Introspect => "protocol/openid-connect/token/introspect",
+            Self::Revoke => "protocol/openid-connect/revoke",
+            Self::UserInfo => "protocol/openid-connect/userinfo",
+            Self::EndSession => "protocol/openid-connect/logout",
+            Self::Register => "clients-registrations/openid-connect",
+            Self::Jwks => "protocol/openid-connect/certs",
+            other => other.path(),
         }
     }
 
@@ -130,9 +159,10 @@ impl Endpoint {
             | Self::Revoke
             | Self::IdTokenInfo => ("POST", "POST"),
             Self::Authorize | Self::DeviceUser | Self::UserInfo | Self::EndSession => ("GET or POST", "GET, POST"),
-            Self::TokenInfo => ("GET", "GET"),
+            Self::TokenInfo | Self::Account => ("GET", "GET"),
             Self::Register => ("GET, POST, PUT or DELETE", "GET, POST, PUT, DELETE"),
             Self::CheckSession
+            | Self::CookieProbe
             | Self::Jwks
             | Self::ConsentJwks
             | Self::OpenIdConfiguration
@@ -151,14 +181,19 @@ impl Endpoint {
     /// Whether browsers only navigate to the endpoint. Scripts of other origins then have no reason to call it (RFC 9700
     /// §2.6). The end of a session is also requested by scripts, AM's SDK for one.
     pub const fn is_navigation_only(self) -> bool {
-        matches!(self, Self::Authorize | Self::DeviceUser | Self::CheckSession)
+        matches!(self, Self::Authorize | Self::DeviceUser | Self::CheckSession | Self::CookieProbe)
     }
 
     /// Whether the endpoint serves public metadata, which involves no security decision.
     pub(crate) const fn is_metadata(self) -> bool {
         matches!(
             self,
-            Self::CheckSession | Self::Jwks | Self::ConsentJwks | Self::OpenIdConfiguration | Self::AuthorizationServer
+            Self::CheckSession
+                | Self::CookieProbe
+                | Self::Jwks
+                | Self::ConsentJwks
+                | Self::OpenIdConfiguration
+                | Self::AuthorizationServer
         )
     }
 }
@@ -206,23 +241,38 @@ impl<'r> Request<'r> {
 
     /// Issuer of the realm, in the form in which the request names the realm.
     pub fn issuer(&self) -> String {
-        self.base_url().issuer(&self.realm, self.form)
+        issuer(self.app, &self.base_url(), &self.realm, self.form)
+    }
+
+    /// URL of an endpoint of the realm, in the form in which the request names the realm.
+    pub fn url(&self, endpoint: Endpoint) -> String {
+        format!("{}/{}", self.issuer(), endpoint.path_in(self.form))
     }
 
     /// URL of an endpoint of another service, such as `uma`, in the form in which the request names the realm.
     pub fn url_at(&self, service: &str, endpoint: &str) -> String {
-        let (deployment, issuer) = (self.base_url().deployment(), self.issuer());
-        let realm = issuer.strip_prefix(&format!("{deployment}/oauth2")).unwrap_or_default();
-        format!("{deployment}/{service}{realm}/{endpoint}")
+        format!("{}/{endpoint}", self.base_url().of_realm(&format!("/{service}"), &self.realm, self.form))
     }
 
     /// Path of an endpoint of the realm on this server, for forms.
     pub fn path(&self, endpoint: Endpoint) -> String {
+        if self.form == RealmForm::Keycloak
+            && let Some(issuer) = keycloak_issuer::path_of(self.app, &self.realm)
+        {
+            return format!("{issuer}/{}", endpoint.path_in(self.form));
+        }
+
         let base_url = self.base_url();
         let issuer = base_url.issuer(&self.realm, self.form);
         let below = issuer.strip_prefix(&base_url.deployment()).unwrap_or("/oauth2");
         format!("{}{below}/{}", self.app.site().context_path, endpoint.path())
     }
+}
+
+/// Returns the issuer of a realm in a form. Keycloak's becomes the long one if the realm has just turned it off.
+pub fn issuer(app: &AppState, base_url: &BaseUrl, realm: &RealmPath, form: RealmForm) -> String {
+    let of_keycloak = (form == RealmForm::Keycloak).then(|| base_url.keycloak_issuer(app, realm)).flatten();
+    of_keycloak.unwrap_or_else(|| base_url.issuer(realm, form))
 }
 
 /// Freshness of the data behind a response (G2).
@@ -272,12 +322,50 @@ pub fn realm_in_issuer<'p>(app: &AppState, path: &'p str) -> Option<&'p str> {
     (realm.is_empty() || realm.starts_with('/')).then(|| realm.trim_end_matches('/'))
 }
 
-/// Returns the endpoint at `path` (relative to the mount point) and the realm that the path names.
-pub fn addressed(path: &str) -> Option<(Endpoint, InPath)> {
-    let addressed = realms::address(path, |rest| Endpoint::parse(rest).is_some())?;
-    // Below `oauth2`, `realms/` is always followed by `root` first.
-    let fits = !matches!(addressed.realm, InPath::Relative(_));
-    fits.then_some((Endpoint::parse(addressed.rest)?, addressed.realm))
+/// Endpoint and realm that a path names.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Address {
+    /// The endpoint.
+    pub endpoint: Endpoint,
+    /// The realm, which may not exist.
+    pub realm: InPath,
+    /// Form in which the path names it.
+    pub form: RealmForm,
+}
+
+impl Address {
+    /// Reads a path that is relative to `oauth2`.
+    pub fn below_provider(path: &str) -> Option<Self> {
+        let addressed = realms::address(path, |rest| Endpoint::parse(rest).is_some())?;
+        // Below `oauth2`, `realms/` is always followed by `root` first.
+        if matches!(addressed.realm, InPath::Relative(_)) {
+            return None;
+        }
+
+        let (endpoint, form) = (Endpoint::parse(addressed.rest)?, RealmForm::of(&addressed.realm));
+        Some(Self { endpoint, realm: addressed.realm, form })
+    }
+
+    /// Reads a path of Keycloak, whether or not its realm responds there.
+    pub fn of_keycloak(path: KeycloakPath<'_>) -> Option<Self> {
+        let form = RealmForm::Keycloak;
+        let rest = path.rest.strip_prefix('/')?;
+        let rest = rest.strip_suffix('/').unwrap_or(rest);
+
+        let mut endpoints = Endpoint::ALL.into_iter().chain([Endpoint::Account, Endpoint::CookieProbe]);
+        let endpoint = endpoints.find(|endpoint| endpoint.path_in(form) == rest)?;
+        Some(Self { endpoint, realm: InPath::Absolute(path.named_realm()?), form })
+    }
+
+    /// Reads the whole path of a request, if this node serves it.
+    pub fn of(app: &AppState, path: &str) -> Option<Self> {
+        match KeycloakPath::parse(path) {
+            Some(keycloak) => Self::of_keycloak(keycloak).filter(|_| keycloak.realm(app).is_some()),
+            None => {
+                Self::below_provider(path.strip_prefix(app.site().context_path.as_str())?.strip_prefix("/oauth2/")?)
+            }
+        }
+    }
 }
 
 /// Returns the body of a request.

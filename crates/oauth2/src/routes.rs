@@ -1,12 +1,13 @@
-//! Routes of the provider. `serve_path` handles every request, and calls the endpoint.
+//! Routes of the provider. `serve_address` handles every request, and calls the endpoint.
 //!
-//! | rule for all endpoints                | source          | implemented in |
-//! |---------------------------------------|-----------------|----------------|
-//! | three realm forms and `?realm=`       | AM              | `realm_of`     |
-//! | method, media type, limits            | AM              | `serve_path`   |
-//! | secrets in the URI are ignored        | RFC 6749 §2.3.1 | [`Source`]     |
-//! | a security decision follows a barrier | G2              | `serve_path`   |
-//! | no decision without quorum            | G7              | [`Error`]      |
+//! | rule for all endpoints                | source          | implemented in   |
+//! |---------------------------------------|-----------------|------------------|
+//! | three realm forms and `?realm=`       | AM              | `realm_of`       |
+//! | a fourth, if the realm turns it on    | Keycloak        | `serve_keycloak` |
+//! | method, media type, limits            | AM              | `serve_address`  |
+//! | secrets in the URI are ignored        | RFC 6749 §2.3.1 | [`Source`]       |
+//! | a security decision follows a barrier | G2              | `serve_address`  |
+//! | no decision without quorum            | G7              | [`Error`]        |
 
 use crate::{
     authorization::consent,
@@ -14,10 +15,11 @@ use crate::{
         authorize, backchannel, check_session, device, device_verification, discovery, end_session, idtokeninfo,
         introspect, par, revoke, token, tokeninfo, userinfo, webfinger,
     },
+    keycloak::{account, cookie_probe},
     optimistic::Optimistic,
     params::Params,
     request::{
-        Endpoint, Request, Source, Unconfirmed, addressed, check_provider, is_form, realm_in_issuer, realm_of,
+        Address, Endpoint, Request, Source, Unconfirmed, check_provider, is_form, realm_in_issuer, realm_of,
         receive_body,
     },
 };
@@ -26,7 +28,7 @@ use futures_util::future::LocalBoxFuture;
 use quorate_app::{
     app::{AppState, settling},
     audit::context,
-    identity::base_url::RealmForm,
+    identity::keycloak_issuer::KeycloakPath,
     request::{answered_as, reading},
 };
 use quorate_raft::RealmPath;
@@ -51,6 +53,19 @@ pub fn configure(registration: Registration) -> impl FnOnce(&mut web::ServiceCon
     }
 }
 
+/// Like [`configure`], for Keycloak's paths. The caller provides a scope without a path, for the requests that
+/// [`keycloak_endpoint`] accepts.
+pub fn configure_keycloak(registration: Registration) -> impl FnOnce(&mut web::ServiceConfig) {
+    move |config| {
+        config.default_service(web::to(move |app, http, payload| serve_keycloak(app, http, payload, registration)));
+    }
+}
+
+/// Returns the endpoint that has this path in Keycloak, whether or not its realm responds there.
+pub fn keycloak_endpoint(path: &str) -> Option<Endpoint> {
+    Some(Address::of_keycloak(KeycloakPath::parse(path)?)?.endpoint)
+}
+
 /// Mounts WebFinger below `{context}`, where AM has it. The caller provides that scope and [`AppState`] as `web::Data`.
 pub fn configure_webfinger(config: &mut web::ServiceConfig) {
     config.route("/.well-known/webfinger", reading().to(webfinger::serve));
@@ -70,28 +85,47 @@ async fn serve(
     registration: Registration,
 ) -> HttpResponse {
     let path = http.match_info().unprocessed();
-    serve_path(&app, &http, payload, path.strip_prefix('/').unwrap_or(path), Some(registration)).await
+    let address = Address::below_provider(path.strip_prefix('/').unwrap_or(path));
+    serve_address(&app, &http, payload, address, Some(registration)).await
+}
+
+async fn serve_keycloak(
+    app: web::Data<AppState>,
+    http: HttpRequest,
+    payload: web::Payload,
+    registration: Registration,
+) -> HttpResponse {
+    let mut address = Address::of(&app, http.path());
+
+    // The realm may have turned the paths on just now (G2).
+    if address.is_none() {
+        if let Err(unavailable) = app.read_barrier().await {
+            return Error::from(unavailable).response(None);
+        }
+        address = Address::of(&app, http.path());
+    }
+    serve_address(&app, &http, payload, address, Some(registration)).await
 }
 
 async fn serve_inserted(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
     match realm_in_issuer(&app, http.match_info().query("issuer")) {
         Some(realm) => {
             let path = format!("{realm}/{}", Endpoint::AuthorizationServer.path());
-            serve_path(&app, &http, payload, &path, None).await
+            serve_address(&app, &http, payload, Address::below_provider(&path), None).await
         }
         None => Error::of(Code::NotFound).response(None),
     }
 }
 
-/// Handles every request; `path` is relative to the mount point.
-async fn serve_path(
+/// Handles every request.
+async fn serve_address(
     app: &AppState,
     http: &HttpRequest,
     payload: web::Payload,
-    path: &str,
+    address: Option<Address>,
     registration: Option<Registration>,
 ) -> HttpResponse {
-    let Some((endpoint, realm)) = addressed(path) else {
+    let Some(Address { endpoint, realm, form }) = address else {
         return Error::of(Code::NotFound).response(None);
     };
     let body = match receive(endpoint, http, payload).await {
@@ -111,13 +145,12 @@ async fn serve_path(
     // The token endpoint echoes `state` in errors.
     let state = if endpoint == Endpoint::AccessToken { params.get("state") } else { None };
     if let Some(attempt) = Optimistic::of(app, endpoint, &params) {
-        match Box::pin(attempt.handle(app, http, &realm, &params)).await {
+        match Box::pin(attempt.handle(app, http, (&realm, form), &params)).await {
             Ok(response) => return succeed(endpoint, response),
             Err(Unconfirmed::Unavailable(error)) => return error.response(state),
             Err(Unconfirmed::NeedsBarrier) => {}
         }
     }
-    let form = RealmForm::of(&realm);
     let (realm, reads) = match realm_of(app, endpoint, realm, http).await {
         Ok(found) => found,
         Err(error) => return fail(endpoint, app, http, None, &error, None),
@@ -148,6 +181,8 @@ async fn serve_path(
         Endpoint::IdTokenInfo => Box::pin(idtokeninfo::handle(&request)).await,
         Endpoint::EndSession => Box::pin(end_session::handle(&request)).await,
         Endpoint::CheckSession => Ok(check_session::frame()),
+        Endpoint::CookieProbe => Ok(cookie_probe::frame()),
+        Endpoint::Account => Box::pin(account::handle(&request)).await,
         Endpoint::Register => match registration {
             Some(Registration { register, .. }) => register(&request, &body).await,
             None => Err(Error::of(Code::NotFound)),

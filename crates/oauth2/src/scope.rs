@@ -13,6 +13,7 @@ pub mod scope_policy;
 
 use crate::{
     apis::target::{self, Targets},
+    keycloak,
     request::Request,
     scripts::{self, scope::Purpose},
 };
@@ -25,6 +26,11 @@ use std::sync::Arc;
 
 /// Scope with which a client asks for tokens that outlive the user's session.
 pub const OFFLINE_ACCESS: &str = "offline_access";
+
+/// Whether `scope` has [`OFFLINE_ACCESS`].
+pub fn is_offline(scope: &[Arc<str>]) -> bool {
+    scope.iter().any(|scope| **scope == *OFFLINE_ACCESS)
+}
 
 /// Longest scope list that an error message repeats, bytes. Error messages are also sent in redirects.
 const MAX_ECHO_BYTES: usize = 1 << 10;
@@ -43,7 +49,8 @@ pub async fn requested(
     if let Some(scope) = for_apis(request, client, settings, purpose).await? {
         return Ok(scope);
     }
-    let requested = request.params.get("scope");
+    let requested = keycloak::scope::parameter(request, client.1);
+    let requested = requested.as_deref();
     match request.script_of(&settings.validate_scope) {
         Some(script) => {
             let requested = requested.map(parse).transpose()?.unwrap_or_default();
@@ -66,7 +73,8 @@ pub async fn for_apis(
     if request.app.views().apis.is_empty() {
         return Ok(None);
     }
-    let (targets, text) = (Targets::of(request), request.params.get("scope"));
+    let (targets, text) = (Targets::of(request), keycloak::scope::parameter(request, client.1));
+    let text = text.as_deref();
     let Ok(requested) = text.map(parse).transpose() else { return Ok(None) };
     let requester = (!matches!(purpose, Purpose::Authorization)).then_some(client.0);
     let Some(scope) = targets.scope(request, client.1, requester, &requested.unwrap_or_default())? else {
@@ -119,7 +127,7 @@ pub fn may_request(client: &Client, settings: &TokenSettings, scope: &str) -> bo
 pub fn resolve(requested: Option<&str>, client: &Client, settings: &TokenSettings) -> Result<Vec<Arc<str>>> {
     check_validator(settings)?;
     let Some(requested) = requested else {
-        if client.default_scopes.is_empty() {
+        if client.default_scopes.is_empty() && client.keycloak.is_none() {
             return Err(Error::new(Code::InvalidScope, "No scope requested and no default scope configured"));
         }
         return Ok(client.default_scopes.clone());

@@ -64,7 +64,7 @@ use quorate_crypto::secrets::sha256;
 use quorate_oauth2::scripts::selection::client_warnings;
 use quorate_policy::api::WORKLOADS;
 use quorate_raft::{DocumentKey, FormatLevel, Kind, RealmPath};
-use quorate_tokens::settings::{client_groups, config::client::OverrideConfig};
+use quorate_tokens::settings::{client::needs_format_level_6, config::client::OverrideConfig};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -183,10 +183,9 @@ impl AgentType {
             return Ok(());
         }
         if call.app.format_level() < FormatLevel::L6
-            && client_groups::needs_format_level_6(&Value::Object(stored.clone()))
+            && let Some(settings) = needs_format_level_6(&Value::Object(stored.clone()))
         {
-            let message = "claimGroups, and places in roleGroups, need format level 6: finish the upgrade first";
-            return Err(Error::new(409, message));
+            return Err(Error::new(409, format!("{settings} need format level 6: finish the upgrade first")));
         }
         redirects::check_redirects(stored, call.app.site().compat)?;
         if let Some(uri) = redirects::cleartext_redirect(stored) {

@@ -446,7 +446,7 @@ fn shown(
         shown.insert("client_secret_expires_at".into(), 0.into());
     }
     if let Some(token) = credentials.token {
-        let uri = format!("{}/{}", request.issuer(), Endpoint::Register.path());
+        let uri = request.url(Endpoint::Register);
         let uri = response::with_query(uri, [("client_id", item.id.as_str())]);
         shown.insert("registration_client_uri".into(), uri.into());
         shown.insert("registration_access_token".into(), token.reveal().into());

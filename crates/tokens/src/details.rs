@@ -8,7 +8,7 @@ use crate::{
     exchanged::Exchanged,
     origin,
     session_reference::SessionReference,
-    settings::provider::Provider,
+    settings::{client::Client, provider::Provider},
     stored_json,
 };
 use quorate_app::{
@@ -32,7 +32,7 @@ pub struct Details {
     /// The owner's session.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub session: Option<SessionReference>,
-    /// Session whose end ends the tokens, if the realm says so.
+    /// Session whose end ends the tokens, if the realm or the token profile says so.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ends_with: Option<SessionReference>,
     /// Authentication methods: the claim `amr`.
@@ -63,16 +63,18 @@ pub struct Details {
 
 impl Details {
     /// Creates the details of an authorization for `scope` by `owner`, who is signed in.
-    pub fn by(app: &AppState, provider: &Provider, owner: &Caller, scope: &[Arc<str>]) -> Self {
+    pub fn by(app: &AppState, provider: &Provider, client: &Client, owner: &Caller, scope: &[Arc<str>]) -> Self {
         let has = |name: &str| scope.iter().any(|scope| **scope == *name);
         let session = Some(SessionReference::of(owner));
         let property = |name: &str| owner.session.data.properties.get(name).map_or("", |value| &**value);
         let used = property(AUTH_TYPE).split('|').chain([journey(owner)]).filter(|name| !name.is_empty());
         let methods = Proofs::of_session(&owner.session).methods();
         let amr = reported_methods(app, owner.realm(), provider, methods, &used.collect::<Vec<_>>());
+        let ends_with_session = provider.tokens_end_with_session || client.keycloak.is_some();
+
         Self {
             session: session.filter(|_| has("openid")),
-            ends_with: session.filter(|_| provider.tokens_end_with_session && !has("offline_access")),
+            ends_with: session.filter(|_| ends_with_session && !has("offline_access")),
             amr: if has("openid") { amr } else { Vec::new() },
             ..Self::default()
         }

@@ -37,6 +37,7 @@ pub mod dpop;
 pub mod error;
 pub mod exchanged;
 pub mod group_claims;
+pub mod keycloak;
 pub mod login_claim;
 pub mod macaroon;
 pub mod modification;

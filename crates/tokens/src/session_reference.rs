@@ -13,7 +13,7 @@ use base64::{
 use quorate_app::{
     app::AppState,
     identity::{
-        caller::{Caller, SessionStorage},
+        caller::{self, Caller, SessionStorage},
         sessions::{self, client_based::SessionLife},
     },
     state::consensus::Unavailable,
@@ -121,6 +121,15 @@ impl SessionReference {
         match (views.successor(&self.hash), self.life) {
             (None, Some(life)) => life.expires > time,
             (successor, _) => views.session(&successor.unwrap_or(self.hash)).is_some_and(|it| it.expires() > time),
+        }
+    }
+
+    /// Records a use of a stored session of `realm`, which delays its idle timeout.
+    pub fn record_use(&self, app: &AppState, realm: &RealmPath) {
+        let key = app.views().successor(&self.hash).unwrap_or(self.hash);
+
+        if let Some(session) = app.views().session(&key) {
+            caller::record_use(app, realm, key, session.used);
         }
     }
 

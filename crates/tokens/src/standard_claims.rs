@@ -1,7 +1,8 @@
 //! The standard claims about a user, with their scopes and profile attributes (OpenID Connect Core §5.1, §5.4).
 
 use crate::settings::provider::Provider;
-use quorate_app::state::user_profile;
+use quorate_app::state::{email, principal::user_name, user_profile};
+use serde_json::Value;
 
 /// Claim with the time of the last change. The provider names the attributes that hold it.
 pub const UPDATED_AT: &str = "updated_at";
@@ -37,4 +38,19 @@ pub fn claim_names(provider: &Provider) -> impl Iterator<Item = &'static str> {
 /// Returns the scope that requests a claim; `None` for an unknown claim.
 pub fn scope_of(claim: &str) -> Option<&'static str> {
     CLAIMS.iter().find(|(_, known, _)| *known == claim).map(|(scope, ..)| *scope)
+}
+
+/// Returns the values of an attribute; of `mail`, only the verified ones.
+pub fn attribute_values<'p>(profile: &'p Value, attribute: &str) -> Vec<&'p str> {
+    let mut attributes = profile.as_object().into_iter().flatten();
+    let Some((name, value)) = attributes.find(|(name, _)| name.eq_ignore_ascii_case(attribute)) else {
+        return Vec::new();
+    };
+    if name == user_profile::USERNAME.name {
+        return vec![user_name(profile)];
+    }
+
+    let all = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice).iter().filter_map(Value::as_str);
+    all.filter(|text| !text.is_empty() && (name != user_profile::MAIL.name || !email::is_unverified(profile, text)))
+        .collect()
 }

@@ -4,13 +4,9 @@ use super::Fields;
 use actix_web::HttpRequest;
 use quorate_app::{
     app::AppState,
-    identity::{
-        base_url::{BaseUrl, RealmForm},
-        realms,
-    },
+    identity::{base_url::BaseUrl, realms},
     request::accepted_locales,
 };
-use quorate_oauth2 as oauth2;
 use quorate_oauth2::{
     authorization::{
         login::Marker,
@@ -18,7 +14,7 @@ use quorate_oauth2::{
         redirect::{self, ResponseMode},
         reference,
     },
-    request::Endpoint,
+    request::{Address, Endpoint, issuer},
 };
 use quorate_raft::Timestamp;
 use quorate_tokens::settings::client::Client;
@@ -45,8 +41,9 @@ impl Destination {
     pub fn of(app: &AppState, http: &HttpRequest, goto: &str, locale: Option<&str>) -> Option<Self> {
         // The realm that a request names decides about its base URL, so only the path can be compared here.
         let (address, query) = goto.split_once('?')?;
-        let (_, path) = address.split_once(&format!("{}/oauth2/", app.site().context_path))?;
-        let (Endpoint::Authorize, in_path) = oauth2::request::addressed(path)? else { return None };
+        let Address { endpoint: Endpoint::Authorize, realm: in_path, form } = address_of(app, address)? else {
+            return None;
+        };
         let asked = Fields::parse(query.as_bytes());
         let realm = realms::find(app, http, &in_path, asked.get("realm")).ok()?;
         let id = asked.get("client_id")?;
@@ -60,7 +57,7 @@ impl Destination {
         let name = client.name(&locales, id);
         let cancel = || {
             let target = redirect::choose(&client, get("redirect_uri"), app.site().compat).ok()?;
-            let issuer = BaseUrl::in_realm(app, &realm, http).issuer(&realm, RealmForm::of(&in_path));
+            let issuer = issuer(app, &BaseUrl::in_realm(app, &realm, http), &realm, form);
             let refusal = [
                 ("error_description", Some("Resource Owner did not authorize the request")),
                 ("iss", Some(issuer.as_str())),
@@ -80,4 +77,14 @@ impl Destination {
             after: get(MARKER).and_then(|marker| Marker::open(app, marker)).map(|marker| marker.after()),
         })
     }
+}
+
+/// Returns the endpoint at a URL without a query, whatever its origin is.
+fn address_of(app: &AppState, url: &str) -> Option<Address> {
+    if let Some((_, path)) = url.split_once(&format!("{}/oauth2/", app.site().context_path)) {
+        return Address::below_provider(path);
+    }
+
+    let after_scheme = url.split_once("://").map_or(url, |(_, rest)| rest);
+    Address::of(app, after_scheme.get(after_scheme.find('/')?..)?)
 }

@@ -20,6 +20,7 @@
 use crate::{
     app::AppState,
     identity::{
+        keycloak_issuer,
         origin::outside::{self, ForwardedOrigin},
         realms::{self, InPath},
     },
@@ -116,6 +117,8 @@ pub enum RealmForm {
     Long,
     /// `/alpha`
     Short,
+    /// `/realms/alpha` at the root of the host, for the provider's endpoints only. Other URLs have the long form.
+    Keycloak,
 }
 
 impl RealmForm {
@@ -221,6 +224,17 @@ impl BaseUrl {
         // Earlier releases did not encode the names of realms.
         let issuer = percent::encode_non_ascii(issuer);
         [RealmForm::Long, RealmForm::Short].into_iter().any(|form| Self::has_issued_as(app, realm, form, &issuer))
+            || Self::has_issued_as_keycloak(app, realm, &issuer)
+    }
+
+    fn has_issued_as_keycloak(app: &AppState, realm: &RealmPath, issuer: &str) -> bool {
+        let origin = keycloak_issuer::path_of(app, realm).and_then(|path| issuer.strip_suffix(&path));
+        let Some(named) = origin.and_then(Named::parse) else { return false };
+        let is_origin_of = |base: &Self| Named::parse(base.origin()).as_ref() == Some(&named);
+
+        let cluster = Self::of(app);
+        let is_by_request = || app.site().base_url_from_request && named.is_ours(app, &cluster);
+        is_origin_of(&cluster) || Self::fixed(app, realm).map_or_else(is_by_request, |fixed| is_origin_of(&fixed))
     }
 
     fn has_issued_as(app: &AppState, realm: &RealmPath, form: RealmForm, issuer: &str) -> bool {
@@ -283,6 +297,11 @@ impl BaseUrl {
     /// `{deployment}/oauth2/realms/root/realms/a/realms/b` or `{deployment}/oauth2/a/b`.
     pub fn issuer(&self, realm: &RealmPath, form: RealmForm) -> String {
         self.of_realm("/oauth2", realm, form)
+    }
+
+    /// Returns the issuer at Keycloak's paths, if the realm has one. As there, it has no default port.
+    pub fn keycloak_issuer(&self, app: &AppState, realm: &RealmPath) -> Option<String> {
+        Some(Named::parse(self.origin())?.origin() + &keycloak_issuer::path_of(app, realm)?)
     }
 
     /// Returns the URL of a realm's endpoints below `prefix`, in the forms of an [`issuer`](Self::issuer).

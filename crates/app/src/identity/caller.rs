@@ -220,17 +220,22 @@ impl Caller {
     /// Records a use of the session, without delaying the request. Not every use causes a write: the realm configures
     /// how often it is recorded (`latestAccessTimeUpdateFrequency`).
     pub fn record_use(&self, app: &AppState) {
-        let (now, used) = (sessions::now(app), self.session.used);
-        if self.kept == SessionStorage::ByClient || now < used + TOUCH_AT_MOST {
-            return;
-        }
-        if now >= used + touch_after(app, self.realm()) {
-            let (app, hash) = (app.clone(), self.hash);
-            let touch = Command::TouchSession(TouchSession(hash));
-            // If this write is lost, the session may idle out earlier; the next use is recorded again.
-            actix_web::rt::spawn(async move { drop(app.propose(touch, &Payer::Server, Purpose::Upkeep).await) });
+        if self.kept != SessionStorage::ByClient {
+            record_use(app, self.realm(), self.hash, self.session.used);
         }
     }
+}
+
+/// Like [`Caller::record_use`], for the stored session with this key, which was last `used` then.
+pub fn record_use(app: &AppState, realm: &RealmPath, hash: TokenHash, used: Timestamp) {
+    let now = sessions::now(app);
+    if now < used + TOUCH_AT_MOST || now < used + touch_after(app, realm) {
+        return;
+    }
+
+    let (app, touch) = (app.clone(), Command::TouchSession(TouchSession(hash)));
+    // If this write is lost, the session may idle out earlier; the next use is recorded again.
+    actix_web::rt::spawn(async move { drop(app.propose(touch, &Payer::Server, Purpose::Upkeep).await) });
 }
 
 /// Whether a stored user or agent is active according to its own document: `inetUserStatus` of users, `status` of

@@ -3,6 +3,7 @@
 //! | issuer                                                                | belongs to                          |
 //! |-----------------------------------------------------------------------|-------------------------------------|
 //! | a base URL of a realm, `/oauth2`, and that realm's path or alias      | that realm                          |
+//! | the origin of a realm's base URL, and its `keycloakIssuerPath`        | that realm                          |
 //! | `issuer` or `exchangeIssuer` of the service `microservices`           | the realms that have configured it  |
 //! | anything else                                                         | no realm                            |
 //!
@@ -12,6 +13,7 @@ use crate::{
     app::AppState,
     identity::{
         base_url::BaseUrl,
+        keycloak_issuer,
         realms::{self, InPath},
     },
     state::settings::Attributes,
@@ -54,6 +56,12 @@ impl<'i> RealmIssuers<'i> {
     /// Returns the other realm to which `issuer` belongs; `None` if this realm may use it. The realm's own issuers are
     /// recognized without a scan of all realms.
     pub fn other_owner(self, issuer: &str) -> Option<IssuerOwner> {
+        match keycloak_issuer::realm_in(self.app, issuer) {
+            Some(realm) if realm == *self.realm => return None,
+            Some(realm) if BaseUrl::has_issued(self.app, &realm, issuer) => return Some(IssuerOwner::Provider(realm)),
+            _ => {}
+        }
+
         match self.named_realm(issuer) {
             Some((_, realm)) if realm == *self.realm => return None,
             Some((base, realm)) if BaseUrl::may_be_of(self.app, &realm, base, self.realm) => {

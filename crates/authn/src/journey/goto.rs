@@ -3,7 +3,10 @@
 //! A URL from the caller is accepted only if it has the server's own origin, or if the realm's Validation service lists
 //! it. Otherwise it is ignored, and the realm's settings apply.
 
-use quorate_app::{app::AppState, identity::base_url::BaseUrl};
+use quorate_app::{
+    app::AppState,
+    identity::{base_url::BaseUrl, keycloak_issuer::KeycloakPath},
+};
 use quorate_base::text::web::runs_in_browser;
 use quorate_policy::resource::{Comparator, Pattern, Resource};
 use quorate_raft::{Kind, RealmPath};
@@ -38,7 +41,8 @@ pub fn is_valid(app: &AppState, realm: &RealmPath, own: &BaseUrl, url: &str) -> 
     if url.len() > MAX_BYTES {
         let below = target.path().strip_prefix(base.path()).unwrap_or_default();
         let is_at = |start: &str, end: &str| below.starts_with(start) && below.ends_with(end);
-        return ours && (is_at("oauth2/", "/authorize") || is_at("uma/", "/claims_gathering"));
+        let is_of_keycloak = KeycloakPath::parse(target.path()).is_some_and(|path| path.realm(app).is_some());
+        return ours && (is_at("oauth2/", "/authorize") || is_at("uma/", "/claims_gathering") || is_of_keycloak);
     }
     ours || is_listed(app, realm, target.as_str())
 }

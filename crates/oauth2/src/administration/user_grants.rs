@@ -23,7 +23,7 @@ use quorate_tokens::{
     details::{Details, ParsedAuthorization},
     error::{Code, Error, Result},
     session_reference::SessionReference,
-    settings::{grant_type::GrantType, provider::Provider},
+    settings::{client::Client, grant_type::GrantType, provider::Provider},
 };
 use std::sync::Arc;
 
@@ -102,8 +102,14 @@ pub(super) fn time_left(app: &AppState, realm: &RealmPath, login: Login<'_>) -> 
 }
 
 /// Like [`Details::by`]. A grant for the REST API outlasts the browser's session, but not the end of all sessions.
-pub(crate) fn details(app: &AppState, provider: &Provider, owner: &Caller, scope: &[Arc<str>]) -> Details {
-    let mut details = Details::by(app, provider, owner, scope);
+pub(crate) fn details(
+    app: &AppState,
+    provider: &Provider,
+    client: &Client,
+    owner: &Caller,
+    scope: &[Arc<str>],
+) -> Details {
+    let mut details = Details::by(app, provider, client, owner, scope);
 
     if apply_to(scope) && details.ends_with.is_none() {
         let expires = end(app, owner.realm(), Login::of(owner, None));

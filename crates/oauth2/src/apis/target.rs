@@ -67,6 +67,11 @@ impl<'r> Targets<'r> {
         targets
     }
 
+    /// Whether they name a declared API.
+    pub const fn name_api(&self) -> bool {
+        !self.apis.is_empty()
+    }
+
     /// Returns the scope of a request that names APIs: their scopes in qualified form, and those of the client's profile.
     /// Returns `None` if it names no API. Scopes that an API lacks stay, and are denied later like any other.
     /// Denials are recorded for `requester`, the client's id, unless anyone could have sent the request in its name.

@@ -168,7 +168,7 @@ fn authorization(
         dpop_jkt: key.transpose().map_err(|_| Error::invalid_request("Invalid parameter: dpop_jkt"))?,
         exchanged: Exchanged::addressed(checked.audience.clone()).map(Box::new),
         authorized: granted.details.clone(),
-        ..user_grants::details(asked.request.app, &asked.provider, owner, &granted.scope)
+        ..user_grants::details(asked.request.app, &asked.provider, &asked.client, owner, &granted.scope)
     };
     let details = match &checked.signer {
         Some(signer) => Details {

@@ -235,7 +235,7 @@ fn other_owner(request: &Request<'_>) -> Option<String> {
     let sent = fields(request).filter(|(name, _)| *name != "prompt");
     let sent = request_uri::repeated(request, sent.map(|(name, value)| (name.into(), value.into())).collect()).ok()?;
     let sent = sent.iter().map(|(name, value)| (&**name, &**value));
-    let goto = response::with_query(format!("{}/authorize", request.issuer()), sent);
+    let goto = response::with_query(request.url(Endpoint::Authorize), sent);
     let session = [("realm", request.realm.as_str()), ("arg", "newsession"), ("goto", &goto)];
     let link = response::with_query(format!("{}/UI/Login", request.app.site().context_path), session);
     (link.len() <= MAX_LINK_BYTES).then_some(link)

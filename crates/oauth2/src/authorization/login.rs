@@ -18,7 +18,7 @@ use super::{
     request_uri,
     requirements::Requirements,
 };
-use crate::request::Request;
+use crate::request::{Endpoint, Request};
 use actix_web::{HttpResponse, cookie::Cookie, http::StatusCode};
 use quorate_app::{
     app::AppState,
@@ -134,7 +134,7 @@ pub fn redirect(request: &Request<'_>, provider: &Provider, requirements: &Requi
     }
     let repeated = request_uri::repeated(request, repeated)?;
     let repeated = repeated.iter().map(|(name, value)| (&**name, &**value));
-    let goto = response::with_query(format!("{}/authorize", request.issuer()), repeated);
+    let goto = response::with_query(request.url(Endpoint::Authorize), repeated);
     let sent = |name: &str| request.params.get(name);
     let locale = sent("ui_locales").or_else(|| sent("locale"));
     let journey = match requirements.journey.as_deref() {

@@ -15,7 +15,10 @@ use quorate_crypto::secrets;
 use quorate_raft::Challenge;
 use quorate_tokens::{
     error::{Error, Result},
-    settings::{client::Client, provider::PkceRule},
+    settings::{
+        client::{Client, ClientPkce},
+        provider::PkceRule,
+    },
 };
 
 /// Error message for a client that sends no S256 challenge.
@@ -29,6 +32,7 @@ pub const NO_PLAIN: &str = "Invalid value for code_challenge_method: it must be 
 pub fn challenge(params: &Params<'_>, rule: PkceRule, client: &Client, compat: Compat) -> Result<Option<Challenge>> {
     let required = match rule {
         PkceRule::All => true,
+        _ if client.pkce.is_some() => client.pkce == Some(ClientPkce::Required),
         PkceRule::Public => client.public,
         PkceRule::Passwordless => client.public && client.secrets.current.is_none(),
         PkceRule::Nobody => false,

@@ -79,7 +79,7 @@ pub async fn ask(
     };
     let fields = consent::fields(request).map(|(name, value)| (name.into(), value.into())).collect();
     let fields = request_uri::repeated(request, fields)?;
-    let back = format!("{}/{}", asked.issuer, Endpoint::Authorize.path());
+    let back = asked.request.url(Endpoint::Authorize);
     let back = response::with_query(back, fields.iter().map(|(name, value)| (&**name, &**value)));
     let wanted = request.params.get("claims").filter(|_| provider.openid.claims_parameter);
     let wanted: Map<String, Value> = wanted.and_then(|sent| serde_json::from_str(sent).ok()).unwrap_or_default();

@@ -24,13 +24,18 @@ const SCRIPT: &str = include_str!("check_session.js");
 
 /// Returns the page for the client's frame.
 pub fn frame() -> HttpResponse {
-    let script = STANDARD.encode(secrets::sha256(SCRIPT.as_bytes()));
+    page_with(SCRIPT)
+}
+
+/// Returns a page that any site may load in a frame, and that only runs `script`.
+pub(crate) fn page_with(script: &str) -> HttpResponse {
+    let hash = STANDARD.encode(secrets::sha256(script.as_bytes()));
     HttpResponse::Ok()
         .insert_header((header::CONTENT_TYPE, HeaderValue::from_static("text/html;charset=UTF-8")))
         .insert_header((header::CACHE_CONTROL, HeaderValue::from_static("public, max-age=300")))
         .insert_header((header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")))
-        .insert_header((header::CONTENT_SECURITY_POLICY, format!("default-src 'none'; script-src 'sha256-{script}'")))
-        .body(format!("<!doctype html><html lang=\"en\"><title>Session</title><script>{SCRIPT}</script></html>"))
+        .insert_header((header::CONTENT_SECURITY_POLICY, format!("default-src 'none'; script-src 'sha256-{hash}'")))
+        .body(format!("<!doctype html><html lang=\"en\"><title>Session</title><script>{script}</script></html>"))
 }
 
 #[cfg(test)]

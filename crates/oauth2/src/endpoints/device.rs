@@ -117,7 +117,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
             .await?
         {
             Outcome::Issued { .. } => {
-                let own = || format!("{}/{}", request.issuer(), Endpoint::DeviceUser.path());
+                let own = || request.url(Endpoint::DeviceUser);
                 let address = rules.verification_url.as_deref().map_or_else(own, str::to_owned);
                 let answer = DeviceAuthorizationResponse {
                     device_code: code.reveal(),

@@ -164,7 +164,8 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         Basis::new(app, &request.realm, (&client, &settings), Approval::Consent, Login::of(&caller, address), &scope)
             .with_denial(denial.as_ref());
     let exchanged = Exchanged::addressed(wishes.resources.clone()).map(Box::new);
-    let details = Details { basis, exchanged, ..user_grants::details(app, &provider, &caller, &scope) }.to_text()?;
+    let details =
+        Details { basis, exchanged, ..user_grants::details(app, &provider, &client, &caller, &scope) }.to_text()?;
     if allows && scope.iter().any(|scope| **scope == *"openid") {
         logout_token::remember(app, &caller, client_id, client.openid.backchannel.as_ref(), &wishes.issuer).await?;
     }
@@ -260,7 +261,7 @@ fn login(request: &Request<'_>, requirements: &Requirements) -> Result<HttpRespo
     let code = request.params.get("user_code").map(|code| ("user_code", code));
     let marker = requirements.limit_age().then(|| Marker::sign(request, requirements)).transpose()?;
     let repeated = code.into_iter().chain(marker.as_deref().map(|marker| (MARKER, marker)));
-    let goto = response::with_query(format!("{}/{}", request.issuer(), Endpoint::DeviceUser.path()), repeated);
+    let goto = response::with_query(request.url(Endpoint::DeviceUser), repeated);
 
     let required = requirements.login_parameters();
     let required = required.iter().map(|(name, value)| (*name, &**value));

@@ -47,7 +47,7 @@ pub fn metadata(request: &Request<'_>) -> HttpResponse {
 pub fn document(request: &Request<'_>) -> Value {
     let provider = Provider::of(request.app, &request.realm);
     let issuer = request.issuer();
-    let url = |endpoint: Endpoint| format!("{issuer}/{}", endpoint.path());
+    let url = |endpoint: Endpoint| format!("{issuer}/{}", endpoint.path_in(request.form));
     let mut claims: BTreeSet<&str> = standard_claims::claim_names(&provider).collect();
     claims.extend(["sub", "subname", "iss", "aud", "azp", "exp", "iat", "auth_time", "nonce", "acr", "amr", "sid"]);
     claims.extend(provider.openid.claims.iter().map(|claim| &**claim));
@@ -149,7 +149,9 @@ fn mtls_aliases(request: &Request<'_>, issuer: &str) -> Option<Value> {
     let host = request.app.login_limits().certificates.hosts.iter().find(|host| *host != "*")?;
     let mut issuer = Url::parse(issuer).ok()?;
     issuer.set_host(Some(host)).ok()?;
-    let alias = |(name, endpoint): (&str, Endpoint)| (name.to_owned(), format!("{issuer}/{}", endpoint.path()).into());
+    let alias = |(name, endpoint): (&str, Endpoint)| {
+        (name.to_owned(), format!("{issuer}/{}", endpoint.path_in(request.form)).into())
+    };
     let aliases = [
         ("token_endpoint", Endpoint::AccessToken),
         ("pushed_authorization_request_endpoint", Endpoint::PushedRequest),

@@ -14,6 +14,7 @@ use crate::{
         consent,
         redirect::{ResponseMode, Target},
     },
+    keycloak,
     oidc::id_token::Hint,
     request::{Endpoint, Request},
 };
@@ -22,6 +23,7 @@ use actix_web::{
     http::{StatusCode, header},
 };
 use quorate_app::identity::{
+    base_url::RealmForm,
     caller::Accept,
     sessions::{self, cookies},
 };
@@ -40,6 +42,10 @@ use quorate_tokens::{
 /// ended then.
 pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let Request { app, http, realm, params, .. } = request;
+    if let Some(token) = params.get("refresh_token").filter(|_| request.form == RealmForm::Keycloak) {
+        return Box::pin(keycloak::logout::handle(request, token)).await;
+    }
+
     let invalid = || Error::new(Code::BadRequest, "invalid id_token_hint");
     let hint = params.get("id_token_hint").map(|sent| Hint::read(app, realm, sent).ok_or_else(invalid));
     let hint = hint.transpose()?;

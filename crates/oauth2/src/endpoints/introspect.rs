@@ -8,6 +8,7 @@
 //! | 7662 §4   | allowed: the clients in `aud`, the requesting client,      | `may_introspect` |
 //! |           | clients with a special scope in their profile              |                  |
 //! |           | for a declared API: its client and its `introspectors`     |                  |
+//! | Keycloak  | clients with its profile see each other's tokens           | `share_profile`  |
 //! | AM        | a JWT in AM's form belongs to its `aud`, which is reported | `in_form_of_am`  |
 //! |           | as `client_id`                                             |                  |
 //! | 7662 §4   | for all others, the token looks inactive                   | [`handle`]       |
@@ -52,7 +53,7 @@ use quorate_tokens::{
     response, scope_list,
     settings::{
         algorithms::JwtKind,
-        client::{INTROSPECT_ALL, INTROSPECT_ANY_REALM},
+        client::{Client, INTROSPECT_ALL, INTROSPECT_ANY_REALM},
         protection::Protection,
         provider::Provider,
     },
@@ -331,13 +332,19 @@ fn may_introspect(
     let (id, facts) = (client.id.as_str(), token.metadata());
     let is_requester = facts.client == id && (provider.client_id_owns || in_form_of_am(token).is_none());
     let is_audience = || match token.api_record() {
-        None => token.is_addressed_to(id),
+        None => token.is_addressed_to(id) || share_profile(request, client, facts.client),
         Some(record) => request.app.views().apis.named(&request.realm, &record.claim.name).is_some_and(|declared| {
             let stands_for_api = *declared.api.name == *id && !client.client.is_self_registered;
             stands_for_api || declared.api.introspectors.iter().any(|listed| **listed == *id)
         }),
     };
     may_see(client, request, &RealmPath::from(facts.realm), is_requester || is_audience())
+}
+
+/// Whether `client`, and the client that has requested a token, both have the token profile `keycloak`.
+fn share_profile(request: &Request<'_>, client: &AuthenticatedClient, requester: &str) -> bool {
+    let requester = || Client::find(request.app, &request.realm, requester);
+    client.client.keycloak.is_some() && requester().is_some_and(|(requester, _)| requester.keycloak.is_some())
 }
 
 /// Whether the client of `request` may see a token of the realm `there`.

@@ -102,7 +102,11 @@ async fn opaque(request: &Request<'_>, client: &AuthenticatedClient, token: &str
 
 /// Revokes a refresh token, and with it all tokens of its grant. Any token of the grant will do, also one that was
 /// replaced.
-async fn refresh_token(request: &Request<'_>, client: &AuthenticatedClient, token: &RefreshToken) -> Result<()> {
+pub(crate) async fn refresh_token(
+    request: &Request<'_>,
+    client: &AuthenticatedClient,
+    token: &RefreshToken,
+) -> Result<()> {
     let handle = token.handle();
     let Some(stored) = request.app.views().refresh(handle).await else { return Ok(()) };
     let authorization = &stored.authorization;

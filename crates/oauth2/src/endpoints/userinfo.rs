@@ -70,7 +70,14 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     };
     let mut body = wanted.compute().await?;
     let wants_groups = group_claims::is_in_scope(facts.scope);
-    add_configured(&mut body, request, (facts.client, &client), (facts.owner, wants_groups), Place::UserInfo);
+    add_configured(
+        &mut body,
+        request,
+        (facts.client, &client),
+        (facts.owner, wants_groups),
+        facts.scope,
+        Place::UserInfo,
+    );
     body.insert("sub".into(), client.subject(app, &realm, facts.owner)?.into());
     // The name would show whom a pairwise subject stands for.
     if provider.subname && client.openid.subject_type == SubjectType::Public {

@@ -1,9 +1,11 @@
 //! Whether the login behind a grant or token is still enough for new tokens (G13). Every grant for a user, refresh and
 //! exchange asks this. The result can change back, so it revokes nothing.
 
+use crate::scope::is_offline;
 use quorate_app::{app::AppState, identity::mfa, state::principal::user_key};
 use quorate_raft::RealmPath;
 use quorate_tokens::{
+    details::ParsedAuthorization,
     settings::{client::Client, provider::Provider},
     token_subject::TokenSubject,
 };
@@ -31,6 +33,27 @@ pub fn check(
     client: &Client,
     subject: TokenSubject<'_>,
 ) -> Result<Passed, &'static str> {
+    check_with(app, realm, client, subject, None)
+}
+
+/// Like [`check`], for the login behind an authorization. The client can have its own lifetime for offline access.
+///
+/// # Errors
+/// As [`check`].
+pub fn check_grant(app: &AppState, client: &Client, grant: &ParsedAuthorization) -> Result<Passed, &'static str> {
+    let subject = TokenSubject::of(grant, &grant.details().basis);
+    let own_max_age = client.offline_max_grant_age.filter(|_| is_offline(&grant.scope));
+
+    check_with(app, &grant.realm, client, subject, own_max_age)
+}
+
+fn check_with(
+    app: &AppState,
+    realm: &RealmPath,
+    client: &Client,
+    subject: TokenSubject<'_>,
+    own_max_age: Option<u64>,
+) -> Result<Passed, &'static str> {
     let TokenSubject::User(name, login) = subject else { return Ok(Passed(())) };
     let (views, provider) = (app.views(), Provider::of(app, realm));
     let is_unproven = login.class() == Some(mfa::CLASS) && login.methods().is_some() && !login.has_second_factor();
@@ -38,7 +61,7 @@ pub fn check(
         Err(NOT_IN_GROUP)
     } else if is_unproven || !mfa::is_satisfied_by(views, &user_key(views, realm, name), login.methods()) {
         Err("The user's login has no second factor, and one is required. Request a new authorization.")
-    } else if provider.max_grant_age.is_some_and(|most| !login.is_received_within(most, views.now())) {
+    } else if own_max_age.or(provider.max_grant_age).is_some_and(|most| !login.is_received_within(most, views.now())) {
         Err("The user's login is older than the maximum lifetime of a grant. Request a new authorization.")
     } else if !client.openid.accepts_login(&provider.openid, login) {
         Err("The user's login has none of the classes that the client accepts. Request a new authorization.")

@@ -16,6 +16,7 @@ use crate::{
     apis::target::Targets,
     client_auth,
     grants::redeem,
+    keycloak,
     request::Request,
     scope,
     scripts::scope::Purpose,
@@ -37,6 +38,7 @@ use quorate_tokens::{
     error::{Code, Error, Result, unexpected},
     macaroon::{self, Unwrapped},
     proof_of_possession, scope_list,
+    settings::client::Client,
 };
 use std::sync::Arc;
 
@@ -117,6 +119,10 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
         Outcome::Rejected(rejection) => return Err(rejection.into()),
         Outcome::Done | Outcome::Written(_) => return Err(unexpected()),
     };
+    if let Some(session) = authorization.details().ends_with.filter(|_| client.client.keycloak.is_some()) {
+        session.record_use(app, &request.realm);
+    }
+
     let refresh_token = next.map(|next| refresh::text(app, settings, next)).transpose()?;
     let mut response = tokens.finish(issued, None, refresh_token)?;
     let allowed_by_caveats = caveats.expires(issued.1).secs().saturating_sub(issued.0.secs());
@@ -129,7 +135,7 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
 /// Returns the scope of the new access token. A script that validates scope sees what would be granted without it.
 async fn scope_of(asked: &TokenRequest<'_>, authorized: &[Arc<str>]) -> Result<Vec<Arc<str>>> {
     let TokenRequest { http: request, client, settings, .. } = asked;
-    let scope = narrowed(request, authorized, client.client.is_self_registered)?;
+    let scope = narrowed(request, authorized, &client.client)?;
     let profile = (client.id.as_str(), &*client.client);
     scope::validated(request, profile, settings, Purpose::RefreshToken, scope, authorized).await
 }
@@ -137,12 +143,13 @@ async fn scope_of(asked: &TokenRequest<'_>, authorized: &[Arc<str>]) -> Result<V
 /// Returns the requested part of the authorized scope, or all of it. Scopes of a declared API that were not authorized
 /// are left out like denied ones, unless no scope of an API remains. So are those that the first request has
 /// left out, such as `offline_access`.
-fn narrowed(request: &Request<'_>, authorized: &[Arc<str>], is_self_registered: bool) -> Result<Vec<Arc<str>>> {
+fn narrowed(request: &Request<'_>, authorized: &[Arc<str>], client: &Client) -> Result<Vec<Arc<str>>> {
+    let is_self_registered = client.is_self_registered;
     let Some(requested) = request.params.get("scope") else { return Ok(authorized.to_vec()) };
     let targets = Targets::of(request);
     let (mut granted, mut unknown, mut unauthorized) = (Vec::new(), Vec::new(), Vec::new());
     let mut is_for_api = false;
-    for value in scope_list::parse(requested)? {
+    for value in scope_list::parse(requested)?.into_iter().chain(keycloak::scope::kept_on_refresh(client, authorized)) {
         let scopes = match targets.refreshed(request, authorized, value) {
             Some(scopes) => {
                 is_for_api |= !scopes.is_empty();

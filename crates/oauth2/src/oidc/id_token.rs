@@ -103,7 +103,11 @@ impl IdTokenDraft<'_> {
         // The standard claim `groups` is added again with its record, so that it follows the user's groups.
         let had_standard_groups = request.script_of(&settings.claims).is_none() && claims.remove(GROUPS).is_some();
         let wants_groups = had_standard_groups || group_claims::is_in_scope(&authorization.scope);
-        add_configured(&mut claims, request, client, (owner, wants_groups), Place::IdToken);
+        add_configured(&mut claims, request, client, (owner, wants_groups), &authorization.scope, Place::IdToken);
+
+        if client.1.keycloak.is_some() {
+            claims.insert("typ".into(), "ID".into());
+        }
 
         let token = || {
             json!({

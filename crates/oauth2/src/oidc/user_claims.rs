@@ -17,7 +17,7 @@ use quorate_tokens::{
         openid::SubjectType,
         provider::{Provider, TokenSettings},
     },
-    standard_claims::{CLAIMS, EMAIL_VERIFIED, GROUPS, PREFERRED_USERNAME, UPDATED_AT},
+    standard_claims::{CLAIMS, EMAIL_VERIFIED, GROUPS, PREFERRED_USERNAME, UPDATED_AT, attribute_values},
 };
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
@@ -50,6 +50,8 @@ impl UserClaims<'_> {
     pub async fn compute(&self) -> Result<Map<String, Value>> {
         let mut claims = match self.request.script_of(&self.settings.claims) {
             Some(script) => scripts::claims::compute(self, script).await?,
+            // Its mappers decide, in `add_configured`.
+            None if self.client.1.keycloak.is_some() => Map::new(),
             None => self.standard(),
         };
         // Some applications take a missing claim for true, so it accompanies a script's `email`, too.
@@ -64,7 +66,7 @@ impl UserClaims<'_> {
     pub fn standard(&self) -> Map<String, Value> {
         let Self { provider, profile, scope, requested, .. } = *self;
         let first = |claim: &str, attribute: &str| {
-            values(profile, attribute).into_iter().find(|value| requested.accepts(claim, &json!(value)))
+            attribute_values(profile, attribute).into_iter().find(|value| requested.accepts(claim, &json!(value)))
         };
         let address = first("email", user_profile::MAIL.name).or(user_profile::MAIL.first(profile));
         let mut claims = Map::new();
@@ -72,7 +74,7 @@ impl UserClaims<'_> {
             let value = match claim {
                 _ if !requested.contains(claim) && !scope.iter().any(|scope| **scope == *of) => None,
                 UPDATED_AT => {
-                    provider.openid.timestamps.iter().find_map(|name| seconds(values(profile, name).first()?))
+                    provider.openid.timestamps.iter().find_map(|name| seconds(attribute_values(profile, name).first()?))
                 }
                 // The name would show whom a pairwise subject stands for.
                 PREFERRED_USERNAME => {
@@ -83,7 +85,7 @@ impl UserClaims<'_> {
                 GROUPS => Some(groups(self.request, self.owner)),
                 "email" => address.map(Value::from),
                 EMAIL_VERIFIED => address.map(|address| (!email::is_unverified(profile, address)).into()),
-                "address" => values(profile, attribute).first().map(|text| json!({ "formatted": text })),
+                "address" => attribute_values(profile, attribute).first().map(|text| json!({ "formatted": text })),
                 _ => first(claim, attribute).map(Value::from),
             };
             claims.extend(value.filter(|value| requested.accepts(claim, value)).map(|value| (claim.to_owned(), value)));
@@ -98,37 +100,24 @@ pub fn add_configured(
     request: &Request<'_>,
     (id, client): (&str, &Client),
     (owner, wants_groups): (&str, bool),
+    scope: &[Arc<str>],
     place: Place,
 ) {
     let views = request.app.views();
     for mapping in client.openid.claim_mappings.iter().filter(|mapping| mapping.places.contains(&place)) {
         let Some(user) = views.entry(&user_key(views, &request.realm, owner)) else { return };
-        let values = values(user.json(), &mapping.attribute);
+        let values = attribute_values(user.json(), &mapping.attribute);
         let value = if mapping.is_list { Some(json!(values)) } else { values.first().copied().map(Value::from) };
         claims.extend(value.map(|value| (mapping.claim.clone(), value)));
     }
 
-    GroupClaims { app: request.app, realm: &request.realm, user: owner, place }.add(claims, (id, client), wants_groups);
+    let group_claims = GroupClaims { app: request.app, realm: &request.realm, user: owner, place };
+    group_claims.add(claims, (id, client), wants_groups, scope);
 }
 
 /// Returns the names of a user's groups.
 fn groups(request: &Request<'_>, owner: &str) -> Value {
     request.app.views().group_names(&request.realm, owner).iter().map(|name| Value::from(&**name)).collect()
-}
-
-/// Returns the values of an attribute; of `mail`, only the verified ones.
-fn values<'p>(profile: &'p Value, attribute: &str) -> Vec<&'p str> {
-    let mut attributes = profile.as_object().into_iter().flatten();
-    let Some((name, value)) = attributes.find(|(name, _)| name.eq_ignore_ascii_case(attribute)) else {
-        return Vec::new();
-    };
-    if name == user_profile::USERNAME.name {
-        return vec![user_name(profile)];
-    }
-
-    let all = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice).iter().filter_map(Value::as_str);
-    all.filter(|text| !text.is_empty() && (name != user_profile::MAIL.name || !email::is_unverified(profile, text)))
-        .collect()
 }
 
 /// Converts a time as directories write it (`20261231235959Z`) to seconds since the epoch.

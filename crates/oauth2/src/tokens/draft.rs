@@ -13,6 +13,7 @@ use crate::{
     administration,
     apis::{consent, issuance::AccessRequest, target},
     exchange::may_act,
+    keycloak,
     oidc::user_claims::add_configured,
     request::Request,
     scope::audience::{self, TokenRequester},
@@ -82,9 +83,17 @@ impl AccessTokenDraft<'_> {
                 request,
                 client,
                 (user, group_claims::is_in_scope(&content.scope)),
+                &content.scope,
                 Place::AccessToken,
             );
         }
+        if let Some(profile) = &client.1.keycloak {
+            if grant_type == GrantType::ClientCredentials {
+                keycloak::access_token::add_service_account(&mut content, client.0, profile);
+            }
+            keycloak::access_token::complete(&mut content, request, client.0);
+        }
+
         let token = || {
             json!({
                 "clientId": client.0,

@@ -281,7 +281,12 @@ impl Grant<'_> {
 
     /// Whether a JWT has the form of RFC 9068.
     fn is_standard(&self) -> bool {
-        self.settings.has_standard_tokens || self.content.api.is_some()
+        (self.settings.has_standard_tokens && !self.has_keycloak_form()) || self.content.api.is_some()
+    }
+
+    /// Whether a JWT that is for no declared API has the claims of RFC 9068, but the type `JWT`.
+    fn has_keycloak_form(&self) -> bool {
+        self.client.client.keycloak.is_some()
     }
 
     fn template(&self, audit_process: u128, fields: String) -> Template {
@@ -323,6 +328,7 @@ impl Grant<'_> {
                 let issuers = RealmIssuers::new(self.app, self.realm);
                 let signed = match self.is_standard() {
                     true => key.sign_as(&issuers, "at+jwt", algorithm, &claims.standard())?,
+                    false if self.has_keycloak_form() => key.sign_with(&issuers, algorithm, &claims.standard())?,
                     false => client_based::sign(&issuers, key, algorithm, self.settings, &claims)?,
                 };
                 if self.settings.encrypted && !is_for_api { client_based::encrypt(&ring, &signed)? } else { signed }

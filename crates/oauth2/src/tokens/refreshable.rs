@@ -36,7 +36,7 @@ pub async fn scope(
 
     let id = authorization.client.as_str();
     let Some((client, _)) = Client::find(app, realm, id) else { return Ok(None) };
-    if login_policy::check(app, realm, &client, subject).is_err() || user_grants::has_ended(app, authorization) {
+    if login_policy::check_grant(app, &client, authorization).is_err() || user_grants::has_ended(app, authorization) {
         return Ok(None);
     }
 

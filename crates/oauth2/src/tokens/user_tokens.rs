@@ -29,6 +29,7 @@ use crate::{
         id_token::{self, IdToken},
         signer::Signer,
     },
+    scope::is_offline,
     tokens::authorized_content,
 };
 use quorate_app::{
@@ -112,8 +113,7 @@ impl<'t> UserTokens<'t> {
         let TokenRequest { http: request, client, provider, settings, .. } = asked;
         let profile = (client.id.as_str(), &*client.client);
         let grant_type = asked.grant_type();
-        let subject = TokenSubject::of(authorization, &authorization.details().basis);
-        let login_check = login_policy::check(request.app, &request.realm, &client.client, subject)
+        let login_check = login_policy::check_grant(request.app, &client.client, authorization)
             .map_err(|reason| Error::new(Code::InvalidGrant, reason))?;
         let time_left = user_grants::check(request.app, authorization, grant_type)?;
         let stored = authorization.stored().clone();
@@ -161,7 +161,12 @@ impl<'t> UserTokens<'t> {
         let wanted = authorization_details::narrow(request.params, provider, &client.client, &details.authorized)?;
         details.authorized = wanted;
         let content = draft.modify().await?;
-        let content = authorized_content::add(&authorization, details, audience, content, request.app.views().now());
+        let mut content =
+            authorized_content::add(&authorization, details, audience, content, request.app.views().now());
+        if let Some(session) = authorization.details().session.filter(|_| client.client.keycloak.is_some()) {
+            content.modification.fields.insert("sid".into(), session.sid(client.id.as_str()).into());
+        }
+
         let grant = Grant {
             app: request.app,
             realm: &request.realm,
@@ -198,7 +203,10 @@ impl<'t> UserTokens<'t> {
 
     /// Returns the lifetime of a refresh token that is issued now; `None` if it does not expire.
     pub fn refresh_ttl(&self) -> Option<DurationMs> {
-        self.asked.settings.refresh.ttl.into_iter().chain(self.time_left).min()
+        let offline = self.asked.client.client.offline_refresh_lifetime.filter(|_| is_offline(&self.stored.scope));
+        let ttl = offline.map(DurationMs::from_secs).or(self.asked.settings.refresh.ttl);
+
+        ttl.into_iter().chain(self.time_left).min()
     }
 
     /// Adds the persistent claims of a refresh token that the access token lacks.
@@ -277,8 +285,13 @@ impl<'t> UserTokens<'t> {
         code: Option<&str>,
         refresh_token: Option<String>,
     ) -> Result<TokenResponse> {
+        let refresh_seconds = self.refresh_ttl().map_or(0, |ttl| ttl.0 / 1000);
         let Self { asked, authorization, grant, prepared, id_token, pushed_for, .. } = self;
         let mut response = grant.finish(prepared, issued, expires)?;
+
+        if asked.client.client.keycloak.is_some() && refresh_token.is_some() {
+            response.more.insert("refresh_expires_in".into(), refresh_seconds.into());
+        }
         response.refresh_token = refresh_token;
         if let Some((signer, mut claims)) = id_token {
             if let Some(id) = pushed_for {

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::routes::Scope;
 use quorate_app::app::{delete, put};
+use quorate_app::identity::keycloak_issuer;
 use quorate_authn::{mail::settings as mail, providers::settings as providers};
 use quorate_crest::{
     ActionDescription, Call, Create, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape,
@@ -57,6 +58,7 @@ impl RealmService {
     async fn check(&self, call: &Call<'_>, stored: &Object) -> Result<(), Error> {
         match self.service.id {
             microservices::settings::SERVICE => microservices::settings::check(call, stored).await,
+            PROVIDER => keycloak_issuer::check(call.app, call.realm, stored).map_err(Error::bad_request),
             _ => Ok(()),
         }
     }

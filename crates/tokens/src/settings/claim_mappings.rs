@@ -20,14 +20,18 @@ impl Place {
     /// All places.
     pub const ALL: [Self; 3] = [Self::IdToken, Self::UserInfo, Self::AccessToken];
 
+    /// Returns its name in settings.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::IdToken => "id_token",
+            Self::UserInfo => "userinfo",
+            Self::AccessToken => "access_token",
+        }
+    }
+
     /// Parses names that are separated by spaces or commas; `None` if one is unknown, or if there is none.
-    pub(super) fn parse_list(text: &str) -> Option<Vec<Self>> {
-        let place = |word| match word {
-            "id_token" => Some(Self::IdToken),
-            "userinfo" => Some(Self::UserInfo),
-            "access_token" => Some(Self::AccessToken),
-            _ => None,
-        };
+    pub(crate) fn parse_list(text: &str) -> Option<Vec<Self>> {
+        let place = |word| Self::ALL.into_iter().find(|place| place.name() == word);
         let places = text.split([' ', ',']).filter(|word| !word.is_empty()).map(place).collect::<Option<Vec<_>>>()?;
         (!places.is_empty()).then_some(places)
     }
@@ -66,18 +70,22 @@ impl ClaimMapping {
         let (name, attribute) = pair.rsplit_once('=').map(|(name, attribute)| (name.trim(), attribute.trim()))?;
         let claim = name.strip_suffix("[]").unwrap_or(name);
         let places = Place::parse_list(places)?;
-        let is_protected = is_fixed(claim)
-            || is_protected_from_scripts(claim)
-            || is_protected_from_policies(claim)
-            || OVERRIDABLE.iter().chain(&RESERVED).any(|name| *name == claim);
         let attribute = canonical(attribute)?.into_owned();
-        (!claim.is_empty() && !is_protected).then(|| Self {
+        (!claim.is_empty() && !is_protected(claim)).then(|| Self {
             claim: claim.to_owned(),
             attribute,
             is_list: claim != name,
             places,
         })
     }
+}
+
+/// Whether the server computes or reads a claim, so that no row can set it.
+pub(crate) fn is_protected(claim: &str) -> bool {
+    is_fixed(claim)
+        || is_protected_from_scripts(claim)
+        || is_protected_from_policies(claim)
+        || OVERRIDABLE.iter().chain(&RESERVED).any(|name| *name == claim)
 }
 
 /// Whether a row is valid.

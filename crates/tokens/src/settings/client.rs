@@ -10,7 +10,7 @@
 use super::{
     backchannel::BackchannelClient,
     certificate::CertificateSettings,
-    checks,
+    checks, client_groups,
     client_secret::{self, Secrets},
     config::{
         client::{AdvancedClientConfig, CoreClientConfig, OidcClientConfig, SigningClientConfig, UmaClientConfig},
@@ -26,7 +26,7 @@ use super::{
     security_profile::Profile,
     texts::{Texts, scope_names},
 };
-use crate::error::Result;
+use crate::{error::Result, keycloak::KeycloakProfile};
 use quorate_app::{
     app::{AppState, published::Reach},
     identity::{names, party_keys::PartyKeys, realms},
@@ -42,7 +42,7 @@ use quorate_raft::{LogPosition, RealmPath};
 use serde_json::{Map, Value};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
-pub use super::config::values::{AuthMethod, Lifetime};
+pub use super::config::values::{AuthMethod, ClientPkce, Lifetime};
 
 /// Scope that allows its client to introspect all tokens of its realm.
 pub const INTROSPECT_ALL: &str = "am-introspect-all-tokens";
@@ -104,6 +104,10 @@ pub struct Client {
     pub response_modes: Option<Vec<Box<str>>>,
     /// Whether its client-based tokens have the form of RFC 9068.
     pub has_standard_tokens: bool,
+    /// Its settings of the token profile `keycloak`, if it has that profile.
+    pub keycloak: Option<KeycloakProfile>,
+    /// Its exception from the provider's rule for PKCE.
+    pub pkce: Option<ClientPkce>,
     /// Types of authorization details that it may request (RFC 9396 §10).
     pub authorization_details_types: Vec<Box<str>>,
     /// Whether it has to push its authorization requests (RFC 9126 §6).
@@ -128,6 +132,10 @@ pub struct Client {
     pub access_lifetime: Option<u64>,
     /// Lifetime of refresh tokens; `None` inherits.
     pub refresh_lifetime: Option<Lifetime>,
+    /// Lifetime of refresh tokens for offline access, seconds; `None` for that of the others.
+    pub offline_refresh_lifetime: Option<u64>,
+    /// Age of the login from which a grant for offline access gets no more tokens, seconds; `None` inherits.
+    pub offline_max_grant_age: Option<u64>,
     /// Time for which a replaced refresh token still works, seconds; `None` inherits.
     pub refresh_grace: Option<u64>,
     /// Lifetime of ID tokens, seconds; `None` inherits.
@@ -170,6 +178,17 @@ pub struct Client {
 fn origin(document: &Value) -> Option<&str> {
     let (section, name) = AdvancedClientConfig::dynamic_registration().place();
     document[section][name].as_str().filter(|origin| !origin.is_empty())
+}
+
+/// Names the settings in a client's document that nodes of release 0.4 would ignore or misread, if it has any.
+pub fn needs_format_level_6(document: &Value) -> Option<&'static str> {
+    let advanced = AdvancedClientConfig::of_document(document);
+
+    if advanced.access_token_profile == Some(AccessTokenProfile::Keycloak) || advanced.pkce.is_some() {
+        return Some("pkce, and the token profile keycloak,");
+    }
+    let has_new_groups = client_groups::needs_format_level_6(&OidcClientConfig::of_document(document));
+    has_new_groups.then_some("claimGroups, and places in roleGroups,")
 }
 
 impl Client {
@@ -241,6 +260,8 @@ impl Client {
             },
             must_sign_requests: advanced.require_signed_request_object,
             has_standard_tokens: advanced.access_token_profile == Some(AccessTokenProfile::Rfc9068),
+            keycloak: KeycloakProfile::compile(&advanced, &oidc),
+            pkce: advanced.pkce,
             must_push: advanced.require_pushed_authorization_requests,
             backchannel: BackchannelClient::compile(&advanced),
             security_profile: advanced.security_profile,
@@ -252,6 +273,8 @@ impl Client {
             code_lifetime: own(core.authorization_code_lifetime),
             access_lifetime: own(core.access_token_lifetime),
             refresh_lifetime: Some(core.refresh_token_lifetime).filter(|lifetime| *lifetime != Lifetime::Seconds(0)),
+            offline_refresh_lifetime: own(advanced.offline_refresh_token_lifetime),
+            offline_max_grant_age: own(advanced.offline_max_grant_lifetime),
             refresh_grace: own(advanced.refresh_token_grace_period),
             id_token_lifetime: own(oidc.jwt_token_lifetime),
             userinfo: Protection::userinfo(&signing, id_token_algorithm),

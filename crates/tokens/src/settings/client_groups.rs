@@ -4,11 +4,9 @@ use super::{claim_mappings::Place, config::client::OidcClientConfig, group_refer
 use quorate_app::state::{
     principal::{user_id, user_key},
     references,
-    settings::SettingsGroup,
     views::Views,
 };
 use quorate_raft::{Kind, RealmPath};
-use serde_json::Value;
 use std::{
     collections::{BTreeSet, HashMap},
     sync::Arc,
@@ -75,9 +73,8 @@ fn rules_by_place(entries: &[Box<str>]) -> HashMap<Place, Rules> {
     by_place
 }
 
-/// Whether a client's document has settings about groups that release 0.4 would ignore or misread.
-pub fn needs_format_level_6(client: &Value) -> bool {
-    let config = OidcClientConfig::of_document(client);
+/// Whether a client has settings about groups that release 0.4 would ignore or misread.
+pub(super) fn needs_format_level_6(config: &OidcClientConfig) -> bool {
     !config.claim_groups.is_empty() || config.role_groups.iter().any(|entry| Selection::parse(entry).1.is_some())
 }
 

@@ -310,6 +310,11 @@ impl Provider {
             scope_policy_set: uses_scope_policies
                 .then(|| own.scope_policy_set.as_ref().unwrap_or(&self.scope_policy_set).clone()),
         };
+        if client.keycloak.is_some() {
+            // Its applications decode the tokens, and many accept no other algorithm.
+            settings.format = Format::ClientBased(Some(Algorithm::RS256));
+            (settings.encrypted, settings.compressed, settings.macaroons) = (false, false, None);
+        }
         if let Some(profile) = Profile::of(self, client) {
             profile.limit(&mut settings);
         }

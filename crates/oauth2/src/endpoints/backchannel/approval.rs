@@ -149,7 +149,7 @@ impl Approver<'_> {
         let scope =
             scope_policy::decide_scope(app, http, realm, (id, &client), &settings, scope, asker).await?.with_owner();
         let mut details = match self.session {
-            Some(caller) => Details::by(app, &provider, caller, &scope),
+            Some(caller) => Details::by(app, &provider, &client, caller, &scope),
             None => {
                 let methods = login.methods().unwrap_or_default();
                 let amr = reported_methods(app, realm, &provider, methods, login.journey().as_slice());

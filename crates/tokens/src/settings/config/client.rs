@@ -1,8 +1,12 @@
 //! Attributes of OAuth 2.0 clients.
 
 use super::values::{
-    ANY_ALGORITHM, ATTESTED, AccessTokenProfile, AuthMethod, ClientType, DeliveryMode, Lifetime, METADATA_DOCUMENT,
-    PROFILES, PluginType, Profile, Registrant, ResponseFormat, Status, SubjectType,
+    ANY_ALGORITHM, ATTESTED, AccessTokenProfile, AuthMethod, ClientPkce, ClientType, DeliveryMode, Lifetime,
+    METADATA_DOCUMENT, PROFILES, PluginType, Profile, Registrant, ResponseFormat, Status, SubjectType,
+};
+use crate::keycloak::{
+    mapper::is_mapper,
+    roles::{is_role, is_scope_entry},
 };
 use crate::settings::{
     checks::{CONTENT_ENCRYPTION, KEY_ENCRYPTION_OF_CLIENTS, SIGNATURES, SIGNATURES_OF_CLIENTS, response_type, scope},
@@ -190,7 +194,8 @@ settings_group! {
         /// Values of response_mode that the client may use. If the list is empty, all are allowed.
         response_modes: Vec<Box<str>>
             => "response_modes", "Response Modes";
-        /// With rfc9068, client-based access tokens have the claims and the type of that RFC.
+        /// With rfc9068, client-based access tokens have the claims and the type of that RFC. With keycloak, tokens have
+        /// Keycloak's form, and the claims of protocolMappers.
         access_token_profile: Option<AccessTokenProfile>
             => "accessTokenProfile", "Form Of Client-Based Access Tokens";
         /// Types that a request may use in authorization_details (RFC 9396).
@@ -222,6 +227,16 @@ settings_group! {
         /// Allows a token exchange without an actor token, even if the subject token names actors.
         token_exchange_needs_no_actor: bool
             => "tokenExchangeNeedsNoActor", "Token Exchange Needs No Actor Token", stored_as_string();
+        /// With required, the client must use PKCE. With optional, it need not, unless the provider requires PKCE of all
+        /// clients. If unset, the provider's rule applies.
+        pkce: Option<ClientPkce>
+            => "pkce", "PKCE";
+        /// Replaces refreshTokenLifetime for grants with the scope offline_access.
+        offline_refresh_token_lifetime: u64
+            => "offlineRefreshTokenLifetime", "Offline Refresh Token Lifetime (seconds)";
+        /// Replaces the provider's maxGrantLifetime for grants with the scope offline_access.
+        offline_max_grant_lifetime: u64
+            => "offlineMaxGrantLifetime", "Maximum Lifetime Of Offline Grants (seconds)";
     }
 }
 
@@ -277,6 +292,19 @@ settings_group! {
         /// The client requires the claim sid in logout tokens.
         backchannel_logout_session_required: bool = false
             => "backchannel_logout_session_required", "Backchannel Logout Session Required";
+        /// With the token profile keycloak: the claims, such as `realm_access.roles[]=realmRoles|access_token`.
+        protocol_mappers: Vec<Box<str>>
+            => "protocolMappers", "Protocol Mappers (claim=source)", check(is_mapper);
+        /// With the token profile keycloak: the roles of a user that its tokens may have, such as `role/editor`, `role/*`,
+        /// `client-role/shop/*` or `client-role/*`. Empty allows none.
+        role_scope: Vec<Box<str>>
+            => "roleScope", "Role Scope", check(is_scope_entry);
+        /// With the token profile keycloak: roles in the tokens of every user, such as `client-role/account/view-profile`.
+        fixed_roles: Vec<Box<str>>
+            => "fixedRoles", "Roles Of Every User", check(is_role);
+        /// With the token profile keycloak: roles in the client's own tokens, such as `role/reader`.
+        service_account_roles: Vec<Box<str>>
+            => "serviceAccountRoles", "Service Account Roles", check(is_role);
     }
 }
 

@@ -10,6 +10,7 @@ use crate::settings::{
     grant_type::{GrantType, GrantTypes},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::identity::keycloak_issuer;
 use quorate_app::{
     identity::origin::certificate::Format as CertificateFormat,
     settings_group,
@@ -271,7 +272,11 @@ settings_group! {
             => "securityProfile", "Security Profile", one_of(PROFILES);
         /// With rfc9068, client-based access tokens have the claims and the type of that RFC.
         access_token_profile: Option<AccessTokenProfile>
-            => "accessTokenProfile", "Form Of Client-Based Access Tokens";
+            => "accessTokenProfile", "Form Of Client-Based Access Tokens", one_of(&[AccessTokenProfile::Rfc9068.name()]);
+        /// Path of the issuer that the realm had in Keycloak, such as /realms/shop or /auth/realms/shop. The realm then also
+        /// responds at Keycloak's paths, with that issuer. The last segment must be the realm's name.
+        keycloak_issuer_path: Option<Box<str>>
+            => keycloak_issuer::SETTING.1, "Path Of The Issuer In Keycloak", check(keycloak_issuer::is_valid);
         /// Types that a request may use in authorization_details (RFC 9396).
         authorization_details_types: Vec<Box<str>>
             => "authorization_details_types", "Types Of Authorization Details";

@@ -181,6 +181,18 @@ settings_enum! {
     pub enum AccessTokenProfile {
         /// JWT Profile for OAuth 2.0 Access Tokens.
         Rfc9068 = "rfc9068",
+        /// Tokens as Keycloak issues them; for clients only.
+        Keycloak = "keycloak",
+    }
+}
+
+settings_enum! {
+    /// A client's exception from the provider's rule for PKCE.
+    pub enum ClientPkce {
+        /// It must use PKCE, also if it is confidential.
+        Required = "required",
+        /// It may do without, unless the provider requires PKCE of all clients.
+        Optional = "optional",
     }
 }
 

@@ -1,0 +1,60 @@
+//! The scope of a request from a client with the token profile `keycloak`.
+
+use crate::{
+    apis::target::{self, Targets},
+    request::Request,
+};
+use quorate_policy::api::split_scope;
+use quorate_tokens::{
+    keycloak::KeycloakProfile,
+    settings::{client::Client, grant_type::GrantType},
+};
+use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
+
+/// Returns the parameter `scope` as it applies. With the profile, it also has the client's default scopes, and a scope
+/// whose mapper names a declared API is a scope of that API.
+///
+/// An exchange, and a request that names an API itself, get only what they ask for. Keycloak has neither.
+pub fn parameter<'r>(request: &Request<'r>, client: &Client) -> Option<Cow<'r, str>> {
+    let sent = request.params.get("scope");
+    let Some(profile) = &client.keycloak else { return sent.map(Cow::Borrowed) };
+
+    let mut scope = Vec::from_iter(sent.unwrap_or_default().split(' ').filter(|scope| !scope.is_empty()));
+    let is_exchange = request.params.get("grant_type") == Some(GrantType::TokenExchange.name());
+    let names_api = Targets::of(request).name_api() || !target::apis_in(request.app, &request.realm, &scope).is_empty();
+    if is_exchange || names_api {
+        return sent.map(Cow::Borrowed);
+    }
+
+    scope.extend(client.default_scopes.iter().map(|scope| &**scope));
+    let scope = with_api(request, (client, profile), &scope);
+    (!scope.is_empty()).then(|| scope.join(" ").into())
+}
+
+/// Qualifies the scopes that belong to a declared API. A token has one audience, so this needs exactly one API.
+fn with_api(request: &Request<'_>, (client, profile): (&Client, &KeycloakProfile), scope: &[&str]) -> Vec<String> {
+    let api_of = |scope: &str| {
+        let mappers = profile.mappers.iter().filter(|mapper| mapper.scope.as_deref() == Some(scope));
+        let mut apis =
+            mappers.filter_map(|mapper| request.app.views().apis.for_audience(&request.realm, mapper.audience()?));
+        apis.find(|declared| declared.api.scopes.contains_key(scope) && client.scope(scope).is_some())
+    };
+
+    let apis = Vec::from_iter(scope.iter().map(|scope| api_of(scope)));
+    let names = BTreeSet::from_iter(apis.iter().flatten().map(|declared| &declared.api.name));
+
+    let qualified = scope.iter().zip(&apis).map(|(scope, declared)| match declared {
+        Some(declared) if names.len() == 1 => declared.api.qualified(scope),
+        _ => (*scope).to_owned(),
+    });
+    qualified.collect()
+}
+
+/// Returns the client's default scopes among those that were `authorized`. With the profile, a refresh keeps them.
+pub fn kept_on_refresh<'a>(client: &'a Client, authorized: &'a [Arc<str>]) -> impl Iterator<Item = &'a str> {
+    let is_default = |scope: &&str| {
+        let short = split_scope(scope).map_or(*scope, |(_, short)| short);
+        client.keycloak.is_some() && client.default_scopes.iter().any(|default| **default == *short)
+    };
+    authorized.iter().map(|scope| &**scope).filter(is_default)
+}
