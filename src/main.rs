@@ -83,6 +83,7 @@ fn run(command: Command) -> Exit {
         Command::Whoami(whoami) => whoami.run(),
         Command::Status(status) => status.run(),
         Command::Token(token) => token.run(),
+        Command::Client(client) => client.run(),
         Command::User(user) => user.run(),
         Command::Mapping(mapping) => mapping.run(),
         Command::Esv(esv) => quorate_migrate::esv::run(&esv),

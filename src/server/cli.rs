@@ -23,6 +23,7 @@
 //! | `quorate whoami`         | [`Whoami`]        | [`Whoami::run`]         |
 //! | `quorate status`         | [`Status`]        | [`Status::run`]         |
 //! | `quorate token`          | [`Token`]         | [`Token::run`]          |
+//! | `quorate client …`       | [`ClientCommand`] | [`ClientCommand::run`]  |
 //! | `quorate user …`         | [`UserCommand`]   | [`UserCommand::run`]    |
 //! | `quorate mapping …`      | [`MappingCommand`] | [`MappingCommand::run`] |
 //! | `quorate esv …`          | [`Esv`]           | `esv::run`              |
@@ -46,6 +47,7 @@ pub use manual::{Completions, Manual};
 pub use quorate_migrate::{
     access_request::AccessRequestCommand,
     api::ApiCommand,
+    client_command::ClientCommand,
     esv::Esv,
     export::Export,
     holds::HoldsCommand,
@@ -186,6 +188,9 @@ pub enum Command {
     Status(Status),
     /// Print a token for the administrative API, or a client's token for an API
     Token(Token),
+    /// Change the URIs, the secret and other settings of an OAuth 2.0 client
+    #[command(subcommand)]
+    Client(ClientCommand),
     /// Lock and unlock users
     #[command(subcommand)]
     User(UserCommand),

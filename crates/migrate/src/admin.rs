@@ -690,10 +690,14 @@ pub fn from_input() -> io::Result<Secret> {
     }
 }
 
+/// Reads a secret from a file, or from standard input if the file is `-`.
+pub(crate) fn from_file(file: &std::path::Path) -> io::Result<Secret> {
+    if file.as_os_str() == "-" { from_input() } else { Secret::read(file) }
+}
+
 fn password(admin: &Admin) -> io::Result<Secret> {
     let secret = match &admin.password_file {
-        Some(file) if file.as_os_str() == "-" => from_input(),
-        Some(file) => Secret::read(file),
+        Some(file) => from_file(file),
         None => match std::env::var("QUORATE_ADMIN_PASSWORD") {
             Ok(password) => Secret::of_file(password.as_bytes()),
             Err(_) => Secret::of_file(prompt(&format!("password of {}", admin.user()))?.as_bytes()),

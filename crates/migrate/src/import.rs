@@ -28,7 +28,7 @@ use crate::{
         realm_named,
         report::{Entry, Report, Unfinished, printable},
     },
-    users::{self, Target, UserOptions},
+    users::{self, Applications, KeycloakOptions, Target, UserOptions},
 };
 use clap::Args;
 use identities::Identities;
@@ -57,6 +57,9 @@ pub struct Import {
     /// How to read files with users.
     #[command(flatten)]
     pub users: UserOptions,
+    /// How to import a realm of Keycloak.
+    #[command(flatten)]
+    pub keycloak: KeycloakOptions,
     /// Report what would be done, and write nothing
     #[arg(long)]
     pub dry_run: bool,
@@ -100,13 +103,18 @@ pub fn run(import: &Import) -> Exit {
         }
     };
     match perform(import, &mut tell) {
-        Ok(report) => {
-            let unfinished = report.to_json().get("unfinished").map(|value| format!(r#","unfinished":{value}"#));
-            match import.json {
-                true => say(&format!("{}]{}}}", start.unwrap_or_default(), unfinished.unwrap_or_default())),
-                false => say(&report.summary()),
+        Ok((report, applications)) => {
+            if import.json {
+                let mut members = applications.to_json();
+                members.extend(report.to_json().get("unfinished").map(|value| ("unfinished", value.clone())));
+
+                let rest = String::from_iter(members.iter().map(|(name, value)| format!(r#","{name}":{value}"#)));
+                say(&format!("{}]{rest}}}", start.unwrap_or_default()));
+            } else {
+                say(&format!("{applications}{}", report.summary()));
             }
-            let fine = report.is_ok() && (!import.strict || report.is_exact());
+
+            let fine = report.is_ok() && (!import.strict || (report.is_exact() && applications.can_work()));
             if fine { Exit::Done } else { Exit::Failed }
         }
         Err(stopped) => {
@@ -117,18 +125,20 @@ pub fn run(import: &Import) -> Exit {
 }
 
 /// Runs the import; calls `tell` with the result of each object.
-fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<Report, Stopped> {
+fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<(Report, Applications), Stopped> {
     let mut found = sources::collect(&import.files, &import.options).map_err(Stopped::Unreadable)?;
     let mut user_files = found.take_user_files(&import.users).map_err(Stopped::Unreadable)?;
-    let keycloak = users::take_keycloak_export(&mut user_files).map_err(|error| Stopped::Unreadable(vec![error]))?;
-    let mut session = Session::start_for(&import.admin, Access::Write)?;
+    let mut keycloak =
+        users::take_keycloak_export(&mut user_files).map_err(|error| Stopped::Unreadable(vec![error]))?;
     let realm = realm_named(&import.options.realm);
+    import.keycloak.apply_to(keycloak.as_mut(), &realm).map_err(|error| Stopped::Unreadable(vec![error]))?;
+    let mut session = Session::start_for(&import.admin, Access::Write)?;
 
-    let mut deleted_clients = Vec::new();
-    if let Some(export) = &keycloak {
+    let (mut deleted_clients, mut applications) = (Vec::new(), Applications::default());
+    if let Some(export) = &mut keycloak {
         let clients = export.clients_for(&mut target(&mut session, &realm, import))?;
         found.add_clients(&export.path, clients.to_write);
-        deleted_clients = clients.deleted;
+        (deleted_clients, applications) = (clients.deleted, clients.applications);
     }
     if import.dry_run && !found.is_empty() {
         session.try_out(Purpose::DryRun)?;
@@ -170,7 +180,9 @@ fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<Report
         );
         report.unfinished = uploaded.err().map(|error| Unfinished { why: error.to_string(), remaining: Vec::new() });
     }
-    Ok(report)
+
+    applications.note_results(&report);
+    Ok((report, applications))
 }
 
 const fn target<'t>(session: &'t mut Session, realm: &'t str, import: &Import) -> Target<'t> {

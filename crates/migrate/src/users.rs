@@ -27,7 +27,8 @@ mod upload;
 pub(crate) mod variables;
 
 pub use format::Format;
-pub(crate) use keycloak::{Export as KeycloakExport, ImportedClient, Target};
+pub use keycloak::KeycloakOptions;
+pub(crate) use keycloak::{Applications, Export as KeycloakExport, ImportedClient, Target};
 pub(crate) use upload::upload;
 
 use clap::Args;
@@ -75,8 +76,6 @@ enum Record {
     Realm(String),
     /// The other system lets users sign in with their email address.
     EmailLogin,
-    /// Something that an administrator must do by hand. These are listed at the end.
-    ToDo(String),
     /// Something that is not imported.
     Skipped {
         object: String,
@@ -180,7 +179,7 @@ impl UserFile {
                 Record::Group(_) => has_groups = true,
                 Record::Keycloak(part) => keycloak = Some(part),
                 Record::Realm(name) => realm = Some(name),
-                Record::Skipped { .. } | Record::ToDo(_) | Record::EmailLogin => {}
+                Record::Skipped { .. } | Record::EmailLogin => {}
             }
             Ok(())
         })?;

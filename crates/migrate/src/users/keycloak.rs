@@ -3,38 +3,50 @@
 //! An import grants no more than Keycloak did. A restriction is carried over, also if it is Keycloak's default. If that
 //! is impossible, the user or client is closed, or the report names the difference.
 //!
-//! | topic                                                   | where                           |
-//! |---------------------------------------------------------|---------------------------------|
-//! | everything but the users, from all files                | `export`                        |
-//! | the JSON types of flags and numbers                     | `types`                         |
-//! | what the import does not know, and therefore reports    | `unknown`                       |
-//! | users, and what the realm requires of each              | `user`, `otp`, `login_rules`    |
-//! | what an authentication flow requires                    | `flows`                         |
-//! | clients, their claims and the lifetimes of their tokens | `client`, `claims`, `lifetimes` |
-//! | clients that exist already                              | `existing_clients`, `allowed`   |
-//! | what the server remembers of them                       | `client_records`                |
-//! | what earlier imports had, and the files lack            | `withdrawals`                   |
-//! | roles and groups                                        | `roles`                         |
-//! | settings that are carried over, and those that are not  | `limits`, `settings`            |
-//! | the realm that receives the import                      | `target`                        |
+//! | topic                                                  | where                                    |
+//! |--------------------------------------------------------|------------------------------------------|
+//! | the options of the command                             | `options`                                |
+//! | everything but the users, from all files               | `export`                                 |
+//! | the JSON types of flags and numbers                    | `types`                                  |
+//! | what the import does not know, and therefore reports   | `unknown`                                |
+//! | users, and what the realm requires of each             | `user`, `otp`, `login_rules`             |
+//! | what an authentication flow requires                   | `flows`                                  |
+//! | clients, their URIs and the lifetimes of their tokens  | `client`, `uris`, `lifetimes`            |
+//! | their scopes and mappers in the export                 | `client_scopes`, `mapping`               |
+//! | their claims, with the token profile and without it    | `profile`; `claims`, `standard_scopes`   |
+//! | whether their applications work, and what is left      | `readiness`                              |
+//! | scopes that can become declared APIs                   | `api_file`                               |
+//! | clients that exist already                             | `existing_clients`, `allowed`            |
+//! | what the server remembers of them                      | `client_records`                         |
+//! | what earlier imports had, and the files lack           | `withdrawals`                            |
+//! | roles and groups                                       | `roles`                                  |
+//! | settings that are carried over, and those that are not | `limits`, `settings`                     |
+//! | the realm that receives the import                     | `target`                                 |
 
 mod allowed;
+mod api_file;
 mod claims;
 mod client;
 mod client_records;
+mod client_scopes;
 mod existing_clients;
 mod export;
 mod flows;
 mod lifetimes;
 mod limits;
 mod login_rules;
+mod mapping;
+mod options;
 mod otp;
+mod profile;
+mod readiness;
 mod roles;
 mod settings;
 mod standard_scopes;
 mod target;
 mod types;
 mod unknown;
+mod uris;
 mod user;
 mod withdrawals;
 
@@ -42,6 +54,8 @@ pub(crate) use client::ImportedClient;
 pub(crate) use export::Export;
 pub(super) use export::Part;
 pub(super) use login_rules::LoginRules;
+pub use options::KeycloakOptions;
+pub(crate) use readiness::Applications;
 pub(crate) use target::Target;
 pub(super) use withdrawals::{GroupsInFiles, UsersInFiles, Withdrawals};
 
@@ -108,7 +122,10 @@ impl Reader<'_, '_> {
     fn member(&mut self, name: String, mut value: Value) -> io::Result<()> {
         types::normalize_member(&name, &mut value).map_err(io::Error::other)?;
         let records = match name.as_str() {
-            "realm" => return (self.sink)(Record::Realm(text(&value).to_owned())),
+            "realm" => {
+                self.part.realm = Some(text(&value).to_owned());
+                return (self.sink)(Record::Realm(text(&value).to_owned()));
+            }
             "federatedUsers" => {
                 self.part.has_federated_users |= !is_blank(&value);
                 return Ok(());

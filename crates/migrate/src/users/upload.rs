@@ -235,10 +235,6 @@ pub(crate) fn upload(
                 upload.report(&[upload.server.entry(object, Verdict::Unsupported, vec![why])]);
                 Ok(())
             }
-            Record::ToDo(task) => {
-                to_do.push(task);
-                Ok(())
-            }
             Record::EmailLogin => {
                 has_email_login = true;
                 Ok(())

@@ -219,7 +219,7 @@ async fn claims_have_only_the_roles_and_groups_of_their_mappers() {
         ],
         "clients": [wiki(json!({"protocolMappers": mappers}))],
     }));
-    realm.import_successfully(&[&export], &[]);
+    realm.import_successfully(&[&export], &["--no-token-profile"]);
 
     let ann = realm.tokens("ann", "openid groups").await;
     assert_eq!(realm.claim(&ann, "roles").await, json!([[], [], null]));
@@ -233,7 +233,7 @@ async fn the_default_lifetimes_of_keycloak_apply() {
     let realm = Realm::new().await;
     let export = export(json!({"users": [user("ann", json!({}))], "clients": [wiki(json!({}))]}));
 
-    let output = realm.import(&[&export], &["--strict"]);
+    let output = realm.import(&[&export], &["--strict", "--no-token-profile"]);
     assert!(!output.status.success() && text(&output).contains("a logout does not revoke"), "{}", text(&output));
 
     let tokens = realm.tokens("ann", "openid").await;

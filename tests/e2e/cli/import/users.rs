@@ -126,7 +126,8 @@ async fn a_hash_in_an_am_export_is_set_once() {
 #[actix_web::test]
 async fn a_keycloak_export_gives_a_working_realm() {
     let (cluster, path) = (Cluster::of(1).await, fixture("users").join("keycloak-realm.json"));
-    let import = || text(&run(&cluster, 0, &["import", "--plain-passwords", path.to_str().unwrap()]));
+    let import =
+        || text(&run(&cluster, 0, &["import", "--plain-passwords", "--no-token-profile", path.to_str().unwrap()]));
     let report = import();
     let (objects, tasks) = report.split_once("left to do").unwrap_or_else(|| panic!("{report}"));
     assert!(

@@ -1,5 +1,7 @@
 //! What Keycloak allows a client, but the import cannot write. An administrator may add it, and a later import keeps it.
 
+use quorate_tokens::keycloak::mapper::Mapper;
+
 /// Values of a client's lists, in addition to those that are imported.
 #[derive(Default)]
 pub(crate) struct Allowed {
@@ -12,13 +14,20 @@ pub(crate) struct Allowed {
     pub scopes: Vec<String>,
     pub default_scopes: Vec<String>,
     pub role_groups: Vec<String>,
+    /// Roles of Keycloak itself that only some users had.
+    pub fixed_roles: Vec<String>,
+    /// Claims of the mappers that are left out, which an administrator may replace.
+    pub claims: Vec<String>,
+    pub any_loopback_port: bool,
+    /// Upper limits of the settings for offline access.
+    pub offline: Vec<(&'static str, u64)>,
 }
 
 impl Allowed {
     /// Whether the list with this name may have a value.
     pub fn includes(&self, list: &str, value: &str) -> bool {
         let has = |values: &[String]| values.iter().any(|other| other == value);
-        let is_matched = |patterns: &[String]| patterns.iter().any(|pattern| matches_wildcard(pattern, value));
+        let is_matched = |patterns: &[String]| patterns.iter().any(|pattern| allows(pattern, value));
         match list {
             "redirectionUris" => is_matched(&self.redirects),
             "postLogoutRedirectUri" => is_matched(&self.logout_redirects),
@@ -27,13 +36,21 @@ impl Allowed {
             "scopes" => has(&self.scopes),
             "defaultScopes" => has(&self.default_scopes),
             "roleGroups" => has(&self.role_groups),
+            "fixedRoles" => has(&self.fixed_roles),
+            "protocolMappers" => {
+                value.parse::<Mapper>().is_ok_and(|row| self.claims.iter().any(|it| it == row.claim()))
+            }
             _ => false,
         }
     }
 }
 
-/// Whether a redirect URI of Keycloak has a wildcard that allows `uri`.
-fn matches_wildcard(pattern: &str, uri: &str) -> bool {
+/// Whether a redirect URI of Keycloak allows `uri`. One with a variable may stand for any.
+pub(super) fn allows(pattern: &str, uri: &str) -> bool {
+    if pattern == uri || pattern.contains("${") {
+        return true;
+    }
+
     // Keycloak applies no wildcard to a URI with user information or a parent segment, which may be encoded.
     let is_plain = !uri.contains(['@', '%', '\\']) && !uri.contains("..");
     let prefix = pattern.strip_suffix('*').filter(|prefix| !prefix.contains('?'));

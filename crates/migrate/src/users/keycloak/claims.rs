@@ -1,117 +1,22 @@
-//! The claims `roles` and `groups` of a client, from its own mappers and from those of its client scopes.
+//! The claims `roles` and `groups` of a client without the token profile, from its own mappers and from those of its
+//! client scopes.
 
 use super::{
+    client_scopes::{Scopes, scope_mappings},
     export::Export,
+    mapping::{GROUPS, Mapper, Mapping},
     roles::{self, Role},
 };
-use crate::users::json::{list, text};
+use crate::users::json::text;
+use quorate_tokens::settings::claim_mappings::Place;
 use serde_json::Value;
 use std::collections::BTreeSet;
-
-const REALM_ROLES: &str = "oidc-usermodel-realm-role-mapper";
-const CLIENT_ROLES: &str = "oidc-usermodel-client-role-mapper";
-const GROUPS: &str = "oidc-group-membership-mapper";
 
 /// Mappers that Keycloak adds by itself. Their claims describe the session or name audiences, and tokens here lack them.
 const AUTOMATIC: [&str; 2] = ["oidc-usersessionmodel-note-mapper", "oidc-audience-resolve-mapper"];
 
 /// Entry of `claimGroups` that gives no value. Without any entry, the claim would have all groups and roles.
 pub(super) const NO_GROUPS: &str = "none=";
-
-/// Client scopes of a client.
-pub(super) struct Scopes<'e> {
-    pub default: Vec<&'e str>,
-    pub optional: Vec<&'e str>,
-}
-
-impl<'e> Scopes<'e> {
-    /// A client that lists no scopes has those of the realm.
-    pub fn of(export: &'e Export, client: &'e Value) -> Self {
-        let listed = |default: &'e Value, optional: &'e Value| {
-            let names = |scopes| list(scopes).iter().map(text).collect();
-            (!default.is_null() || !optional.is_null())
-                .then(|| Self { default: names(default), optional: names(optional) })
-        };
-
-        let realm = &export.settings;
-        listed(&client["defaultClientScopes"], &client["optionalClientScopes"])
-            .or_else(|| listed(&realm["defaultDefaultClientScopes"], &realm["defaultOptionalClientScopes"]))
-            .unwrap_or_else(|| Self { default: vec!["profile", "email", "roles"], optional: Vec::new() })
-    }
-
-    pub fn all(&self) -> impl Iterator<Item = &'e str> {
-        self.default.iter().chain(&self.optional).copied()
-    }
-}
-
-/// Whether Keycloak gave a scope only to users with certain roles. Here, every user of a client can get its scopes.
-pub(super) fn is_limited_to_roles(export: &Export, scope: &str) -> bool {
-    const OFFLINE: &str = "offline_access";
-    let roles = scope_mappings(export, "clientScope", scope);
-    if scope != OFFLINE {
-        return !roles.is_empty();
-    }
-
-    // This one always needs the role of its name, which all users have by default.
-    let role = Role::new(None, OFFLINE);
-    let is_usual = roles.is_empty() || roles.contains(&role);
-    !is_usual || export.common_roles.as_ref().is_some_and(|common| !common.contains(&role))
-}
-
-/// Protocol mapper.
-#[derive(Clone, Copy)]
-struct Mapper<'e> {
-    declaration: &'e Value,
-    /// Client scope that has it; `None` for the client's own.
-    scope: Option<&'e str>,
-}
-
-impl<'e> Mapper<'e> {
-    fn kind(self) -> &'e str {
-        text(&self.declaration["protocolMapper"])
-    }
-
-    fn config(self, name: &str) -> &'e str {
-        match &self.declaration["config"][name] {
-            Value::Bool(true) => "true",
-            Value::Bool(false) => "false",
-            other => text(other),
-        }
-    }
-
-    fn claim(self) -> &'e str {
-        self.config("claim.name")
-    }
-
-    fn maps_roles(self) -> bool {
-        [REALM_ROLES, CLIENT_ROLES].contains(&self.kind())
-    }
-
-    /// Whether it fills `realm_access` or `resource_access`, as the built-in scope `roles` does.
-    fn is_standard(self) -> bool {
-        match self.kind() {
-            REALM_ROLES => self.claim() == "realm_access.roles",
-            CLIENT_ROLES => self.claim() == "resource_access.${client_id}.roles",
-            _ => false,
-        }
-    }
-
-    fn selects(self, role: &Role) -> bool {
-        match (self.kind(), role.client.as_deref()) {
-            (REALM_ROLES, None) => true,
-            (CLIENT_ROLES, Some(client)) => ["", client].contains(&self.config("usermodel.clientRoleMapping.clientId")),
-            _ => false,
-        }
-    }
-
-    /// Returns the text that it puts in front of each role.
-    fn role_prefix(self) -> &'e str {
-        match self.kind() {
-            REALM_ROLES => self.config("usermodel.realmRoleMapping.rolePrefix"),
-            _ => self.config("usermodel.clientRoleMapping.rolePrefix"),
-        }
-    }
-}
 
 /// Settings of a client for the two claims.
 #[derive(Default)]
@@ -198,68 +103,11 @@ impl Claims {
     }
 }
 
-/// A client with the mappers that apply to all its tokens.
-struct Mapping<'e> {
-    export: &'e Export,
-    client: &'e Value,
-    client_id: &'e str,
-    mappers: Vec<Mapper<'e>>,
-    /// Whether it has the scope `roles`, and the export leaves that scope to Keycloak.
-    has_built_in_roles_scope: bool,
-    /// Roles that its tokens may have; `None` for all.
-    role_scope: Option<BTreeSet<Role>>,
-}
-
 impl<'e> Mapping<'e> {
-    fn new(export: &'e Export, client: &'e Value, scopes: &Scopes<'e>) -> Self {
-        let client_id = text(&client["clientId"]);
-        let has_full_scope = client["fullScopeAllowed"].as_bool().unwrap_or(client["consentRequired"] != true);
-        let role_scope = (!has_full_scope).then(|| {
-            let own = export.hierarchy.roles().filter(|role| role.client.as_deref() == Some(client_id));
-            let mut roles = scope_mappings(export, "client", client_id);
-            roles.extend(own.cloned());
-            roles.extend(scopes.default.iter().flat_map(|scope| scope_mappings(export, "clientScope", scope)));
-            export.hierarchy.expand(roles)
-        });
-
-        let has_built_in_roles_scope =
-            scopes.default.contains(&"roles") && export.find("clientScopes", "name", "roles").is_null();
-        let own = list(&client["protocolMappers"]).iter().map(|declaration| Mapper { declaration, scope: None });
-        let mut mapping =
-            Self { export, client, client_id, mappers: own.collect(), has_built_in_roles_scope, role_scope };
-
-        for scope in &scopes.default {
-            mapping.mappers.extend(mapping.mappers_of(scope));
-        }
-        mapping
-    }
-
-    fn mappers_of(&self, scope: &'e str) -> impl Iterator<Item = Mapper<'e>> + use<'e> {
-        let export: &'e Export = self.export;
-        let declarations = list(&export.find("clientScopes", "name", scope)["protocolMappers"]).iter();
-        declarations
-            .filter(|declaration| declaration["protocol"] != "saml")
-            .map(move |declaration| Mapper { declaration, scope: Some(scope) })
-    }
-
     /// Returns the roles of which a user needs one for a mapper to apply; `None` if it applies to all users.
     fn required_roles(&self, mapper: Mapper<'_>) -> Option<BTreeSet<Role>> {
         let roles = scope_mappings(self.export, "clientScope", mapper.scope?);
         (!roles.is_empty()).then(|| self.export.hierarchy.expand(roles))
-    }
-
-    /// Returns the roles that the client's tokens may have under their own names.
-    fn visible_roles(&self) -> impl Iterator<Item = &'e Role> {
-        let is_renamed = |role: &Role| {
-            let mut renaming = self.mappers.iter().filter(|mapper| mapper.kind() == "oidc-role-name-mapper");
-            renaming.any(|mapper| role.is_named(mapper.config("role")))
-        };
-        let export: &'e Export = self.export;
-        export.hierarchy.roles().filter(move |role| {
-            role.group().is_some()
-                && self.role_scope.as_ref().is_none_or(|scope| scope.contains(*role))
-                && !is_renamed(role)
-        })
     }
 
     /// Returns the roles that a mapper puts into the claim of each user who has them.
@@ -272,33 +120,24 @@ impl<'e> Mapping<'e> {
     /// Returns the roles in `realm_access` and `resource_access`.
     fn standard_roles(&self) -> impl Iterator<Item = &'e Role> {
         let is_plain = |mapper: &Mapper<'_>| {
-            mapper.is_standard() && mapper.role_prefix().is_empty() && self.places(*mapper).is_some()
+            mapper.is_standard() && mapper.role_prefix().is_empty() && !self.places(*mapper).is_empty()
         };
         let mapped = self.mappers.iter().copied().filter(is_plain).flat_map(|mapper| self.roles_of(mapper));
         mapped.chain(self.visible_roles().filter(|_| self.has_built_in_roles_scope))
     }
 
     /// Returns the end of the entries for a mapper, which names the places of its claim; `None` if there is no place.
-    fn places(&self, mapper: Mapper<'_>) -> Option<String> {
-        let is_lightweight = self.client["attributes"]["client.use.lightweight.access.token.enabled"] == "true";
-        let access_token = if is_lightweight { "lightweight.claim" } else { "access.token.claim" };
-        let userinfo = match mapper.config("userinfo.token.claim") {
-            "" => "id.token.claim",
-            _ => "userinfo.token.claim",
-        };
-
-        let switches = [("id_token", "id.token.claim"), ("userinfo", userinfo), ("access_token", access_token)];
-        let enabled = switches.iter().filter(|(_, switch)| mapper.config(switch) == "true");
-        let places: Vec<&str> = enabled.map(|(place, _)| *place).collect();
+    fn entry_end(&self, mapper: Mapper<'_>) -> Option<String> {
+        let places = Vec::from_iter(self.places(mapper).into_iter().map(Place::name));
         match places.len() {
             0 => None,
-            count if count == switches.len() => Some(String::new()),
+            count if count == Place::ALL.len() => Some(String::new()),
             _ => Some(format!("|{}", places.join(" "))),
         }
     }
 
     fn role_entries(&self, mapper: Mapper<'_>) -> Vec<String> {
-        let Some(places) = self.places(mapper) else { return Vec::new() };
+        let Some(places) = self.entry_end(mapper) else { return Vec::new() };
         let applies_to_all = self.required_roles(mapper).is_none();
         let entries = self.entries(&self.roles_of(mapper), mapper.role_prefix(), applies_to_all);
         entries.into_iter().map(|entry| entry + &places).collect()
@@ -337,7 +176,7 @@ impl<'e> Mapping<'e> {
     }
 
     fn group_entries(&self, mapper: Mapper<'_>) -> Vec<String> {
-        let Some(places) = self.places(mapper) else { return Vec::new() };
+        let Some(places) = self.entry_end(mapper) else { return Vec::new() };
         let has_full_path = mapper.config("full.path") == "true";
         let entries = self.export.hierarchy.groups().filter_map(|(path, name)| {
             let value = if has_full_path { path } else { name };
@@ -350,18 +189,4 @@ impl<'e> Mapping<'e> {
 /// Returns the entry that gives the members of a group a value; `None` if the server would read another value.
 fn entry(group: &str, value: &str) -> Option<String> {
     (value == value.trim() && !value.contains(['=', '|'])).then(|| format!("{group}={value}"))
-}
-
-/// Returns the roles that are mapped to the scope of a `client` or `clientScope`.
-fn scope_mappings(export: &Export, kind: &str, name: &str) -> Vec<Role> {
-    let of_clients = export.settings["clientScopeMappings"].as_object().into_iter().flatten();
-    let of_clients = of_clients.map(|(client, mappings)| (Some(client.as_str()), mappings));
-
-    let mut roles = Vec::new();
-    for (owner, mappings) in of_clients.chain([(None, &export.settings["scopeMappings"])]) {
-        for mapping in list(mappings).iter().filter(|mapping| mapping[kind] == name) {
-            roles.extend(list(&mapping["roles"]).iter().map(|role| Role::new(owner, text(role))));
-        }
-    }
-    roles
 }

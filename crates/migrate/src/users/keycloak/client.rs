@@ -3,13 +3,16 @@
 
 use super::{
     allowed::Allowed,
-    claims::{Claims, Scopes, is_limited_to_roles},
+    claims::Claims,
     client_records::{Item, SecretFault, Source},
+    client_scopes::{OFFLINE, Scopes, has_usable_name, is_limited_to_roles, is_listed_in_tokens},
     export::Export,
     flows::{self, Flow, Need, Subject},
-    lifetimes::{Lifetimes, positive},
+    lifetimes::{self, Lifetimes, positive},
+    profile::Profile,
     roles::{self, Role},
     unknown,
+    uris::Uris,
 };
 use crate::{
     admin::Expected,
@@ -17,17 +20,21 @@ use crate::{
 };
 use jiff::Timestamp;
 use quorate_app::identity::mfa;
-use quorate_base::text::web::origin_of;
 use quorate_crest::Object;
 use quorate_crypto::password_schemes::is_mask;
+use quorate_tokens::settings::checks::SIGNATURES;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 pub(super) const CORE: &str = "coreOAuth2ClientConfig";
 pub(super) const ADVANCED: &str = "advancedOAuth2ClientConfig";
 pub(super) const OPENID: &str = "coreOpenIDClientConfig";
+pub(super) const SIGNING: &str = "signEncOAuth2ClientConfig";
 
-const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
+pub(super) const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
+
+/// Time for which a replaced refresh token is accepted, in seconds, if Keycloak accepted it until it expired.
+const REFRESH_GRACE: u64 = 60;
 
 /// Scopes that exist here as well, or that only ask for what the client gets anyway.
 const SCOPES: [&str; 7] = ["profile", "email", "address", "phone", "offline_access", "groups", "roles"];
@@ -66,10 +73,13 @@ pub struct Findings {
     pub tasks: Vec<String>,
 }
 
-struct Client<'c> {
-    export: &'c Export,
-    own: &'c Value,
-    scopes: Scopes<'c>,
+/// A client of the export.
+pub(super) struct Client<'c> {
+    pub export: &'c Export,
+    pub own: &'c Value,
+    pub scopes: Scopes<'c>,
+    /// `None` if it does not get the token profile.
+    pub profile: Option<Profile>,
     /// What is left out.
     left_out: BTreeSet<String>,
     notes: Vec<String>,
@@ -77,21 +87,21 @@ struct Client<'c> {
 
 impl<'c> Client<'c> {
     fn new(export: &'c Export, own: &'c Value) -> Self {
-        Self { export, own, scopes: Scopes::of(export, own), left_out: BTreeSet::new(), notes: Vec::new() }
+        let has_profile = export.gives_profile(text(&own["clientId"]));
+        let scopes = if has_profile { Scopes::with_built_in(export, own) } else { Scopes::of(export, own) };
+        let profile = has_profile.then(|| Profile::of(export, own, &scopes));
+
+        Self { export, own, scopes, profile, left_out: BTreeSet::new(), notes: Vec::new() }
     }
 
-    fn id(&self) -> &'c str {
+    pub fn id(&self) -> &'c str {
         text(&self.own["clientId"])
     }
 
     /// Returns an attribute, unless its value means "off".
-    fn attribute(&self, name: &str) -> Option<&'c str> {
+    pub fn attribute(&self, name: &str) -> Option<&'c str> {
         Some(text(&self.own["attributes"][name]))
             .filter(|value| !["", "false", "{}", "any", "not required"].contains(value))
-    }
-
-    fn texts(&self, name: &str) -> impl Iterator<Item = &'c str> + use<'c> {
-        list(&self.own[name]).iter().map(text)
     }
 
     /// Returns the flow with which it replaces the realm's, for `browser` or `direct_grant`.
@@ -119,12 +129,12 @@ impl<'c> Client<'c> {
         self.is_public() || flows::accepts_client(self.export, authenticator.unwrap_or("client-secret"))
     }
 
-    fn is_public(&self) -> bool {
+    pub fn is_public(&self) -> bool {
         self.own["publicClient"] == true
     }
 
     /// Returns the method with which it authenticates; `None` if there is none like it.
-    fn authentication(&self) -> Option<&'static str> {
+    pub fn authentication(&self) -> Option<&'static str> {
         match text(&self.own["clientAuthenticatorType"]) {
             _ if self.is_public() => Some("none"),
             "" | "client-secret" => Some("client_secret_basic"),
@@ -135,7 +145,7 @@ impl<'c> Client<'c> {
     }
 
     /// Returns the restrictions that it would lose.
-    fn restrictions(&self) -> Vec<&'static str> {
+    pub fn restrictions(&self) -> Vec<&'static str> {
         let further = [
             (
                 "its protocol, which is not OpenID Connect",
@@ -144,38 +154,10 @@ impl<'c> Client<'c> {
             ("clientAuthenticatorType", self.authentication().is_none()),
             ("clientAuthenticationFlow", !self.is_accepted()),
             ("authenticationFlowBindingOverrides", self.own_need().is_none()),
-            // Public clients always need PKCE here, and the others only if the provider says so.
-            (
-                "pkce.code.challenge.method",
-                !self.is_public()
-                    && self.own["standardFlowEnabled"] != false
-                    && self.attribute("pkce.code.challenge.method").is_some(),
-            ),
             ("its pairwise subjects", self.has_pairwise_subjects()),
         ];
         let attributes = RESTRICTING.into_iter().filter(|name| self.attribute(name).is_some_and(|value| value != "0"));
         further.into_iter().filter_map(|(name, applies)| applies.then_some(name)).chain(attributes).collect()
-    }
-
-    /// Completes a URI that is relative to the root URL.
-    fn absolute(&self, uri: &str) -> String {
-        let root = text(&self.own["rootUrl"]).trim_end_matches('/');
-        if uri.starts_with('/') { format!("{root}{uri}") } else { uri.to_owned() }
-    }
-
-    fn logout_uris(&self) -> Vec<&'c str> {
-        self.attribute("post.logout.redirect.uris").unwrap_or_default().split("##").collect()
-    }
-
-    /// Returns the URIs that are exact, after they have been completed.
-    fn exact_uris<'u>(&mut self, what: &str, uris: impl Iterator<Item = &'u str>) -> Vec<String> {
-        let (exact, others): (Vec<_>, Vec<_>) =
-            uris.filter(|uri| !["", "-"].contains(uri)).map(|uri| self.absolute(uri)).partition(|uri| {
-                !uri.contains(['*', '#', '$'])
-                    && url::Url::parse(uri).is_ok_and(|url| url.has_host() || url.scheme().contains('.'))
-            });
-        self.left_out.extend((!others.is_empty()).then(|| format!("{what} that are not exact ({})", others.join(" "))));
-        exact
     }
 
     /// Whether Keycloak gave it tokens for the password of any user.
@@ -186,7 +168,7 @@ impl<'c> Client<'c> {
             && self.own["consentRequired"] != true
     }
 
-    fn grants(&mut self) -> Vec<&'static str> {
+    pub fn grants(&mut self) -> Vec<&'static str> {
         if self.own["bearerOnly"] == true {
             return Vec::new();
         }
@@ -215,10 +197,23 @@ impl<'c> Client<'c> {
     }
 
     /// Returns its default scopes, and all of them.
-    fn scopes(&mut self, has_groups: bool) -> (Vec<&'c str>, BTreeSet<&'c str>) {
+    fn scopes(&mut self, has_groups: bool, provider: &Value) -> (Vec<&'c str>, BTreeSet<&'c str>) {
         let limited = Vec::from_iter(self.scopes.all().filter(|scope| is_limited_to_roles(self.export, scope)));
         if !limited.is_empty() {
             self.left_out.insert(format!("the scopes {}, which only users with certain roles got", limited.join(" ")));
+        }
+
+        if self.profile.is_some() {
+            let for_all = self.scopes.all().filter(|scope| !limited.contains(scope));
+            let (all, unusable): (BTreeSet<_>, _) = for_all.partition(|scope| has_usable_name(scope, provider));
+            if !unusable.is_empty() {
+                let names = Vec::from_iter(unusable).join(" ");
+                self.left_out.insert(format!("the scopes {names}, whose names are invalid here or give a privilege"));
+            }
+
+            let is_default = |scope: &&str| all.contains(scope) && is_listed_in_tokens(self.export, scope);
+            let defaults = self.scopes.default.iter().copied().filter(is_default).collect();
+            return (defaults, all.into_iter().chain(["openid"]).collect());
         }
 
         let is_imported = |scope: &&str| SCOPES.contains(scope) && !limited.contains(scope);
@@ -234,6 +229,11 @@ impl<'c> Client<'c> {
     }
 
     fn claims(&mut self) -> Claims {
+        if let Some(profile) = &self.profile {
+            self.left_out.extend(profile.left_out.iter().cloned());
+            return Claims::default();
+        }
+
         let mut claims = Claims::of(self.export, self.own, &self.scopes);
         if !claims.left_out.is_empty() {
             self.left_out.insert(format!("the mappers {}", claims.left_out.join(", ")));
@@ -248,7 +248,7 @@ impl<'c> Client<'c> {
     }
 
     fn lifetimes(&mut self, can_refresh: bool, provider: &Value) -> Lifetimes {
-        let has_offline_access = self.scopes.all().any(|scope| scope == "offline_access");
+        let has_offline_access = self.scopes.all().any(|scope| scope == OFFLINE);
         let lifetimes = Lifetimes::of(self.export, self.own, has_offline_access, provider);
 
         if let Some(seconds) = lifetimes.shorter_session.filter(|_| can_refresh) {
@@ -256,11 +256,52 @@ impl<'c> Client<'c> {
                 "its sessions ended after {seconds} seconds, but it can refresh until the provider's maxGrantLifetime"
             ));
         }
-        if has_offline_access && can_refresh && !is_limited_to_roles(self.export, "offline_access") {
+        lifetimes
+    }
+
+    /// Whether it gets refresh tokens for offline access here.
+    fn has_offline_access(&self) -> bool {
+        self.scopes.all().any(|scope| scope == OFFLINE) && !is_limited_to_roles(self.export, OFFLINE)
+    }
+
+    /// Adds the settings for refresh tokens, apart from their usual lifetime.
+    fn add_refresh_settings(&mut self, body: &mut Value) {
+        if self.profile.is_some() {
+            let is_revoked = self.export.settings["revokeRefreshToken"] == true;
+            body[ADVANCED]["refreshTokenGracePeriod"] = if is_revoked { 0 } else { REFRESH_GRACE }.into();
+        }
+        if !self.has_offline_access() {
+            return;
+        }
+
+        if self.export.options.keycloak_sessions {
+            for (name, seconds) in lifetimes::offline(self.export, self.own) {
+                body[ADVANCED][name] = seconds.into();
+            }
+        } else if self.profile.is_none() {
             let note = "its refresh tokens for offline_access expire as early as its others, and need no role here";
             self.notes.push(note.to_owned());
         }
-        lifetimes
+    }
+
+    /// Adds the algorithms with which it gets ID tokens and userinfo.
+    fn add_algorithms(&self, body: &mut Value) {
+        // A symmetric algorithm would use the client's secret here, and the realm's key in Keycloak.
+        let algorithm = |name| self.attribute(name).filter(|algorithm| SIGNATURES.contains(algorithm));
+
+        if let Some(algorithm) = algorithm("id.token.signed.response.alg") {
+            body[SIGNING]["idTokenSignedResponseAlg"] = algorithm.into();
+        }
+        if let Some(algorithm) = algorithm("user.info.response.signature.alg") {
+            body[SIGNING]["userinfoResponseFormat"] = "SIGNED_JWT".into();
+            body[SIGNING]["userinfoSignedResponseAlg"] = algorithm.into();
+        }
+    }
+
+    /// Returns the groups for the roles of its service account.
+    fn service_roles(&self) -> BTreeSet<String> {
+        let account = self.export.service_accounts.get(self.id()).unwrap_or(&Value::Null);
+        self.export.hierarchy.roles_of(account).iter().filter_map(Role::group).collect()
     }
 
     fn secret_expiry(&self) -> Option<Timestamp> {
@@ -270,6 +311,12 @@ impl<'c> Client<'c> {
 
     fn is_secret_expired(&self) -> bool {
         self.secret_expiry().is_some_and(|expiry| expiry <= Timestamp::now())
+    }
+
+    /// Whether it authenticates with a secret, and the import cannot give it one.
+    pub fn lacks_secret(&self) -> bool {
+        self.authentication().is_some_and(|method| method.starts_with("client_secret"))
+            && (self.is_secret_expired() || SecretFault::of(text(&self.own["secret"])).is_some())
     }
 
     /// Returns its secret, unless Keycloak no longer accepts it or the file does not have it.
@@ -299,8 +346,8 @@ impl<'c> Client<'c> {
         let mut restrictions: BTreeSet<_> = self.restrictions().into_iter().map(str::to_owned).collect();
         restrictions.extend((uses_secret && self.is_secret_expired()).then(|| "the expiry of its secret".to_owned()));
 
-        let account = self.export.service_accounts.get(self.id()).unwrap_or(&Value::Null);
-        let service_roles = self.export.hierarchy.roles_of(account).iter().filter_map(Role::group).collect();
+        // With the profile, the client's own settings have them.
+        let service_roles = if self.profile.is_some() { BTreeSet::new() } else { self.service_roles() };
 
         let authentication = method.map(|method| authentication(method, keys));
         let source = Source { restrictions, authentication, service_roles };
@@ -325,23 +372,21 @@ impl<'c> Client<'c> {
         let grants = GRANTS.into_iter().filter(|(name, _)| self.attribute(name).is_some()).map(|(_, grant)| grant);
         let grants = grants.chain(is_implicit.then_some("implicit")).collect();
 
-        let has_redirects = is_implicit || self.own["standardFlowEnabled"] != false;
-        let redirects: Vec<String> =
-            self.texts("redirectUris").filter(|_| has_redirects).map(|uri| self.absolute(uri)).collect();
-        // `+` stands for the redirect URIs.
-        let expand = |uri: &str| if uri == "+" { redirects.clone() } else { vec![self.absolute(uri)] };
-        let logout_redirects = self.logout_uris().into_iter().flat_map(expand).collect();
-
-        // The redirect URI `*` gives no origin.
-        let mut origins: Vec<String> = self.texts("webOrigins").flat_map(expand).filter(|uri| uri != "*").collect();
-        origins.extend(self.texts("webOrigins").filter(|uri| *uri == "*").map(str::to_owned));
-
         let for_all = |scope: &&str| !is_limited_to_roles(self.export, scope);
         let scopes = self.scopes.all().filter(for_all).map(str::to_owned).collect();
         let default_scopes = self.scopes.default.iter().copied().filter(for_all).map(str::to_owned).collect();
 
-        let role_groups = Claims::of(self.export, self.own, &self.scopes).ambiguous_roles;
-        Allowed { redirects, logout_redirects, origins, grants, scopes, default_scopes, role_groups }
+        let offline = lifetimes::offline(self.export, self.own).into();
+
+        let allowed = Allowed { grants, scopes, default_scopes, offline, ..Uris::allowed(self.own) };
+        match &self.profile {
+            Some(profile) => Allowed {
+                fixed_roles: profile.roles_of_some.clone(),
+                claims: profile.missing_claims.clone(),
+                ..allowed
+            },
+            None => Allowed { role_groups: Claims::of(self.export, self.own, &self.scopes).ambiguous_roles, ..allowed },
+        }
     }
 
     /// Returns the seconds after which its flow requires a new login.
@@ -359,17 +404,8 @@ impl<'c> Client<'c> {
         let claims = self.claims();
         let lifetimes = self.lifetimes(grants.contains(&"refresh_token"), provider);
 
-        let registered: Vec<&str> =
-            self.texts("redirectUris").filter(|_| grants.contains(&"authorization_code")).collect();
-        let redirects = self.exact_uris("redirect URIs", registered.iter().copied());
-        // `+` stands for the redirect URIs.
-        let logout = self.logout_uris();
-        let mut after_logout = self.exact_uris("logout URIs", logout.iter().copied().filter(|uri| *uri != "+"));
-        after_logout.extend(redirects.iter().filter(|_| logout.contains(&"+")).cloned());
-        let expand = |uri| if uri == "+" { registered.clone() } else { vec![uri] };
-        let without_path = self.texts("webOrigins").flat_map(expand).map(|uri| uri.trim_end_matches("/*"));
-        let origins: BTreeSet<_> =
-            self.exact_uris("origins", without_path).iter().filter_map(|uri| origin_of(uri)).collect();
+        let mut uris = Uris::of(own);
+        self.left_out.append(&mut uris.left_out);
 
         let has_signed_in_users = grants.iter().any(|grant| *grant != "client_credentials");
         if !has_signed_in_users {
@@ -377,7 +413,7 @@ impl<'c> Client<'c> {
             self.notes.clear();
         }
 
-        let (default_scopes, scopes) = self.scopes(!claims.claim_groups.is_empty());
+        let (default_scopes, scopes) = self.scopes(!claims.claim_groups.is_empty(), provider);
         let label = |name: &str| Vec::from_iter(own[name].as_str().filter(|label| !label.is_empty()));
         let mut body = json!({
             "_id": self.id(),
@@ -385,7 +421,8 @@ impl<'c> Client<'c> {
                 "status": if own["enabled"] == false { "Inactive" } else { "Active" },
                 "clientType": if self.is_public() { "Public" } else { "Confidential" },
                 "clientName": label("name"),
-                "redirectionUris": redirects,
+                "redirectionUris": uris.redirects,
+                "loopbackInterfaceRedirection": uris.any_loopback_port,
                 "scopes": scopes,
                 "defaultScopes": default_scopes,
                 "authorizationCodeLifetime": lifetimes.code,
@@ -398,17 +435,32 @@ impl<'c> Client<'c> {
                 "responseTypes": ["code"],
                 "tokenEndpointAuthMethod": self.authentication(),
                 "isConsentImplied": own["consentRequired"] != true,
-                "javascriptOrigins": origins,
+                "javascriptOrigins": uris.origins,
                 "require_pushed_authorization_requests": self.attribute("require.pushed.authorization.requests").is_some(),
                 "dpop_bound_access_tokens": self.attribute("dpop.bound.access.tokens").is_some(),
             },
             OPENID: {
-                "postLogoutRedirectUri": after_logout,
+                "postLogoutRedirectUri": uris.after_logout,
                 "scopeClaimsInIdToken": true,
                 "roleGroups": claims.role_groups,
                 "jwtTokenLifetime": lifetimes.id_token,
             },
         });
+        if let Some(profile) = &self.profile {
+            profile.add_to(&mut body, grants.contains(&"client_credentials"));
+        }
+        if has_signed_in_users && own["consentRequired"] != true {
+            body["overrideOAuth2ClientConfig"] =
+                json!({"providerOverridesEnabled": true, "clientsCanSkipConsent": true});
+        }
+        if self.attribute("pkce.code.challenge.method").is_some() {
+            body[ADVANCED]["pkce"] = "required".into();
+        }
+        if grants.contains(&"refresh_token") {
+            self.add_refresh_settings(&mut body);
+        }
+        self.add_algorithms(&mut body);
+
         if !claims.claim_groups.is_empty() {
             body[OPENID]["claimGroups"] = json!(claims.claim_groups);
         }
@@ -425,8 +477,8 @@ impl<'c> Client<'c> {
         match self.authentication() {
             Some("none") => {}
             Some("private_key_jwt") => {
-                body["signEncOAuth2ClientConfig"] =
-                    json!({"publicKeyLocation": "jwks_uri", "jwksUri": self.attribute("jwks.url")});
+                body[SIGNING]["publicKeyLocation"] = "jwks_uri".into();
+                body[SIGNING]["jwksUri"] = self.attribute("jwks.url").into();
             }
             _ => {
                 if let Some(secret) = self.secret() {
@@ -434,9 +486,7 @@ impl<'c> Client<'c> {
                 }
             }
         }
-        if let Some(uri) =
-            self.exact_uris("back-channel URIs", self.attribute("backchannel.logout.url").into_iter()).pop()
-        {
+        if let Some(uri) = uris.backchannel {
             body[OPENID]["backchannel_logout_uri"] = uri.into();
             body[OPENID]["backchannel_logout_session_required"] =
                 (own["attributes"]["backchannel.logout.session.required"] != "false").into();
@@ -452,14 +502,15 @@ pub(super) fn authentication(method: &str, keys: Option<&str>) -> String {
 
 impl Export {
     /// Returns the clients that are not parts of Keycloak.
-    fn own_clients(&self) -> impl Iterator<Item = Client<'_>> {
+    pub(super) fn own_clients(&self) -> impl Iterator<Item = Client<'_>> {
         let clients = self.clients.iter().map(|own| Client::new(self, own));
         clients.filter(|client| !roles::BUILT_IN_CLIENTS.contains(&client.id()))
     }
 
-    /// Whether an imported client gets tokens from a session in the browser.
-    pub(super) fn has_browser_logins(&self) -> bool {
-        let mut imported = self.own_clients().filter(|client| client.restrictions().is_empty());
+    /// Whether an imported client gets tokens from a session in the browser, and has no profile that ends them with it.
+    pub(super) fn has_tokens_beyond_logout(&self) -> bool {
+        let mut imported =
+            self.own_clients().filter(|client| client.restrictions().is_empty() && client.profile.is_none());
         imported.any(|mut client| client.grants().iter().any(|it| ["authorization_code", DEVICE_GRANT].contains(it)))
     }
 
@@ -509,6 +560,13 @@ impl Export {
             if client.grants().contains(&"client_credentials") && !self.service_accounts.contains_key(client.id()) {
                 findings.tasks.push(format!(
                     "{object}: confirm that its service account is enabled, or import it too: the files do not have it"
+                ));
+            }
+            let roles = Vec::from_iter(client.service_roles().into_iter().filter(|role| !roles::is_default(role)));
+            if client.profile.is_none() && !roles.is_empty() {
+                let roles = roles.join(", ");
+                findings.tasks.push(format!(
+                    "{object}: give it access rules of APIs for the roles of its service account ({roles})"
                 ));
             }
             if !client.left_out.is_empty() {

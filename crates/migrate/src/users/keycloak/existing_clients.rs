@@ -4,10 +4,12 @@
 use super::{
     allowed::Allowed,
     claims::NO_GROUPS,
-    client::{self, ADVANCED, CORE, ImportedClient, OPENID},
+    client::{self, ADVANCED, CORE, ImportedClient, OPENID, SIGNING},
     client_records::{CLIENTS, Item, Record, SecretFault, Source},
     export::Export,
     lifetimes::positive,
+    readiness::Applications,
+    roles::BUILT_IN_CLIENTS,
     target::{Resource, Target},
 };
 use crate::{
@@ -22,18 +24,24 @@ use crate::{
 };
 use quorate_base::text::percent;
 use quorate_crest::Object;
+use quorate_tokens::keycloak::roles::{Role, RoleScope};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Section and name of each list of what a client may do.
-const PERMISSIONS: [(&str, &str); 6] = [
+const PERMISSIONS: [(&str, &str); 9] = [
     (ADVANCED, "grantTypes"),
     (ADVANCED, "javascriptOrigins"),
     (CORE, "redirectionUris"),
     (OPENID, "postLogoutRedirectUri"),
     (CORE, "scopes"),
     (CORE, "defaultScopes"),
+    (OPENID, "protocolMappers"),
+    (OPENID, "fixedRoles"),
+    (OPENID, "serviceAccountRoles"),
 ];
+
+pub(super) const LOOPBACK: &str = "loopbackInterfaceRedirection";
 
 /// The clients of an export, compared with those on the server.
 #[derive(Default)]
@@ -41,34 +49,54 @@ pub(crate) struct Clients {
     pub to_write: Vec<ImportedClient>,
     /// Entries for those that were deleted here, and stay deleted.
     pub deleted: Vec<Entry>,
+    /// Whether each one works after the import.
+    pub applications: Applications,
 }
 
 /// Returns the name of a client in the report.
-fn object(id: &str) -> String {
+pub(super) fn object(id: &str) -> String {
     format!("OAuth2Client {id}")
 }
 
 impl Export {
-    pub fn clients_for(&self, target: &mut Target<'_>) -> Result<Clients, Unreachable> {
+    /// Converts the clients, and compares them with those in the realm.
+    pub fn clients_for(&mut self, target: &mut Target<'_>) -> Result<Clients, Unreachable> {
         if self.clients.is_empty() {
             return Ok(Clients::default());
         }
 
         let provider = target.settings(Resource::Provider)?;
-        let converted = self.convert_clients(&provider.current);
-        if provider.is_realm_missing() {
-            return Ok(Clients { to_write: converted, deleted: Vec::new() });
+        let mut clients = match provider.is_realm_missing() {
+            true => Clients { to_write: self.convert_clients(&provider.current), ..Clients::default() },
+            false => self.compare_clients(target, &provider.current)?,
+        };
+        clients.applications = Applications::of(self, &clients.to_write, target, &provider.current)?;
+        Ok(clients)
+    }
+
+    fn compare_clients(&mut self, target: &mut Target<'_>, provider: &Value) -> Result<Clients, Unreachable> {
+        let mut on_server = BTreeMap::new();
+        for id in
+            self.clients.iter().map(|client| text(&client["clientId"])).filter(|id| !BUILT_IN_CLIENTS.contains(id))
+        {
+            let existing = target.read(&format!("{CLIENTS}/{}", percent::encode(id)))?;
+            if !existing.is_null() {
+                let has_profile = attribute(&existing, ADVANCED, "accessTokenProfile") == "keycloak";
+                self.existing_profiles.insert(id.to_owned(), has_profile);
+                on_server.insert(id.to_owned(), existing);
+            }
         }
 
         let items = self.client_records();
         let records = target.read_client_records(&items)?;
-        let mut converted: BTreeMap<_, _> = converted.into_iter().map(|client| (client.id.clone(), client)).collect();
+        let converted = self.convert_clients(provider).into_iter();
+        let mut converted: BTreeMap<_, _> = converted.map(|client| (client.id.clone(), client)).collect();
+
         let mut clients = Clients::default();
         for (item, record) in items.iter().zip(records) {
             let new = converted.remove(item.id);
-            let existing = target.read(&format!("{CLIENTS}/{}", percent::encode(item.id)))?;
-            if !existing.is_null() {
-                clients.to_write.extend(self.restricted(new, existing, item, &record, &provider.current));
+            if let Some(existing) = on_server.remove(item.id) {
+                clients.to_write.extend(self.restricted(new, existing, item, &record, provider));
             } else if record.is_deleted() && new.is_some() {
                 let notes = Vec::from_iter(record.message);
                 let realm = target.realm.to_owned();
@@ -149,15 +177,15 @@ fn kept_out(id: &str, existing: Value, is_enabled: bool) -> ImportedClient {
 }
 
 impl ImportedClient {
-    fn get(&self, section: &str, name: &str) -> &Value {
+    pub(super) fn get(&self, section: &str, name: &str) -> &Value {
         self.body.get(section).and_then(|section| compare::value(&section[name])).unwrap_or(&Value::Null)
     }
 
-    fn set(&mut self, section: &str, name: &str, value: &str) {
+    fn set(&mut self, section: &str, name: &str, value: impl Into<Value>) {
         self.body.entry(section).or_insert_with(|| json!({}))[name] = value.into();
     }
 
-    fn is_active(&self) -> bool {
+    pub(super) fn is_active(&self) -> bool {
         self.get(CORE, "status") != "Inactive"
     }
 
@@ -199,7 +227,7 @@ impl ImportedClient {
         let mut new = Vec::from_iter(source.restrictions.difference(&former.restrictions).map(String::as_str));
 
         let method = text(self.get(ADVANCED, "tokenEndpointAuthMethod"));
-        let keys = self.get("signEncOAuth2ClientConfig", "jwksUri").as_str().filter(|_| method == "private_key_jwt");
+        let keys = self.get(SIGNING, "jwksUri").as_str().filter(|_| method == "private_key_jwt");
         let here = client::authentication(method, keys);
         let is_changed = |next: &&str| Some(*next) != former.authentication.as_deref() && *next != here;
         new.extend(source.authentication.as_deref().filter(is_changed));
@@ -222,12 +250,18 @@ impl ImportedClient {
     /// Adds the values of the `existing` client that Keycloak allows, although the import cannot write them.
     fn add_allowed(&mut self, existing: &Value) {
         for (section, name) in PERMISSIONS.into_iter().chain([(OPENID, "roleGroups")]) {
-            let Some(values) = self.body.get_mut(section).and_then(|it| it[name].as_array_mut()) else { continue };
-            for value in list(attribute(existing, section, name)) {
-                if !values.contains(value) && self.allowed.includes(name, text(value)) {
-                    values.push(value.clone());
-                }
+            let mut values = list(self.get(section, name)).to_vec();
+            let is_added = |value: &&Value| !values.contains(value) && self.allowed.includes(name, text(value));
+            let added = Vec::from_iter(list(attribute(existing, section, name)).iter().filter(is_added).cloned());
+
+            if !added.is_empty() {
+                values.extend(added);
+                self.set(section, name, values);
             }
+        }
+
+        if self.allowed.any_loopback_port && attribute(existing, CORE, LOOPBACK) == true {
+            self.set(CORE, LOOPBACK, true);
         }
     }
 
@@ -239,9 +273,11 @@ impl ImportedClient {
         let mut client = Tightening { imported: &imported, result: existing, notes: &mut self.notes };
         client.switches();
         client.lifetimes(provider);
+        client.offline_lifetimes(&self.allowed.offline);
         client.login_age();
         client.permissions();
         client.claims();
+        client.role_scope();
         let result = into_object(client.result);
 
         let difference =
@@ -278,6 +314,9 @@ impl Tightening<'_> {
             (ADVANCED, "isConsentImplied", json!(false)),
             (ADVANCED, "require_pushed_authorization_requests", json!(true)),
             (ADVANCED, "dpop_bound_access_tokens", json!(true)),
+            (ADVANCED, "pkce", json!("required")),
+            (ADVANCED, "refreshTokenGracePeriod", json!(0)),
+            (CORE, LOOPBACK, json!(false)),
         ] {
             if self.imported[section][name] == strict {
                 self.take_over(section, name);
@@ -309,6 +348,36 @@ impl Tightening<'_> {
                 self.take_over(section, name);
             }
         }
+    }
+
+    /// Applies the settings for offline access if the options ask for them. Otherwise, keeps them within their `limits`.
+    fn offline_lifetimes(&mut self, limits: &[(&str, u64)]) {
+        for &(name, limit) in limits {
+            let is_above_limit = positive(self.current(ADVANCED, name)).is_some_and(|seconds| seconds > limit);
+            if is_above_limit || !self.imported[ADVANCED][name].is_null() {
+                self.result[ADVANCED][name] = limit.into();
+            }
+        }
+    }
+
+    /// Keeps the roles that both clients may have in their tokens.
+    fn role_scope(&mut self) {
+        const NAME: &str = "roleScope";
+        let [current, imported] = [self.current(OPENID, NAME), &self.imported[OPENID][NAME]]
+            .map(|entries| Vec::from_iter(list(entries).iter().map(text)));
+
+        let is_in = |entry: &str, entries: &[&str]| {
+            entries.contains(&entry)
+                || Role::of_group(entry).is_some_and(|role| RoleScope::new(entries).includes(&role))
+        };
+        if current.iter().all(|entry| is_in(entry, &imported)) {
+            return;
+        }
+
+        let all = current.iter().chain(&imported).copied();
+        let common = BTreeSet::from_iter(all.filter(|entry| is_in(entry, &current) && is_in(entry, &imported)));
+        let common = json!(common);
+        self.result[OPENID][NAME] = common;
     }
 
     fn login_age(&mut self) {

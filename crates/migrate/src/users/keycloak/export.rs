@@ -1,6 +1,9 @@
 //! Everything in an export except its users. It can be spread over several files, in any order.
 
-use super::roles::{Hierarchy, Role};
+use super::{
+    options::KeycloakOptions,
+    roles::{self, Hierarchy, Role},
+};
 use crate::users::json::{list, text};
 use quorate_crest::Object;
 use serde_json::Value;
@@ -12,6 +15,7 @@ use std::{
 /// What one file contributes.
 #[derive(Default)]
 pub struct Part {
+    pub(super) realm: Option<String>,
     /// Members of the realm other than its name, users, groups and clients.
     pub(super) settings: Object,
     pub(super) groups: Vec<Value>,
@@ -20,6 +24,8 @@ pub struct Part {
     assigned_roles: BTreeSet<Role>,
     /// Roles that the record of each user names; `None` if there are no users.
     common_roles: Option<BTreeSet<Role>>,
+    /// Roles that the record of some user names.
+    users_roles: BTreeSet<Role>,
     /// Ids of the clients whose service account is disabled.
     disabled_services: BTreeSet<String>,
     /// Roles and groups of each client's service account.
@@ -31,6 +37,7 @@ impl Part {
     pub(super) fn note_user(&mut self, user: &Value) {
         self.assigned_roles.extend(Role::assigned_to(user));
         let Some(client) = user["serviceAccountClientId"].as_str() else {
+            self.users_roles.extend(Role::assigned_to(user));
             return self.keep_common(Role::assigned_to(user).into_iter().collect());
         };
 
@@ -59,10 +66,12 @@ impl Part {
         if let Some(roles) = other.common_roles {
             self.keep_common(roles);
         }
+        self.realm = self.realm.take().or(other.realm);
         self.groups.extend(other.groups);
         self.clients.extend(other.clients);
         self.has_federated_users |= other.has_federated_users;
         self.assigned_roles.extend(other.assigned_roles);
+        self.users_roles.extend(other.users_roles);
         self.disabled_services.extend(other.disabled_services);
         self.service_accounts.extend(other.service_accounts);
         Ok(())
@@ -73,11 +82,19 @@ impl Part {
 pub(crate) struct Export {
     /// File that messages about the clients name.
     pub path: PathBuf,
+    /// What the user has asked for.
+    pub options: KeycloakOptions,
+    /// Name of the realm in Keycloak.
+    pub(super) realm: Option<String>,
+    /// Whether each client that exists here has the token profile. An import does not change that.
+    pub(super) existing_profiles: BTreeMap<String, bool>,
     pub(super) settings: Value,
     pub(super) clients: Vec<Value>,
     pub(super) hierarchy: Hierarchy,
     /// Roles that all users are known to have; `None` if the files have no users.
     pub(super) common_roles: Option<BTreeSet<Role>>,
+    /// Roles that some user is known to have.
+    pub(super) users_roles: BTreeSet<Role>,
     pub(super) disabled_services: BTreeSet<String>,
     pub(super) service_accounts: BTreeMap<String, Value>,
     pub(super) has_federated_users: bool,
@@ -105,7 +122,11 @@ impl Export {
         let hierarchy = Hierarchy::new(&settings["roles"], &whole.groups, whole.assigned_roles);
         Self {
             path,
+            options: KeycloakOptions::default(),
+            realm: whole.realm,
+            existing_profiles: BTreeMap::new(),
             common_roles: whole.common_roles.map(|roles| hierarchy.expand(Vec::from_iter(roles))),
+            users_roles: hierarchy.expand(Vec::from_iter(whole.users_roles)),
             hierarchy,
             settings,
             clients: whole.clients,
@@ -119,6 +140,20 @@ impl Export {
     /// Returns each name that several roles or groups would have here, with their descriptions.
     pub fn ambiguous_names(&self) -> Vec<(String, Vec<String>)> {
         self.hierarchy.ambiguous_names()
+    }
+
+    /// Returns the roles that Keycloak gives to every new user.
+    pub(super) fn default_roles(&self) -> BTreeSet<Role> {
+        let default = self.settings["defaultRole"]["name"].as_str().map(|name| Role::new(None, name));
+        match default.filter(|role| self.hierarchy.roles().any(|declared| declared == role)) {
+            Some(role) => self.hierarchy.expand(vec![role]),
+            None => roles::built_in_defaults().into_iter().collect(),
+        }
+    }
+
+    /// Whether the client with this id has the token profile `keycloak` after the import.
+    pub(super) fn gives_profile(&self, id: &str) -> bool {
+        self.existing_profiles.get(id).copied().unwrap_or(!self.options.no_token_profile)
     }
 
     /// Returns the element of a list of the realm whose member `key` has this value; null if there is none.

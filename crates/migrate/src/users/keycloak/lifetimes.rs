@@ -31,6 +31,32 @@ impl Export {
     }
 }
 
+/// Stands for no limit: ten years.
+const UNLIMITED: u64 = 315_360_000;
+
+/// Returns a client's settings for grants with the scope `offline_access`, as Keycloak has them.
+pub(super) fn offline(export: &Export, client: &Value) -> [(&'static str, u64); 2] {
+    let limit = |of_realm: u64, of_clients: &str, own: &str| {
+        positive(&client["attributes"][own]).or(export.number(of_clients)).unwrap_or(of_realm).min(of_realm)
+    };
+
+    let idle = export.number("offlineSessionIdleTimeout").unwrap_or(2_592_000);
+    let max = match export.settings["offlineSessionMaxLifespanEnabled"] == true {
+        true => export.number("offlineSessionMaxLifespan").unwrap_or(5_184_000),
+        false => UNLIMITED,
+    };
+    [
+        (
+            "offlineRefreshTokenLifetime",
+            limit(idle, "clientOfflineSessionIdleTimeout", "client.offline.session.idle.timeout"),
+        ),
+        (
+            "offlineMaxGrantLifetime",
+            limit(max, "clientOfflineSessionMaxLifespan", "client.offline.session.max.lifespan"),
+        ),
+    ]
+}
+
 /// Lifetimes of a client's tokens.
 pub(super) struct Lifetimes {
     pub code: u64,

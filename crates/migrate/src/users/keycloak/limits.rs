@@ -1,4 +1,5 @@
-//! Settings of a Keycloak realm that are carried over. They only ever make the realm here stricter.
+//! Settings of a Keycloak realm that are carried over. They only ever make the realm here stricter, unless an option of the
+//! command asks for more.
 
 use super::{
     export::Export,
@@ -11,7 +12,10 @@ use super::{
 use crate::{
     admin::Unreachable,
     transfer::report::{Entry, Verdict},
+    users::json::list,
 };
+use quorate_app::identity::keycloak_issuer;
+use quorate_base::text::percent;
 use std::io;
 
 /// Result of carrying the settings over.
@@ -44,14 +48,14 @@ impl Export {
         let is_mfa_required = requires_mfa && entries.iter().all(|entry| entry.verdict != Verdict::Failed);
 
         let mut session = target.settings(Resource::Session)?;
-        at_most_minutes(&mut session, ("dynamic", "maxIdleTime"), self.session_idle(), &mut tasks);
-        at_most_minutes(&mut session, ("dynamic", "maxSessionTime"), self.session_max(), &mut tasks);
+        self.sessions(&mut session, target.has_administrators(), &mut tasks);
         entries.extend(target.write(session)?);
 
         // Writing the settings would bring back a provider that was deleted.
         if target.session.has_provider(target.realm)? {
             let mut provider = target.settings(Resource::Provider)?;
             self.grants(&mut provider, &mut tasks);
+            self.apply_options(&mut provider);
             entries.extend(target.write(provider)?);
         } else {
             tasks.push("create the realm's OAuth 2.0 provider, and repeat the import to set its limits".to_owned());
@@ -59,6 +63,42 @@ impl Export {
 
         tasks.extend(self.provider_task(&target.identity_providers()?));
         Ok(Tightened { entries, tasks, is_mfa_required })
+    }
+
+    fn sessions(&self, settings: &mut Settings, has_administrators: bool, tasks: &mut Vec<String>) {
+        if self.options.keycloak_sessions && has_administrators {
+            let task = "set the session's maxIdleTime and maxSessionTime: the import does not raise them, because \
+                        administrators sign in to this realm";
+            tasks.push(task.to_owned());
+        }
+
+        for (name, seconds) in [("maxIdleTime", self.session_idle()), ("maxSessionTime", self.session_max())] {
+            if self.options.keycloak_sessions && !has_administrators && seconds >= 60 {
+                settings.set("dynamic", name, seconds / 60);
+            } else {
+                at_most_minutes(settings, ("dynamic", name), seconds, tasks);
+            }
+        }
+    }
+
+    /// Turns on in the provider what the options ask for.
+    fn apply_options(&self, provider: &mut Settings) {
+        let (section, name) = keycloak_issuer::SETTING;
+        if let Some(path) = self.issuer_path() {
+            provider.set(section, name, path);
+        }
+
+        let mut grants = list(&provider.current[section]["grantTypes"]).to_vec();
+        if self.options.password_grant && !grants.contains(&"password".into()) {
+            grants.push("password".into());
+            provider.set(section, "grantTypes", grants);
+        }
+    }
+
+    /// Returns the path of the realm's issuer, if the options ask to keep it.
+    pub(super) fn issuer_path(&self) -> Option<String> {
+        let prefix = self.options.keycloak_paths.as_deref()?;
+        Some(format!("{prefix}/realms/{}", percent::encode(self.realm.as_deref()?)))
     }
 
     /// Returns the task for the identity providers here that Keycloak does not offer. They were added by hand.
@@ -184,7 +224,7 @@ impl Export {
 
         // A refresh does not keep a session alive here, so this setting would sign out users who are active.
         let ends_with_session = &provider.current[ADVANCED]["tokensEndWithSession"];
-        if self.has_browser_logins() && ends_with_session != true && ends_with_session != "true" {
+        if self.has_tokens_beyond_logout() && ends_with_session != true && ends_with_session != "true" {
             tasks.push(
                 "a logout does not revoke tokens, as it did in Keycloak: set tokensEndWithSession in the provider, if \
                  users may have to sign in again after the session's maxIdleTime"

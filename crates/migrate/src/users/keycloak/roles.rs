@@ -3,15 +3,21 @@
 
 use crate::users::json::{list, text};
 use quorate_app::state::principal::user_id;
+use quorate_tokens::keycloak::roles as naming;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+
+pub use naming::prefix;
+
+/// Client whose roles let users see and edit their own account.
+pub const ACCOUNT: &str = "account";
 
 /// Client whose roles are the rights of administrators.
 pub const MANAGEMENT: &str = "realm-management";
 
 /// Clients that are parts of Keycloak.
 pub const BUILT_IN_CLIENTS: [&str; 6] =
-    ["account", "account-console", "admin-cli", "broker", MANAGEMENT, "security-admin-console"];
+    [ACCOUNT, "account-console", "admin-cli", "broker", MANAGEMENT, "security-admin-console"];
 
 /// Roles that only switch on features of Keycloak.
 const BUILT_IN: [&str; 3] = ["offline_access", "uma_authorization", "uma_protection"];
@@ -43,7 +49,22 @@ impl Role {
         let client = self.client.as_deref();
         let is_built_in =
             BUILT_IN.contains(&self.name.as_str()) || client.is_some_and(|client| BUILT_IN_CLIENTS.contains(&client));
-        (!is_built_in).then(|| format!("{}{}", prefix(client), self.name))
+        (!is_built_in).then(|| self.setting())
+    }
+
+    /// Returns its name in the settings of a client, which is that of its group if it has one.
+    pub fn setting(&self) -> String {
+        format!("{}{}", prefix(self.client.as_deref()), self.name)
+    }
+
+    /// Whether the server reads [`setting`](Self::setting) as this role.
+    pub fn has_clear_name(&self) -> bool {
+        self.name != "*" && !self.name.is_empty() && (self.client.is_none() || !self.name.contains('/'))
+    }
+
+    /// Whether it gives rights in Keycloak's administration or identity brokering, which applications cannot use here.
+    pub fn is_administrative(&self) -> bool {
+        self.client.as_deref().is_some_and(|client| client != ACCOUNT && BUILT_IN_CLIENTS.contains(&client))
     }
 
     /// Whether the configuration of an authenticator means this role. It has `CLIENT.ROLE` for the role of a client.
@@ -55,16 +76,9 @@ impl Role {
     }
 }
 
-/// Returns the start of the names of the groups for the roles of a client, or of the realm.
-pub fn prefix(client: Option<&str>) -> String {
-    client.map_or_else(|| "role/".to_owned(), |client| format!("client-role/{client}/"))
-}
-
-/// Returns the name for a group path: `/staff/sales` becomes `staff/sales`. No group gets the name of a role.
+/// Returns the name for a group path in an export.
 pub fn group_name(path: &str) -> String {
-    let name = unescaped(path.trim_start_matches('/'));
-    let lowercase = name.to_lowercase();
-    if lowercase.starts_with("role/") || lowercase.starts_with("client-role/") { format!("group/{name}") } else { name }
+    naming::group_name(&unescaped(path))
 }
 
 /// Keycloak can write a slash in the name of a group as `~/`.
@@ -75,6 +89,13 @@ fn unescaped(path: &str) -> String {
 /// Whether this is the group of the role that Keycloak gives to every new user.
 pub fn is_default(group: &str) -> bool {
     group.starts_with("role/default-roles-")
+}
+
+/// Returns the roles that Keycloak gives to every new user, unless a realm changes them.
+pub fn built_in_defaults() -> Vec<Role> {
+    let of_realm = ["offline_access", "uma_authorization"].map(|name| Role::new(None, name));
+    let of_account = ["manage-account", "view-profile"].map(|name| Role::new(Some(ACCOUNT), name));
+    [of_realm, of_account].concat()
 }
 
 /// Returns the elements of the realm's list, and of each client's list with its id.
@@ -128,6 +149,14 @@ impl Hierarchy {
         }
         for group in groups {
             hierarchy.add_group("", &[], group);
+        }
+
+        // Keycloak creates the default role with these composites, if the export does not declare it.
+        let is_undeclared =
+            |role: &&Role| is_default(&role.setting()) && declared(roles).all(|(other, _)| other != **role);
+        for role in Vec::from_iter(hierarchy.roles().filter(is_undeclared).cloned()) {
+            hierarchy.mention(built_in_defaults());
+            hierarchy.roles.insert(role, built_in_defaults());
         }
         hierarchy
     }

@@ -81,9 +81,13 @@ fn tasks(realm: &Value) -> String {
     settings::tasks(&read(realm).0, "http://127.0.0.1:8080/am").join("\n")
 }
 
+/// Converts a client without the token profile, which `tests/keycloak` tests against a server.
 fn converted(realm: &Value, client: &Value, provider: &Value) -> Option<ImportedClient> {
     let client = merged(json!({"clientId": "wiki", "secret": "s"}), client);
-    read(&merged(realm.clone(), &json!({"clients": [client]}))).0.convert_clients(provider).pop()
+    let (mut export, _) = read(&merged(realm.clone(), &json!({"clients": [client]})));
+
+    export.options.no_token_profile = true;
+    export.convert_clients(provider).pop()
 }
 
 /// Returns the imported client; null if it is kept out.
@@ -414,7 +418,7 @@ fn an_expired_secret_is_left_out() {
 #[test]
 fn the_task_for_a_client_that_is_kept_out_names_its_lifetimes() {
     let (export, _) =
-        read(&json!({"clients": [{"clientId": "bff", "attributes": {"pkce.code.challenge.method": "S256"}}]}));
+        read(&json!({"clients": [{"clientId": "bff", "attributes": {"request.object.required": "request only"}}]}));
     assert!(export.findings().tasks[0].contains("300 for access and ID tokens, 1800 for refresh tokens"));
 }
 

@@ -25,7 +25,8 @@ const LISTS: &str = "authenticationFlows authenticationExecutions requiredAction
 const FLAGS_IN_TEXTS: &str = "use.refresh.tokens require.pushed.authorization.requests dpop.bound.access.tokens \
     tls.client.certificate.bound.access.tokens oauth2.device.authorization.grant.enabled use.jwks.url \
     backchannel.logout.session.required client.use.lightweight.access.token.enabled oidc.ciba.grant.enabled \
-    standard.token.exchange.enabled negate not regex include_group_attributes loa-store-in-user-session full.path";
+    standard.token.exchange.enabled negate not regex include_group_attributes loa-store-in-user-session full.path \
+    include.in.token.scope";
 
 const NUMBERS_IN_TEXTS: &str = "access.token.lifespan client.session.idle.timeout client.session.max.lifespan \
     client.offline.session.idle.timeout client.offline.session.max.lifespan client.secret.expiration.time \

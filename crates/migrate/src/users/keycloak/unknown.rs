@@ -88,7 +88,8 @@ const CLIENT_ATTRIBUTES: Known = Known {
          backchannel.logout.url backchannel.logout.session.required post.logout.redirect.uris \
          oauth2.device.authorization.grant.enabled oauth2.device.code.lifespan oauth2.device.polling.interval \
          use.refresh.tokens pkce.code.challenge.method dpop.bound.access.tokens require.pushed.authorization.requests \
-         jwks.url use.jwks.url client.use.lightweight.access.token.enabled",
+         user.info.response.signature.alg id.token.signed.response.alg jwks.url use.jwks.url \
+         client.use.lightweight.access.token.enabled",
         "client.secret.creation.time client.secret.rotated client.secret.rotated.* realm_client saml.* saml_* \
          frontchannel.logout.session.required display.on.consent.screen",
     ],
@@ -99,7 +100,7 @@ const CLIENT_ATTRIBUTES: Known = Known {
         client.introspection.response.allow.jwt.claim.enabled x509.allow.regex.pattern.comparison minimum.acr.value \
         logout.confirmation.enabled",
     values: "request.object.required=not required, request.object.signature.alg=any, \
-        request.object.encryption.alg=any, request.object.encryption.enc=any",
+        request.object.encryption.alg=any, request.object.encryption.enc=any, access.token.signed.response.alg=RS256",
 };
 
 /// Authenticators, each with the known keys of its configuration.

@@ -12,13 +12,13 @@ use crate::users::{
 use quorate_crypto::passwords::why_unusable;
 use serde_json::Value;
 
-/// Returns the record of a user. A service account is no user here, and at most leaves a task.
+/// Returns the record of a user. A service account is no user here.
 pub(super) fn convert(number: u64, user: Value, problem: Option<String>) -> Option<Record> {
-    let roles = roles::groups(Role::assigned_to(&user));
     if !is_blank(&user["serviceAccountClientId"]) {
-        return service_account_task(text(&user["serviceAccountClientId"]), roles);
+        return None;
     }
 
+    let roles = roles::groups(Role::assigned_to(&user));
     let mut fields = Fields::at(format!("user {number}"));
     fields.problem = problem;
     roles.into_iter().for_each(|role| join(&mut fields, role));
@@ -67,17 +67,6 @@ fn join(fields: &mut Fields, group: String) {
     } else {
         fields.notes.push(format!("its group `{group}` is left out, because of a space around the name: rename it"));
     }
-}
-
-fn service_account_task(client: &str, mut roles: Vec<String>) -> Option<Record> {
-    roles.retain(|role| !roles::is_default(role));
-    if roles.is_empty() {
-        return None;
-    }
-
-    let roles = roles.join(", ");
-    let task = format!("client {client}: give it access rules of APIs for the roles of its service account ({roles})");
-    Some(Record::ToDo(task))
 }
 
 fn credential(fields: &mut Fields, credential: &Value) {

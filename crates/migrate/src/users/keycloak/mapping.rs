@@ -1,0 +1,141 @@
+//! The protocol mappers of a client in an export, and the roles that they can see.
+
+use super::{
+    client_scopes::{Scopes, scope_mappings},
+    export::Export,
+    roles::Role,
+};
+use crate::users::json::{list, text};
+use quorate_tokens::settings::claim_mappings::Place;
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+pub(super) const REALM_ROLES: &str = "oidc-usermodel-realm-role-mapper";
+pub(super) const CLIENT_ROLES: &str = "oidc-usermodel-client-role-mapper";
+pub(super) const GROUPS: &str = "oidc-group-membership-mapper";
+
+/// Protocol mapper.
+#[derive(Clone, Copy)]
+pub(super) struct Mapper<'e> {
+    pub declaration: &'e Value,
+    /// Client scope that has it; `None` for the client's own.
+    pub scope: Option<&'e str>,
+}
+
+impl<'e> Mapper<'e> {
+    pub fn kind(self) -> &'e str {
+        text(&self.declaration["protocolMapper"])
+    }
+
+    pub fn config(self, name: &str) -> &'e str {
+        match &self.declaration["config"][name] {
+            Value::Bool(true) => "true",
+            Value::Bool(false) => "false",
+            other => text(other),
+        }
+    }
+
+    pub fn claim(self) -> &'e str {
+        self.config("claim.name")
+    }
+
+    pub fn maps_roles(self) -> bool {
+        [REALM_ROLES, CLIENT_ROLES].contains(&self.kind())
+    }
+
+    /// Whether it fills `realm_access` or `resource_access`, as the built-in scope `roles` does.
+    pub fn is_standard(self) -> bool {
+        match self.kind() {
+            REALM_ROLES => self.claim() == "realm_access.roles",
+            CLIENT_ROLES => self.claim() == "resource_access.${client_id}.roles",
+            _ => false,
+        }
+    }
+
+    pub fn selects(self, role: &Role) -> bool {
+        match (self.kind(), role.client.as_deref()) {
+            (REALM_ROLES, None) => true,
+            (CLIENT_ROLES, Some(client)) => ["", client].contains(&self.config("usermodel.clientRoleMapping.clientId")),
+            _ => false,
+        }
+    }
+
+    /// Returns the text that it puts in front of each role.
+    pub fn role_prefix(self) -> &'e str {
+        match self.kind() {
+            REALM_ROLES => self.config("usermodel.realmRoleMapping.rolePrefix"),
+            _ => self.config("usermodel.clientRoleMapping.rolePrefix"),
+        }
+    }
+}
+
+/// A client with the mappers that apply to all its tokens.
+pub(super) struct Mapping<'e> {
+    pub export: &'e Export,
+    pub client: &'e Value,
+    pub client_id: &'e str,
+    pub mappers: Vec<Mapper<'e>>,
+    /// Whether it has the scope `roles`, and the export leaves that scope to Keycloak.
+    pub has_built_in_roles_scope: bool,
+    /// Roles that its tokens may have; `None` for all.
+    pub role_scope: Option<BTreeSet<Role>>,
+}
+
+impl<'e> Mapping<'e> {
+    pub fn new(export: &'e Export, client: &'e Value, scopes: &Scopes<'e>) -> Self {
+        let client_id = text(&client["clientId"]);
+        let has_full_scope = client["fullScopeAllowed"].as_bool().unwrap_or(client["consentRequired"] != true);
+        let role_scope = (!has_full_scope).then(|| {
+            let own = export.hierarchy.roles().filter(|role| role.client.as_deref() == Some(client_id));
+            let mut roles = scope_mappings(export, "client", client_id);
+            roles.extend(own.cloned());
+            roles.extend(scopes.default.iter().flat_map(|scope| scope_mappings(export, "clientScope", scope)));
+            export.hierarchy.expand(roles)
+        });
+
+        let has_built_in_roles_scope =
+            scopes.default.contains(&"roles") && export.find("clientScopes", "name", "roles").is_null();
+        let own = list(&client["protocolMappers"]).iter().map(|declaration| Mapper { declaration, scope: None });
+        let mut mapping =
+            Self { export, client, client_id, mappers: own.collect(), has_built_in_roles_scope, role_scope };
+
+        for scope in &scopes.default {
+            mapping.mappers.extend(mapping.mappers_of(scope));
+        }
+        mapping
+    }
+
+    pub fn mappers_of(&self, scope: &'e str) -> impl Iterator<Item = Mapper<'e>> + use<'e> {
+        let export: &'e Export = self.export;
+        let declarations = list(&export.find("clientScopes", "name", scope)["protocolMappers"]).iter();
+        declarations
+            .filter(|declaration| declaration["protocol"] != "saml")
+            .map(move |declaration| Mapper { declaration, scope: Some(scope) })
+    }
+
+    /// Returns the roles that the client's tokens may have under their own names.
+    pub fn visible_roles(&self) -> impl Iterator<Item = &'e Role> {
+        let is_renamed = |role: &Role| {
+            let mut renaming = self.mappers.iter().filter(|mapper| mapper.kind() == "oidc-role-name-mapper");
+            renaming.any(|mapper| role.is_named(mapper.config("role")))
+        };
+        let export: &'e Export = self.export;
+        export.hierarchy.roles().filter(move |role| {
+            role.group().is_some()
+                && self.role_scope.as_ref().is_none_or(|scope| scope.contains(*role))
+                && !is_renamed(role)
+        })
+    }
+
+    /// Returns the places that get the claim of a mapper.
+    pub fn places(&self, mapper: Mapper<'_>) -> Vec<Place> {
+        let is_lightweight = self.client["attributes"]["client.use.lightweight.access.token.enabled"] == "true";
+        let switch = |place| match place {
+            Place::UserInfo if !mapper.config("userinfo.token.claim").is_empty() => "userinfo.token.claim",
+            Place::IdToken | Place::UserInfo => "id.token.claim",
+            Place::AccessToken if is_lightweight => "lightweight.claim",
+            Place::AccessToken => "access.token.claim",
+        };
+        Place::ALL.into_iter().filter(|place| mapper.config(switch(*place)) == "true").collect()
+    }
+}

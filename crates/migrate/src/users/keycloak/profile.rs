@@ -1,0 +1,340 @@
+//! A client's settings for the token profile `keycloak`: its mappers as rows, and the roles that they can see.
+
+use super::{
+    client::{ADVANCED, OPENID},
+    client_scopes::{OFFLINE, Scopes, is_limited_to_roles, is_listed_in_tokens},
+    export::Export,
+    mapping::{CLIENT_ROLES, GROUPS, Mapper as Declared, Mapping, REALM_ROLES},
+    roles::{self, Role},
+};
+use crate::users::json::text;
+use quorate_app::state::user_profile::{GIVEN_NAME, MAIL, PREFERRED_LOCALE, SURNAME};
+use quorate_tokens::{
+    keycloak::{
+        mapper::{AUDIENCE, CLIENT, Mapper, Source, path_of},
+        roles as naming,
+    },
+    settings::claim_mappings::Place,
+};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// The mappers of the scopes that Keycloak creates, for an export that does not declare them.
+const BUILT_IN: [(&str, &[&str]); 11] = [
+    (
+        "profile",
+        &[
+            "name=fullName",
+            "given_name=attribute:givenName",
+            "family_name=attribute:sn",
+            "preferred_username=username",
+            "locale=attribute:preferredlocale",
+            "middle_name=attribute:custom-middleName",
+            "nickname=attribute:custom-nickname",
+            "picture=attribute:custom-picture",
+            "profile=attribute:custom-profile",
+            "website=attribute:custom-website",
+            "gender=attribute:custom-gender",
+            "birthdate=attribute:custom-birthdate",
+            "zoneinfo=attribute:custom-zoneinfo",
+        ],
+    ),
+    ("email", &["email=attribute:mail", "email_verified=emailVerified"]),
+    (
+        "phone",
+        &[
+            "phone_number=attribute:custom-phoneNumber",
+            "phone_number_verified=jsonAttribute:custom-phoneNumberVerified",
+        ],
+    ),
+    (
+        "address",
+        &[
+            "address.formatted=attribute:custom-formatted",
+            "address.street_address=attribute:custom-street",
+            "address.locality=attribute:custom-locality",
+            "address.region=attribute:custom-region",
+            "address.postal_code=attribute:custom-postal_code",
+            "address.country=attribute:custom-country",
+        ],
+    ),
+    (
+        "roles",
+        &[
+            "realm_access.roles[]=realmRoles|access_token",
+            "resource_access.{client}.roles[]=clientRoles|access_token",
+            "aud[]=roleClients|access_token",
+        ],
+    ),
+    ("microprofile-jwt", &["upn=username", "groups[]=realmRoles"]),
+    (OFFLINE, &[]),
+    ("acr", &[]),
+    ("basic", &[]),
+    ("service_account", &[]),
+    ("web-origins", &[]),
+];
+
+/// Members of the claim `address`, each with the name of its setting and default attribute.
+const ADDRESS: [(&str, &str); 6] = [
+    ("formatted", "formatted"),
+    ("street_address", "street"),
+    ("locality", "locality"),
+    ("region", "region"),
+    ("postal_code", "postal_code"),
+    ("country", "country"),
+];
+
+/// Mappers whose claims the server sets itself, or that only Keycloak's own adapters and features read.
+const WITHOUT_ROWS: [&str; 4] =
+    ["oidc-acr-mapper", "oidc-allowed-origins-mapper", "oidc-organization-membership-mapper", "oidc-sub-mapper"];
+
+/// Session notes of the same kind, which Keycloak maps by itself.
+const AUTOMATIC_NOTES: [&str; 3] = ["AUTH_TIME", "clientAddress", "clientHost"];
+
+const FIXED_ROLE: &str = "oidc-hardcoded-role-mapper";
+
+/// The settings, and how they differ from Keycloak's.
+#[derive(Default)]
+pub(super) struct Profile {
+    pub mappers: Vec<Mapper>,
+    role_scope: BTreeSet<String>,
+    fixed_roles: BTreeSet<String>,
+    service_roles: BTreeSet<String>,
+    /// Roles of `account` that only some users have. They are no groups here, so tokens lack them.
+    pub roles_of_some: Vec<String>,
+    /// Descriptions of what tokens lack.
+    pub left_out: Vec<String>,
+    /// Claims of the mappers that are left out.
+    pub missing_claims: Vec<String>,
+}
+
+impl Profile {
+    pub fn of(export: &Export, client: &Value, scopes: &Scopes<'_>) -> Self {
+        let mapping = Mapping::new(export, client, scopes);
+        let mut profile = Self::default();
+
+        for mapper in mapping.mappers.iter().filter(|mapper| mapper.scope.is_none()) {
+            profile.add(&mapping, *mapper, None);
+        }
+        for scope in scopes.all().filter(|scope| !is_limited_to_roles(export, scope)) {
+            // A token does not show such a scope, but always has it.
+            let is_hidden = scopes.default.contains(&scope) && !is_listed_in_tokens(export, scope);
+            profile.add_scope(&mapping, scope, (!is_hidden).then_some(scope));
+        }
+
+        profile.add_role_scope(&mapping);
+        profile.add_roles_without_groups(&mapping);
+        profile
+    }
+
+    /// Adds the mappers of a scope. They apply to tokens with the scope `condition`, or to all.
+    fn add_scope<'e>(&mut self, mapping: &Mapping<'e>, scope: &'e str, condition: Option<&str>) {
+        if !mapping.export.find("clientScopes", "name", scope).is_null() {
+            return mapping.mappers_of(scope).for_each(|mapper| self.add(mapping, mapper, condition));
+        }
+
+        let Some((_, rows)) = BUILT_IN.iter().find(|(name, _)| *name == scope) else {
+            return self.left_out.push(format!("the mappers of the scope {scope}, which the files do not declare"));
+        };
+        for mapper in rows.iter().filter_map(|row| row.parse::<Mapper>().ok()) {
+            self.push(Mapper { scope: condition.map(str::to_owned), ..mapper });
+        }
+    }
+
+    fn add(&mut self, mapping: &Mapping<'_>, declared: Declared<'_>, condition: Option<&str>) {
+        if declared.kind() == FIXED_ROLE && condition.is_none() {
+            let role = declared.config("role");
+            let role =
+                role.rsplit_once('.').map_or(Role::new(None, role), |(client, name)| Role::new(Some(client), name));
+            if role.has_clear_name() {
+                self.fixed_roles.insert(role.setting());
+                self.service_roles.insert(role.setting());
+                return;
+            }
+        }
+
+        let scope = condition.map(str::to_owned);
+        let rows = rows(mapping, declared)
+            .map(|rows| Vec::from_iter(rows.into_iter().map(|row| Mapper { scope: scope.clone(), ..row })));
+
+        // A row that is read back as another one has a character of the syntax in a name or value.
+        match rows.filter(|rows| rows.iter().all(|row| row.to_string().parse().as_ref() == Ok(row))) {
+            Some(rows) => rows.into_iter().for_each(|row| self.push(row)),
+            None => {
+                let owner = declared.scope.map(|scope| format!(" of the scope {scope}")).unwrap_or_default();
+                self.left_out.push(format!("the mapper {}{owner}", text(&declared.declaration["name"])));
+                self.missing_claims.extend(path_of(declared.claim()).into_iter().next());
+            }
+        }
+
+        let is_for_others = declared.kind() == "oidc-audience-mapper" && audience(declared) != mapping.client_id;
+        if is_for_others && declared.config("id.token.claim") == "true" {
+            self.left_out.push(format!("the audience {} in ID tokens", audience(declared)));
+        }
+    }
+
+    fn push(&mut self, mapper: Mapper) {
+        if !self.mappers.contains(&mapper) {
+            self.mappers.push(mapper);
+        }
+    }
+
+    fn add_role_scope(&mut self, mapping: &Mapping<'_>) {
+        let (clear, unclear): (Vec<&Role>, Vec<&Role>) =
+            mapping.visible_roles().partition(|role| role.has_clear_name());
+        let renames_roles = mapping.mappers.iter().any(|mapper| mapper.kind() == "oidc-role-name-mapper");
+        let can_use_wildcards = unclear.is_empty() && !renames_roles;
+
+        if !unclear.is_empty() {
+            let names = Vec::from_iter(unclear.iter().map(|role| role.setting())).join(" ");
+            self.left_out.push(format!("the roles {names}, which need names without a slash"));
+        }
+
+        if can_use_wildcards && mapping.role_scope.is_none() {
+            self.role_scope = [naming::REALM_ROLES, naming::CLIENT_ROLES].map(|start| format!("{start}*")).into();
+            return;
+        }
+
+        let is_own = |role: &Role| can_use_wildcards && role.client.as_deref() == Some(mapping.client_id);
+        self.role_scope = clear.into_iter().filter(|role| !is_own(role)).map(Role::setting).collect();
+        self.role_scope.extend(can_use_wildcards.then(|| format!("{}*", roles::prefix(Some(mapping.client_id)))));
+    }
+
+    /// Adds the roles of the service account, and those of Keycloak itself that all users have.
+    fn add_roles_without_groups(&mut self, mapping: &Mapping<'_>) {
+        let export = mapping.export;
+        let is_in_scope = |role: &&Role| mapping.role_scope.as_ref().is_none_or(|scope| scope.contains(*role));
+        let is_built_in = |role: &&Role| role.group().is_none() && !role.is_administrative() && is_in_scope(role);
+
+        let account = export.service_accounts.get(mapping.client_id).unwrap_or(&Value::Null);
+        let is_visible = |role: &&Role| is_built_in(role) || mapping.visible_roles().any(|visible| visible == *role);
+        let of_account = export.hierarchy.roles_of(account);
+        self.service_roles
+            .extend(of_account.iter().filter(is_visible).filter(|role| role.has_clear_name()).map(Role::setting));
+
+        let common = export.common_roles.clone().unwrap_or_else(|| export.default_roles());
+        self.fixed_roles.extend(common.iter().filter(is_built_in).map(Role::setting));
+
+        let is_of_account = |role: &&Role| role.client.as_deref() == Some(roles::ACCOUNT) && is_in_scope(role);
+        if !common.iter().any(|role| is_of_account(&role)) {
+            self.roles_of_some = export.users_roles.iter().filter(is_of_account).map(Role::setting).collect();
+        }
+    }
+
+    /// Adds the settings to the body of a client. Empty lists are left out, as in the server's responses.
+    pub fn add_to(&self, body: &mut Value, has_service_account: bool) {
+        body[ADVANCED]["accessTokenProfile"] = "keycloak".into();
+
+        for (name, values) in [
+            ("protocolMappers", Vec::from_iter(self.mappers.iter().map(Mapper::to_string))),
+            ("roleScope", self.role_scope.iter().cloned().collect()),
+            ("fixedRoles", self.fixed_roles.iter().cloned().collect()),
+            ("serviceAccountRoles", self.service_roles.iter().filter(|_| has_service_account).cloned().collect()),
+        ] {
+            if !values.is_empty() {
+                body[OPENID][name] = json!(values);
+            }
+        }
+    }
+}
+
+fn audience(declared: Declared<'_>) -> &str {
+    match declared.config("included.client.audience") {
+        "" => declared.config("included.custom.audience"),
+        client => client,
+    }
+}
+
+/// Returns the rows for a mapper; `None` if it has no counterpart.
+fn rows(mapping: &Mapping<'_>, declared: Declared<'_>) -> Option<Vec<Mapper>> {
+    let places = mapping.places(declared);
+    let row = |claim: &str, is_list: bool, source: Source| {
+        let (path, places) = (path_of(claim), places.clone());
+        Mapper { path, is_list, source, places, scope: None, prefix: String::new() }
+    };
+    let audiences = |source| Mapper { places: vec![Place::AccessToken], ..row(AUDIENCE, true, source) };
+    let role_list = |source| {
+        let claim = declared.claim().replace("${client_id}", CLIENT);
+        Mapper { prefix: declared.role_prefix().to_owned(), ..row(&claim, true, source) }
+    };
+
+    let claim = declared.claim();
+    let is_json = !["", "String"].contains(&declared.config("jsonType.label"));
+
+    let single = match declared.kind() {
+        kind if WITHOUT_ROWS.contains(&kind) => return Some(Vec::new()),
+        "oidc-audience-resolve-mapper" if declared.config("access.token.claim") == "false" => return Some(Vec::new()),
+        "oidc-audience-resolve-mapper" => audiences(Source::RoleClients),
+        "oidc-audience-mapper" if !places.contains(&Place::AccessToken) => return Some(Vec::new()),
+        "oidc-audience-mapper" => audiences(Source::Text(audience(declared).to_owned())),
+
+        "oidc-usermodel-attribute-mapper" | "oidc-usermodel-property-mapper" => {
+            let source = user_source(declared.config("user.attribute"), is_json)?;
+            row(claim, declared.config("multivalued") == "true", source)
+        }
+        "oidc-full-name-mapper" => row("name", false, Source::FullName),
+        "oidc-address-mapper" => {
+            let member = |(member, setting): (&str, &str)| {
+                let attribute =
+                    Some(declared.config(&format!("user.attribute.{setting}"))).filter(|name| !name.is_empty());
+                Some(row(&format!("address.{member}"), false, user_source(attribute.unwrap_or(setting), false)?))
+            };
+            return ADDRESS.into_iter().filter(|_| !places.is_empty()).map(member).collect();
+        }
+
+        "oidc-hardcoded-claim-mapper" => {
+            let value = declared.config("claim.value");
+            row(
+                claim,
+                false,
+                if is_json { Source::Json(serde_json::from_str(value).ok()?) } else { Source::Text(value.to_owned()) },
+            )
+        }
+        "oidc-usersessionmodel-note-mapper" => match declared.config("user.session.note") {
+            "client_id" | "clientId" if claim != "client_id" => row(claim, false, Source::ServiceClient),
+            note if claim == "client_id" || AUTOMATIC_NOTES.contains(&note) => return Some(Vec::new()),
+            _ => return None,
+        },
+
+        REALM_ROLES => role_list(Source::RealmRoles),
+        CLIENT_ROLES => {
+            let client = Some(declared.config("usermodel.clientRoleMapping.clientId")).filter(|id| !id.is_empty());
+            role_list(Source::ClientRoles(client.map(str::to_owned)))
+        }
+        GROUPS => {
+            row(claim, true, if declared.config("full.path") == "true" { Source::GroupPaths } else { Source::Groups })
+        }
+        _ => return None,
+    };
+
+    // Keycloak ignores a mapper without a place or a claim.
+    Some(Vec::from_iter((!single.places.is_empty() && !single.claim().is_empty()).then_some(single)))
+}
+
+/// Returns the source for a property or attribute of a user in Keycloak.
+fn user_source(name: &str, is_json: bool) -> Option<Source> {
+    let attribute = match name {
+        "id" => return Some(Source::Subject),
+        "username" => return Some(Source::Username),
+        "emailVerified" => return Some(Source::EmailVerified),
+        "createdTimestamp" | "enabled" | "federationLink" | "serviceAccountClientLink" => return None,
+        "email" => MAIL.name.to_owned(),
+        "firstName" => GIVEN_NAME.name.to_owned(),
+        "lastName" => SURNAME.name.to_owned(),
+        "locale" => PREFERRED_LOCALE.name.to_owned(),
+        other => format!("custom-{other}"),
+    };
+    Some(if is_json { Source::JsonAttribute(attribute) } else { Source::Attribute(attribute) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_built_in_row_is_valid() {
+        for row in BUILT_IN.iter().flat_map(|(_, rows)| *rows) {
+            assert_eq!(row.parse::<Mapper>().unwrap().to_string(), *row);
+        }
+    }
+}
