@@ -18,6 +18,10 @@ if ! command -v nginx > /dev/null; then
     echo "run.sh: nginx is missing. Install it (apt-get install -y nginx)." >&2
     exit 1
 fi
-[ -d node_modules/@forgerock ] || npm install --no-audit --no-fund --silent
+if ! command -v oauth2-proxy > /dev/null; then
+    echo "run.sh: oauth2-proxy is missing. Install it (micromamba install -c conda-forge oauth2-proxy)." >&2
+    exit 1
+fi
+[ -d node_modules/keycloak-js ] || npm install --no-audit --no-fund --silent
 node node_modules/typescript/bin/tsc -p . # types of the console
 QUORATE="$binary" CHROMIUM="$chromium" exec node --test --test-concurrency=1 ./*.test.js

@@ -53,7 +53,9 @@ def mapper(kind: str, claim: str) -> Json:
 class Export:
     """`ann` has each role in another way. Nothing of `bob` is ever withdrawn."""
 
-    def __init__(self) -> None:
+    def __init__(self, name: str | None = None) -> None:
+        # Name of the realm in Keycloak; by default, that of the realm which receives the import.
+        self.name = name
         self.ann: Json = {
             "id": "id-of-ann",
             "username": "ann",

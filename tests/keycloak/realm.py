@@ -63,20 +63,15 @@ class Realm:
 
     def run_import(self, export: Export, *options: str, port: int | None = None) -> Report:
         file = self.server.directory / "export.json"
-        file.write_text(json.dumps(export.realm))
+        file.write_text(json.dumps(export.realm | {"realm": export.name or self.name}))
+        return self.run("import", "--strict", "--realm", self.name, *options, str(file), port=port)
 
-        url = f"http://{LOOPBACK}:{port or self.node.port}/am"
-        command = [
-            str(self.server.binary),
-            "import",
-            "--strict",
-            "--url",
-            url,
-            "--realm",
-            self.name,
-            *options,
-            str(file),
-        ]
+    def run(self, *arguments: str, port: int | None = None) -> Report:
+        """Runs a command against the node."""
+        return self.run_exactly([*arguments, "--url", f"http://{LOOPBACK}:{port or self.node.port}/am"])
+
+    def run_exactly(self, arguments: list[str]) -> Report:
+        command = [str(self.server.binary), *arguments]
         variables = environment({"QUORATE_ADMIN_PASSWORD": ADMIN_PASSWORD})
         done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=300, check=False)
         return Report(done.returncode, done.stdout + done.stderr)

@@ -204,12 +204,19 @@ def test_a_secret_follows_keycloak_until_it_is_set_here(realm: Realm) -> None:
 def test_a_client_that_was_activated_with_its_new_restriction_stays_active(realm: Realm) -> None:
     export = Export()
     realm.run_import(export)
-    export.wiki["attributes"] = {"pkce.code.challenge.method": "S256"}
+    export.wiki["attributes"] = {"id.token.encrypted.response.alg": "RSA-OAEP"}
     realm.run_import(export)
     realm.edit_wiki(status="Active")
 
     assert "it exists here and keeps working" in realm.run_import(export).text
     assert realm.service_token()
+
+
+def test_a_lost_role_of_a_service_account_without_the_profile_is_reported(realm: Realm) -> None:
+    export = Export()
+    export.service["realmRoles"] = ["direct"]
+    assert "for the roles of its service account (role/direct)" in realm.run_import(export, "--no-token-profile").text
+    assert "no longer has role/direct" in realm.run_import(Export()).text
 
 
 def test_a_deleted_client_stays_deleted(realm: Realm) -> None:

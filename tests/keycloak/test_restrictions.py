@@ -145,7 +145,7 @@ def test_what_keycloak_allows_and_was_added_here_stays(realm: Realm) -> None:
         optionalClientScopes=["orders"],
         protocolMappers=[],
     )
-    realm.run_import(export)
+    realm.run_import(export, "--no-token-profile")
 
     # Each list gets a value that Keycloak allows, and one that it does not.
     additions = {
@@ -300,7 +300,7 @@ def test_a_change_of_a_built_in_scope_is_reported(realm: Realm, config: Json, me
     export = Export()
     export.realm["clientScopes"] = [{"name": "email", "protocolMappers": [mapper, verified]}]
 
-    report = realm.run_import(export)
+    report = realm.run_import(export, "--no-token-profile")
     if message is None:
         assert report.status == 0, report.text
     else:
@@ -314,7 +314,7 @@ def test_a_mapper_that_was_added_to_any_built_in_scope_is_reported(realm: Realm,
     export.wiki["defaultClientScopes"] = [scope]
     export.realm["clientScopes"] = [{"name": scope, "protocolMappers": [mapper]}]
 
-    report = realm.run_import(export)
+    report = realm.run_import(export, "--no-token-profile")
     assert report.status == 1 and f"the mapper limit of the scope {scope}" in report.text, report.text
 
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 import pytest
 
+from .application import decoded
 from .exports import (
     APP,
     CALLBACK,
@@ -225,9 +226,8 @@ CLIENTS = {
     "service account disabled": Case(lambda export: export.service.update(enabled=False), Realm.service_token),
     "role taken from the service account": Case(
         lambda export: export.service.pop("realmRoles"),
-        Realm.service_token,
-        "no longer has role/direct",
-        lambda export: export.service.update(realmRoles=["direct"]),
+        lambda realm: "direct" in decoded(realm.service_token() or "").get("roles", []),
+        grant=lambda export: export.service.update(realmRoles=["direct"]),
     ),
     "standard flow turned off": Case(wiki(standardFlowEnabled=False), Realm.tokens),
     "direct grants turned off": Case(wiki(directAccessGrantsEnabled=False), has_password_grant),

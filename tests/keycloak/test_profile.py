@@ -1,0 +1,226 @@
+"""The tokens of an imported client have what they had in Keycloak, and no more."""
+
+import time
+
+import pytest
+
+from .application import PKCE, Application, decoded
+from .exports import CALLBACK, SECRET, Export, Json, mapper
+from .realm import PROVIDER, WIKI, Realm
+
+REALM_ROLES = ["composite", "direct", "included", "of-group", "of-parent"]
+
+
+def configured(kind: str, claim: str, **config: str) -> Json:
+    """Returns a mapper. The names of its settings have `_` for a dot."""
+    declared = mapper(kind, claim)
+    declared["config"].update({name.replace("_", "."): value for name, value in config.items()})
+    return declared
+
+
+def audience(name: str) -> Json:
+    return configured("audience", "", included_custom_audience=name, id_token_claim="false")
+
+
+@pytest.fixture
+def export() -> Export:
+    """An export whose client has Keycloak's usual scopes, and a second client with a role."""
+    export = Export()
+    export.wiki.update(defaultClientScopes=["profile", "email", "roles"], protocolMappers=[])
+    export.realm["clients"].append({"clientId": "stock", "enabled": True, "bearerOnly": True, "secret": SECRET})
+    export.ann.update(firstName="Ann", lastName="Lee", clientRoles={"wiki": ["of-client"], "stock": ["direct"]})
+    return export
+
+
+def imported(realm: Realm, export: Export, *options: str) -> Application:
+    report = realm.run_import(export, "--keycloak-paths", *options)
+    assert " 0 failed" in report.text, report.text
+    return Application(realm)
+
+
+def test_tokens_have_keycloaks_claims(realm: Realm, export: Export) -> None:
+    wiki = imported(realm, export)
+    tokens = wiki.sign_in()
+    access, identity = decoded(tokens["access_token"]), decoded(tokens["id_token"])
+
+    assert decoded(tokens["access_token"], 0).items() >= {"alg": "RS256", "typ": "JWT"}.items()
+    assert access["realm_access"] == {"roles": REALM_ROLES}
+    assert access["resource_access"] == {"stock": {"roles": ["direct"]}, "wiki": {"roles": ["of-client"]}}
+    assert [access[name] for name in ("aud", "azp", "typ", "sub")] == ["stock", "wiki", "Bearer", "id-of-ann"]
+    assert sorted(access["scope"].split()) == ["email", "openid", "profile"] and access["sid"] == identity["sid"]
+
+    about_ann = {"preferred_username": "ann", "name": "Ann Lee", "email": "ann@example.com", "email_verified": True}
+    for claims in (access, identity, wiki.userinfo(tokens)):
+        assert claims.items() >= about_ann.items() and not {"roles", "groups"} & claims.keys()
+    assert "realm_access" not in identity and tokens["refresh_expires_in"] == 1800
+
+
+def test_mappers_apply_in_their_tokens_and_with_their_scopes(realm: Realm, export: Export) -> None:
+    export.ann["attributes"] = {"clearance": ["secret", "top"], "level": ["3"]}
+    export.wiki["optionalClientScopes"] = ["reports"]
+    export.wiki["protocolMappers"] = [
+        configured("usermodel-attribute", "org.clearances", user_attribute="clearance", multivalued="true"),
+        configured("usermodel-property", "username", user_attribute="username"),
+        configured("group-membership", "teams", access_token_claim="false"),
+        configured("group-membership", r"https://example\.com/groups", full_path="true"),
+        configured("hardcoded-claim", "tenant", claim_value="north"),
+    ]
+    level = configured("usermodel-attribute", "level", user_attribute="level", jsonType_label="int")
+    export.realm["clientScopes"] = [{"name": "reports", "protocolMappers": [level, audience("reporting")]}]
+    wiki = imported(realm, export)
+
+    tokens = wiki.sign_in()
+    access = decoded(tokens["access_token"])
+    assert access["org"] == {"clearances": ["secret", "top"]} and access["username"] == "ann"
+    assert access["https://example.com/groups"] == ["/staff/sales"] and access["tenant"] == "north"
+    assert decoded(tokens["id_token"])["teams"] == ["sales"] and not {"teams", "level"} & access.keys()
+
+    access = decoded(wiki.sign_in("openid reports")["access_token"])
+    assert access["level"] == 3 and access["aud"] == ["stock", "reporting"]
+
+
+def test_a_client_without_the_full_scope_sees_only_its_roles(realm: Realm, export: Export) -> None:
+    wiki = imported(realm, export)
+    assert "stock" in decoded(wiki.sign_in()["access_token"])["resource_access"]
+
+    export.wiki["fullScopeAllowed"] = False
+    export.realm["scopeMappings"] = [{"client": "wiki", "roles": ["composite"]}]
+    imported(realm, export)
+
+    access = decoded(wiki.sign_in()["access_token"])
+    assert access["realm_access"] == {"roles": ["composite", "included"]}
+    assert list(access["resource_access"]) == ["wiki"] and access["aud"] == "wiki"
+
+
+def test_introspection_has_the_present_roles(realm: Realm, export: Export) -> None:
+    tokens = imported(realm, export).sign_in()
+    stock = Application(realm, "stock")
+    assert stock.introspect(tokens)["realm_access"] == {"roles": REALM_ROLES}
+
+    realm.admin(
+        "POST", "users/ann/groups?_action=editMemberships", {"remove": ["staff/sales", "client-role/stock/direct"]}
+    )
+    now = stock.introspect(tokens)
+    assert now["realm_access"] == {"roles": ["composite", "direct", "included"]}
+    assert list(now["resource_access"]) == ["wiki"]
+
+
+def test_only_clients_with_the_profile_see_each_others_tokens(realm: Realm, export: Export) -> None:
+    tokens = imported(realm, export).sign_in(user="bob")
+    realm.admin("PUT", "realm-config/agents/OAuth2Client/other", {"coreOAuth2ClientConfig": {"userpassword": SECRET}})
+
+    assert Application(realm, "stock").introspect(tokens)["active"]
+    assert Application(realm, "other").introspect(tokens) == {"active": False}
+
+
+def test_a_service_account_has_its_roles_until_keycloak_takes_them(realm: Realm, export: Export) -> None:
+    export.service.update(
+        realmRoles=["composite"], clientRoles={"stock": ["direct"], "realm-management": ["view-users"]}
+    )
+    wiki = imported(realm, export)
+
+    access = decoded(wiki.post("token", grant_type="client_credentials").body["access_token"])
+    assert access["realm_access"] == {"roles": ["composite", "included"]}
+    assert access["resource_access"] == {"stock": {"roles": ["direct"]}} and access["aud"] == "stock"
+    assert access["preferred_username"] == "service-account-wiki"
+
+    del export.service["realmRoles"]
+    imported(realm, export)
+    assert "realm_access" not in decoded(wiki.post("token", grant_type="client_credentials").body["access_token"])
+
+
+@pytest.mark.parametrize("users_with_role", [1, 2])
+def test_the_audience_account_needs_all_users_to_have_had_it(
+    realm: Realm, export: Export, users_with_role: int
+) -> None:
+    for user in export.realm["users"][:users_with_role]:
+        user["realmRoles"] = ["default-roles-shop"]
+    tokens = imported(realm, export).sign_in(user="bob")
+
+    bearer = {"Authorization": f"Bearer {tokens['access_token']}"}
+    status, profile = realm.node.request("GET", f"/realms/{realm.name}/account", bearer)
+    if users_with_role == 2:
+        assert decoded(tokens["access_token"])["aud"] == "account" and profile["username"] == "bob"
+    else:
+        assert decoded(tokens["access_token"])["aud"] == "wiki" and status == 403
+
+
+def test_a_refresh_keeps_the_default_scopes_and_ends_with_the_session(realm: Realm, export: Export) -> None:
+    realm.admin("PUT", PROVIDER, {"advancedOAuth2Config": {"tokensEndWithSession": "false"}})
+    wiki = imported(realm, export)
+
+    tokens = wiki.refresh(wiki.sign_in(), scope="openid")
+    assert decoded(tokens["access_token"])["email"] == "ann@example.com"
+
+    assert realm.node.request("GET", f"{wiki.path('logout')}?id_token_hint={tokens['id_token']}")[0] == 204
+    assert wiki.refresh(tokens)["error"] == "invalid_grant" and wiki.introspect(tokens) == {"active": False}
+
+
+def test_offline_tokens_get_keycloaks_lifetimes_only_on_request(realm: Realm, export: Export) -> None:
+    export.realm["ssoSessionMaxLifespan"] = 5
+    export.wiki["optionalClientScopes"] = ["offline_access"]
+    for user in export.realm["users"]:
+        user["realmRoles"] = ["offline_access"]
+
+    wiki = imported(realm, export)
+    assert wiki.sign_in("openid offline_access")["refresh_expires_in"] == 5
+
+    imported(realm, export, "--keycloak-sessions")
+    offline, online = wiki.sign_in("openid offline_access"), wiki.sign_in()
+    assert offline["refresh_expires_in"] == 30 * 86_400
+
+    time.sleep(6)
+    assert "access_token" in wiki.refresh(offline) and wiki.refresh(online)["error"] == "invalid_grant"
+
+
+def test_pkce_and_consent_are_required_as_in_keycloak(realm: Realm, export: Export) -> None:
+    wiki = imported(realm, export)
+    assert "code" in wiki.authorize(realm.session())
+
+    export.wiki["attributes"] = {"pkce.code.challenge.method": "S256"}
+    imported(realm, export)
+    assert wiki.authorize(realm.session())["error"] == "invalid_request"
+    assert "code" in wiki.authorize(realm.session(), **PKCE)
+
+    export.wiki["consentRequired"] = True
+    imported(realm, export)
+    assert wiki.authorize(realm.session(), **PKCE) == {}
+
+
+def test_no_scope_or_mapper_gives_a_privilege_here(realm: Realm, export: Export) -> None:
+    export.wiki["optionalClientScopes"] = ["quorate:scim", "am-introspect-all-tokens"]
+    export.wiki["protocolMappers"] = [
+        configured("hardcoded-claim", name, claim_value="x") for name in ("sub", "may_act")
+    ]
+    wiki = imported(realm, export)
+
+    assert wiki.post("token", grant_type="client_credentials", scope="quorate:scim").body["error"] == "invalid_scope"
+    assert "am-introspect-all-tokens" not in str(realm.admin("GET", WIKI))
+    access = decoded(wiki.sign_in()["access_token"])
+    assert access["sub"] == "id-of-ann" and "may_act" not in access
+
+
+def test_a_scope_with_an_audience_becomes_a_declared_api(realm: Realm, export: Export) -> None:
+    export.wiki["optionalClientScopes"] = ["items"]
+    export.realm["clientScopes"] = [{"name": "items", "protocolMappers": [audience("stock")]}]
+    file = realm.server.directory / f"{realm.name}.yaml"
+    wiki = imported(realm, export, "--write-apis", str(file))
+    applied = realm.run("apply", str(file))
+    assert applied.status == 0, applied.text
+
+    tokens = wiki.sign_in("openid items")
+    for response in (tokens, wiki.refresh(tokens, scope="openid items")):
+        access = decoded(response["access_token"])
+        assert access["aud"] == "stock" and "quorate_api" in access and "items" in access["scope"].split()
+        assert access["realm_access"] == {"roles": REALM_ROLES}
+
+    # Ann's role no longer addresses a token to it: only its rules do.
+    assert decoded(wiki.sign_in()["access_token"])["aud"] == "wiki"
+
+
+def test_an_import_changes_the_profile_of_no_client(realm: Realm, export: Export) -> None:
+    wiki = imported(realm, export, "--no-token-profile")
+    imported(realm, export)
+
+    tokens = realm.tokens("openid", CALLBACK)
+    assert "." not in tokens["access_token"] and "of-client" in wiki.userinfo(tokens)["roles"]

@@ -1,0 +1,103 @@
+"""The report says whether each application works, and its commands make it work."""
+
+import json
+import shlex
+
+from .application import PKCE, Application
+from .exports import SECRET, Export, Json
+from .realm import PROVIDER, Realm
+
+
+def applications(realm: Realm, export: Export, *options: str) -> dict[str, Json]:
+    report = realm.run_import(export, "--keycloak-paths", "--json", *options)
+    return {application["client"]: application for application in json.loads(report.text)["applications"]}
+
+
+def commands(application: Json) -> list[str]:
+    return [command for step in application["steps"] for command in step["commands"]]
+
+
+def paste(realm: Realm, command: str) -> int:
+    program, *arguments = shlex.split(command)
+    assert program == "quorate"
+    return realm.run_exactly(arguments).status
+
+
+def public(name: str, *uris: str) -> Json:
+    attributes = {"pkce.code.challenge.method": "S256"}
+    return {"clientId": name, "enabled": True, "publicClient": True, "redirectUris": uris, "attributes": attributes}
+
+
+def test_a_wildcard_needs_one_command_which_outlasts_the_next_import(realm: Realm) -> None:
+    export = Export()
+    export.realm["clients"].append(public("it's web", "https://app.example.com/*"))
+    web = Application(realm, "it's web", None, "https://app.example.com/home")
+
+    report = applications(realm, export)
+    assert [report[name]["state"] for name in ("wiki", web.id)] == ["ready", "notReady"]
+    assert web.authorize(realm.session(), **PKCE) == {}
+
+    [command] = commands(report[web.id])
+    assert paste(realm, command) == 2, "PATH is a placeholder"
+    assert paste(realm, command.replace("PATH", "home")) == 0
+
+    assert applications(realm, export)[web.id] == {"client": web.id, "state": "ready", "steps": []}
+    assert "access_token" in web.sign_in()
+
+
+def test_native_apps_arrive(realm: Realm) -> None:
+    export = Export()
+    export.realm["clients"] += [
+        public("desktop", "http://127.0.0.1"),
+        public("mixed", "http://127.0.0.1/a", "http://127.0.0.1:7000/b"),
+        public("phone", "shop://android.example.com"),
+    ]
+    report = applications(realm, export)
+
+    assert report["desktop"]["state"] == "ready"
+    assert "access_token" in Application(realm, "desktop", None, "http://127.0.0.1:50123").sign_in()
+
+    assert Application(realm, "mixed", None, "http://127.0.0.1:7001/b").authorize(realm.session(), **PKCE) == {}
+    assert commands(report["mixed"])[0].endswith("--any-loopback-port")
+
+    assert report["phone"]["state"] == "notReady"
+    assert "compat.redirect_schemes_without_dot" in report["phone"]["steps"][0]["text"]
+
+
+def test_a_public_client_does_without_pkce_only_after_its_command(realm: Realm) -> None:
+    export = Export()
+    export.wiki["publicClient"] = True
+    report = applications(realm, export)["wiki"]
+
+    # Like some frameworks, it sends a secret although it has none.
+    wiki = Application(realm, secret="ignored")
+    assert report["state"] == "review" and wiki.authorize(realm.session())["error"] == "invalid_request"
+
+    assert paste(realm, commands(report)[0]) == 0
+    code = wiki.authorize(realm.session())["code"]
+    assert wiki.post("token", grant_type="authorization_code", code=code, redirect_uri=wiki.callback).status == 200
+
+    realm.admin("PUT", PROVIDER, {"advancedOAuth2Config": {"codeVerifierEnforced": "true"}})
+    assert wiki.authorize(realm.session())["error"] == "invalid_request"
+
+
+def test_a_masked_secret_is_set_from_a_file(realm: Realm) -> None:
+    export = Export()
+    export.wiki["secret"] = "**********"
+    report = applications(realm, export)["wiki"]
+    assert report["state"] == "notReady" and not realm.service_token()
+
+    file = realm.server.directory / "secret.txt"
+    file.write_text(f"{SECRET}\r\n")
+    assert paste(realm, commands(report)[0].replace("FILE", str(file))) == 0
+    assert realm.service_token()
+
+
+def test_the_password_grant_is_turned_on_only_on_request(realm: Realm) -> None:
+    realm.admin("PUT", PROVIDER, {"advancedOAuth2Config": {"grantTypes": ["authorization_code", "refresh_token"]}})
+    export = Export()
+    export.wiki.update(standardFlowEnabled=False, serviceAccountsEnabled=False)
+
+    assert applications(realm, export)["wiki"]["state"] == "notReady" and "error" in realm.password_grant()
+    assert applications(realm, export, "--password-grant")["wiki"]["state"] == "ready"
+    assert "access_token" in realm.password_grant()
