@@ -15,6 +15,7 @@
 //! | a single voter                          | its clock counts, see [`SETTLING`](quorate_raft::time::SETTLING)     |
 
 use crate::{
+    settings::host_uptime,
     shared::{Node, Shared},
     wire::{PeerResponse, Request, admin::AdminError, health::Role},
     write::Written,
@@ -24,7 +25,6 @@ use quorate_raft::{
     ActorSet, Command, DurationMs, Timestamp,
     time::{Comparison, MAX_CLOCK_ERROR, MAX_STEERED, Reading, Sample},
 };
-use rustix::time::{ClockId, clock_gettime};
 use std::{
     sync::{
         Arc,
@@ -74,7 +74,7 @@ pub(crate) struct Clocks {
     last: watch::Sender<Option<Comparison>>,
     /// Uptime of the host at `began`, and the milliseconds since then that the host was suspended. The monotonic clock
     /// does not count suspended time.
-    uptime: Option<Duration>,
+    uptime: Duration,
     suspended: AtomicU64,
     /// Whether this node has caught up since its start. Entries that it applies from then on are recent.
     live: AtomicBool,
@@ -82,24 +82,12 @@ pub(crate) struct Clocks {
     waited: AtomicBool,
 }
 
-/// Clock that keeps running while the host is suspended, unlike the one behind [`Instant`]. On macOS, that is
-/// `CLOCK_MONOTONIC`. On a system where it stops as well, a suspension looks like a clock that was set.
-#[cfg(target_os = "linux")]
-const UPTIME: ClockId = ClockId::Boottime;
-#[cfg(not(target_os = "linux"))]
-const UPTIME: ClockId = ClockId::Monotonic;
-
-/// Returns the uptime of the host, including suspension, or `None` if it is not available.
-fn uptime() -> Option<Duration> {
-    Duration::try_from(clock_gettime(UPTIME)).ok()
-}
-
 impl Default for Clocks {
     fn default() -> Self {
         Self {
             began: Instant::now(),
             last: watch::Sender::new(None),
-            uptime: uptime(),
+            uptime: host_uptime(),
             suspended: AtomicU64::new(0),
             live: AtomicBool::new(false),
             waited: AtomicBool::new(false),
@@ -120,8 +108,7 @@ impl Clocks {
 
     /// Updates the time that the host was suspended. Call it after the host's clock has moved.
     fn notice_suspension(&self) {
-        let Some((then, now)) = self.uptime.zip(uptime()) else { return };
-        let suspended = now.saturating_sub(then).saturating_sub(self.began.elapsed());
+        let suspended = host_uptime().saturating_sub(self.uptime).saturating_sub(self.began.elapsed());
         let suspended = u64::try_from(suspended.as_millis()).unwrap_or(u64::MAX);
         if suspended > self.suspended.load(Ordering::Relaxed) + SET.0 {
             self.suspended.store(suspended, Ordering::Relaxed);

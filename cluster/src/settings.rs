@@ -26,8 +26,9 @@ pub const MIN_LEASE_DURATION: Duration = Duration::from_millis(500);
 /// Longest duration of a read lease.
 pub const MAX_LEASE_DURATION: Duration = Duration::from_secs(10);
 
-/// Reads the host's [`Uptime`]. Linux stops the clock of `Instant` during a suspend.
-fn host_uptime() -> Duration {
+/// Reads the host's [`Uptime`], which keeps running while the host is suspended. Linux stops the clock of `Instant` then.
+/// On a system where this clock stops as well, a suspension looks like a clock that was set.
+pub(crate) fn host_uptime() -> Duration {
     #[cfg(target_os = "linux")]
     const CLOCK: ClockId = ClockId::Boottime;
     #[cfg(not(target_os = "linux"))]

@@ -64,6 +64,7 @@ use quorate_raft::{
     documents::WriteDocuments,
     events::{Announce, Event, Revocation},
 };
+pub use retries::AttemptError;
 use retries::{Retries, RetryQueues};
 use rules::EvaluationState;
 use site::SiteSettings;

@@ -127,7 +127,7 @@ pub async fn verify_password(
             (Identities::Agents, Some(entry)) => {
                 secret_digests::verify(app, (&key, entry.document.revision), verifier.as_deref(), password).await?
             }
-            _ if privileges::is_administrator(app.views(), &key) => {
+            _ if privileges::may_use_reserve(app.views(), &key) => {
                 passwords.verify_in(Queue::Administrators, verifier.as_deref(), password).await?
             }
             _ => passwords.verify(verifier.as_deref(), password).await?,

@@ -6,9 +6,9 @@
 use quorate_app::{
     app::{AppState, Payer, Purpose, WriteError, put},
     guards::Writer,
-    state::principal::ADMINISTRATOR_ID,
+    state::principal::is_administrator,
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection, Write};
+use quorate_raft::{DocumentKey, Precondition, Rejection, Write};
 use serde_json::{Map, Value};
 
 pub use quorate_app::state::credentials::{BOUND_DEVICES, OATH_DEVICES, WEBAUTHN_DEVICES};
@@ -29,9 +29,6 @@ pub const TERMS_ACCEPTED: &str = "_termsAccepted";
 
 /// Wrong answers to security questions in a row.
 pub const WRONG_ANSWERS: &str = "_wrongAnswers";
-
-/// Maximum number of attempts to make a change when others change the document at the same time.
-const MAX_TRIES: usize = 16;
 
 /// Result of a change to a document.
 pub enum Amended<T> {
@@ -92,8 +89,10 @@ pub async fn amend_with<T>(
     mut change: impl FnMut(&mut Map<String, Value>) -> Amended<T>,
 ) -> Result<Option<T>, WriteError> {
     let payer = Payer::subject(key);
-    let mut refused = None;
-    for _ in 0..MAX_TRIES {
+    let mut retries = app.retries(key);
+    loop {
+        retries.next().await?;
+
         let Some(entry) = app.views().entry(key) else { return Ok(None) };
         let mut body = entry.json().as_object().cloned().unwrap_or_default();
         let (value, ends) = match change(&mut body) {
@@ -110,22 +109,17 @@ pub async fn amend_with<T>(
 
         match written {
             Ok(_) => return Ok(Some(value)),
-            // This node has applied the refusal as well, so it sees the newer revision in the next attempt.
-            Err(WriteError::Rejected(rejection)) if matches!(&rejection, Rejection::Stale { key: stale, .. } if stale == key) =>
-            {
-                refused = Some(rejection);
-            }
+            Err(WriteError::Rejected(Rejection::Stale { key: stale, .. })) if stale == *key => {}
             Err(WriteError::Rejected(Rejection::Missing(_))) => return Ok(None),
             Err(error) => return Err(error),
         }
     }
-    Err(refused.map_or(quorate_app::state::consensus::Unavailable::Overloaded.into(), WriteError::Rejected))
 }
 
 /// Whether an account can never be locked. This protects the administrator: locking that account out would disable the
 /// administration of the cluster.
 pub fn is_never_locked(key: &DocumentKey) -> bool {
-    key.kind == Kind::User && key.realm == RealmPath::root() && *key.id == *ADMINISTRATOR_ID
+    is_administrator(key)
 }
 
 /// Takes as long as storing a failure, for accounts that do not exist. Otherwise the response time would reveal that.
@@ -142,6 +136,7 @@ mod tests {
     use super::*;
     use futures_util::future::join_all;
     use quorate_app::testing;
+    use quorate_raft::{Kind, RealmPath};
     use serde_json::json;
 
     #[actix_web::test]

@@ -1,7 +1,7 @@
 //! Error responses: `{code, reason, message, detail?}`. The HTTP status is `code`.
 
 use quorate_app::{
-    app::{WriteError, denial::Denial},
+    app::{AttemptError, WriteError, denial::Denial},
     identity::realms::NoRealm,
     state::consensus::Unavailable,
 };
@@ -226,6 +226,13 @@ impl From<Unavailable> for Error {
             _ => Self::plain(503),
         };
         Self { retry_after: Some(unavailable.retry_after()), ..error }
+    }
+}
+
+impl AttemptError for Error {
+    /// The rejections `Stale` and `Exists` have this status, and so has a revision that a resource compares itself.
+    fn is_conflict(&self) -> bool {
+        self.code == 412
     }
 }
 

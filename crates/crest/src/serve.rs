@@ -15,7 +15,7 @@ use crate::{
 };
 use actix_web::{HttpRequest, HttpResponse};
 use quorate_app::{
-    app::{AppState, Payer, Purpose},
+    app::{AppState, AttemptError, Payer, Purpose},
     audit::context,
     identity::origin,
     identity::{
@@ -250,15 +250,12 @@ async fn changed(
         history::note(resource, call, id).await;
         return change().await;
     }
-    let mut retries = call.app.retries(&(call.realm, at.path, at.id));
-    loop {
-        retries.next().await?;
+
+    let attempt = async || {
         history::note(resource, call, id).await;
-        match change().await {
-            Err(error) if error.code() == 412 => {}
-            changed => return changed,
-        }
-    }
+        change().await
+    };
+    call.app.retries(&(call.realm, at.path, at.id)).run(attempt).await
 }
 
 /// Creates a resource, or updates it if it exists. Retries if it is deleted in between. The second value tells whether
@@ -276,13 +273,13 @@ async fn upsert(
         retries.next().await?;
         call.purpose.set(Purpose::Add);
         match resource.create(call, Create { id: Some(id), content }).await {
-            Err(error) if error.code() == 412 => {}
+            Err(error) if error.is_conflict() => {}
             created => return created.map(|item| (item, true)),
         }
         call.purpose.set(Purpose::Change);
         history::note(resource, call, id).await;
         match resource.update(call, id, content, &Match::Any).await {
-            Err(error) if error.code() == 412 => {}
+            Err(error) if error.is_conflict() => {}
             // If something is missing repeatedly, it is not this resource but another one that the content refers to.
             Err(error) if error.code() == 404 && missed < 3 => missed += 1,
             updated => return updated.map(|item| (item, false)),

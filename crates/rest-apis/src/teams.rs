@@ -5,7 +5,7 @@
 mod workloads;
 
 use quorate_app::{
-    app::{delete, put},
+    app::{AttemptError, delete, put},
     state::{
         allowed_workloads,
         consensus::Unavailable,
@@ -212,7 +212,7 @@ impl Resource for Teams {
             }
             let (team, writes) = prepare(call, name, create.content, Precondition::Absent)?;
             match call.write_all(writes).await.map_err(Error::from) {
-                Err(error) if [409, 412].contains(&error.code()) => {}
+                Err(error) if error.is_conflict() || error.code() == 409 => {}
                 written => return Ok(shown(call, &team, written?)),
             }
         }

@@ -38,7 +38,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use futures_util::future::LocalBoxFuture;
 use metadata::{ORIGIN, Profile};
 use quorate_app::{
-    app::{Payer, Purpose},
+    app::{AttemptError, Payer, Purpose},
     audit::context,
     identity::origin,
     state::holders::{REGISTRAR, Registrar},
@@ -214,7 +214,7 @@ async fn create(request: &Request<'_>, body: &Object) -> Result<HttpResponse> {
         };
         match CLIENTS.create_with(&call, Create { id: Some(&id), content: &content }, beside).await {
             // Somebody else has registered in the meantime, and used up a part of the quota.
-            Err(error) if error.code() == 412 => {}
+            Err(error) if error.is_conflict() => {}
             created => break created.map_err(refused)?,
         }
     };
@@ -310,7 +310,7 @@ async fn update(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
         let registration = Some(record(credentials.token.as_ref(), by, &registrar, issued, &unstored_scopes));
         let when = known.revision.map_or(Match::Any, Match::Revision);
         match CLIENTS.update_with(&call, id, &content, &when, registration).await {
-            Err(error) if error.code() == 412 => {}
+            Err(error) if error.is_conflict() => {}
             updated => {
                 let item = updated.map_err(refused)?;
                 let mut shown = shown(request, &item, issued, &unstored_scopes, credentials);
@@ -355,7 +355,7 @@ async fn delete(request: &Request<'_>) -> Result<HttpResponse> {
         retries.next().await?;
         let managed = managed(request)?;
         match CLIENTS.delete(&call, managed.id, &Match::Any).await {
-            Err(error) if error.code() == 412 => {}
+            Err(error) if error.is_conflict() => {}
             deleted => {
                 deleted.map_err(refused)?;
                 if let Some(script) = &Provider::of(request.app, &request.realm).registration.script {

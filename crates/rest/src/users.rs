@@ -44,7 +44,7 @@ use crate::groups;
 use actix_web::HttpMessage;
 use creation::NewUser;
 use futures_util::TryFutureExt;
-use profile::{Changes, PASSWORD, Profiles, is_administrator, own, shown};
+use profile::{Changes, PASSWORD, Profiles, own, shown};
 use quorate_app::{
     app::{Purpose, WriteError, delete, denial::Denial, put},
     guards,
@@ -55,7 +55,7 @@ use quorate_app::{
         credentials,
         email::{Writer, forget_sources},
         groups::SCIM,
-        principal::{CHECK_DELETED, is_deleted, user_id, user_name},
+        principal::{CHECK_DELETED, is_administrator, is_deleted, user_id, user_name},
         privileges::{Endpoint, Right},
         provisioned,
         user_profile::{self, Status},

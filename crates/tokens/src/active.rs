@@ -61,12 +61,8 @@ pub enum Standing {
 /// As [`find`].
 pub async fn examine(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Result<Standing> {
     let app = state.app();
-    let mut found = with_caveats(app, http, token).await?;
-    // Log time decides, and an idle cluster advances it only a few times a second.
-    if matches!(&found, Some((ActiveToken::Opaque(stored, _), _)) if stored.expires <= app.views().now()) {
-        Box::pin(app.tick()).await?;
-        found = Box::pin(with_caveats(app, http, token)).await?;
-    }
+    let found = with_caveats_now(app, http, token).await?;
+
     Ok(match found.filter(|(token, _)| !token.is_of_uma()) {
         Some((token, _)) => withdrawal::apply(app, token).map_or_else(Standing::Withdrawn, Standing::Active),
         None => Standing::Inactive,
@@ -83,9 +79,12 @@ pub async fn find_leased(state: Leased<'_>, http: &HttpRequest, token: &str) -> 
 
 /// Like [`examine`], without the read barrier. Only [`Standing::Active`] says anything about the token.
 pub async fn examine_leased(state: Leased<'_>, http: &HttpRequest, token: &str) -> Standing {
-    match find_in_views(state.app(), http, token).await {
-        Ok(Some(found)) if outlasts(state.app(), &found, state.horizon()) => Standing::Active(found),
-        Ok(_) | Err(_) => Standing::Inactive,
+    let app = state.app();
+    let found = with_caveats(app, http, token).await.ok().flatten();
+
+    match found.and_then(|found| usual_token(app, found)) {
+        Some(found) if outlasts(app, &found, state.horizon()) => Standing::Active(found),
+        _ => Standing::Inactive,
     }
 }
 
@@ -138,7 +137,7 @@ fn outlasts(app: &AppState, token: &ActiveToken, time: Timestamp) -> bool {
 /// # Errors
 /// As [`find`].
 pub async fn find_for_exchange(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
-    find_in_views(app, http, token).await
+    Ok(with_caveats_now(app, http, token).await?.and_then(|found| usual_token(app, found)))
 }
 
 /// Like [`find`], for the tokens of the UMA grant, which are accepted nowhere else. Also returns the caveats.
@@ -150,16 +149,27 @@ pub async fn find_of_uma(
     http: &HttpRequest,
     token: &str,
 ) -> Result<Option<(ActiveToken, Caveats)>> {
-    Ok(narrowed(state.app(), http, token).await?.filter(|(token, _)| token.is_of_uma()))
-}
+    let app = state.app();
+    let found = with_caveats_now(app, http, token).await?.filter(|(token, _)| token.is_of_uma());
 
-async fn find_in_views(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
-    Ok(narrowed(app, http, token).await?.map(|(token, _)| token).filter(|token| !token.is_of_uma()))
-}
-
-async fn narrowed(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
-    let found = with_caveats(app, http, token).await?;
     Ok(found.and_then(|(token, caveats)| Some((withdrawal::apply(app, token).ok()?, caveats))))
+}
+
+/// Returns a token without the access that was withdrawn, unless it is of the UMA grant.
+fn usual_token(app: &AppState, (token, _): (ActiveToken, Caveats)) -> Option<ActiveToken> {
+    withdrawal::apply(app, token).ok().filter(|token| !token.is_of_uma())
+}
+
+/// Like [`with_caveats`], but first advances log time if an opaque token has expired by this node's clock. Log time
+/// decides, and an idle cluster advances it only a few times a second.
+async fn with_caveats_now(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
+    let found = with_caveats(app, http, token).await?;
+    if !matches!(&found, Some((ActiveToken::Opaque(stored, _), _)) if stored.expires <= app.views().now()) {
+        return Ok(found);
+    }
+
+    Box::pin(app.tick()).await?;
+    Box::pin(with_caveats(app, http, token)).await
 }
 
 async fn with_caveats(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {

@@ -15,8 +15,8 @@ const SMALL_GROWTH: usize = 4 << 10;
 /// Whether a command is accepted on a nearly full disk.
 pub fn is_essential(views: &Views, command: &Command) -> bool {
     match command {
-        Command::CreateSession(create) => privileges::is_administrator(views, &create.data.subject),
-        Command::StartSession(start) => privileges::is_administrator(views, &start.data.subject),
+        Command::CreateSession(create) => privileges::may_use_reserve(views, &create.data.subject),
+        Command::StartSession(start) => privileges::may_use_reserve(views, &start.data.subject),
         Command::WriteDocuments(writes) => add_little(views, &writes.0),
         Command::Stream(stream) => matches!(stream.step, StreamStep::Close | StreamStep::Acknowledge { .. }),
         Command::IssueAccess(_)

@@ -61,7 +61,7 @@ impl Payer {
 
     /// Returns the payer of a subject's sessions.
     pub fn of_sessions(views: &Views, subject: &DocumentKey) -> Self {
-        if !privileges::is_administrator(views, subject) {
+        if !privileges::may_use_reserve(views, subject) {
             Self::subject(subject)
         } else if subject.realm == RealmPath::root() {
             Self::Operator(subject.clone())

@@ -44,7 +44,28 @@ impl RetryQueues {
     }
 }
 
+/// An error of one attempt.
+pub trait AttemptError: From<Unavailable> {
+    /// Whether another write came first, so that a new attempt can succeed.
+    fn is_conflict(&self) -> bool;
+}
+
 impl Retries<'_> {
+    /// Repeats `attempt` until it ends without a conflict.
+    ///
+    /// # Errors
+    /// Any other error of `attempt`, or one of [`Self::next`].
+    pub async fn run<T, E: AttemptError>(mut self, mut attempt: impl AsyncFnMut() -> Result<T, E>) -> Result<T, E> {
+        loop {
+            self.next().await?;
+
+            match attempt().await {
+                Err(error) if error.is_conflict() => {}
+                result => return result,
+            }
+        }
+    }
+
     /// Starts the next attempt. From the second one on, it passes a read barrier, so that the views show the
     /// conflicting write.
     ///

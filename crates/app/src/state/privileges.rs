@@ -322,8 +322,9 @@ pub fn has_own(views: &Views, user: &DocumentKey) -> bool {
     !of_user(views, &user.realm, &user.id).without(of_user(views, &user.realm, "")).is_empty()
 }
 
-/// Whether `subject` can change users, clients or policies, and so must be able to log in while a node is overloaded.
-pub fn is_administrator(views: &Views, subject: &DocumentKey) -> bool {
+/// Whether `subject` may use the capacity that a full or overloaded node reserves. This is for those who can change users,
+/// clients or policies: they must be able to log in to end the overload.
+pub fn may_use_reserve(views: &Views, subject: &DocumentKey) -> bool {
     let is_delegate = of_user(views, &subject.realm, &subject.id).make_administrator();
     syntax::is_administrator(subject) || (subject.kind == Kind::User && is_delegate)
 }

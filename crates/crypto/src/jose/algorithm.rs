@@ -86,11 +86,6 @@ impl Algorithm {
         [Self::HS256, Self::HS384, Self::HS512].into_iter().chain(Self::ASYMMETRIC).find(|known| known.name() == name)
     }
 
-    /// Parses the name of an algorithm whose signatures others can verify with a published key.
-    pub fn parse_asymmetric(name: &str) -> Option<Self> {
-        Self::ASYMMETRIC.into_iter().find(|algorithm| algorithm.name() == name)
-    }
-
     /// Returns the key type: the algorithm under which a key is stored. One RSA key supports all six RSA algorithms,
     /// and one symmetric key all three of HMAC.
     pub const fn key_type(self) -> Self {

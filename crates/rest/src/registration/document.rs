@@ -26,7 +26,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use futures_util::future::LocalBoxFuture;
 use quorate_app::{
     app::{
-        Purpose,
+        AttemptError, Purpose,
         client_documents::{self, DocumentUrl, Fetched, Lookup, NotFetched},
     },
     identity::{
@@ -229,7 +229,7 @@ async fn apply(request: &Request<'_>, provider: &Provider, url: &DocumentUrl, fe
                 return Ok(());
             }
             // Another request has written the client or the quota.
-            Err(error) if error.code() == 412 => {}
+            Err(error) if error.is_conflict() => {}
             Err(error) if error.code() == 409 => match State::of(request, id) {
                 State::Absent => return Err(invalid("Its URL is the name of another identity in this realm.")),
                 State::Stored(_) | State::Fixed => {}

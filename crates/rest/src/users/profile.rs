@@ -18,7 +18,7 @@ use quorate_app::{
             unverified::{self, UNVERIFIED_ATTRIBUTES},
         },
         email::Writer,
-        principal::{ADMINISTRATOR_ID, NAME_INITIAL, PRESENT_NAME, initial, universal_id, user_dn, user_id, user_name},
+        principal::{NAME_INITIAL, PRESENT_NAME, initial, universal_id, user_dn, user_id, user_name},
         privileges::Privilege,
         user_profile::{self, WrittenBy},
         views::{Row, Scalar, StoredRows},
@@ -268,11 +268,6 @@ pub fn kba_shown(stored: &Value) -> Value {
         Value::Object(members.map(|(name, value)| (name.clone(), value.clone())).collect())
     };
     stored.as_array().into_iter().flatten().map(question).collect()
-}
-
-/// Whether `key` is the built-in administrator, who cannot be deleted or disabled through the REST API.
-pub fn is_administrator(key: &DocumentKey) -> bool {
-    key.realm == RealmPath::root() && &*key.id == ADMINISTRATOR_ID
 }
 
 /// Number of renamed users with one initial from which a search by the beginning of a name reads all users instead.

@@ -62,7 +62,7 @@ impl AppState {
         let Some(client) = payer.charged_client().filter(has_scope) else { return Err(limit) };
 
         let held = match payer.charged_user() {
-            Some(user) if privileges::is_administrator(views, user) => {
+            Some(user) if privileges::may_use_reserve(views, user) => {
                 let held = self.tokens_by_client(user, Some(client)).remove(&ClientId(client.id.clone()));
                 held.unwrap_or_default().counted(self.0.memory.user.bytes)
             }
