@@ -269,6 +269,32 @@ async fn membership_has_two_ends() {
     assert_eq!(groups_of(&server, "ann"), "", "a namesake is another one");
 }
 
+/// Two administrators who change different memberships of one user do not undo each other's change.
+#[actix_web::test]
+async fn single_memberships_change_without_touching_the_others() {
+    let server = setup().await;
+    let names: Vec<String> = (0..8).map(|n| format!("g{n}")).collect();
+    for name in &names {
+        server.create_group(ALPHA, name, &[], &[]).await;
+    }
+    server.create_group(ALPHA, "kept", &["ann"], &[]).await;
+    server.create_group(ALPHA, "left", &["ann"], &[]).await;
+    let edit = format!("{ALPHA}/users/ann/groups?_action=editMemberships");
+
+    let bodies = names.iter().map(|name| json!({"add": [name]})).chain([json!({"remove": ["LEFT"]})]);
+    let requests = bodies.map(async |body| server.admin_send("POST", &edit, body).await.status);
+    assert_eq!(futures_util::future::join_all(requests).await, [200; 9]);
+    let expected = format!("{} kept", names.join(" "));
+    assert_eq!(groups_of(&server, "ann"), expected);
+
+    for body in [json!({}), json!({"groups": ["left"]}), json!({"add": "left"}), json!({"add": ["left", "nosuch"]})] {
+        assert_eq!(error(&server, "POST", &edit, body).await.0, 400);
+    }
+    let own = server.session(&"/alpha".into(), Kind::User, "ann").await;
+    assert_eq!(server.rest("POST", &edit).session(&own).json(json!({"add": ["left"]})).send().await.status, 403);
+    assert_eq!(groups_of(&server, "ann"), expected);
+}
+
 /// The log decides: a member cannot be deleted without leaving its groups.
 #[actix_web::test]
 async fn a_member_exists_as_long_as_it_is_one() {
