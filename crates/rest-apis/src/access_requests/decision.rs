@@ -22,6 +22,7 @@ const REPLACED: &str = "its user or group was deleted after the request, and ano
 
 /// Who has decided a request, and when.
 #[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(super) struct Decision {
     /// Universal id of the caller.
     by: String,
@@ -34,6 +35,9 @@ pub(super) struct Decision {
     /// The rule as a line for that file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub line: Option<String>,
+    /// Whether an administrator has chosen the `expires` of the rule. It is then held like that of a declared rule.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    shortened_by_administrator: bool,
 }
 
 /// Decides a pending request, and returns it.
@@ -44,14 +48,9 @@ pub(super) async fn decide(call: &Call<'_>, id: &str, status: Status, content: &
     let comment = comment(content)?;
     let expires = content.get("expires").filter(|expires| !expires.is_null());
 
-    let mut retries = call.app.retries(&(call.realm, id));
-    loop {
-        retries.next().await?;
-        match attempt(call, id, status, comment, expires).await {
-            Err(error) if error.code() == 412 => {}
-            decided => return decided,
-        }
-    }
+    let retries = call.app.retries(&(call.realm, id));
+
+    retries.run(async || attempt(call, id, status, comment, expires).await).await
 }
 
 fn comment(content: &Object) -> Result<Option<&str>, Error> {
@@ -73,7 +72,8 @@ async fn attempt(
     let (mut request, entry) = find(call, id)?;
     let api = Current::named(call, &request.api)?;
 
-    if !Manager::of(call, Ownable::Api, Right::Modify).manages(&api.entry) {
+    let manager = Manager::of(call, Ownable::Api, Right::Modify);
+    if !manager.manages(&api.entry) {
         return Err(Error::new(403, format!("Only an owner of the API `{}` decides this request.", request.api)));
     }
     if request.status != Status::Pending {
@@ -86,6 +86,7 @@ async fn attempt(
         comment: comment.map(str::to_owned),
         source: None,
         line: None,
+        shortened_by_administrator: false,
     };
     if status == Status::Approved {
         check_rule(call, &request, &api.api)?;
@@ -95,6 +96,7 @@ async fn attempt(
         check_weakened(call, &request, &api.api)?;
         if let Some(expires) = expires {
             shorten(call, &mut request.rule, &api.api, expires)?;
+            decision.shortened_by_administrator = manager.is_administrator();
         }
 
         // The next apply would remove a rule that its file does not have, so the approver gets the line for that file.

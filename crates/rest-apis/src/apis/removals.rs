@@ -100,12 +100,16 @@ impl<'a> ApiChange<'a> {
         })
     }
 
-    /// Whether the writer gives back all of a removed rule. A requested rule with conditions does not: owners could drop them.
+    /// Whether the writer gives back all of a removed rule. Rules with conditions count only if this write decides them:
+    /// those of an access request would let owners drop the conditions.
     fn restores(&self, removed: &AccessRule) -> bool {
-        let unconditional = self.gained.iter().map(|(_, rule)| rule).filter(|rule| !rules::has_conditions(rule));
-        let mut added = unconditional.chain(self.decided_rules());
+        let is_unconditional = |rule: &&AccessRule| !rules::has_conditions(rule);
+        let gained = self.gained.iter().map(|(_, rule)| rule);
 
-        rules::is_granted(self.call, removed, self.next) && added.any(|rule| rules::overlap(self.call, rule, removed))
+        let mut added = gained.filter(is_unconditional).chain(self.decided_rules());
+        let lasting = self.next.access.iter().filter(is_unconditional).chain(self.decided_rules());
+
+        rules::is_granted(removed, lasting) && added.any(|rule| rules::overlap(self.call, rule, removed))
     }
 
     fn removed_of_rules(&self) -> Vec<Removal> {

@@ -53,9 +53,9 @@ pub(super) fn is_restriction(rule: &AccessRule, others: &[AccessRule]) -> bool {
     has_conditions(rule) && excess(rule, looser).is_some()
 }
 
-/// Whether `api` grants all of a rule today. An expired rule does not count, because owners may write any.
-pub(super) fn is_granted(call: &Call<'_>, rule: &AccessRule, api: &Api) -> bool {
-    excess(rule, api.access.iter().filter(|other| !has_expired(call, other))).is_none()
+/// Whether `others` together grant all of a rule.
+pub(super) fn is_granted<'r>(rule: &AccessRule, others: impl Iterator<Item = &'r AccessRule>) -> bool {
+    excess(rule, others).is_none()
 }
 
 /// Returns a rule with those of its scopes that `others` do not grant as widely; `None` if there are none.

@@ -154,3 +154,34 @@ async fn the_end_that_an_administrator_gives_a_request_is_held() {
 
     fails(&company.send(&company.hana, "PUT", HR_API, granting(&json!({}))).await, 403, LOOSENS);
 }
+
+#[actix_web::test]
+async fn the_end_that_an_administrator_gave_a_request_is_held_after_a_handover() {
+    let company = Company::new().await;
+    let path = "apis/central";
+    as_admin(&company, path, &api(&json!({}))).await;
+
+    let approval = format!("{}?_action=approve", company.request_access(&json!({"api": "central"})).await);
+    let end = json!({"expires": "2999-01-01"});
+    succeeds(company.send(&company.server.admin, "POST", &approval, end.clone()).await);
+
+    let owners = json!({"owners": [{"team": "hr"}]});
+    let shortened = merged(end, &json!({"reason": "Staff discounts"}));
+    as_admin(&company, path, &merged(granting(&shortened), &owners)).await;
+
+    fails(&company.send(&company.hana, "PUT", path, merged(granting(&json!({})), &owners)).await, 403, LOOSENS);
+}
+
+#[actix_web::test]
+async fn an_approval_of_one_scope_does_not_end_the_removal_of_two() {
+    let company = Company::new().await;
+    let as_hana = async |body: Value| company.send(&company.hana, "PUT", HR_API, body).await;
+    let both = |expires: &str| json!({"scopes": ["read", "write"], "expires": expires});
+    succeeds(as_hana(granting(&both("2999-01-01"))).await);
+    as_admin(&company, HR_API, &api(&json!({}))).await;
+
+    succeeds(approve(&company, &company.server.admin, &both("2999-02-01")).await);
+    succeeds(approve(&company, &company.server.admin, &json!({"scopes": ["read"]})).await);
+
+    fails(&as_hana(granting(&json!({"scopes": ["read", "write"]}))).await, 403, RESTORES);
+}
