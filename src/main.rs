@@ -86,7 +86,7 @@ fn run(command: Command) -> Exit {
         Command::Client(client) => client.run(),
         Command::User(user) => user.run(),
         Command::Mapping(mapping) => mapping.run(),
-        Command::Esv(esv) => quorate_migrate::esv::run(&esv),
+        Command::Esv(esv) => quorate_commands::esv::run(&esv),
         Command::Script(script) => cli::script::run(&script),
         Command::Completions(completions) => completions.run(),
         Command::Manual(manual) => manual.run(),

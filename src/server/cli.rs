@@ -44,18 +44,20 @@ pub mod script;
 
 pub use backups::Backups;
 pub use manual::{Completions, Manual};
-pub use quorate_migrate::{
+pub use quorate_commands::{
     access_request::AccessRequestCommand,
-    api::ApiCommand,
     client_command::ClientCommand,
     esv::Esv,
-    export::Export,
     holds::HoldsCommand,
-    import::Import,
     login::{Context, Login, Logout, status::Status, token::Token, whoami::Whoami},
     mapping::MappingCommand,
-    plan::{Directory, Plan, Preview},
     user_command::UserCommand,
+};
+pub use quorate_migrate::{
+    api::ApiCommand,
+    export::Export,
+    import::Import,
+    plan::{Directory, Plan, Preview},
 };
 pub use script::Script;
 

@@ -691,7 +691,10 @@ pub fn from_input() -> io::Result<Secret> {
 }
 
 /// Reads a secret from a file, or from standard input if the file is `-`.
-pub(crate) fn from_file(file: &std::path::Path) -> io::Result<Secret> {
+///
+/// # Errors
+/// If it cannot be read.
+pub fn from_file(file: &std::path::Path) -> io::Result<Secret> {
     if file.as_os_str() == "-" { from_input() } else { Secret::read(file) }
 }
 
@@ -707,7 +710,10 @@ fn password(admin: &Admin) -> io::Result<Secret> {
 }
 
 /// Returns the only line of a password file. Editors may add empty lines after it.
-pub(crate) fn first_line(secret: &Secret) -> io::Result<Secret> {
+///
+/// # Errors
+/// If it has further lines with text.
+pub fn first_line(secret: &Secret) -> io::Result<Secret> {
     let mut lines = secret.expose().lines();
     let first = lines.next().unwrap_or_default();
     match lines.all(|line| line.trim().is_empty()) {

@@ -73,7 +73,7 @@ impl Session {
     }
 
     /// Uses a session token or an access token from now on.
-    pub(crate) fn adopt(&mut self, proof: &Proof) {
+    pub fn adopt(&mut self, proof: &Proof) {
         (self.token, self.is_bearer) = match proof {
             Proof::Session(token) => (Secret::new(token), false),
             Proof::Tokens { access, .. } => (Secret::new(access), true),

@@ -116,7 +116,7 @@ impl Access {
 }
 
 /// Returns a variable, unless it is empty. Pipelines set variables without a value.
-pub(crate) fn variable(name: &str) -> Option<String> {
+pub fn variable(name: &str) -> Option<String> {
     env::var(name).ok().filter(|value| !value.trim().is_empty())
 }
 

@@ -1,7 +1,9 @@
 //! `quorate status`: whether the server and the login work, and what the caller has there.
 
 use super::whoami::{self, Destination, Identity};
-use crate::{
+use clap::Args;
+use quorate_base::exit::Exit;
+use quorate_migrate::{
     admin::{
         Admin, Session,
         options::{Credentials, Target},
@@ -10,8 +12,6 @@ use crate::{
     output::{self, Output},
     transfer::realm_path,
 };
-use clap::Args;
-use quorate_base::exit::Exit;
 use serde::{
     Deserialize, Serialize,
     de::{DeserializeOwned, IgnoredAny},

@@ -9,7 +9,11 @@ pub mod status;
 pub mod token;
 pub mod whoami;
 
-use crate::{
+use clap::Args;
+use context_name::{ContextSource, Named};
+use quorate_app::state::cli_client;
+use quorate_base::exit::Exit;
+use quorate_migrate::{
     admin::{
         Access, Admin, Reply, Session, Unreachable,
         contexts::{Contexts, Login as StoredLogin, Proof},
@@ -18,10 +22,6 @@ use crate::{
     output::{self, Output},
     transfer::realm_path,
 };
-use clap::Args;
-use context_name::{ContextSource, Named};
-use quorate_app::state::cli_client;
-use quorate_base::exit::Exit;
 use quorate_policy::api::{READ_SCOPE, WRITE_SCOPE};
 use serde_json::{Value, json};
 use std::{

@@ -1,6 +1,9 @@
 //! `quorate whoami`: as whom commands act, and what that identity may do.
 
-use crate::{
+use clap::Args;
+use quorate_app::state::privileges::Privilege;
+use quorate_base::exit::Exit;
+use quorate_migrate::{
     admin::{
         Access, Admin, Session,
         options::{Credentials, Target},
@@ -8,9 +11,6 @@ use crate::{
     output::{self, Output},
     transfer::realm_path,
 };
-use clap::Args;
-use quorate_app::state::privileges::Privilege;
-use quorate_base::exit::Exit;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::error::Error;

@@ -1,7 +1,10 @@
 //! `quorate token`: a token for other programs, such as `curl`.
 
 use super::who;
-use crate::{
+use base64::{Engine, engine::general_purpose::STANDARD};
+use clap::Args;
+use quorate_base::{exit::Exit, secret::Secret, text::percent};
+use quorate_migrate::{
     admin::{
         Access, Admin, Session,
         contexts::Contexts,
@@ -11,9 +14,6 @@ use crate::{
     },
     output::{self, Output},
 };
-use base64::{Engine, engine::general_purpose::STANDARD};
-use clap::Args;
-use quorate_base::{exit::Exit, secret::Secret, text::percent};
 use serde_json::json;
 use std::{error::Error, path::PathBuf};
 
