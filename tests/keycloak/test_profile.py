@@ -1,12 +1,13 @@
 """The tokens of an imported client have what they had in Keycloak, and no more."""
 
 import time
+from urllib.parse import parse_qs, urlencode, urlsplit
 
 import pytest
 
 from .application import PKCE, Application, decoded
 from .exports import CALLBACK, SECRET, Export, Json, mapper
-from .realm import PROVIDER, WIKI, Realm
+from .realm import PROVIDER, WIKI, Realm, Report
 
 REALM_ROLES = ["composite", "direct", "included", "of-group", "of-parent"]
 
@@ -172,6 +173,11 @@ def test_offline_tokens_get_keycloaks_lifetimes_only_on_request(realm: Realm, ex
     time.sleep(6)
     assert "access_token" in wiki.refresh(offline) and wiki.refresh(online)["error"] == "invalid_grant"
 
+    offline = wiki.sign_in("openid offline_access")
+    export.wiki["optionalClientScopes"] = []
+    imported(realm, export)
+    assert wiki.refresh(offline)["error"] == "invalid_grant"
+
 
 def test_pkce_and_consent_are_required_as_in_keycloak(realm: Realm, export: Export) -> None:
     wiki = imported(realm, export)
@@ -216,6 +222,131 @@ def test_a_scope_with_an_audience_becomes_a_declared_api(realm: Realm, export: E
 
     # Ann's role no longer addresses a token to it: only its rules do.
     assert decoded(wiki.sign_in()["access_token"])["aud"] == "wiki"
+
+
+def test_a_service_account_keeps_its_subject_attributes_and_groups(realm: Realm, export: Export) -> None:
+    export.service.update(id="id-of-service", attributes={"tenant": ["acme"]}, groups=["/staff/sales"])
+    export.wiki["protocolMappers"] = [
+        configured("usermodel-attribute", "tenant", user_attribute="tenant"),
+        configured("group-membership", "groups", full_path="true"),
+    ]
+    wiki = imported(realm, export)
+
+    tokens = wiki.post("token", grant_type="client_credentials").body
+    expected = {"sub": "id-of-service", "tenant": "acme", "groups": ["/staff/sales"]}
+    for claims in (decoded(tokens["access_token"]), wiki.introspect(tokens)):
+        assert claims.items() >= expected.items()
+    assert not {"tenant", "groups"} & decoded(wiki.sign_in(user="bob")["access_token"]).keys()
+
+    export.service["attributes"] = {}
+    imported(realm, export)
+    assert "tenant" not in decoded(wiki.post("token", grant_type="client_credentials").body["access_token"])
+
+
+def test_the_mappers_of_a_scope_for_certain_roles_need_those_roles(realm: Realm, export: Export) -> None:
+    names = ("usual", "asked")
+    export.realm["clientScopes"] = [
+        {"name": name, "protocolMappers": [configured("hardcoded-claim", name, claim_value="x")]} for name in names
+    ]
+    export.realm["scopeMappings"] = [{"clientScope": name, "roles": ["direct"]} for name in names]
+    export.wiki.update(defaultClientScopes=["usual"], optionalClientScopes=["asked"])
+    wiki = imported(realm, export)
+
+    assert realm.run("client", "update", "wiki", "--realm", realm.name, "--add-scope", "asked").status == 0
+    imported(realm, export)
+
+    of_ann = wiki.sign_in("openid asked")
+    assert decoded(of_ann["access_token"]).keys() >= set(names)
+    assert not decoded(wiki.sign_in("openid asked", user="bob")["access_token"]).keys() & set(names)
+
+    realm.admin("POST", "users/ann/groups?_action=editMemberships", {"remove": ["role/direct"]})
+    introspected = wiki.introspect(of_ann)
+    assert introspected["active"] and not introspected.keys() & set(names)
+
+
+def test_the_implicit_flow_needs_its_option(realm: Realm, export: Export) -> None:
+    export.wiki["implicitFlowEnabled"] = True
+    wiki = imported(realm, export)
+
+    def fragment() -> str:
+        query = urlencode({"client_id": "wiki", "response_type": "token", "redirect_uri": CALLBACK})
+        cookie = {"Cookie": f"iPlanetDirectoryPro={realm.session()}"}
+        return urlsplit(realm.node.send("GET", f"{wiki.path('auth')}?{query}", cookie).headers["Location"]).fragment
+
+    assert "access_token=" not in fragment() and "--implicit-grant" in realm.run_import(export, "--dry-run").text
+
+    imported(realm, export, "--implicit-grant")
+    assert decoded(parse_qs(fragment())["access_token"][0])["realm_access"] == {"roles": REALM_ROLES}
+
+    export.wiki["implicitFlowEnabled"] = False
+    imported(realm, export)
+    assert "access_token=" not in fragment()
+
+
+def with_declared_api(realm: Realm, export: Export) -> Report:
+    """Imports the export with a scope for the audience `stock`, and declares that API."""
+    export.realm["clientScopes"] = [
+        {"name": name, "protocolMappers": [audience("stock")]} for name in ("items", "refund")
+    ]
+    file = realm.server.directory / f"{realm.name}.yaml"
+    report = realm.run_import(export, "--keycloak-paths", "--write-apis", str(file))
+    assert realm.run("apply", str(file)).status == 0
+    return report
+
+
+def test_a_withdrawn_scope_leaves_the_rules_of_its_api(realm: Realm, export: Export) -> None:
+    export.wiki["optionalClientScopes"] = ["items", "refund"]
+    with_declared_api(realm, export)
+    wiki = Application(realm)
+    tokens = wiki.sign_in("openid refund")
+
+    export.wiki["optionalClientScopes"] = ["items"]
+    assert "its rules lose refund for wiki" in realm.run_import(export, "--dry-run").text
+    assert wiki.introspect(tokens)["active"] and "refund" in str(realm.admin("GET", "apis/stock")["access"])
+
+    assert "its rules lose refund for wiki" in realm.run_import(export).text
+    assert wiki.introspect(tokens) == {"active": False} and "access_token" not in wiki.refresh(tokens)
+    assert wiki.post("token", grant_type="client_credentials", scope="api://stock/refund").status == 400
+    assert decoded(wiki.sign_in("openid items")["access_token"])["aud"] == "stock"
+
+
+def test_the_report_names_a_client_that_loses_an_audience_to_a_declared_api(realm: Realm, export: Export) -> None:
+    export.wiki["optionalClientScopes"] = ["items"]
+    export.wiki["protocolMappers"] = [audience("stock")]
+
+    for report in (with_declared_api(realm, export), realm.run_import(export, "--dry-run")):
+        assert "With stock as declared APIs" in report.text and "can become declared" not in report.text
+
+
+def test_an_api_without_a_rule_does_not_stop_logins(realm: Realm, export: Export) -> None:
+    export.wiki["defaultClientScopes"] = ["profile", "items"]
+    export.realm["clientScopes"] = [{"name": "items", "protocolMappers": [audience("hr-api")]}]
+    wiki = imported(realm, export)
+    realm.admin("PUT", "apis/hr-api", {"scopes": ["items"]})
+
+    access = decoded(wiki.sign_in()["access_token"])
+    assert access["aud"] == "wiki" and "items" not in access["scope"]
+    assert wiki.authorize(realm.session(), scope="openid items", **PKCE)["error"] == "invalid_scope"
+
+
+def test_a_mapper_of_an_earlier_import_is_no_replacement(realm: Realm, export: Export) -> None:
+    export.wiki["protocolMappers"] = [configured("hardcoded-claim", "is_admin", claim_value="true")]
+    wiki = imported(realm, export)
+    assert decoded(wiki.sign_in()["access_token"])["is_admin"] == "true"
+
+    export.wiki["protocolMappers"] = [mapper("script-based-protocol", "is_admin")]
+    imported(realm, export)
+    assert "is_admin" not in decoded(wiki.sign_in()["access_token"])
+
+
+def test_the_audience_account_ends_when_a_user_loses_it(realm: Realm, export: Export) -> None:
+    for user in export.realm["users"]:
+        user["realmRoles"] = ["default-roles-shop"]
+    wiki = imported(realm, export)
+
+    export.realm["users"][1]["realmRoles"] = []
+    imported(realm, export)
+    assert decoded(wiki.sign_in(user="bob")["access_token"])["aud"] == "wiki"
 
 
 def test_an_import_changes_the_profile_of_no_client(realm: Realm, export: Export) -> None:

@@ -91,6 +91,7 @@ def test_a_masked_secret_is_set_from_a_file(realm: Realm) -> None:
     file.write_text(f"{SECRET}\r\n")
     assert paste(realm, commands(report)[0].replace("FILE", str(file))) == 0
     assert realm.service_token()
+    assert not any("--secret-file" in command for command in commands(applications(realm, export)["wiki"]))
 
 
 def test_the_password_grant_is_turned_on_only_on_request(realm: Realm) -> None:

@@ -28,7 +28,7 @@ use crate::{
         realm_named,
         report::{Entry, Report, Unfinished, printable},
     },
-    users::{self, Applications, KeycloakOptions, Target, UserOptions},
+    users::{self, Applications, Clients, KeycloakOptions, Target, UserOptions},
 };
 use clap::Args;
 use identities::Identities;
@@ -134,12 +134,12 @@ fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<(Repor
     import.keycloak.apply_to(keycloak.as_mut(), &realm).map_err(|error| Stopped::Unreadable(vec![error]))?;
     let mut session = Session::start_for(&import.admin, Access::Write)?;
 
-    let (mut deleted_clients, mut applications) = (Vec::new(), Applications::default());
+    let mut clients = Clients::default();
     if let Some(export) = &mut keycloak {
-        let clients = export.clients_for(&mut target(&mut session, &realm, import))?;
+        clients = export.clients_for(&mut target(&mut session, &realm, import))?;
         found.add_clients(&export.path, clients.to_write);
-        (deleted_clients, applications) = (clients.deleted, clients.applications);
     }
+    let mut applications = clients.applications;
     if import.dry_run && !found.is_empty() {
         session.try_out(Purpose::DryRun)?;
     }
@@ -153,9 +153,12 @@ fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<(Repor
         return Err(Stopped::Unreadable(ambiguities));
     }
 
+    // This comes first, because only the clients that are not yet written show what they lose.
+    let changed_apis = clients.lost_scopes.withdraw(&mut target(work.session(), &realm, import))?;
+
     let mut step = |work: &mut Work, item: &Item| work.persist(item).map(Some);
     let mut report = import_all(&mut work, contents, import.dry_run, &mut step, &mut |entry| tell(entry, true));
-    for entry in deleted_clients {
+    for entry in changed_apis.into_iter().chain(clients.deleted) {
         tell(&entry, true);
         report.entries.push(entry);
     }

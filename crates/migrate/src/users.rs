@@ -28,7 +28,7 @@ pub(crate) mod variables;
 
 pub use format::Format;
 pub use keycloak::KeycloakOptions;
-pub(crate) use keycloak::{Applications, Export as KeycloakExport, ImportedClient, Target};
+pub(crate) use keycloak::{Applications, Clients, Export as KeycloakExport, ImportedClient, Target};
 pub(crate) use upload::upload;
 
 use clap::Args;

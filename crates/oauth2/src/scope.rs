@@ -49,7 +49,7 @@ pub async fn requested(
     if let Some(scope) = for_apis(request, client, settings, purpose).await? {
         return Ok(scope);
     }
-    let requested = keycloak::scope::parameter(request, client.1);
+    let requested = keycloak::scope::parameter(request, client);
     let requested = requested.as_deref();
     match request.script_of(&settings.validate_scope) {
         Some(script) => {
@@ -73,7 +73,7 @@ pub async fn for_apis(
     if request.app.views().apis.is_empty() {
         return Ok(None);
     }
-    let (targets, text) = (Targets::of(request), keycloak::scope::parameter(request, client.1));
+    let (targets, text) = (Targets::of(request), keycloak::scope::parameter(request, client));
     let text = text.as_deref();
     let Ok(requested) = text.map(parse).transpose() else { return Ok(None) };
     let requester = (!matches!(purpose, Purpose::Authorization)).then_some(client.0);

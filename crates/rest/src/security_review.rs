@@ -37,7 +37,11 @@ use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource,
 use quorate_policy::api::Enforcement;
 use quorate_raft::{Kind, RealmPath};
 use quorate_scripts::variables::{self, Stored};
-use quorate_tokens::settings::{client::Client, grant_type::GrantType, provider::Provider};
+use quorate_tokens::settings::{
+    client::{Client, ClientPkce},
+    grant_type::GrantType,
+    provider::Provider,
+};
 use serde_json::json;
 
 /// Most names in one finding.
@@ -322,6 +326,10 @@ fn of_realm(app: &AppState, realm: &RealmPath) -> impl Iterator<Item = Finding> 
         let (client, _) = Client::of(app.views(), realm, &row.id, &row.entry);
         client.public && client.grant_types.contains(GrantType::Device) && row.entry.glance(is_administrative)
     });
+    let without_pkce = clients.iter().filter(|row| {
+        let (client, _) = Client::of(app.views(), realm, &row.id, &row.entry);
+        client.public && client.pkce == Some(ClientPkce::Optional)
+    });
     let with_default_classes = clients.iter().filter(|row| {
         let (client, _) = Client::of(app.views(), realm, &row.id, &row.entry);
         !client.openid.default_classes.is_empty() && client.openid.accepted_classes.is_empty()
@@ -398,6 +406,11 @@ fn of_realm(app: &AppState, realm: &RealmPath) -> impl Iterator<Item = Finding> 
                 open_to_phishing.map(|row| &row.id),
             ),
             "Remove the device grant. Without a stored quorate-cli, `quorate login` uses a loopback redirect.",
+        ),
+        (
+            "pkce",
+            naming("Whoever intercepts a code of these public clients can redeem it", without_pkce.map(|row| &row.id)),
+            "Make the applications use PKCE, and set pkce to required.",
         ),
         (
             "acceptedAcrValues",

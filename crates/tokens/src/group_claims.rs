@@ -62,7 +62,7 @@ impl Record {
 
     /// Records which claims of these mappers follow the groups. The audiences of a token never change.
     fn note_mappers(&mut self, mappers: &[&Mapper]) {
-        let from_groups = mappers.iter().filter(|mapper| mapper.source.follows_groups() && mapper.claim() != AUDIENCE);
+        let from_groups = mappers.iter().filter(|mapper| mapper.follows_groups() && mapper.claim() != AUDIENCE);
         self.mapped = from_groups.map(|mapper| mapper.claim().to_owned()).collect();
 
         let contributing = mappers.iter().filter(|mapper| self.mapped.contains(mapper.claim()));

@@ -33,6 +33,8 @@ pub struct KeycloakProfile {
     fixed_roles: Vec<Role>,
     /// Roles in the client's own tokens.
     service_roles: Vec<Role>,
+    /// The claim `sub` in the client's own tokens, instead of its id.
+    pub service_subject: Option<Box<str>>,
 }
 
 impl KeycloakProfile {
@@ -45,6 +47,7 @@ impl KeycloakProfile {
             role_scope: RoleScope::new(&oidc.role_scope),
             fixed_roles: roles(&oidc.fixed_roles),
             service_roles: roles(&oidc.service_account_roles),
+            service_subject: oidc.service_account_subject.clone().filter(|subject| !subject.is_empty()),
         })
     }
 

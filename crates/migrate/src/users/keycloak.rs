@@ -25,6 +25,7 @@
 
 mod allowed;
 mod api_file;
+mod api_rules;
 mod claims;
 mod client;
 mod client_records;
@@ -41,6 +42,7 @@ mod otp;
 mod profile;
 mod readiness;
 mod roles;
+mod service_account;
 mod settings;
 mod standard_scopes;
 mod target;
@@ -51,6 +53,7 @@ mod user;
 mod withdrawals;
 
 pub(crate) use client::ImportedClient;
+pub(crate) use existing_clients::Clients;
 pub(crate) use export::Export;
 pub(super) use export::Part;
 pub(super) use login_rules::LoginRules;

@@ -233,10 +233,11 @@ pub fn of_access_token<'t>(app: &AppState, provider: &Provider, token: &'t Activ
         },
         token_type: Confirmation::token_type(modification.cnf.as_ref()),
         exp: Some(facts.expires.unix_secs()),
-        sub: if facts.is_user {
-            names::subject(app.views(), &RealmPath::from(facts.realm), facts.owner)
-        } else {
-            client_subject(app.views(), &RealmPath::from(facts.realm), facts.owner)
+        sub: match token {
+            _ if facts.is_user => names::subject(app.views(), &RealmPath::from(facts.realm), facts.owner),
+            // The client may have a `serviceAccountSubject`.
+            ActiveToken::ClientBased(claims) => (&*claims.sub).into(),
+            ActiveToken::Opaque(..) => client_subject(app.views(), &RealmPath::from(facts.realm), facts.owner),
         },
         iss: facts.issuer,
         subname: provider.subname.then_some(facts.owner),

@@ -1,7 +1,7 @@
 //! Whether the login behind a grant or token is still enough for new tokens (G13). Every grant for a user, refresh and
 //! exchange asks this. The result can change back, so it revokes nothing.
 
-use crate::scope::is_offline;
+use crate::scope::{OFFLINE_ACCESS, is_offline};
 use quorate_app::{app::AppState, identity::mfa, state::principal::user_key};
 use quorate_raft::RealmPath;
 use quorate_tokens::{
@@ -42,7 +42,12 @@ pub fn check(
 /// As [`check`].
 pub fn check_grant(app: &AppState, client: &Client, grant: &ParsedAuthorization) -> Result<Passed, &'static str> {
     let subject = TokenSubject::of(grant, &grant.details().basis);
-    let own_max_age = client.offline_max_grant_age.filter(|_| is_offline(&grant.scope));
+    let is_offline = is_offline(&grant.scope);
+    let lacks_scope = !client.scopes.is_empty() && client.scope(OFFLINE_ACCESS).is_none();
+    if is_offline && lacks_scope && client.keycloak.is_some() {
+        return Err("The client no longer has the scope offline_access. Request a new authorization.");
+    }
+    let own_max_age = client.offline_max_grant_age.filter(|_| is_offline);
 
     check_with(app, &grant.realm, client, subject, own_max_age)
 }

@@ -4,7 +4,8 @@ use crate::{
     apis::target::{self, Targets},
     request::Request,
 };
-use quorate_policy::api::split_scope;
+use quorate_app::state::views::DeclaredApi;
+use quorate_policy::api::{Api, split_scope};
 use quorate_tokens::{
     keycloak::KeycloakProfile,
     settings::{client::Client, grant_type::GrantType},
@@ -15,7 +16,7 @@ use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 /// whose mapper names a declared API is a scope of that API.
 ///
 /// An exchange, and a request that names an API itself, get only what they ask for. Keycloak has neither.
-pub fn parameter<'r>(request: &Request<'r>, client: &Client) -> Option<Cow<'r, str>> {
+pub fn parameter<'r>(request: &Request<'r>, (id, client): (&str, &Client)) -> Option<Cow<'r, str>> {
     let sent = request.params.get("scope");
     let Some(profile) = &client.keycloak else { return sent.map(Cow::Borrowed) };
 
@@ -26,21 +27,44 @@ pub fn parameter<'r>(request: &Request<'r>, client: &Client) -> Option<Cow<'r, s
         return sent.map(Cow::Borrowed);
     }
 
-    scope.extend(client.default_scopes.iter().map(|scope| &**scope));
+    // Whoever declares an API must not make the logins of other clients fail by that.
+    let defaults = client.default_scopes.iter().map(|scope| &**scope);
+    let (usable, without_rule): (Vec<_>, Vec<_>) = defaults.partition(|scope| {
+        api_of(request, (client, profile), scope).is_none_or(|declared| has_rule(&declared.api, id, scope))
+    });
+
+    scope.extend(usable);
+    if scope.is_empty() {
+        scope = without_rule;
+    }
+
     let scope = with_api(request, (client, profile), &scope);
     (!scope.is_empty()).then(|| scope.join(" ").into())
 }
 
-/// Qualifies the scopes that belong to a declared API. A token has one audience, so this needs exactly one API.
-fn with_api(request: &Request<'_>, (client, profile): (&Client, &KeycloakProfile), scope: &[&str]) -> Vec<String> {
-    let api_of = |scope: &str| {
-        let mappers = profile.mappers.iter().filter(|mapper| mapper.scope.as_deref() == Some(scope));
-        let mut apis =
-            mappers.filter_map(|mapper| request.app.views().apis.for_audience(&request.realm, mapper.audience()?));
-        apis.find(|declared| declared.api.scopes.contains_key(scope) && client.scope(scope).is_some())
-    };
+/// Returns the declared API to which a scope addresses tokens.
+fn api_of(
+    request: &Request<'_>,
+    (client, profile): (&Client, &KeycloakProfile),
+    scope: &str,
+) -> Option<Arc<DeclaredApi>> {
+    let mappers = profile.mappers.iter().filter(|mapper| mapper.scope.as_deref() == Some(scope));
+    let mut apis =
+        mappers.filter_map(|mapper| request.app.views().apis.for_audience(&request.realm, mapper.audience()?));
 
-    let apis = Vec::from_iter(scope.iter().map(|scope| api_of(scope)));
+    apis.find(|declared| declared.api.scopes.contains_key(scope) && client.scope(scope).is_some())
+}
+
+/// Whether any rule of `api` names the client and the scope.
+fn has_rule(api: &Api, client: &str, scope: &str) -> bool {
+    let mut rules = api.access.iter().filter(|rule| rule.named_client() == Some(client));
+
+    rules.any(|rule| rule.scopes.iter().any(|granted| **granted == *scope))
+}
+
+/// Qualifies the scopes that belong to a declared API. A token has one audience, so this needs exactly one API.
+fn with_api(request: &Request<'_>, client: (&Client, &KeycloakProfile), scope: &[&str]) -> Vec<String> {
+    let apis = Vec::from_iter(scope.iter().map(|scope| api_of(request, client, scope)));
     let names = BTreeSet::from_iter(apis.iter().flatten().map(|declared| &declared.api.name));
 
     let qualified = scope.iter().zip(&apis).map(|(scope, declared)| match declared {

@@ -364,9 +364,11 @@ impl Grant<'_> {
             Owner::Client => self.client.id.as_str(),
             Owner::User(name, _) | Owner::OtherClient(name) => name.as_str(),
         };
-        let sub = match &self.owner {
-            Owner::User(..) => names::subject(self.app.views(), self.realm, name),
-            Owner::Client | Owner::OtherClient(_) => client_subject(self.app.views(), self.realm, name),
+        let profile = self.client.client.keycloak.as_ref().filter(|_| self.content.api.is_none());
+        let sub = match (&self.owner, profile.and_then(|profile| profile.service_subject.as_deref())) {
+            (Owner::User(..), _) => names::subject(self.app.views(), self.realm, name),
+            (Owner::Client, Some(subject)) => subject.into(),
+            (Owner::Client | Owner::OtherClient(_), _) => client_subject(self.app.views(), self.realm, name),
         };
         AccessClaims {
             subname: (self.provider.subname || sub != name).then(|| name.into()),

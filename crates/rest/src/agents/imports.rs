@@ -75,6 +75,7 @@ async fn plan(call: &Call<'_>, item: &Object, options: Options) -> Result<Planne
     let writes = Vec::from_iter((record != *former).then(|| put(key, when, &record, Vec::new(), false)));
 
     Ok(Planned::unchanged(writes)
+        .with("hasSecret", verifier.is_some())
         .with("hasSameSecret", has_same_secret)
         .with("hasImportedSecret", has_imported_secret)
         .with("source", former["source"].clone()))

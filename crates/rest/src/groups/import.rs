@@ -70,6 +70,9 @@ fn check_local(call: &Call<'_>, group: &DocumentKey, rejects_local: bool) -> Res
     Err(Error::new(409, message))
 }
 
+const ABSENT: &str = "it was deleted or renamed here. A renamed one follows the files again with its former name; a deleted \
+                      one stays deleted, and --restore-deleted creates it again";
+
 async fn plan(call: &Call<'_>, item: &Object, options: Options, rejects_local: bool) -> Result<Planned, Error> {
     let ImportedGroup { name, description, members, subgroups } =
         ImportedGroup::deserialize(item).map_err(|error| Error::bad_request(error.to_string()))?;
@@ -83,7 +86,7 @@ async fn plan(call: &Call<'_>, item: &Object, options: Options, rejects_local: b
     let record = ImportRecord::of(views, call.realm, &name);
     let (key, former, conditions) = match &stored {
         Some(stored) => (stored.key.clone(), stored.body.clone(), Vec::new()),
-        None if record.exists() && !options.restore_deleted => return Ok(Planned::deleted()),
+        None if record.exists() && !options.restore_deleted => return Ok(Planned::deleted().with("message", ABSENT)),
         None => {
             let concurrent = || Error::new(503, "Another request created a group of the batch: send the batch again");
             let NewGroup { key, body, conditions } = new_group(call, new_name, None).await.ok_or_else(concurrent)?;

@@ -24,6 +24,7 @@ pub struct Subject<'s> {
     client: &'s str,
     /// `None` for the service account.
     user: Option<User>,
+    /// Its roles that the client's tokens may have.
     roles: BTreeSet<Role>,
 }
 
@@ -87,7 +88,7 @@ impl<'s> Subject<'s> {
     pub fn claims<'m>(&self, mappers: impl Iterator<Item = &'m Mapper>) -> Map<String, Value> {
         let mut claims = Map::new();
 
-        for mapper in mappers {
+        for mapper in mappers.filter(|mapper| self.meets_conditions(mapper)) {
             if matches!(mapper.source, Source::RealmRoles | Source::ClientRoles(_)) {
                 self.add_roles(&mut claims, mapper);
             } else {
@@ -95,6 +96,16 @@ impl<'s> Subject<'s> {
             }
         }
         claims
+    }
+
+    /// Whether a mapper is for this subject. Its `roles` need not be in the client's role scope.
+    fn meets_conditions(&self, mapper: &Mapper) -> bool {
+        let has_role = |role: &Role| {
+            self.roles.contains(role) || self.user.as_ref().is_some_and(|user| user.groups.contains(&role.group_name()))
+        };
+
+        (self.user.is_none() || !mapper.is_for_service_account)
+            && (mapper.roles.is_empty() || mapper.roles.iter().any(has_role))
     }
 
     fn add_roles(&self, claims: &mut Map<String, Value>, mapper: &Mapper) {

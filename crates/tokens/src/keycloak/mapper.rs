@@ -5,6 +5,7 @@
 //! department=attribute:custom-department|id_token userinfo|scope=profile
 //! ```
 
+use super::roles::Role;
 use crate::settings::claim_mappings::{self, Place};
 use quorate_app::state::attributes::canonical;
 use serde_json::Value;
@@ -15,6 +16,9 @@ pub const CLIENT: &str = "{client}";
 
 /// The claim with the audiences.
 pub const AUDIENCE: &str = "aud";
+
+/// The option of a row that applies only to the client's own tokens.
+const SERVICE_ACCOUNT: &str = "serviceAccount";
 
 /// Largest number of nested objects in a claim.
 const MAX_DEPTH: usize = 8;
@@ -87,7 +91,7 @@ impl Source {
     }
 
     /// Whether the values change with the user's groups.
-    pub const fn follows_groups(&self) -> bool {
+    const fn follows_groups(&self) -> bool {
         matches!(self, Self::RealmRoles | Self::ClientRoles(_) | Self::RoleClients | Self::Groups | Self::GroupPaths)
     }
 }
@@ -118,6 +122,10 @@ pub struct Mapper {
     pub places: Vec<Place>,
     /// `scope=NAME`: the scope without which the mapper does not apply.
     pub scope: Option<String>,
+    /// `role=ROLE`, repeated: the roles of which the subject needs one. Empty for any subject.
+    pub roles: Vec<Role>,
+    /// `serviceAccount`: whether the mapper applies only to the client's own tokens.
+    pub is_for_service_account: bool,
     /// `prefix=TEXT`: text in front of each role.
     pub prefix: String,
 }
@@ -140,6 +148,25 @@ pub fn path_of(claim: &str) -> Vec<String> {
 }
 
 impl Mapper {
+    /// Returns a mapper without options.
+    pub fn new(claim: &str, is_list: bool, source: Source) -> Self {
+        Self {
+            path: path_of(claim),
+            is_list,
+            source,
+            places: Place::ALL.to_vec(),
+            scope: None,
+            roles: Vec::new(),
+            is_for_service_account: false,
+            prefix: String::new(),
+        }
+    }
+
+    /// Whether its values change with the user's groups.
+    pub const fn follows_groups(&self) -> bool {
+        self.source.follows_groups() || !self.roles.is_empty()
+    }
+
     /// Returns the name of the claim that has the values, at some depth.
     pub fn claim(&self) -> &str {
         self.path.first().map_or("", String::as_str)
@@ -187,19 +214,14 @@ impl FromStr for Mapper {
         let (name, source) = fields.next().and_then(|pair| pair.split_once('=')).ok_or(InvalidRow)?;
         let claim = name.strip_suffix("[]").unwrap_or(name);
 
-        let mut mapper = Self {
-            path: path_of(claim),
-            is_list: claim != name,
-            source: Source::parse(source).ok_or(InvalidRow)?,
-            places: Place::ALL.to_vec(),
-            scope: None,
-            prefix: String::new(),
-        };
+        let mut mapper = Self::new(claim, claim != name, Source::parse(source).ok_or(InvalidRow)?);
         for option in fields {
             match option.split_once('=') {
                 Some(("scope", scope)) if crate::scope_list::is_scope(scope) => mapper.scope = Some(scope.to_owned()),
                 Some(("prefix", prefix)) => prefix.clone_into(&mut mapper.prefix),
+                Some(("role", role)) => mapper.roles.push(Role::of_group(role).ok_or(InvalidRow)?),
                 Some(_) => return Err(InvalidRow),
+                None if option == SERVICE_ACCOUNT => mapper.is_for_service_account = true,
                 None => mapper.places = Place::parse_list(option).ok_or(InvalidRow)?,
             }
         }
@@ -218,6 +240,12 @@ impl fmt::Display for Mapper {
         }
         if let Some(scope) = &self.scope {
             write!(f, "|scope={scope}")?;
+        }
+        for role in &self.roles {
+            write!(f, "|role={}", role.group_name())?;
+        }
+        if self.is_for_service_account {
+            write!(f, "|{SERVICE_ACCOUNT}")?;
         }
         if !self.prefix.is_empty() {
             write!(f, "|prefix={}", self.prefix)?;
@@ -243,6 +271,7 @@ mod tests {
             "https://example\\.com/roles[]=clientRoles:urn:shop|id_token userinfo|prefix=ROLE_",
             "limit=json:{\"a\":1}",
             "tier=text:a=b",
+            "tier=text:gold|scope=tier|role=role/a b|role=client-role/wiki/c|serviceAccount",
             "aud[]=roleClients|access_token",
         ] {
             assert_eq!(row.parse::<Mapper>().unwrap().to_string(), row);
@@ -265,6 +294,7 @@ mod tests {
             "a..b=username",
             "a=username|nowhere",
             "a=username|scope=",
+            "a=username|role=staff",
         ] {
             assert!(!is_mapper(row), "{row}");
         }

@@ -50,6 +50,7 @@ const INTRODUCED: &[(&str, FormatLevel)] = &[
     ("scimPasswordClients", L6),
     ("scriptFactorsNeedDeclaration", L6),
     ("serviceAccountRoles", L6),
+    ("serviceAccountSubject", L6),
     ("trustedMfaAcrValues", L6),
     ("trustedMfaAmrValues", L6),
 ];

@@ -1,6 +1,8 @@
 //! What Keycloak allows a client, but the import cannot write. An administrator may add it, and a later import keeps it.
 
+use super::client_records::fingerprint;
 use quorate_tokens::keycloak::mapper::Mapper;
+use std::collections::BTreeSet;
 
 /// Values of a client's lists, in addition to those that are imported.
 #[derive(Default)]
@@ -12,12 +14,17 @@ pub(crate) struct Allowed {
     pub origins: Vec<String>,
     pub grants: Vec<&'static str>,
     pub scopes: Vec<String>,
+    /// Scopes that only users with certain roles got.
+    pub limited_scopes: Vec<String>,
     pub default_scopes: Vec<String>,
     pub role_groups: Vec<String>,
     /// Roles of Keycloak itself that only some users had.
     pub fixed_roles: Vec<String>,
     /// Claims of the mappers that are left out, which an administrator may replace.
     pub claims: Vec<String>,
+    /// Fingerprints of the scopes, mappers and fixed roles of the last import, if it is recorded. No administrator has added
+    /// them, so they follow the export.
+    pub imported: Option<BTreeSet<String>>,
     pub any_loopback_port: bool,
     /// Upper limits of the settings for offline access.
     pub offline: Vec<(&'static str, u64)>,
@@ -28,14 +35,18 @@ impl Allowed {
     pub fn includes(&self, list: &str, value: &str) -> bool {
         let has = |values: &[String]| values.iter().any(|other| other == value);
         let is_matched = |patterns: &[String]| patterns.iter().any(|pattern| allows(pattern, value));
+        let is_added_here = || self.imported.as_ref().is_some_and(|imported| !imported.contains(&fingerprint(value)));
+        let is_origin = |uri: &String| uri == "*" || uri.contains("${") || uri.starts_with(&format!("{value}/"));
+
         match list {
             "redirectionUris" => is_matched(&self.redirects),
             "postLogoutRedirectUri" => is_matched(&self.logout_redirects),
-            "javascriptOrigins" => self.origins.iter().any(|uri| uri == "*" || uri.starts_with(&format!("{value}/"))),
+            "javascriptOrigins" => self.origins.iter().any(is_origin),
             "grantTypes" => self.grants.contains(&value),
-            "scopes" => has(&self.scopes),
+            "scopes" => has(&self.scopes) || (has(&self.limited_scopes) && is_added_here()),
             "defaultScopes" => has(&self.default_scopes),
             "roleGroups" => has(&self.role_groups),
+            "fixedRoles" | "protocolMappers" if !is_added_here() => false,
             "fixedRoles" => has(&self.fixed_roles),
             "protocolMappers" => {
                 value.parse::<Mapper>().is_ok_and(|row| self.claims.iter().any(|it| it == row.claim()))

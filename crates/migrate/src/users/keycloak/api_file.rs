@@ -11,6 +11,8 @@ use std::{
     path::Path,
 };
 
+const HEADER: &str = "# After you apply this file, only these rules address tokens to these audiences. Roles and other mappers do not.\n";
+
 /// The scopes that each client has of one audience.
 #[derive(Default)]
 struct Callers {
@@ -22,10 +24,12 @@ impl Export {
     fn callers_by_audience(&self) -> BTreeMap<String, Callers> {
         let mut audiences = BTreeMap::<String, Callers>::new();
 
-        for mut client in self.own_clients().filter(|client| client.restrictions().is_empty()) {
+        let enabled = self.own_clients().filter(|client| client.own["enabled"] != false);
+        for mut client in enabled.filter(|client| client.restrictions().is_empty()) {
             let grants = client.grants();
             let mappers = client.profile.iter().flat_map(|profile| &profile.mappers);
-            let added = mappers.filter_map(|mapper| Some((mapper.audience()?, mapper.scope.as_deref()?)));
+            let for_all = mappers.filter(|mapper| mapper.roles.is_empty());
+            let added = for_all.filter_map(|mapper| Some((mapper.audience()?, mapper.scope.as_deref()?)));
 
             for (audience, scope) in added.filter(|(_, scope)| !IDENTITY_SCOPES.contains(scope)) {
                 for grant in &grants {
@@ -54,7 +58,7 @@ impl Export {
             return Err("no scope of an imported client adds an audience: leave out --write-apis".to_owned());
         }
 
-        let mut text = format!("realm: {}\napis:\n", json!(realm));
+        let mut text = format!("{HEADER}realm: {}\napis:\n", json!(realm));
         for (audience, callers) in audiences {
             let scopes =
                 BTreeSet::from_iter(callers.for_users.values().chain(callers.for_themselves.values()).flatten());

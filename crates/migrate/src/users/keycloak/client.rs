@@ -4,7 +4,7 @@
 use super::{
     allowed::Allowed,
     claims::Claims,
-    client_records::{Item, SecretFault, Source},
+    client_records::{Item, SecretFault, Source, fingerprint},
     client_scopes::{OFFLINE, Scopes, has_usable_name, is_limited_to_roles, is_listed_in_tokens},
     export::Export,
     flows::{self, Flow, Need, Subject},
@@ -32,6 +32,12 @@ pub(super) const OPENID: &str = "coreOpenIDClientConfig";
 pub(super) const SIGNING: &str = "signEncOAuth2ClientConfig";
 
 pub(super) const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
+
+pub(super) const IMPLICIT: &str = "implicit";
+
+/// Response types of the implicit flow, and of the hybrid flow.
+const IMPLICIT_RESPONSES: [&str; 7] =
+    ["code", "token", "id_token", "token id_token", "code token", "code id_token", "code token id_token"];
 
 /// Time for which a replaced refresh token is accepted, in seconds, if Keycloak accepted it until it expired.
 const REFRESH_GRACE: u64 = 60;
@@ -62,6 +68,8 @@ pub(crate) struct ImportedClient {
     pub notes: Vec<String>,
     /// State of the client on the server, from which the body was derived.
     pub expected: Expected,
+    /// Whether the client on the server has a secret.
+    pub has_secret: bool,
     pub allowed: Allowed,
 }
 
@@ -168,6 +176,15 @@ impl<'c> Client<'c> {
             && self.own["consentRequired"] != true
     }
 
+    /// Whether it has the profile and the implicit flow, whose tokens did not end earlier than its others.
+    fn gets_implicit_grant(&self) -> bool {
+        let of_realm = |name: &str| positive(&self.export.settings[name]);
+        let usual = positive(&self.own["attributes"]["access.token.lifespan"]).or(of_realm("accessTokenLifespan"));
+        let lasts_as_long = of_realm("accessTokenLifespanForImplicitFlow").unwrap_or(900) >= usual.unwrap_or(300);
+
+        self.own["implicitFlowEnabled"] == true && self.profile.is_some() && lasts_as_long
+    }
+
     pub fn grants(&mut self) -> Vec<&'static str> {
         if self.own["bearerOnly"] == true {
             return Vec::new();
@@ -187,6 +204,9 @@ impl<'c> Client<'c> {
         if !grants.is_empty() && self.own["attributes"]["use.refresh.tokens"] != "false" {
             grants.push("refresh_token");
         }
+        if self.gets_implicit_grant() {
+            grants.push(IMPLICIT);
+        }
 
         let has_service_account =
             self.own["serviceAccountsEnabled"] == true && !self.export.disabled_services.contains(self.id());
@@ -199,8 +219,11 @@ impl<'c> Client<'c> {
     /// Returns its default scopes, and all of them.
     fn scopes(&mut self, has_groups: bool, provider: &Value) -> (Vec<&'c str>, BTreeSet<&'c str>) {
         let limited = Vec::from_iter(self.scopes.all().filter(|scope| is_limited_to_roles(self.export, scope)));
-        if !limited.is_empty() {
-            self.left_out.insert(format!("the scopes {}, which only users with certain roles got", limited.join(" ")));
+        let is_only_mappers =
+            |scope: &&str| self.profile.is_some() && self.scopes.is_hidden_default(self.export, scope);
+        let missing = Vec::from_iter(limited.iter().copied().filter(|scope| !is_only_mappers(scope)));
+        if !missing.is_empty() {
+            self.left_out.insert(format!("the scopes {}, which only users with certain roles got", missing.join(" ")));
         }
 
         if self.profile.is_some() {
@@ -350,7 +373,10 @@ impl<'c> Client<'c> {
         let service_roles = if self.profile.is_some() { BTreeSet::new() } else { self.service_roles() };
 
         let authentication = method.map(|method| authentication(method, keys));
-        let source = Source { restrictions, authentication, service_roles };
+        let scopes = self.scopes.all().filter(|scope| !is_limited_to_roles(self.export, scope)).map(str::to_owned);
+        let settings = scopes.chain(self.profile.iter().flat_map(Profile::claim_settings));
+        let imported = settings.map(|value| fingerprint(&value)).collect();
+        let source = Source { restrictions, authentication, service_roles, imported };
 
         // The server also compares a placeholder, because an earlier import may have stored it.
         let secret = self.own["secret"].as_str().filter(|_| uses_secret && !self.is_secret_expired());
@@ -370,15 +396,16 @@ impl<'c> Client<'c> {
 
         let is_implicit = self.own["implicitFlowEnabled"] == true;
         let grants = GRANTS.into_iter().filter(|(name, _)| self.attribute(name).is_some()).map(|(_, grant)| grant);
-        let grants = grants.chain(is_implicit.then_some("implicit")).collect();
+        let grants = grants.chain(is_implicit.then_some(IMPLICIT)).collect();
 
         let for_all = |scope: &&str| !is_limited_to_roles(self.export, scope);
         let scopes = self.scopes.all().filter(for_all).map(str::to_owned).collect();
+        let limited_scopes = self.scopes.all().filter(|scope| !for_all(scope)).map(str::to_owned).collect();
         let default_scopes = self.scopes.default.iter().copied().filter(for_all).map(str::to_owned).collect();
 
         let offline = lifetimes::offline(self.export, self.own).into();
 
-        let allowed = Allowed { grants, scopes, default_scopes, offline, ..Uris::allowed(self.own) };
+        let allowed = Allowed { grants, scopes, limited_scopes, default_scopes, offline, ..Uris::allowed(self.own) };
         match &self.profile {
             Some(profile) => Allowed {
                 fixed_roles: profile.roles_of_some.clone(),
@@ -456,6 +483,9 @@ impl<'c> Client<'c> {
         if self.attribute("pkce.code.challenge.method").is_some() {
             body[ADVANCED]["pkce"] = "required".into();
         }
+        if grants.contains(&IMPLICIT) {
+            body[ADVANCED]["responseTypes"] = json!(IMPLICIT_RESPONSES);
+        }
         if grants.contains(&"refresh_token") {
             self.add_refresh_settings(&mut body);
         }
@@ -468,7 +498,7 @@ impl<'c> Client<'c> {
             body[OPENID]["acceptedAcrValues"] = json!([mfa::CLASS]);
         }
 
-        let uses_browser = grants.iter().any(|grant| ["authorization_code", DEVICE_GRANT].contains(grant));
+        let uses_browser = grants.iter().any(|grant| ["authorization_code", IMPLICIT, DEVICE_GRANT].contains(grant));
         if uses_browser && let Some(seconds) = self.max_login_age() {
             body[OPENID]["defaultMaxAgeEnabled"] = true.into();
             body[OPENID]["defaultMaxAge"] = seconds.max(1).into();
@@ -525,6 +555,7 @@ impl Export {
                 body,
                 notes: client.notes,
                 expected: Expected::Absent,
+                has_secret: false,
                 allowed,
             }
         };
@@ -557,6 +588,9 @@ impl Export {
 
             client.body(&Value::Null);
             client.left_out.extend(unknown::of_client(client.own).into_iter().map(str::to_owned));
+            if client.grants().contains(&IMPLICIT) {
+                client.left_out.remove("implicitFlowEnabled");
+            }
             if client.grants().contains(&"client_credentials") && !self.service_accounts.contains_key(client.id()) {
                 findings.tasks.push(format!(
                     "{object}: confirm that its service account is enabled, or import it too: the files do not have it"

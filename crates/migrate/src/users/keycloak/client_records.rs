@@ -2,7 +2,7 @@
 
 use super::target::Target;
 use crate::{admin::Unreachable, transfer::placeholders, users::variables::is_no_secret};
-use quorate_crypto::{password_schemes, passwords::MAX_PASSWORD_BYTES};
+use quorate_crypto::{password_schemes, passwords::MAX_PASSWORD_BYTES, secrets::sha256};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, io};
@@ -23,6 +23,15 @@ pub(super) struct Source {
     pub authentication: Option<String>,
     /// Groups for the roles of its service account.
     pub service_roles: BTreeSet<String>,
+    /// Fingerprints of its scopes, mappers and fixed roles, which the client here may also have from an administrator.
+    pub imported: BTreeSet<String>,
+}
+
+/// Returns a short value that stands for a text, because the size of a record is limited.
+pub(super) fn fingerprint(text: &str) -> String {
+    let start = sha256(text.as_bytes()).first_chunk().copied().unwrap_or_default();
+
+    format!("{:016x}", u64::from_be_bytes(start))
 }
 
 /// Reason why the secret in a file is not imported.
@@ -67,6 +76,8 @@ pub(super) struct Record {
     result: String,
     /// For a client that was deleted here, what to report.
     pub message: Option<String>,
+    /// Whether the client has any secret.
+    pub has_secret: bool,
     /// Whether the client has the secret in the file.
     pub has_same_secret: bool,
     /// Whether its secret is still that of an earlier import.

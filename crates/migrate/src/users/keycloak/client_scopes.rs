@@ -52,6 +52,11 @@ impl<'e> Scopes<'e> {
         scopes
     }
 
+    /// Whether a scope applies to all tokens, and none lists it.
+    pub fn is_hidden_default(&self, export: &Export, scope: &str) -> bool {
+        self.default.contains(&scope) && !is_listed_in_tokens(export, scope)
+    }
+
     pub fn all(&self) -> impl Iterator<Item = &'e str> {
         self.default.iter().chain(&self.optional).copied()
     }

@@ -3,6 +3,7 @@
 
 use super::{
     allowed::Allowed,
+    api_rules::LostScopes,
     claims::NO_GROUPS,
     client::{self, ADVANCED, CORE, ImportedClient, OPENID, SIGNING},
     client_records::{CLIENTS, Item, Record, SecretFault, Source},
@@ -49,6 +50,8 @@ pub(crate) struct Clients {
     pub to_write: Vec<ImportedClient>,
     /// Entries for those that were deleted here, and stay deleted.
     pub deleted: Vec<Entry>,
+    /// What they lose in the rules of declared APIs.
+    pub lost_scopes: LostScopes,
     /// Whether each one works after the import.
     pub applications: Applications,
 }
@@ -96,7 +99,11 @@ impl Export {
         for (item, record) in items.iter().zip(records) {
             let new = converted.remove(item.id);
             if let Some(existing) = on_server.remove(item.id) {
-                clients.to_write.extend(self.restricted(new, existing, item, &record, provider));
+                let mappers = attribute(&existing, OPENID, "protocolMappers").clone();
+                let Some(client) = self.restricted(new, existing, item, &record, provider) else { continue };
+
+                clients.lost_scopes.note(&mappers, &client);
+                clients.to_write.push(client);
             } else if record.is_deleted() && new.is_some() {
                 let notes = Vec::from_iter(record.message);
                 let realm = target.realm.to_owned();
@@ -132,6 +139,7 @@ impl Export {
 
         let mut client = match converted {
             Some(mut client) => {
+                client.allowed.imported = record.source.as_ref().map(|source| source.imported.clone());
                 client.tighten(existing, provider);
                 client
             }
@@ -141,6 +149,7 @@ impl Export {
         if let Some(former) = &record.source {
             client.follow_source(former, &item.source);
         }
+        client.has_secret = record.has_secret;
         client.follow_secret(item, record);
 
         if is_kept_out && client.is_active() {
@@ -168,6 +177,7 @@ fn kept_out(id: &str, existing: Value, is_enabled: bool) -> ImportedClient {
         body: into_object(existing),
         notes: Vec::new(),
         expected: Expected::Any,
+        has_secret: false,
         allowed: Allowed::default(),
     };
     if !is_enabled {

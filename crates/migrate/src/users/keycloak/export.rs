@@ -3,6 +3,7 @@
 use super::{
     options::KeycloakOptions,
     roles::{self, Hierarchy, Role},
+    service_account,
 };
 use crate::users::json::{list, text};
 use quorate_crest::Object;
@@ -28,7 +29,7 @@ pub struct Part {
     users_roles: BTreeSet<Role>,
     /// Ids of the clients whose service account is disabled.
     disabled_services: BTreeSet<String>,
-    /// Roles and groups of each client's service account.
+    /// The record of each client's service account.
     service_accounts: BTreeMap<String, Value>,
 }
 
@@ -44,8 +45,8 @@ impl Part {
         if user["enabled"] != true {
             self.disabled_services.insert(client.to_owned());
         }
-        let assignments = ["realmRoles", "clientRoles", "groups"].map(|name| (name, user[name].clone()));
-        self.service_accounts.insert(client.to_owned(), Value::from_iter(assignments));
+        let members = service_account::MEMBERS.map(|name| (name, user[name].clone()));
+        self.service_accounts.insert(client.to_owned(), Value::from_iter(members));
     }
 
     fn keep_common(&mut self, mut roles: BTreeSet<Role>) {

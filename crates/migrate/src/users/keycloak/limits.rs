@@ -89,8 +89,9 @@ impl Export {
         }
 
         let mut grants = list(&provider.current[section]["grantTypes"]).to_vec();
-        if self.options.password_grant && !grants.contains(&"password".into()) {
-            grants.push("password".into());
+        let added = Vec::from_iter(self.options.grants().map(Into::into).filter(|grant| !grants.contains(grant)));
+        if !added.is_empty() {
+            grants.extend(added);
             provider.set(section, "grantTypes", grants);
         }
     }

@@ -17,6 +17,9 @@ pub struct KeycloakOptions {
     /// For Keycloak: turn on the password grant in the realm, for the clients that have it
     #[arg(long)]
     pub password_grant: bool,
+    /// For Keycloak: turn on the implicit grant in the realm, for the clients that have it
+    #[arg(long)]
+    pub implicit_grant: bool,
     /// For Keycloak: give new clients this server's usual tokens, with the claim `roles`, instead of Keycloak's
     #[arg(long)]
     pub no_token_profile: bool,
@@ -34,6 +37,12 @@ fn prefix(text: &str) -> Result<String, &'static str> {
 }
 
 impl KeycloakOptions {
+    /// Returns the grant types that the options turn on in the realm.
+    pub(super) fn grants(&self) -> impl Iterator<Item = &'static str> {
+        let options = [("password", self.password_grant), ("implicit", self.implicit_grant)];
+        options.into_iter().filter_map(|(grant, is_on)| is_on.then_some(grant))
+    }
+
     /// Gives the options to the export that is imported into `realm`, and writes the API file.
     ///
     /// # Errors

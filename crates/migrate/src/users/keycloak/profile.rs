@@ -2,10 +2,11 @@
 
 use super::{
     client::{ADVANCED, OPENID},
-    client_scopes::{OFFLINE, Scopes, is_limited_to_roles, is_listed_in_tokens},
+    client_scopes::{OFFLINE, Scopes, is_limited_to_roles, is_listed_in_tokens, scope_mappings},
     export::Export,
     mapping::{CLIENT_ROLES, GROUPS, Mapper as Declared, Mapping, REALM_ROLES},
     roles::{self, Role},
+    service_account,
 };
 use crate::users::json::text;
 use quorate_app::state::user_profile::{GIVEN_NAME, MAIL, PREFERRED_LOCALE, SURNAME};
@@ -93,6 +94,35 @@ const AUTOMATIC_NOTES: [&str; 3] = ["AUTH_TIME", "clientAddress", "clientHost"];
 
 const FIXED_ROLE: &str = "oidc-hardcoded-role-mapper";
 
+/// The tokens to which the mappers of a scope apply.
+#[derive(Default)]
+struct Condition {
+    scope: Option<String>,
+    /// The subject needs one of these; empty for any subject.
+    roles: Vec<naming::Role>,
+}
+
+impl Condition {
+    /// Returns the condition for a scope of a client; `None` if it needs roles that nobody can have here.
+    fn of(export: &Export, scopes: &Scopes<'_>, scope: &str) -> Option<Self> {
+        // Tokens do not show a default scope that is hidden or limited to roles, but its mappers apply.
+        let is_limited = is_limited_to_roles(export, scope);
+        let is_implied = scopes.default.contains(&scope) && (is_limited || !is_listed_in_tokens(export, scope));
+        let mut condition = Self { scope: (!is_implied).then(|| scope.to_owned()), roles: Vec::new() };
+
+        if is_limited {
+            let needed = export.hierarchy.expand(scope_mappings(export, "clientScope", scope));
+            let groups = needed.iter().filter(|role| role.has_clear_name()).filter_map(Role::group);
+            condition.roles = groups.filter_map(|group| naming::Role::of_group(&group)).collect();
+        }
+        (!is_limited || !condition.roles.is_empty()).then_some(condition)
+    }
+
+    fn limit(&self, row: Mapper) -> Mapper {
+        Mapper { scope: self.scope.clone(), roles: self.roles.clone(), ..row }
+    }
+}
+
 /// The settings, and how they differ from Keycloak's.
 #[derive(Default)]
 pub(super) struct Profile {
@@ -100,6 +130,7 @@ pub(super) struct Profile {
     role_scope: BTreeSet<String>,
     fixed_roles: BTreeSet<String>,
     service_roles: BTreeSet<String>,
+    service_subject: Option<String>,
     /// Roles of `account` that only some users have. They are no groups here, so tokens lack them.
     pub roles_of_some: Vec<String>,
     /// Descriptions of what tokens lack.
@@ -114,21 +145,26 @@ impl Profile {
         let mut profile = Self::default();
 
         for mapper in mapping.mappers.iter().filter(|mapper| mapper.scope.is_none()) {
-            profile.add(&mapping, *mapper, None);
+            profile.add(&mapping, *mapper, &Condition::default());
         }
-        for scope in scopes.all().filter(|scope| !is_limited_to_roles(export, scope)) {
-            // A token does not show such a scope, but always has it.
-            let is_hidden = scopes.default.contains(&scope) && !is_listed_in_tokens(export, scope);
-            profile.add_scope(&mapping, scope, (!is_hidden).then_some(scope));
+        for scope in scopes.all() {
+            match Condition::of(export, scopes, scope) {
+                Some(condition) => profile.add_scope(&mapping, scope, &condition),
+                None if scope == OFFLINE => {}
+                None => {
+                    profile.left_out.push(format!("the mappers of the scope {scope}, which needs a role of Keycloak"))
+                }
+            }
         }
 
+        profile.add_service_account(&mapping);
         profile.add_role_scope(&mapping);
         profile.add_roles_without_groups(&mapping);
         profile
     }
 
-    /// Adds the mappers of a scope. They apply to tokens with the scope `condition`, or to all.
-    fn add_scope<'e>(&mut self, mapping: &Mapping<'e>, scope: &'e str, condition: Option<&str>) {
+    /// Adds the mappers of a scope.
+    fn add_scope<'e>(&mut self, mapping: &Mapping<'e>, scope: &'e str, condition: &Condition) {
         if !mapping.export.find("clientScopes", "name", scope).is_null() {
             return mapping.mappers_of(scope).for_each(|mapper| self.add(mapping, mapper, condition));
         }
@@ -137,12 +173,12 @@ impl Profile {
             return self.left_out.push(format!("the mappers of the scope {scope}, which the files do not declare"));
         };
         for mapper in rows.iter().filter_map(|row| row.parse::<Mapper>().ok()) {
-            self.push(Mapper { scope: condition.map(str::to_owned), ..mapper });
+            self.push(condition.limit(mapper));
         }
     }
 
-    fn add(&mut self, mapping: &Mapping<'_>, declared: Declared<'_>, condition: Option<&str>) {
-        if declared.kind() == FIXED_ROLE && condition.is_none() {
+    fn add(&mut self, mapping: &Mapping<'_>, declared: Declared<'_>, condition: &Condition) {
+        if declared.kind() == FIXED_ROLE && condition.scope.is_none() && condition.roles.is_empty() {
             let role = declared.config("role");
             let role =
                 role.rsplit_once('.').map_or(Role::new(None, role), |(client, name)| Role::new(Some(client), name));
@@ -153,12 +189,9 @@ impl Profile {
             }
         }
 
-        let scope = condition.map(str::to_owned);
-        let rows = rows(mapping, declared)
-            .map(|rows| Vec::from_iter(rows.into_iter().map(|row| Mapper { scope: scope.clone(), ..row })));
+        let rows = rows(mapping, declared).map(|rows| Vec::from_iter(rows.into_iter().map(|row| condition.limit(row))));
 
-        // A row that is read back as another one has a character of the syntax in a name or value.
-        match rows.filter(|rows| rows.iter().all(|row| row.to_string().parse().as_ref() == Ok(row))) {
+        match rows.filter(|rows| rows.iter().all(can_be_written)) {
             Some(rows) => rows.into_iter().for_each(|row| self.push(row)),
             None => {
                 let owner = declared.scope.map(|scope| format!(" of the scope {scope}")).unwrap_or_default();
@@ -170,6 +203,21 @@ impl Profile {
         let is_for_others = declared.kind() == "oidc-audience-mapper" && audience(declared) != mapping.client_id;
         if is_for_others && declared.config("id.token.claim") == "true" {
             self.left_out.push(format!("the audience {} in ID tokens", audience(declared)));
+        }
+    }
+
+    /// Adds the subject of the service account, and the values that the mappers take from it.
+    fn add_service_account(&mut self, mapping: &Mapping<'_>) {
+        let account = mapping.export.service_accounts.get(mapping.client_id);
+        let Some(account) = account.filter(|_| mapping.client["serviceAccountsEnabled"] == true) else { return };
+        self.service_subject = account["id"].as_str().map(str::to_owned);
+
+        for row in Vec::from_iter(self.mappers.iter().flat_map(|mapper| service_account::rows(mapper, account))) {
+            if can_be_written(&row) {
+                self.push(row);
+            } else {
+                self.left_out.push(format!("a value of the claim {} of its service account", row.claim()));
+            }
         }
     }
 
@@ -221,9 +269,17 @@ impl Profile {
         }
     }
 
+    /// Returns its rows of `protocolMappers`, and its `fixedRoles`.
+    pub fn claim_settings(&self) -> impl Iterator<Item = String> {
+        self.mappers.iter().map(Mapper::to_string).chain(self.fixed_roles.iter().cloned())
+    }
+
     /// Adds the settings to the body of a client. Empty lists are left out, as in the server's responses.
     pub fn add_to(&self, body: &mut Value, has_service_account: bool) {
         body[ADVANCED]["accessTokenProfile"] = "keycloak".into();
+        if let Some(subject) = self.service_subject.as_deref().filter(|_| has_service_account) {
+            body[OPENID]["serviceAccountSubject"] = subject.into();
+        }
 
         for (name, values) in [
             ("protocolMappers", Vec::from_iter(self.mappers.iter().map(Mapper::to_string))),
@@ -238,6 +294,11 @@ impl Profile {
     }
 }
 
+/// Whether a row is read back as it is. If not, it has a character of the syntax in a name or value.
+fn can_be_written(row: &Mapper) -> bool {
+    row.to_string().parse().as_ref() == Ok(row)
+}
+
 fn audience(declared: Declared<'_>) -> &str {
     match declared.config("included.client.audience") {
         "" => declared.config("included.custom.audience"),
@@ -248,9 +309,9 @@ fn audience(declared: Declared<'_>) -> &str {
 /// Returns the rows for a mapper; `None` if it has no counterpart.
 fn rows(mapping: &Mapping<'_>, declared: Declared<'_>) -> Option<Vec<Mapper>> {
     let places = mapping.places(declared);
-    let row = |claim: &str, is_list: bool, source: Source| {
-        let (path, places) = (path_of(claim), places.clone());
-        Mapper { path, is_list, source, places, scope: None, prefix: String::new() }
+    let row = |claim: &str, is_list: bool, source: Source| Mapper {
+        places: places.clone(),
+        ..Mapper::new(claim, is_list, source)
     };
     let audiences = |source| Mapper { places: vec![Place::AccessToken], ..row(AUDIENCE, true, source) };
     let role_list = |source| {

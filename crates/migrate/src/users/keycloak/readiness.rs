@@ -2,7 +2,7 @@
 
 use super::{
     allowed::allows,
-    client::{ADVANCED, CORE, Client, DEVICE_GRANT, ImportedClient, OPENID},
+    client::{ADVANCED, CORE, Client, DEVICE_GRANT, IMPLICIT, ImportedClient, OPENID},
     client_scopes::is_limited_to_roles,
     existing_clients::{LOOPBACK, object},
     export::Export,
@@ -11,11 +11,12 @@ use super::{
     uris::{has_any_port, is_exact, needs_switch},
 };
 use crate::{
-    admin::{Expected, Unreachable},
+    admin::Unreachable,
     transfer::report::{Report, Verdict, printable},
     users::json::{list, text},
 };
 use quorate_app::identity::keycloak_issuer;
+use quorate_policy::api::IDENTITY_SCOPES;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fmt};
@@ -68,16 +69,24 @@ impl Applications {
     ) -> Result<Self, Unreachable> {
         let connection = format!("--url {} --realm {}", quoted(&target.session.url()), quoted(target.realm));
 
+        let apis = declared_audiences(export, target)?;
+
         let mut all = Vec::new();
         for client in export.own_clients().filter(|client| client.own["enabled"] != false) {
             let result = results.iter().find(|result| result.id == client.id());
-            let steps = Assessment::steps(&client, result, provider, &connection);
+            let steps = Assessment::steps(&client, result, provider, &apis, &connection);
             let state = steps.iter().map(|step| step.state).max().unwrap_or(State::Ready);
 
             all.push(Application { client: client.id().to_owned(), state, steps });
         }
 
-        let remarks = if all.is_empty() { Vec::new() } else { remarks(export, target, provider)? };
+        let mut remarks = if all.is_empty() { Vec::new() } else { remarks(export, target, provider, &apis)? };
+        if results.iter().any(|result| result.allowed.logout_redirects.iter().any(|uri| uri.ends_with('*'))) {
+            remarks.push(format!(
+                "After a logout, a wildcard allows only the page at which it starts. For another page, run: \
+                 quorate client update CLIENT {connection} --add-logout-uri URI"
+            ));
+        }
         Ok(Self { all, remarks })
     }
 
@@ -137,8 +146,27 @@ impl fmt::Display for Applications {
     }
 }
 
+/// Returns the audiences of mappers that are declared APIs, or will be by the file of `--write-apis`.
+fn declared_audiences(export: &Export, target: &mut Target<'_>) -> Result<BTreeSet<String>, Unreachable> {
+    let mappers = export.own_clients().filter_map(|client| client.profile).flat_map(|profile| profile.mappers);
+    let all = BTreeSet::from_iter(mappers.filter_map(|mapper| mapper.audience().map(str::to_owned)));
+
+    let mut declared = BTreeSet::from_iter(export.options.write_apis.iter().flat_map(|_| export.api_audiences()));
+    for audience in all {
+        if target.api_for(&audience)?.is_some() {
+            declared.insert(audience);
+        }
+    }
+    Ok(declared)
+}
+
 /// Returns what the options of the command could do for the applications.
-fn remarks(export: &Export, target: &mut Target<'_>, provider: &Value) -> Result<Vec<String>, Unreachable> {
+fn remarks(
+    export: &Export,
+    target: &mut Target<'_>,
+    provider: &Value,
+    apis: &BTreeSet<String>,
+) -> Result<Vec<String>, Unreachable> {
     let mut remarks = Vec::new();
 
     let (section, name) = keycloak_issuer::SETTING;
@@ -161,8 +189,9 @@ fn remarks(export: &Export, target: &mut Target<'_>, provider: &Value) -> Result
         ));
     }
 
-    let audiences = export.api_audiences();
-    if !audiences.is_empty() && export.options.write_apis.is_none() {
+    let mut audiences = export.api_audiences();
+    audiences.retain(|audience| !apis.contains(audience));
+    if !audiences.is_empty() {
         let audiences = audiences.join(", ");
         remarks.push(format!("These audiences can become declared APIs, with --write-apis FILE: {audiences}."));
     }
@@ -206,6 +235,7 @@ impl<'a> Assessment<'a> {
         client: &'a Client<'a>,
         result: Option<&'a ImportedClient>,
         provider: &'a Value,
+        apis: &BTreeSet<String>,
         connection: &str,
     ) -> Vec<Step> {
         let only = |state, text: &str| vec![Step { state, text: text.to_owned(), commands: Vec::new() }];
@@ -228,6 +258,7 @@ impl<'a> Assessment<'a> {
         assessment.pkce();
         assessment.grants();
         assessment.scopes_and_claims();
+        assessment.audiences(apis);
         assessment.features();
 
         assessment.steps.sort_by_key(|step| std::cmp::Reverse(step.state));
@@ -251,21 +282,14 @@ impl<'a> Assessment<'a> {
     fn secret(&mut self) {
         // A client without grants needs its secret only if it introspects tokens.
         let has_grants = !self.values(ADVANCED, "grantTypes").is_empty();
-        if !self.client.lacks_secret() || !has_grants {
-            return;
+        if self.client.lacks_secret() && has_grants && !self.result.has_secret {
+            let text = "The export has no valid secret. Set the one that the application has:";
+            self.add(State::NotReady, text, ["--secret-file FILE".to_owned()]);
         }
-
-        let (state, text) = match self.result.expected {
-            Expected::Absent => {
-                (State::NotReady, "The export has no valid secret. Set the one that the application has:")
-            }
-            _ => (State::Review, "The export has no valid secret. If you have not done so, set the application's:"),
-        };
-        self.add(state, text, ["--secret-file FILE".to_owned()]);
     }
 
     fn redirect_uris(&mut self) {
-        if !self.has_grant("authorization_code") {
+        if !self.has_grant("authorization_code") && !self.has_grant(IMPLICIT) {
             return;
         }
         let (present, registered) = (self.values(CORE, "redirectionUris"), &self.result.allowed.redirects);
@@ -344,7 +368,7 @@ impl<'a> Assessment<'a> {
 
     fn grants(&mut self) {
         let Some(enabled) = self.provider[PROVIDER]["grantTypes"].as_array() else { return };
-        let is_turned_on = |grant: &str| grant == "password" && self.client.export.options.password_grant;
+        let is_turned_on = |grant: &str| self.client.export.options.grants().any(|other| other == grant);
 
         let grants = self.values(ADVANCED, "grantTypes").into_iter();
         let (usable, off): (Vec<_>, Vec<_>) =
@@ -354,6 +378,7 @@ impl<'a> Assessment<'a> {
         for grant in off {
             let text = match grant {
                 "password" => "If it sends the passwords of users, repeat the import with --password-grant.".to_owned(),
+                IMPLICIT => "If it uses the implicit flow, repeat the import with --implicit-grant.".to_owned(),
                 _ => format!("If it uses {grant}, add that to the grantTypes of the realm's provider."),
             };
             self.add(state, text, []);
@@ -378,7 +403,7 @@ impl<'a> Assessment<'a> {
         for scope in scopes.all().filter(|scope| !present.contains(scope)) {
             if !is_limited_to_roles(export, scope) {
                 self.add(State::Review, format!("A request for the scope {scope} fails."), []);
-            } else if has_users {
+            } else if has_users && !scopes.is_hidden_default(export, scope) {
                 let text = format!(
                     "Only users with certain roles got the scope {scope}. If it requests that, allow it to all:"
                 );
@@ -408,6 +433,31 @@ impl<'a> Assessment<'a> {
         }
     }
 
+    /// Names the declared `apis` to which its usual requests no longer address tokens.
+    fn audiences(&mut self, apis: &BTreeSet<String>) {
+        let Client { scopes, profile, .. } = self.client;
+        let mappers = profile.iter().flat_map(|profile| &profile.mappers);
+        let added = mappers.filter_map(|mapper| Some((mapper.audience()?, mapper.scope.as_deref())));
+
+        let (mut lost, mut by_default) = (BTreeSet::new(), BTreeSet::new());
+        for (audience, scope) in added.filter(|(audience, _)| apis.contains(*audience)) {
+            match scope.filter(|scope| !IDENTITY_SCOPES.contains(scope)) {
+                None => lost.insert(audience),
+                Some(scope) => scopes.default.contains(&scope) && by_default.insert(audience),
+            };
+        }
+        // A token has one declared API.
+        if by_default.len() > 1 {
+            lost.extend(by_default);
+        }
+
+        if !lost.is_empty() {
+            let lost = Vec::from_iter(lost).join(", ");
+            let text = format!("With {lost} as declared APIs, it needs a rule of each, and must request each token.");
+            self.add(State::Review, text, []);
+        }
+    }
+
     /// Names the features of Keycloak that the client has turned on, and that do not exist here.
     fn features(&mut self) {
         let Client { export, own, .. } = self.client;
@@ -415,7 +465,7 @@ impl<'a> Assessment<'a> {
         let administers = export.hierarchy.roles_of(account).iter().any(Role::is_administrative);
 
         for (is_on, feature) in [
-            (own["implicitFlowEnabled"] == true, "the implicit flow"),
+            (own["implicitFlowEnabled"] == true && !self.has_grant(IMPLICIT), "the implicit flow"),
             (
                 own["directAccessGrantsEnabled"] == true && own["bearerOnly"] != true && !self.has_grant("password"),
                 "direct access grants",

@@ -1,7 +1,7 @@
 //! The realm that receives an import.
 
 use crate::{
-    admin::{Reply, RetryTimer, Session, Unreachable},
+    admin::{Expected, Reply, RetryTimer, Session, Unreachable},
     transfer::{
         realm_path,
         report::{Entry, Verdict},
@@ -93,12 +93,22 @@ pub(crate) struct Target<'t> {
 
 impl Target<'_> {
     fn send(&mut self, method: &str, path: &str, body: Option<&Value>) -> Result<Reply, Unreachable> {
-        let version =
-            if path.starts_with("realm-config/") { "protocol=2.1,resource=1.0" } else { "protocol=2.1,resource=4.0" };
+        self.send_if(method, path, body, &Expected::Any)
+    }
+
+    pub(super) fn send_if(
+        &mut self,
+        method: &str,
+        path: &str,
+        body: Option<&Value>,
+        expected: &Expected,
+    ) -> Result<Reply, Unreachable> {
+        let has_one_version = path.starts_with("realm-config/") || path.starts_with("apis");
+        let version = if has_one_version { "protocol=2.1,resource=1.0" } else { "protocol=2.1,resource=4.0" };
         let path = format!("{}/{path}", realm_path(self.realm));
         let mut timer = RetryTimer::default();
         loop {
-            match self.session.send(method, &path, version, body) {
+            match self.session.send_if(method, &path, version, body, expected) {
                 Ok(reply) => return Ok(reply),
                 Err(error) => timer.wait_after(error)?,
             }

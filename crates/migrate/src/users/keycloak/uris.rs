@@ -64,6 +64,10 @@ fn texts<'c>(client: &'c Value, name: &str) -> impl Iterator<Item = &'c str> + u
     list(&client[name]).iter().map(text)
 }
 
+fn uses_redirects(client: &Value) -> bool {
+    client["implicitFlowEnabled"] == true || client["standardFlowEnabled"] != false
+}
+
 /// Returns the entries of the list of logout URIs. Without any, Keycloak accepts the redirect URIs.
 fn logout_entries(client: &Value) -> impl Iterator<Item = &str> {
     let entries = text(&client["attributes"]["post.logout.redirect.uris"]);
@@ -73,8 +77,8 @@ fn logout_entries(client: &Value) -> impl Iterator<Item = &str> {
 impl Uris {
     /// Converts the URIs of a client.
     pub fn of(client: &Value) -> Self {
-        let has_code_flow = client["standardFlowEnabled"] != false && client["bearerOnly"] != true;
-        let registered = expanded(client, texts(client, "redirectUris").filter(|_| has_code_flow), &[]);
+        let has_redirects = uses_redirects(client) && client["bearerOnly"] != true;
+        let registered = expanded(client, texts(client, "redirectUris").filter(|_| has_redirects), &[]);
 
         let mut uris = Self::default();
         uris.redirects = uris.usable("redirect URIs", registered.clone());
@@ -131,15 +135,14 @@ impl Uris {
         let allows_all = texts(client, "webOrigins").any(|origin| origin == "*");
         let implied = registered.iter().filter(|_| allows_all).map(without_path).filter(|uri| is_exact(uri));
 
-        let web_entries = entries.into_iter().filter(|uri| !needs_switch(uri)).collect();
+        let web_entries = entries.into_iter().filter(|uri| !uri.is_empty() && !needs_switch(uri)).collect();
         let exact = self.usable("origins", web_entries);
         self.origins = exact.into_iter().chain(implied).filter_map(|uri| origin_of(&uri)).collect();
     }
 
     /// Returns the URIs that Keycloak allows a client, with their wildcards.
     pub fn allowed(client: &Value) -> Allowed {
-        let has_redirects = client["implicitFlowEnabled"] == true || client["standardFlowEnabled"] != false;
-        let redirects = expanded(client, texts(client, "redirectUris").filter(|_| has_redirects), &[]);
+        let redirects = expanded(client, texts(client, "redirectUris").filter(|_| uses_redirects(client)), &[]);
         let logout_redirects = expanded(client, logout_entries(client), &redirects);
 
         // The redirect URI `*` gives no origin.

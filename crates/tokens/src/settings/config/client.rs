@@ -305,6 +305,10 @@ settings_group! {
         /// With the token profile keycloak: roles in the client's own tokens, such as `role/reader`.
         service_account_roles: Vec<Box<str>>
             => "serviceAccountRoles", "Service Account Roles", check(is_role);
+        /// With the token profile keycloak: the claim sub in the client's own tokens, except those for declared APIs. Empty
+        /// means the client's ID. Use no value that a user or another client has.
+        service_account_subject: Option<Box<str>>
+            => "serviceAccountSubject", "Service Account Subject";
     }
 }
 
