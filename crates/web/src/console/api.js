@@ -6,6 +6,7 @@ import { confirmAction } from './confirm.js';
 import { checkOf } from './effects.js';
 import { sourceOf } from './managed.js';
 import { dismissWarning, showWarning } from './notice.js';
+import { reportingHolds } from './teams/holds.js';
 
 /**
  * @typedef {object} Request
@@ -93,6 +94,9 @@ export const lastRequest = () => last;
 /** Whether a request is one that the menu sends for every screen. @param {string} path @param {Request} request */
 const isOfFrame = (path, { query }) => path.endsWith('/serverinfo/caller') || (path.endsWith('/access-requests') && query?._fields === '_id');
 
+/** Whether a request only adds detail to another one. @param {string} path @param {Request} request */
+const isAuxiliary = (path, { query }) => (path.endsWith('/holds') && !query) || query?._action === 'lockout';
+
 /** Returns how an update would interrupt users or services. @param {string} path @param {Request} request */
 async function effectsOf(path, { body, revision = '*', version }) {
   const check = checkOf(belowRealm(path));
@@ -104,8 +108,8 @@ async function effectsOf(path, { body, revision = '*', version }) {
 }
 
 /**
- * Asks before every deletion, before updates that interrupt somebody or that a file would undo, and before requests
- * that have their own question.
+ * Asks before every deletion, before updates that interrupt somebody, open access or that a file would undo, and before
+ * requests that have their own question.
  * @param {string} path
  * @param {Request} request
  */
@@ -143,12 +147,24 @@ function showWarningsOf(path, method, headers) {
  * @returns {Promise<Answer>}
  */
 export async function ask(path, request = {}) {
-  const { method = request.body === undefined ? 'GET' : 'POST', body } = request;
+  const { method = request.body === undefined ? 'GET' : 'POST' } = request;
+  await confirmRequest(path, { ...request, method });
+
+  const run = () => send(path, method, request);
+  if (method !== 'PUT' || request.isNew) return run();
+
+  const [, collection = '', id = ''] = /^(.+)\/([^/]+)$/.exec(belowRealm(path)) ?? [];
+  return reportingHolds(collection, decodeURIComponent(id), run);
+}
+
+/** @param {string} path @param {string} method @param {Request} request @returns {Promise<Answer>} */
+async function send(path, method, request) {
+  const { body } = request;
   const address = `${CONTEXT}${path}${request.query ? `?${new URLSearchParams(request.query)}` : ''}`;
   const sent = body === undefined || body instanceof URLSearchParams ? body : JSON.stringify(body);
   /** @type {RequestInit} */
   const init = { method, headers: headersOf(path, request), body: sent, redirect: 'error', credentials: 'same-origin' };
-  await confirmRequest(path, { ...request, method });
+
   for (;;) {
     const start = performance.now();
     const response = await fetch(address, init).catch(() => {
@@ -156,7 +172,7 @@ export async function ask(path, request = {}) {
     });
     const data = await response.json().catch(() => null);
     const milliseconds = Math.round(performance.now() - start);
-    if (!isOfFrame(path, request)) last = { path, request: { ...request, method } };
+    if (!isOfFrame(path, request) && !isAuxiliary(path, request)) last = { path, request: { ...request, method } };
     if (response.ok && method !== 'GET') showWarningsOf(path, method, response.headers);
     if (response.ok) return { status: response.status, data, headers: response.headers, milliseconds };
     // Of a token that was sent to be examined, 401 says that it is not valid.

@@ -1,15 +1,18 @@
 // @ts-check
-// Which updates interrupt users or services. `api.js` asks before them, whichever screen sends them.
+// Which updates interrupt users or services, or open access. `api.js` asks before them, whichever screen sends them.
 import { addresses } from './apis/hosts.js';
-import { actsFor, callerKey, SELF_REGISTERED } from './apis/rules.js';
+import { callerKey, covers, hasExpired, meetsConditions, overlap, ruleText, termsText } from './apis/rules.js';
 import { plain } from './schema.js';
 
+/** @typedef {import('./apis/rules.js').Rule} Rule */
+/** @typedef {import('./apis/rules.js').Route} Route */
 /** Compares the stored object with the one that is sent. @typedef {(before: any, after: any) => (string | false)[]} Check */
 
 /** Maximum number of names in one sentence. */
 const MAX_NAMED = 8;
 
 export const LOCK = 'All sessions and tokens of the user end now. The user cannot sign in until you unlock the account.';
+export const REPORT_MODE = 'Gateways then let every request pass, also one without a token, and only record what they would deny.';
 export const NEW_PASSWORD = 'The current password stops working, and the user is signed out everywhere.';
 
 /** Returns a sentence that lists names; `false` if there are none. @param {string} start @param {string[]} names */
@@ -69,22 +72,141 @@ function group(before, after) {
   const members = removed(before.members?.uniqueMember, after.members?.uniqueMember ?? before.members?.uniqueMember);
   const subgroups = removed(before.subgroups, after.subgroups ?? before.subgroups);
   const privileges = Object.keys(before.privileges ?? {}).filter((name) => before.privileges[name] && after.privileges?.[name] === false);
+  const unless = (after.subgroups ?? before.subgroups)?.length > 0 ? ', unless a subgroup still has them' : '';
 
   return [
-    listing('These users lose the access that the group gives', members),
-    listing('The members of these subgroups lose the access that the group gives', subgroups),
+    listing(`These users lose the access that the group gives${unless}`, members),
+    listing(`The members of these subgroups lose the access that the group gives${unless}`, subgroups),
     listing('Its members lose', privileges),
   ];
 }
 
-/** Returns the grants of an API in words, by caller and scope. @param {Partial<import('./apis/rules.js').Api>} api */
-const grantsOf = ({ access = [] }) => new Map(access.flatMap((rule) => (rule.scopes ?? []).map((scope) =>
-  [callerKey(rule) + scope, `${scope} for ${rule.client ?? SELF_REGISTERED}, acting for ${actsFor(rule)}`])));
+/** Splits rules into rules of one scope. @param {Rule[]} [rules] @returns {Rule[]} */
+const grantsOf = (rules = []) => rules.flatMap((rule) => (rule.scopes ?? []).map((scope) => ({ ...rule, scopes: [scope] })));
+
+/**
+ * Returns the grants that `others` have too, and the rest. A grant that two rules give counts twice.
+ * @param {Rule[]} grants @param {Rule[]} others
+ */
+function partition(grants, others) {
+  const keyOf = (/** @type {Rule} */ grant) => callerKey(grant) + grant.scopes[0];
+  const unmatched = Map.groupBy(others, keyOf);
+  const { common = [], rest = [] } = Object.groupBy(grants, (grant) => (unmatched.get(keyOf(grant))?.pop() ? 'common' : 'rest'));
+
+  return { common, rest };
+}
+
+/** Says which access ends with a change of rules, and which other rules still give. @param {Rule[]} [before] @param {Rule[]} [after] */
+export function lostGrants(before, after) {
+  const { common: kept, rest: lost } = partition(grantsOf(before), grantsOf(after));
+  const inForce = kept.filter((grant) => !hasExpired(grant));
+  const active = lost.filter((grant) => !hasExpired(grant));
+
+  const ending = active.filter((grant) => !inForce.some((other) => covers(other, grant)));
+  const remaining = inForce.filter((other) => active.some((grant) => overlap(other, grant)));
+
+  return [
+    listing('These grants end or change now, also for tokens that are in use', ending.map(ruleText)),
+    listing('These grants have already expired', lost.filter(hasExpired).map(ruleText)),
+    listing(ending.length > 0 ? 'Other rules still grant' : 'No access ends, because other rules still grant', remaining.map(termsText)),
+  ];
+}
+
+/**
+ * Returns the grants whose conditions a new or changed rule lacks. A caller needs only one rule. Expired rules count,
+ * because their end was intended.
+ * @param {Rule[]} [before] @param {Rule[]} [after]
+ */
+function bypassedGrants(before, after) {
+  const existing = grantsOf(before);
+  const { rest: added } = partition(grantsOf(after), existing);
+  const wider = added.filter((grant) => !hasExpired(grant) && !existing.some((other) => covers(other, grant)));
+
+  return existing.filter((other) => wider.some((grant) => overlap(grant, other) && !meetsConditions(grant, other)));
+}
+
+/** @param {Route} route */
+export const routeText = ({ methods, path }) => (methods ? `${methods.join(', ')} ${path}` : path);
+
+/** Whether a route takes all requests of another one with its path. @param {Route} route @param {Route} other */
+const replaces = (route, other) => route.path === other.path
+  && (!route.methods || (Boolean(other.methods) && removed(other.methods, route.methods).length === 0));
+
+/** Whether a request may match both routes. @param {Route} one @param {Route} other */
+function shareRequests(one, other) {
+  if (one.methods && other.methods && !one.methods.some((method) => other.methods?.includes(method))) return false;
+
+  const [first = [], second = []] = [one, other].map(({ path }) => String(path).split('/'));
+  for (const [at, segment] of first.entries()) {
+    const both = `${segment}/${second[at]}`;
+    if (/\*|\{\+/.test(both)) return true;
+    if (segment !== second[at] && !both.includes('{')) return false;
+  }
+  return first.length === second.length;
+}
+
+/** Returns the sets of scopes of which a route needs one. @param {Route} route */
+const scopeSets = ({ scopes = [], anyOf = [scopes] }) => anyOf;
+
+/** Names what `former` requires and `route` does not. @param {Route} route @param {Route} former */
+function droppedRequirements(route, former) {
+  if (route.deny || former.public) return [];
+  if (former.deny) return ['its denial of everyone'];
+
+  const isPart = (/** @type {string[]} */ part, /** @type {string[]} */ all) => part.every((scope) => all.includes(scope));
+  const hasFewerScopes = scopeSets(route).some((set) =>
+    scopeSets(former).some((old) => isPart(set, old)) && !scopeSets(former).some((old) => isPart(old, set)));
+
+  return [
+    route.public && 'a token',
+    hasFewerScopes && 'scopes',
+    !meetsConditions(route, { mfa: former.mfa }) && 'a second factor',
+    !meetsConditions(route, { maxAge: former.maxAge }) && 'a recent login',
+    former.when && (!route.when || removed(route.when, former.when).length > 0) && 'its conditions',
+    former.subjectType && former.subjectType !== route.subjectType && `acting for a ${former.subjectType}`,
+    former.allowUpgrade === false && route.allowUpgrade !== false && 'its ban on upgrades',
+  ].filter(Boolean);
+}
+
+/** Describes the routes whose requests a route that requires less now decides. @param {Route[]} [before] @param {Route[]} [after] */
+function weakenedRoutes(before = [], after = []) {
+  const positions = new Map(before.map((route, at) => [canonical(route), at]));
+  const current = after.map((route) => ({ route, position: positions.get(canonical(route)) ?? Infinity }));
+
+  return before.flatMap((former, at) => {
+    const end = after.findIndex((route) => replaces(route, former)) + 1 || after.length;
+
+    // Requests that an earlier route took were never decided by this one.
+    const deciding = current.slice(0, end).filter(({ route, position }) =>
+      position > at && shareRequests(route, former) && !before.slice(0, at).some((earlier) => replaces(earlier, route)));
+
+    return deciding.flatMap(({ route }) => {
+      const dropped = droppedRequirements(route, former);
+      const by = route.path === former.path ? '' : `, at ${routeText(route)}`;
+
+      return dropped.length > 0 ? `${routeText(former)}${by} (${dropped.join(', ')})` : [];
+    });
+  });
+}
+
+/** Says how a change of an API opens access. @type {Check} */
+function openings(before, after) {
+  const publicRoutes = (/** @type {{ routes?: Route[] }} */ { routes = [] }) => routes.filter((route) => route.public).map(routeText);
+  const bypassed = bypassedGrants(before.access, after.access);
+
+  return [
+    before.enforcement !== 'report' && after.enforcement === 'report' && REPORT_MODE,
+    Boolean(before.senderConstraint) && !after.senderConstraint && 'Tokens no longer have to be bound to their sender.',
+    listing('Anybody can then call these routes without a token', removed(publicRoutes(after), publicRoutes(before))),
+    listing('These routes lose requirements', weakenedRoutes(before.routes, after.routes)),
+    listing('Callers of the new or changed rule no longer have to meet the conditions of these grants', bypassed.map(termsText)),
+  ];
+}
 
 /**
  * Returns the methods and paths that no longer have a route, such as `POST /items`. A route without methods has all.
- * @param {import('./apis/rules.js').Route[]} [before]
- * @param {import('./apis/rules.js').Route[]} [after]
+ * @param {Route[]} [before]
+ * @param {Route[]} [after]
  */
 function lostRoutes(before = [], after = []) {
   return before.flatMap(({ path, methods = [] }) => {
@@ -99,12 +221,11 @@ function lostRoutes(before = [], after = []) {
 
 /** @type {Check} */
 function api(before, after) {
-  const kept = grantsOf(after);
-  const lost = [...grantsOf(before)].filter(([key]) => !kept.has(key)).map(([, words]) => words);
   const isEnforced = before.enforcement === 'report' && after.enforcement !== 'report';
 
   return [
-    listing('These grants end or change now, also for tokens that are in use', lost),
+    ...openings(before, after),
+    ...lostGrants(before.access, after.access),
     listing('Gateways no longer find the API at', removed(addresses(before), addresses(after))),
     listing('Gateways may reject requests for these removed routes', lostRoutes(before.routes, after.routes)),
     isEnforced && 'Gateways start to reject the requests that they only report now.',

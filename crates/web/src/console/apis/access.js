@@ -1,22 +1,20 @@
 // @ts-check
 // The access rules on the page of an API. Each is added, changed and removed by itself.
 import { refresh, to } from '../address.js';
-import { noneIf, query, quoted } from '../api.js';
+import { ask, noneIf, path, query, quoted } from '../api.js';
 import { formDialog } from '../dialog.js';
 import { attempt, button, h, link, moment, tags } from '../dom.js';
+import { lostGrants } from '../effects.js';
 import { clientLink, groupLink, userLink } from '../links.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
 import { may, mayChange } from '../rights.js';
 import { ruleRow, scopeChoices } from './fields.js';
 import { grantsOf, lastUse } from './grants.js';
-import { actsFor, callerKey, changeApi, expiry, loginText, positionOf, SELF_REGISTERED } from './rules.js';
+import { actsFor, callerKey, changeApi, expiry, loginText, positionOf, ruleText } from './rules.js';
 
 /** @typedef {import('./rules.js').Api} Api */
 /** @typedef {import('./rules.js').Rule} Rule */
-
-/** @param {Rule} rule */
-export const ruleText = (rule) => `${rule.scopes.join(', ')} for ${rule.client ?? SELF_REGISTERED}, acting for ${actsFor(rule)}`;
 
 /** For whom a rule is, with a link to its user or group. @param {Rule} rule */
 export function subject(rule) {
@@ -42,10 +40,11 @@ const editRule = ({ name, scopes }, rule) => formDialog({
 
 /** @param {string} name of the API @param {Rule} rule */
 async function removeRule(name, rule) {
-  const effects = [`This grant ends now, also for tokens that are in use: ${ruleText(rule)}.`];
-  const confirm = { title: 'Remove this rule?', effects, action: 'Remove rule' };
+  const without = (/** @type {Api} */ { access }) => ({ access: access.toSpliced(positionOf(access, rule), 1) });
+  const { data: current } = await ask(path('apis', name));
 
-  await changeApi(name, ({ access }) => ({ access: access.toSpliced(positionOf(access, rule), 1) }), confirm);
+  const effects = lostGrants(current.access, without(current).access).filter((effect) => effect !== false);
+  await changeApi(name, without, { title: 'Remove this rule?', effects, action: 'Remove rule' });
   notice(`Removed ${ruleText(rule)}.`);
   refresh();
 }

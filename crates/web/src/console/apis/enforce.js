@@ -6,12 +6,11 @@ import { attempt, button, h, link, message, tick, withCode } from '../dom.js';
 import { notice } from '../notice.js';
 import { badge, card, counted, figures, later, nothing } from '../page.js';
 import { mayChange } from '../rights.js';
-import { ruleText } from './access.js';
 import { deniedCallers } from './checks.js';
 import { usageWarning } from './grants.js';
 import { hostServing, needsHost } from './hosts.js';
 import { TEST_OUTCOMES } from './outcomes.js';
-import { changeApi } from './rules.js';
+import { changeApi, ruleText } from './rules.js';
 import { runTests, testResults } from './tests.js';
 import { explain } from './why.js';
 
@@ -34,15 +33,34 @@ async function passesNow(api, { client, user, method, path: target, outcome }) {
   return check.status === 200;
 }
 
-/** A caller can pass only if all its denied requests can. @param {Api} api @param {DeniedCheck[]} samples @param {number} denials of the caller */
-async function presentState(api, samples, denials) {
+/**
+ * Returns the scopes that a request lacked, unless the client has got them since. Usage does not tell for which user.
+ * @param {DeniedCheck} sample @param {import('./grants.js').Use[]} uses
+ */
+function stillMissing({ client, user, missingScopes, lastDenied }, uses) {
+  const since = uses.filter((use) => !user && use.client === client && Date.parse(use.lastIssued) > Date.parse(lastDenied));
+
+  return missingScopes.filter((scope) => !since.some((use) => use.scope === scope));
+}
+
+/**
+ * A caller can pass only if all its denied requests can. They are decided with every scope that the rules grant, which
+ * the caller may never request.
+ * @param {Api} api @param {DeniedCheck[]} samples @param {number} denials of the caller @param {import('./grants.js').Use[]} uses
+ */
+async function presentState(api, samples, denials, uses) {
   const repeated = samples.filter(isRepeatable).slice(0, MAX_REPEATED);
   for (const sample of repeated) {
     if (!await passesNow(api, sample)) return badge('no', 'Still denied');
   }
 
   const passing = repeated.reduce((sum, { count }) => sum + count, 0);
-  return passing >= denials ? badge('yes', 'Can pass now') : badge('off', 'Unknown');
+  if (passing < denials) return badge('off', 'Unknown');
+
+  const missing = [...new Set(repeated.flatMap((sample) => stillMissing(sample, uses)))];
+  if (missing.length === 0) return badge('yes', 'Can pass now');
+
+  return h('div', badge('warn', 'Needs a new token'), h('div.hint', `The rules allow it. It must request ${missing.join(', ')}.`));
 }
 
 /** @param {Api} api @param {any} usage */
@@ -53,7 +71,7 @@ function callerList(api, usage) {
     samples.filter((one) => one.client === client && one.user === user && (client || one.address === address));
 
   return deniedCallers(usage, '1. Who would be denied', [
-    { title: 'Its denied requests', cell: (caller) => later(() => presentState(api, samplesOf(caller), caller.count)) },
+    { title: 'Its denied requests', cell: (caller) => later(() => presentState(api, samplesOf(caller), caller.count, usage.grants ?? [])) },
   ]);
 }
 

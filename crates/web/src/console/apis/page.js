@@ -6,6 +6,7 @@ import { historyLink } from '../audit/history.js';
 import { endpoints } from '../clients/snippets.js';
 import { deleting } from '../delete.js';
 import { attempt, button, facts, h, link, message, span } from '../dom.js';
+import { REPORT_MODE } from '../effects.js';
 import { clientLink, joined } from '../links.js';
 import { notice } from '../notice.js';
 import { checkFigures, checksCard, readChecks } from '../overview/checks.js';
@@ -34,7 +35,7 @@ function settings(api, mayReport) {
   const said = h('div');
 
   const report = attempt(said, async () => {
-    const effects = ['Gateways then let every request pass, also one without a token, and only record what they would deny.'];
+    const effects = [REPORT_MODE];
     await changeApi(name, () => ({ enforcement: 'report' }), { title: `Stop enforcing ${name}?`, effects, action: 'Switch to report mode' });
     notice(`${name} is in report mode.`);
     refresh();

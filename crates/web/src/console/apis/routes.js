@@ -3,6 +3,7 @@
 import { refresh } from '../address.js';
 import { formDialog } from '../dialog.js';
 import { attempt, button, field, h, select } from '../dom.js';
+import { routeText } from '../effects.js';
 import { part } from '../fields.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
@@ -14,9 +15,6 @@ import { changeApi, loginText, positionOf } from './rules.js';
 
 /** @typedef {import('./rules.js').Api} Api */
 /** @typedef {import('./rules.js').Route} Route */
-
-/** @param {Route} route */
-const routeText = ({ methods, path }) => (methods ? `${methods.join(', ')} ${path}` : path);
 
 /** @param {Route} route */
 function requirement({ scopes = [], anyOf = [scopes], public: isPublic, deny }) {
@@ -38,8 +36,8 @@ function editRoute({ name, scopes, routes }, route) {
   const others = routes.filter((one) => one !== route);
   const row = routeRow(scopeChoices(Object.keys(scopes)), route);
 
-  // After a route for all requests, a new one would never match.
-  const initial = route ? routes.indexOf(route) : others.findIndex(({ methods, path }) => path === '/*' && !methods);
+  // After a route for all paths, a new one would never match its methods.
+  const initial = route ? routes.indexOf(route) : others.findIndex(({ path }) => path === '/*');
   const choices = others.map((one, at) => /** @type {[string, string]} */ ([String(at), `Before ${routeText(one)}`]));
   const preselected = others[initial] ? String(initial) : 'last';
   const position = select(preselected, [...choices, ['last', 'Last']]);
@@ -107,6 +105,7 @@ export function routeList(api) {
     columns: [
       { title: 'Route', cell: (route) => [h('span.tag', route.methods?.join(', ') ?? 'Any method'), ' ', h('span.id', route.path)] },
       { title: 'Requires', cell: (route) => [requirement(route), ...limits(route)] },
+      { title: 'Position', cell: (route) => h('span.id.hint', `routes[${routes.indexOf(route)}]`) },
       { title: '', cell: actions },
     ],
   }).element;

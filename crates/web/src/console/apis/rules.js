@@ -3,7 +3,6 @@
 import { ask, path, Refused } from '../api.js';
 import { day, h, moment } from '../dom.js';
 import { badge, counted } from '../page.js';
-import { reportingHolds } from '../teams/holds.js';
 
 /** @typedef {{ mfa?: boolean, maxAge?: number }} Login */
 /** @typedef {{ expires?: string, reason?: string } & Login} Term */
@@ -56,6 +55,35 @@ export function callerKey(caller) {
 export const loginText = ({ mfa, maxAge }) =>
   (mfa || maxAge ? `Login${mfa ? ' with a second factor' : ''}${maxAge ? ` within ${maxAge} s` : ''}` : '');
 
+/** @param {Rule} rule */
+export const ruleText = (rule) => `${rule.scopes.join(', ')} for ${rule.client ?? SELF_REGISTERED}, acting for ${actsFor(rule)}`;
+
+/** Describes a rule with its conditions. @param {Rule} rule */
+export const termsText = (rule) =>
+  [ruleText(rule), rule.expires && `until ${moment(rule.expires)}`, loginText(rule).toLowerCase()].filter(Boolean).join(', ');
+
+/** Whether two rules can apply to the same subject. A group may contain any user. @param {Rule} one @param {Rule} other */
+function shareSubject(one, other) {
+  const [first, second] = [one, other].map(({ user, group }) => (group ? '*' : user?.toLowerCase()));
+  return first === second || (Boolean(first && second) && [first, second].includes('*'));
+}
+
+/** Whether a rule or route has the conditions of another, or stricter ones. @param {Term} rule @param {Term} other */
+export const meetsConditions = (rule, { mfa, maxAge, expires }) => (!mfa || rule.mfa)
+  && (!maxAge || (rule.maxAge ?? Infinity) <= maxAge)
+  && (!expires || Date.parse(rule.expires ?? '') <= Date.parse(expires));
+
+/** Whether two rules can grant the same scope in the same token. @param {Rule} one @param {Rule} other */
+export const overlap = (one, other) =>
+  one.client === other.client && shareSubject(one, other) && one.scopes.some((scope) => other.scopes.includes(scope));
+
+/** Whether a rule grants all that another does. @param {Rule} rule @param {Rule} other */
+export function covers(rule, other) {
+  const hasSubject = rule.user === '*' || actsFor(rule).toLowerCase() === actsFor(other).toLowerCase();
+
+  return overlap(rule, other) && hasSubject && meetsConditions(other, rule) && other.scopes.every((scope) => rule.scopes.includes(scope));
+}
+
 /** A rule expires soon if it has fewer days left. */
 export const SOON_DAYS = 30;
 
@@ -90,7 +118,7 @@ export async function changeApi(name, change, confirm) {
   const { data } = await ask(place);
   const body = { ...data, ...change(data) };
 
-  await reportingHolds(data, () => ask(place, { method: 'PUT', body, revision: data._rev, confirm })).catch((error) => {
+  await ask(place, { method: 'PUT', body, revision: data._rev, confirm }).catch((error) => {
     const isStale = error instanceof Refused && error.status === 412;
     throw isStale ? new Error(`${name} was changed at the same time. Try again.`) : error;
   });

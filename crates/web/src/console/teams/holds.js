@@ -1,9 +1,9 @@
 // @ts-check
 // What an administrator holds in an API or a client, so that its owners cannot loosen it.
 import { refresh } from '../address.js';
-import { ask, path } from '../api.js';
-import { actsFor, loginText, SELF_REGISTERED } from '../apis/rules.js';
-import { attempt, button, h, moment, problem } from '../dom.js';
+import { ask, noneIf, path } from '../api.js';
+import { meetsConditions, overlap, termsText } from '../apis/rules.js';
+import { attempt, button, h, problem } from '../dom.js';
 import { dismissWarning, notice, showWarning } from '../notice.js';
 import { card, nothing } from '../page.js';
 import { areaOf, may } from '../rights.js';
@@ -28,8 +28,7 @@ function entryText(entry) {
   if (entry.path) return `${entry.methods?.join(', ') ?? ''} ${entry.path}`.trim();
   if (!entry.scopes) return Object.entries(entry).map(([name, value]) => `${name} ${entryText(value)}`).join(', ');
 
-  const grant = `${entryText(entry.scopes)} for ${entry.client ?? SELF_REGISTERED}, acting for ${actsFor(entry)}`;
-  return [grant, entry.expires && `until ${moment(entry.expires)}`, loginText(entry).toLowerCase()].filter(Boolean).join(', ');
+  return termsText(entry);
 }
 
 /** @param {string} name of the hold */
@@ -53,17 +52,6 @@ export const readBindingHolds = async (collection, id) => (may(areaOf(collection
 export const forbidsReportMode = (held) =>
   Object.keys(held).some((name) => ['enforcement', 'senderConstraint'].includes(name) || listOf(name) in LISTS);
 
-/** Whether two rules can apply to the same subject. A group may contain any user. @param {Rule} one @param {Rule} other */
-function shareSubject(one, other) {
-  const [first, second] = [one, other].map(({ user, group }) => (group ? '*' : user?.toLowerCase()));
-  return first === second || (Boolean(first && second) && [first, second].includes('*'));
-}
-
-/** Whether a rule has the conditions of a held one, or stricter ones. @param {Rule} rule @param {Rule} held */
-const meetsConditions = (rule, { mfa, maxAge, expires }) => (!mfa || rule.mfa)
-  && (!maxAge || (rule.maxAge ?? Infinity) <= maxAge)
-  && (!expires || Date.parse(rule.expires ?? '') <= Date.parse(expires));
-
 /** Whether holds keep an owner from adding a rule. @param {Held} held @param {Rule} rule */
 export const forbidsRule = (held, rule) => Object.entries(held).some(([name, entry]) => {
   const list = listOf(name);
@@ -72,31 +60,33 @@ export const forbidsRule = (held, rule) => Object.entries(held).some(([name, ent
   // With too many entries, the whole list is held.
   if (!entry.scopes) return true;
 
-  const overlaps = entry.client === rule.client && shareSubject(entry, rule) && rule.scopes.some((scope) => entry.scopes.includes(scope));
-  return overlaps && (list === 'access' || !meetsConditions(rule, entry));
+  return overlap(entry, rule) && (list === 'access' || !meetsConditions(rule, entry));
 });
 
-/**
- * Runs a write of an API, and tells an administrator which holds have begun or ended with it.
- * @template T
- * @param {{ name: string, owners?: unknown[] } | undefined} api @param {() => Promise<T>} write
- */
-export async function reportingHolds(api, write) {
-  if (!api?.owners?.length || !may('apis', 'modify')) return write();
+/** Collections whose objects can have holds. */
+export const WITH_HOLDS = ['apis', 'realm-config/agents/OAuth2Client'];
 
-  const before = await readHolds('apis', api.name);
+/**
+ * Runs a write of an object, and tells an administrator which holds have begun or ended with it.
+ * @template T
+ * @param {string} collection @param {string} id @param {() => Promise<T>} write
+ */
+export async function reportingHolds(collection, id, write) {
+  const isReported = WITH_HOLDS.includes(collection) && may(areaOf(collection), 'modify');
+  const before = isReported && await readHolds(collection, id).catch(noneIf(403, 404));
   const result = await write();
+  if (!before) return result;
 
   // The write has succeeded, whatever happens to this read.
-  const after = await readHolds('apis', api.name).catch(() => null);
+  const after = await readHolds(collection, id).catch(() => null);
   const lines = after
     ? [
       ...holdTexts(before, after).map((text) => `No longer held, so its owners may change it. ${text}`),
       ...holdTexts(after, before).map((text) => `Now held, until an administrator releases it. ${text}`),
     ]
-    : ['They cannot be read now. Check them on the page of the API.'];
+    : ['They cannot be read now. Check them on its page.'];
 
-  if (lines.length > 0) showWarning(`${path('apis', api.name)}/holds`, `Check the holds of ${api.name}:`, lines);
+  if (lines.length > 0) showWarning(`${path(collection, id)}/holds`, `Check the holds of ${id}:`, lines);
   return result;
 }
 

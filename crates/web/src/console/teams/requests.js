@@ -75,7 +75,9 @@ function controls(request, api) {
   const expires = h('input', { type: 'date' });
 
   const send = (/** @type {import('../api.js').Request} */ sent, /** @type {string} */ done) => attempt(said, async () => {
-    const { data } = await reportingHolds(sent.query?._action === 'approve' ? api : undefined, () => ask(path(REQUESTS, _id), sent));
+    const write = () => ask(path(REQUESTS, _id), sent);
+    const { data } = await (sent.query?._action === 'approve' ? reportingHolds('apis', request.api, write) : write());
+
     const hasLine = sent.method !== 'DELETE' && data.decision?.line;
     notice(`The request of ${client} is ${done}.`, hasLine && ' A file manages the API: add the line below to it.');
     refresh();
