@@ -8,8 +8,12 @@ import { may } from '../rights.js';
 /** @param {any} user */
 export const isActive = (user) => (user.inetUserStatus?.[0] ?? 'Active') === 'Active';
 
-/** @param {any} user */
-export const state = (user) => (isActive(user) ? badge('yes', 'Active') : badge('no', 'Locked'));
+/** @param {any} user @param {string | null} lockedUntil end of a temporary lockout, which the profile does not show */
+export function state(user, lockedUntil) {
+  if (!isActive(user)) return badge('no', 'Locked');
+
+  return lockedUntil ? badge('no', `Locked until ${moment(lockedUntil)}`) : badge('yes', 'Active');
+}
 
 /** Attributes can have several values. @param {any} values */
 export const text = (values) => [values ?? []].flat().join(', ');

@@ -5,7 +5,7 @@ import { ask, path } from '../api.js';
 import { inWords } from '../audit/events.js';
 import { deleting } from '../delete.js';
 import { attempt, button, day, fill, h, link, message, moment, problem } from '../dom.js';
-import { LOCK, NEW_PASSWORD } from '../effects.js';
+import { LOCK, NEW_PASSWORD, removed } from '../effects.js';
 import { clientLink } from '../links.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
@@ -42,8 +42,18 @@ async function readForeignBlocks({ blockedBy = [] }) {
   return foreign.filter((/** @type {string} */ source) => existing.includes(source));
 }
 
+/** @type {Record<string, string>} */
+const SOURCES = {
+  administrator: 'an administrator or the help desk',
+  lockout: 'the account lockout',
+  import: 'an import',
+  unknown: 'a source that is not recorded',
+};
+
 /** @param {string[]} sources of blocks */
-const sourceNames = (sources) => sources.map((source) => source.replace(/^scim:/, 'the SCIM client ').replace(/^directory:/, 'the directory ')).join(' and ');
+const sourceNames = (sources) => sources
+  .map((source) => SOURCES[source] ?? source.replace(/^scim:/, 'the SCIM client ').replace(/^directory:/, 'the directory '))
+  .join(' and ');
 
 /** @param {Failures} failed */
 const failureList = ({ failures, hasMore, complete, error }) => list({
@@ -64,9 +74,9 @@ const failureList = ({ failures, hasMore, complete, error }) => list({
 
 /**
  * The buttons of a help desk.
- * @param {string} name @param {{ isOpen: boolean, canUnlock: boolean }} account @param {Limits} limits @param {HTMLElement} said
+ * @param {string} name @param {{ isOpen: boolean, canUnlock: boolean, blocks: string[] }} account @param {Limits} limits @param {HTMLElement} said
  */
-function helpActions(name, { isOpen, canUnlock }, { pausedUntil }, said) {
+function helpActions(name, { isOpen, canUnlock, blocks }, { pausedUntil }, said) {
   const place = path('users', name);
 
   // Only these attributes are written, so no other change is lost, and the user's own attempts are no conflict.
@@ -81,10 +91,15 @@ function helpActions(name, { isOpen, canUnlock }, { pausedUntil }, said) {
 
   async function unlock() {
     await ask(place, { query: { _action: 'unlock' }, body: {} });
-    await change({ inetUserStatus: ['Active'] });
-    const { data: user } = await ask(place);
 
-    if (isActive(user)) notice(`${name} can sign in again${pausedUntil ? ' when the pause is over' : ''}.`);
+    // A block that the page did not show was set by somebody else in the meantime.
+    const { data: current } = await ask(place);
+    const hasNewBlock = removed(current.blockedBy, blocks).length > 0;
+    if (!isActive(current) && !hasNewBlock) await ask(place, { method: 'PUT', body: { inetUserStatus: ['Active'] }, revision: current._rev ?? '*' });
+
+    const { data: user } = await ask(place);
+    if (hasNewBlock) notice(`${name} was locked again after this page was loaded, and still cannot sign in.`);
+    else if (isActive(user)) notice(`${name} can sign in again${pausedUntil ? ' when the pause is over' : ''}.`);
     else notice(`The lock is lifted, but ${name} still cannot sign in.`);
     refresh();
   }
@@ -110,8 +125,10 @@ function helpActions(name, { isOpen, canUnlock }, { pausedUntil }, said) {
   ];
 }
 
-/** @param {Limits} limits @param {string[]} foreignBlocks */
-const remarks = ({ pausedUntil, isProtected, scimClient }, foreignBlocks) => [
+/** @param {Limits} limits @param {string[]} blocks @param {string[]} foreignBlocks */
+const remarks = ({ lockedUntil, pausedUntil, isProtected, scimClient }, blocks, foreignBlocks) => [
+  blocks.length > foreignBlocks.length && message('warn', `Locked by ${sourceNames(removed(blocks, foreignBlocks))}.`),
+  lockedUntil && message('warn', `Too many failed sign-ins have locked the account. This lockout ends by itself on ${moment(lockedUntil)}.`),
   foreignBlocks.length > 0 && message('warn', `Blocked by ${sourceNames(foreignBlocks)}. Activate the user there. `,
     'If that source no longer exists, an administrator can unlock the user.'),
   pausedUntil && message('warn', `After too many wrong attempts, until ${moment(pausedUntil)}, logins are paused. This ends by itself.`),
@@ -126,8 +143,9 @@ export async function userPage(name) {
   const [limits, foreignBlocks] = await Promise.all([readLimits(name, failed), readForeignBlocks(user)]);
 
   const { lockedUntil, isProtected, scimClient } = limits;
+  const blocks = user.blockedBy ?? [];
   const isOpen = isActive(user) && !lockedUntil;
-  const hasOnlyForeignBlocks = foreignBlocks.length > 0 && foreignBlocks.length === user.blockedBy.length;
+  const hasOnlyForeignBlocks = foreignBlocks.length > 0 && foreignBlocks.length === blocks.length;
   const canUnlock = Boolean(lockedUntil) || (!isOpen && !hasOnlyForeignBlocks);
   const mayHelp = helpsUsers() && !isProtected;
   const mayEdit = may('users', 'modify') && !isProtected;
@@ -155,18 +173,18 @@ export async function userPage(name) {
     above: link('Users', to(['users'])),
     hint: [text(user.cn), text(user.mail)].filter((value) => value && value !== name).join(' · '),
     badges: [
-      lockedUntil && isActive(user) ? badge('no', `Locked until ${moment(lockedUntil)}`) : state(user),
+      state(user, lockedUntil),
       scimClient && badge('note', 'Managed by SCIM'),
     ],
     actions: [
-      ...mayHelp ? helpActions(name, { isOpen, canUnlock }, limits, said) : [],
+      ...mayHelp ? helpActions(name, { isOpen, canUnlock, blocks }, limits, said) : [],
       may('configuration') && link('History', to(['audit'], { topic: 'activity', object: name }), 'button'),
       mayEdit && link('Edit', to(['edit-user', name]), 'button'),
       mayEdit && button('Delete', remove, { class: 'danger' }),
     ],
     content: [
       said,
-      ...remarks(limits, foreignBlocks),
+      ...remarks(limits, blocks, foreignBlocks),
       figures([
         { label: 'Failed sign-ins', value: failed.error ? 'Unknown' : recent, hint: `${failed.hasMore ? 'At least, in the last' : 'Last'} 24 hours`, tone: 'warn' },
         memberships && { label: 'Groups', value: memberships.length, hint: `${direct} of them direct` },
