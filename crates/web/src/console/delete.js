@@ -1,12 +1,12 @@
 // @ts-check
 // Asks, deletes, and offers to undo it, unless a secret or a hold is lost with the object.
 import { go, to } from './address.js';
-import { ask, path } from './api.js';
+import { ask, noneIf, path, query } from './api.js';
 import { screenOf } from './catalogue.js';
 import { attempt, button, field, h } from './dom.js';
-import { listing } from './effects.js';
+import { listing, routeText } from './effects.js';
 import { notice } from './notice.js';
-import { holdTexts, readHolds } from './teams/holds.js';
+import { holdTexts, readHolds, WITH_HOLDS } from './teams/holds.js';
 
 /**
  * @typedef {object} Options
@@ -20,8 +20,8 @@ import { holdTexts, readHolds } from './teams/holds.js';
 
 const REALMS = 'global-config/realms';
 
-/** Collections whose objects can have holds. */
-const WITH_HOLDS = ['apis', 'realm-config/agents/OAuth2Client'];
+/** The member by which rules and conditions of routes name an object, by collection. @type {Record<string, 'group' | 'client'>} */
+const NAMED_AS = { 'groups': 'group', 'realm-config/agents/OAuth2Client': 'client' };
 
 /** What a deletion causes, by collection. @type {Record<string, string>} */
 const EFFECTS = {
@@ -35,6 +35,27 @@ const EFFECTS = {
   'users': 'All sessions and tokens of the user end now, and the access rules for the user are deleted.',
   'workload-issuers': 'Its workloads can no longer authenticate.',
 };
+
+/** Says which rules and routes of APIs change with a deletion. @param {string} collection @param {string} [id] */
+async function effectsOnApis(collection, id = '') {
+  const member = NAMED_AS[collection];
+  if (!member) return [];
+
+  /** @type {import('./apis/rules.js').Api[]} */
+  const apis = (await query('apis').catch(noneIf(403)))?.result ?? [];
+  const fold = (name = '') => (member === 'group' ? name.toLowerCase() : name);
+  const namesIt = (/** @type {{ group?: string, client?: string }} */ entry) => fold(entry[member]) === fold(id);
+
+  const routes = apis.flatMap((api) => api.routes
+    .filter(({ when }) => when?.some(namesIt))
+    .map((route) => ({ text: `${routeText(route)} of ${api.name}`, isClosed: route.when?.every(namesIt) })));
+
+  return [
+    listing('These APIs lose access rules', apis.filter(({ access }) => access.some(namesIt)).map(({ name }) => name)),
+    listing('These routes then deny every request', routes.filter(({ isClosed }) => isClosed).map(({ text }) => text)),
+    listing('These routes keep only their other conditions', routes.filter(({ isClosed }) => !isClosed).map(({ text }) => text)),
+  ];
+}
 
 /** Returns a field that is valid only with the name of the realm. @param {string} name */
 function nameField(name) {
@@ -67,6 +88,7 @@ export function deleting(collection, id, object, options) {
 
     const effects = [
       EFFECTS[collection] ?? 'Whatever depends on it stops working.',
+      ...await effectsOnApis(collection, id),
       listing('Its holds end, and do not return if it is created again', holds),
       isLost ? warning ?? 'This cannot be undone.' : 'The next screen offers to restore it, but not what ends with it.',
     ].filter((effect) => effect !== false);

@@ -11,7 +11,8 @@ import { list } from '../list.js';
 import { sourceOf } from '../managed.js';
 import { notice } from '../notice.js';
 import { administers } from '../rights.js';
-import { readRelations, sourceTags } from './relations.js';
+import { readMemberships } from '../users/access.js';
+import { readRelations, sourceTags, summarize } from './relations.js';
 
 /** @typedef {import('./relations.js').Member} Member */
 /** @typedef {import('../confirm.js').Question} Question */
@@ -21,6 +22,7 @@ import { readRelations, sourceTags } from './relations.js';
  * @property {string} label of the field with its name
  * @property {string} collection
  * @property {(name: string) => Node} link
+ * @property {(name: string) => Promise<string[]>} groupsOf returns the groups that contain it, also indirectly
  * @property {(group: string, name: string, isMember: boolean, confirm?: Question) => Promise<unknown>} set
  */
 
@@ -57,6 +59,7 @@ const USER = {
   label: 'User',
   collection: 'users',
   link: userLink,
+  groupsOf: async (user) => (await readMemberships(user) ?? []).map(({ name }) => name),
   async set(group, user, isMember, confirm) {
     await confirmMemberships([group], confirm ?? { title: `Add ${user} to ${group}?`, effects: [], action: 'Add' });
     await changeMemberships(user, isMember ? [group] : [], isMember ? [] : [group]);
@@ -69,6 +72,7 @@ const SUBGROUP = {
   label: 'Group',
   collection: 'groups',
   link: groupLink,
+  groupsOf: async (subgroup) => (await summarize([subgroup]))[0]?.ancestors ?? [],
   async set(group, subgroup, isMember, confirm) {
     const { data } = await ask(path('groups', group));
     const body = { ...data, subgroups: withName(data.subgroups ?? [], subgroup, isMember) };
@@ -91,12 +95,16 @@ const add = (group, { noun, label, collection, set }) => formDialog({
 });
 
 /** @param {string} group @param {Kind} kind @param {Member} member */
-async function remove(group, { set }, { name, sources }) {
-  const effects = [`${name} loses the access and the privileges that the group gives.`];
+async function remove(group, { set, groupsOf }, { name, sources }) {
+  const [[summary], containing] = await Promise.all([summarize([group]), groupsOf(name)]);
+  const through = summary?.subgroups.map((subgroup) => subgroup.name).filter((subgroup) => containing.includes(subgroup)) ?? [];
+  const stays = through.length > 0 && `${name} stays in ${group} through ${through.join(', ')}, and keeps its access and privileges.`;
+
+  const effects = [stays || `${name} loses the access and the privileges that the group gives.`];
   if (sources.some((source) => source !== 'administrator')) effects.push('Its source can give the membership again, so also remove it there.');
 
   await set(group, name, false, { title: `Remove ${name} from ${group}?`, effects, action: 'Remove' });
-  notice(`${name} is no longer in ${group}.`);
+  notice(stays ? `The direct membership is removed. ${stays}` : `${name} is no longer in ${group}.`);
   refresh();
 }
 

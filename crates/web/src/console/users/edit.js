@@ -31,7 +31,7 @@ export async function editUser(name) {
     const joined = without(after, before);
     const left = without(before, after);
 
-    const effect = listing(`${name} loses the privileges and the access of these groups`, left);
+    const effect = listing(`Unless a subgroup still gives them, ${name} loses the privileges and the access of these groups`, left);
     await confirmMemberships([...joined, ...left], { title: 'Save this change?', effects: effect ? [effect] : [], action: 'Save' });
 
     if (changed.length) await ask(place, { method: 'PUT', body, revision: '*' });
