@@ -65,6 +65,10 @@ const requestAddress = (client, { api, scopes, forUser, what }) => to(['new-acce
   client, api: api.name, scopes: scopes.filter((scope) => scope !== '.default').join(' '), user: forUser ? '*' : '', reason: `It was denied: ${what}.`,
 });
 
+/** Whether rules now grant what a request for this denial would ask for. @param {Denial} denial */
+const isGranted = ({ api, scopes, forUser }) => scopes.length > 0 && scopes.every((scope) => api.rules.some((rule) =>
+  !rule.expired && rule.scopes.includes(scope) && (forUser ? rule.user === '*' : !rule.user && !rule.group)));
+
 /** @param {import('./access.js').ClientAccess} access */
 export function denialList(access) {
   const client = access._id;
@@ -77,7 +81,8 @@ export function denialList(access) {
 
     return h('span.buttons',
       button('Why?', showWhy, { 'aria-label': `Why? ${label}` }),
-      denial.scopes.length > 0 && mayRequestAccess() && mayChange('clients', client)
+      isGranted(denial) && h('span.hint', 'Has a rule'),
+      denial.scopes.length > 0 && !isGranted(denial) && mayRequestAccess() && mayChange('clients', client)
         && h('a.button', { 'href': requestAddress(client, denial), 'aria-label': `Request access to ${label}` }, 'Request access'));
   }
 
