@@ -178,7 +178,7 @@ export function list({ title, columns, load, rows, textOf, onlyOwned, facets = [
   function table(shown) {
     const all = typeof columns === 'function' ? columns(shown) : columns;
     const cells = (/** @type {any} */ row) => all.map((column, index) =>
-      h(index ? 'td' : 'th', { scope: index ? null : 'row', class: classOf(column) }, column.cell(row)));
+      h(index ? 'td' : 'th', { 'scope': index ? null : 'row', 'class': classOf(column), 'data-title': column.title || null }, column.cell(row)));
 
     return h('table',
       h('thead', h('tr', all.map(heading))),
