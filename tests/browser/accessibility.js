@@ -27,5 +27,10 @@ export async function assertAccessible(page, more = []) {
   await page.setViewportSize({ width: 320, height: 600 });
   await picture();
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 320);
+
+  const clipped = await page.locator('.rows').evaluateAll((tables) =>
+    tables.filter((table) => table.scrollWidth > table.clientWidth).map((table) => table.ariaLabel));
+  assert.deepEqual(clipped, [], 'tables that are wider than a phone');
+
   await page.setViewportSize({ width: 1280, height: 800 });
 }

@@ -88,6 +88,8 @@ test('the warning about a route that never decides stays until it is dismissed',
   await person.click('Add route');
   await inDialog(page, 'Path').fill('/admin/*');
   await inDialog(page, 'write').check();
+  assert.equal(await inDialog(page, 'Position').inputValue(), '0');
+  await inDialog(page, 'Position').selectOption('last');
   await person.confirm('Add route');
   await says(page, 'The route /admin/* is saved.');
   await says(page, /routes\[1\]\.path never decides for GET/);
@@ -283,11 +285,22 @@ test('a caller can pass only if all its denied requests can', async () => {
   for (const request of ['POST /orders', 'POST /orders', 'GET /items']) await check(am, 'stock', request, token);
   await until('the denials are recorded', async () => (await stored('/apis/stock/usage')).deniedChecks?.length === 2);
 
-  for (const [state, scopes] of Object.entries({ 'Still denied': ['read'], 'Can pass now': ['read', 'write'] })) {
+  for (const [state, scopes] of Object.entries({ 'Still denied': ['read'], 'Needs a new token': ['read', 'write'] })) {
     await grant(scopes);
     const { page } = await open('rita', '/apis/stock/enforce');
     await page.getByRole('row', { name: new RegExp(`shop-web.*${state}`) }).waitFor();
   }
+
+  // The rules alone do not let its token pass.
+  await putApi('stock', { scopes: ['list', 'read', 'write'], routes, access: [{ ...READ, scopes: ['list', 'read', 'write'] }] });
+  assert.equal(await check(am, 'stock', 'POST /orders', token), 403);
+
+  await grant(['read', 'write']);
+  await tokenOf(am, 'shop-web', 'stock');
+  await until('the new scopes are recorded', async () => (await stored('/apis/stock/usage')).grants.length === 3);
+
+  const { page } = await open('rita', '/apis/stock/enforce');
+  await page.getByRole('row', { name: /shop-web.*Can pass now/ }).waitFor();
 });
 
 test('a link to a missing API selects no other one', async () => {
@@ -295,4 +308,184 @@ test('a link to a missing API selects no other one', async () => {
 
   await says(page, 'This realm has no API gone.');
   assert.equal(await page.getByLabel('API', { exact: true }).inputValue(), '');
+});
+
+/** Waits for an effect in the confirmation dialog. @param {Page} page @param {string | RegExp} effect */
+const states = (page, effect) => page.locator('dialog.confirm').getByText(effect).waitFor();
+
+/** @param {Page} page */
+async function cancel(page) {
+  await page.locator('dialog.confirm').getByRole('button', { name: 'Cancel' }).click();
+  await page.locator('dialog.confirm').waitFor({ state: 'detached' });
+}
+
+test('Allow asks before it lifts the conditions of a rule', async () => {
+  await am.put(`${ACME}/users/tom`, { userpassword: PASSWORD }, '4.1');
+  await putGroup('payers', ['tom']);
+  await am.put(`${ACME}/realm-config/services/oauth-oidc`, { advancedOAuth2Config: { grantTypes: ['password', 'client_credentials'] } });
+  await putClient('till', { userpassword: 'secret' }, { advancedOAuth2ClientConfig: { grantTypes: ['password', 'client_credentials'] } });
+
+  const access = [{ client: 'till', group: 'payers', scopes: ['write'], mfa: true }, { client: 'till', scopes: ['read'], expires: '2020-01-01' }];
+  await putApi('pay', { access });
+
+  const form = { grant_type: 'password', username: 'tom', password: PASSWORD, audience: 'pay', scope: 'write' };
+  const asTom = async () => (await asClient(`${am.base}/am/oauth2${ACME}/access_token`, 'till', 'secret', form)).scope;
+  assert.equal(await asTom(), undefined);
+  await tokenOf(am, 'till', 'pay', 'read');
+  await until('the denials are recorded', async () => (await stored('/apis/pay/usage')).denials.length === 2);
+
+  const { page, person } = await open('rita', '/apis/pay?tab=denials');
+  await person.click('Allow read to till, acting for itself');
+  await states(page, /no longer have to meet .* read for till, acting for itself, until/);
+  await cancel(page);
+
+  await person.click('Allow write to till, acting for user tom');
+  await states(page, /no longer have to meet .* group payers, login with a second factor/);
+  assert.equal((await stored('/apis/pay')).access.length, 2);
+  assert.equal(await asTom(), undefined);
+
+  await person.confirm('Save');
+  await says(page, 'A rule now grants write');
+  assert.equal(await asTom(), 'write');
+});
+
+test('History asks before it stops enforcing, and reports the hold that ends', async () => {
+  const api = { owners: OWNERS, routes: [{ path: '/*', scopes: ['read'] }] };
+  await putApi('shop-safe', { ...api, enforcement: 'report' });
+  await putApi('shop-safe', api);
+  assert.ok('enforcement' in (await stored('/apis/shop-safe/holds')).held);
+
+  const { page, person } = await open('rita', '/history/apis?id=shop-safe');
+  await person.click('Bring back this version');
+  await states(page, 'let every request pass');
+  assert.equal(await check(am, 'shop-safe', 'GET /items'), 401);
+
+  await person.confirm('Save');
+  await says(page, /No longer held.* enforcement/);
+  assert.equal(await check(am, 'shop-safe', 'GET /items'), 200);
+});
+
+test('a change that opens a route asks, and one that restricts it does not', async () => {
+  const admin = { path: '/admin/*', scopes: ['write'], mfa: true, when: [{ group: 'admins' }] };
+  const health = { path: '/health', public: true };
+  const rest = { path: '/*', scopes: ['read'] };
+  const { routes } = await putApi('vault', { routes: [health, admin, rest] });
+  const { page, person } = await open('rita', '/edit/apis/vault');
+
+  await person.click('Advanced (JSON)', 'tab');
+  const object = JSON.parse(await page.getByLabel('JSON', { exact: true }).inputValue());
+  const save = async (/** @type {object[]} */ changed) => {
+    await person.fill('JSON', JSON.stringify({ ...object, routes: changed }));
+    await person.click('Save');
+  };
+
+  for (const [effect, changed] of Object.entries({
+    'without a token: /admin/*.': [health, { path: admin.path, public: true }, rest],
+    'requirements: /admin/* (a second factor).': [health, { ...admin, mfa: undefined }, rest],
+    '/admin/*, at /admin/{id} (a second factor, its conditions)': [health, { path: '/admin/{id}', scopes: ['write'] }, admin, rest],
+  })) {
+    await save(changed);
+    await states(page, effect);
+    await cancel(page);
+  }
+  assert.deepEqual((await stored('/apis/vault')).routes, routes);
+
+  await save([health, { ...admin, maxAge: 300 }, rest]);
+  await says(page, 'Saved.');
+});
+
+test('the form of a group does not restore a member whom somebody else has removed', async () => {
+  await putGroup('crew', ['nina', 'olga']);
+  const { page, person } = await open('rita', '/edit/groups/crew');
+
+  await person.fill('Members', 'hugo');
+  await putGroup('crew', ['olga']);
+  await person.click('Save');
+  await person.click('Save this choice');
+  await page.getByText('Saved.').waitFor();
+
+  const { members } = await am.send('GET', `${ACME}/groups/crew`, undefined, '4.1');
+  assert.deepEqual(members.uniqueMember.sort(), ['hugo', 'olga']);
+});
+
+test('concurrent changes of rules are merged, and those of routes need a choice', async () => {
+  const forUser = (/** @type {string} */ user) => ({ ...READ, user });
+  const route = (/** @type {string} */ path) => ({ path, scopes: ['read'] });
+  await putApi('depot', { access: [forUser('nina'), forUser('olga')], routes: [route('/a')] });
+  const { page, person } = await open('rita', '/apis/depot/edit');
+
+  await page.getByRole('group', { name: 'Rule 2', exact: true }).getByLabel('write').check();
+  await page.getByRole('group', { name: 'Route 1', exact: true }).getByLabel('write').check();
+  await putApi('depot', { access: [forUser('olga')], routes: [route('/a'), route('/b')] });
+  await person.click('Save');
+  await says(page, 'Here are both versions');
+  assert.equal(await page.getByRole('radio', { name: /^routes/, checked: true }).count(), 0);
+  await says(page, /Added .*"\/b"/);
+  await assertAccessible(page);
+
+  await page.getByRole('radio', { name: 'routes: theirs' }).check();
+  await person.click('Save this choice');
+  await says(page, 'depot is saved.');
+
+  const { access, routes } = await stored('/apis/depot');
+  assert.deepEqual(access, [{ ...forUser('olga'), scopes: ['read', 'write'] }]);
+  assert.deepEqual(routes, [route('/a'), route('/b')]);
+});
+
+test('a lockout is listed, and Unlock leaves a lock that was set after the page was loaded', async () => {
+  await am.put(`${ACME}/realm-config/authentication`, { accountlockout: { loginFailureLockoutMode: true, loginFailureCount: 1, lockoutDuration: 30 } });
+  await am.put(`${ACME}/users/lars`, { userpassword: PASSWORD }, '4.1');
+  const headers = { 'X-OpenAM-Username': 'lars', 'X-OpenAM-Password': 'wrong', 'Accept-API-Version': 'resource=2.1' };
+  await fetch(`${am.base}/am/json${ACME}/authenticate`, { method: 'POST', headers });
+
+  const { page, person } = await open('hugo', '/users?filter=lars');
+  await page.getByRole('row', { name: /lars.*Locked until/ }).waitFor();
+  await person.click('lars', 'link');
+  await says(page, 'Too many failed sign-ins');
+
+  await am.put(`${ACME}/users/lars`, { inetUserStatus: ['Inactive'] }, '4.1');
+  await person.click('Unlock');
+  await says(page, 'lars was locked again');
+  await says(page, 'Locked by an administrator');
+  assert.deepEqual((await am.send('GET', `${ACME}/users/lars`, undefined, '4.1')).blockedBy, ['administrator']);
+
+  await person.click('Unlock');
+  await says(page, 'lars can sign in again.');
+});
+
+test('a removal says which access remains', async () => {
+  await putGroup('north', ['nina']);
+  await am.put(`${ACME}/groups/regions`, { members: { uniqueMember: ['nina'] }, subgroups: ['north'] }, '4.1');
+  const { page, person } = await open('rita', '/groups/regions');
+
+  await person.click('Remove nina');
+  await states(page, 'nina stays in regions through north');
+  await person.confirm('Remove');
+  await says(page, 'The direct membership is removed.');
+  assert.ok(!(await groupsOf('nina')).includes('regions'));
+
+  await putApi('twice', { access: [READ, { ...READ, scopes: ['read', 'write'] }] });
+  await open('rita', '/apis/twice?tab=access');
+  await assertAccessible(page);
+  await person.click('Remove read for shop-web, acting for itself');
+  await states(page, 'No access ends, because other rules still grant: read for shop-web');
+  await person.confirm('Remove rule');
+  await says(page, 'Removed read');
+  assert.equal((await tokenOf(am, 'shop-web', 'twice', 'read')).scope, 'read');
+});
+
+test('the deletion of a group names the routes that it closes', async () => {
+  await putGroup('night', []);
+  const route = (/** @type {string} */ path, /** @type {string[]} */ ...groups) => ({ path, scopes: [], when: groups.map((group) => ({ group })) });
+  await putApi('doors', { access: [{ ...READ, group: 'night' }], routes: [route('/back', 'night'), route('/front', 'night', 'admins')] });
+  const { page, person } = await open('rita', '/groups/night');
+
+  await person.click('Delete');
+  await states(page, 'lose access rules: doors.');
+  await states(page, 'deny every request: /back of doors.');
+  await states(page, 'other conditions: /front of doors.');
+  await person.confirm('Delete');
+  await says(page, 'night is deleted.');
+
+  assert.deepEqual((await stored('/apis/doors')).routes, [route('/back'), route('/front', 'admins')]);
 });

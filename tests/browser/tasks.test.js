@@ -85,7 +85,7 @@ test('an owner takes an API from report mode to enforcement', async (context) =>
 
   await person.click('write for orders-checkout, acting for itself', 'checkbox');
   await person.click('Add the selected rules');
-  await row(page, /orders-checkout.*Can pass now/).waitFor();
+  await row(page, /orders-checkout.*Needs a new token.*It must request write/).waitFor();
   await row(page, /billing-checkout.*Still denied/).waitFor();
   await says(page, 'Tests that pass: 2 of 2.');
 
