@@ -336,7 +336,7 @@ test('an administrator adds and removes a member and a subgroup', async (context
     await row(page, `${name} Administrator`).waitFor();
     await person.click(`Remove ${name}`);
     await person.confirm('Remove');
-    await says(page, `${name} is no longer in staff.`);
+    await says(page, name === 'nina' ? 'is removed. nina stays in staff through sales' : `${name} is no longer in staff.`);
   }
 
   const { members, subgroups } = await group();
