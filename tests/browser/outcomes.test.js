@@ -382,7 +382,7 @@ test('a change that opens a route asks, and one that restricts it does not', asy
   for (const [effect, changed] of Object.entries({
     'without a token: /admin/*.': [health, { path: admin.path, public: true }, rest],
     'requirements: /admin/* (a second factor).': [health, { ...admin, mfa: undefined }, rest],
-    '/admin/*, at /admin/{id} (a second factor, its conditions)': [health, { path: '/admin/{id}', scopes: ['write'] }, admin, rest],
+    '/admin/*, at /admin/{id} (a second factor, its present conditions)': [health, { path: '/admin/{id}', scopes: ['write'] }, admin, rest],
   })) {
     await save(changed);
     await states(page, effect);

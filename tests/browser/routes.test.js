@@ -72,9 +72,16 @@ const read = async (path) => (await page.request.get(`${am.base}/am/json${path}`
 const token = (scope, more) =>
   asClient(`${am.base}/am/oauth2/access_token`, CLIENT, 'secret', { grant_type: 'client_credentials', scope, ...more });
 
-/** @param {string} name of the object in the open form */
-async function save(name) {
+/** @param {string} effect that the dialog must state */
+async function confirm(effect) {
+  await page.getByRole('dialog').getByText(effect).waitFor();
+  await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
+}
+
+/** @param {string} name of the object in the open form @param {string} [effect] if the change needs a confirmation */
+async function save(name, effect) {
   await press('Save');
+  if (effect) await confirm(effect);
   await says(page, `${name} is saved.`);
 }
 
@@ -115,7 +122,7 @@ test('conditions are added and removed, and removing the last one does not open 
   await row('Route 3').getByLabel('Conditions').selectOption('');
   await row('Route 4').getByLabel('Requires').selectOption('deny');
   await page.getByLabel('%23 and %3F').check();
-  await save('files');
+  await save('files', 'lose requirements: /c (its present conditions).');
 
   const saved = await read('/apis/files');
   assert.deepEqual(saved.routes, [
@@ -134,10 +141,11 @@ test('an error in a condition is shown at its field', async () => {
   const parameter = row('Parameter 1', row('Route 3'));
   await parameter.getByLabel('Equals').fill('user.telephoneNumber');
   await press('Save');
+  await confirm('GET /users/{user}/orders (its present conditions)');
   await parameter.getByText('routes[2].when[0].params.user').waitFor();
 
   await parameter.getByLabel('Equals').fill('user.name');
-  await save('orders');
+  await save('orders', 'its present conditions');
 });
 
 test('the page of an API shows its routes in words, and its snippets have its hosts', async () => {

@@ -21,9 +21,9 @@ export function listing(start, names) {
   return names.length > 0 && `${start}: ${names.slice(0, MAX_NAMED).join('; ')}${more}.`;
 }
 
-/** Returns JSON that does not depend on the order of members. @param {unknown} item */
-const canonical = (item) =>
-  JSON.stringify(item, (_, value) => (value?.constructor === Object ? Object.entries(value).sort() : value));
+/** Returns JSON that does not depend on the order of members, or on undefined ones. @param {unknown} item */
+const canonical = (item) => JSON.stringify(item, (_, value) =>
+  (value?.constructor === Object ? Object.entries(value).filter(([, member]) => member !== undefined).sort() : value));
 
 /** Returns the items that `after` lacks. @template T @param {T[]} [before] @param {T[]} [after] */
 export function removed(before = [], after = []) {
@@ -162,7 +162,7 @@ function droppedRequirements(route, former) {
     hasFewerScopes && 'scopes',
     !meetsConditions(route, { mfa: former.mfa }) && 'a second factor',
     !meetsConditions(route, { maxAge: former.maxAge }) && 'a recent login',
-    former.when && (!route.when || removed(route.when, former.when).length > 0) && 'its conditions',
+    former.when && (!route.when || removed(route.when, former.when).length > 0) && 'its present conditions',
     former.subjectType && former.subjectType !== route.subjectType && `acting for a ${former.subjectType}`,
     former.allowUpgrade === false && route.allowUpgrade !== false && 'its ban on upgrades',
   ].filter(Boolean);
