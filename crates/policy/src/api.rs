@@ -17,6 +17,7 @@ mod test_case;
 #[cfg(test)]
 mod tests;
 mod void_routes;
+pub mod wire;
 mod workloads;
 
 pub use crate::login::{LoginRequirement, MAX_AGE};
@@ -28,9 +29,7 @@ pub use gateway::{
 };
 pub use matcher::{Matcher, RouteIndexes};
 pub use owner::{AllowedGroup, MAX_OWNERS, Owner, Team, TeamHost};
-pub use parse::{
-    FIELDS, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_RESOURCES, MAX_ROUTES, MAX_RULES, is_scope_name, scope_key,
-};
+pub use parse::{MAX_INTROSPECTORS, MAX_LIFETIME, MAX_RESOURCES, MAX_ROUTES, MAX_RULES, is_scope_name, scope_key};
 pub use pattern::{Pattern, fold_case};
 pub use route::{MAX_ALTERNATIVES, Requirement, Route, SubjectType};
 pub use test_case::{AssumedLogin, Expectation, MAX_TESTS, TEST_OUTCOMES, TestCase};
@@ -43,10 +42,9 @@ use crate::{
     model::{Audit, Policy, built_in::OAUTH2_SCOPE},
     subject::{SubjectTree, UniversalId},
 };
-use field::texts;
 use jiff::Timestamp;
 use serde::{Serialize, Serializer};
-use serde_json::{Map, Value, json};
+use serde_json::Value;
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 /// Scopes of OpenID Connect. An API cannot declare them, and they are the only other scopes in its tokens.
@@ -133,6 +131,8 @@ pub enum TokenFormat {
 }
 
 impl TokenFormat {
+    const ALL: [Self; 2] = [Self::Jwt, Self::Opaque];
+
     /// Returns the value of `tokenFormat`.
     pub const fn name(self) -> &'static str {
         match self {
@@ -285,26 +285,21 @@ impl Api {
 
     /// Returns the JSON that is stored and shown, with all defaults. [`Api::parse`] reads it.
     pub fn to_json(&self) -> Value {
-        let mut json = Map::from_iter([("name".to_owned(), json!(&*self.name))]);
-        json.extend(self.description.as_ref().map(|text| ("description".to_owned(), json!(text))));
-        let scopes = self.scopes.iter().map(|(name, text)| (name.to_string(), json!(text)));
-        let members = [
-            ("resources", texts(&self.resources)),
-            ("scopes", Value::Object(scopes.collect())),
-            ("tokenFormat", self.token_format.name().into()),
-            ("tokenLifetime", self.token_lifetime.into()),
-            ("access", self.access.iter().map(AccessRule::to_json).collect()),
-            ("routes", self.routes.iter().map(Route::to_json).collect()),
-            ("introspectors", texts(&self.introspectors)),
-        ];
-        json.extend(members.map(|(name, value)| (name.to_owned(), value)));
-        self.gateway.add_to(&mut json);
-        if !self.tests.is_empty() {
-            json.insert("tests".to_owned(), self.tests.iter().map(TestCase::to_json).collect());
-        }
-        json.extend(self.owners.as_ref().map(|owners| ("owners".to_owned(), Owner::list_to_json(owners))));
-        json.extend(self.requires_second_person.then(|| ("requireSecondPerson".to_owned(), true.into())));
-        Value::Object(json)
+        wire::to_json(&wire::Api {
+            name: Some(self.name.clone()),
+            description: self.description.clone(),
+            resources: Some(self.resources.clone()),
+            scopes: self.scopes.clone(),
+            token_format: Some(self.token_format.name().to_owned()),
+            token_lifetime: Some(self.token_lifetime),
+            access: Some(self.access.iter().map(AccessRule::to_wire).collect()),
+            routes: Some(self.routes.iter().map(Route::to_wire).collect()),
+            introspectors: Some(self.introspectors.clone()),
+            tests: wire::non_empty(self.tests.iter().map(TestCase::to_wire)),
+            owners: self.owners.as_deref().map(Owner::list_to_wire),
+            require_second_person: wire::flag(self.requires_second_person),
+            ..self.gateway.to_wire()
+        })
     }
 
     /// Returns the names of the teams among its owners. Unlike other owners, they are shown to other teams.
@@ -398,29 +393,40 @@ impl AccessRule {
 
     /// Returns the rule as it is declared.
     pub fn to_json(&self) -> Value {
-        self.members().collect()
+        wire::to_json(&self.to_wire())
     }
 
-    /// Returns the members of its declaration, in the order for readers. Every other form of a rule is derived from them.
+    /// Returns the members of its declaration, in the order for readers: the requirements of the login are last.
     pub fn members(&self) -> impl Iterator<Item = (&'static str, Value)> {
+        let mut json = wire::to_json(&wire::AccessRule { mfa: None, max_age: None, ..self.to_wire() });
+        let names = wire::fields::<wire::AccessRule>().iter();
+
+        names.filter_map(move |name| Some((*name, json.get_mut(name)?.take()))).chain(self.login.members())
+    }
+
+    /// Every other form of a rule is derived from this one.
+    fn to_wire(&self) -> wire::AccessRule {
         // Without `..`, so that a new field does not compile until it is written here.
-        let Self { client, subject, scopes, login, expires, reason } = self;
+        let Self { client, subject, scopes, login: LoginRequirement { mfa, max_age }, expires, reason } = self;
 
-        let client = match client {
-            RuleClient::Named(id) => ("client", json!(&**id)),
-            RuleClient::SelfRegistered => ("selfRegistered", json!(true)),
+        let (user, group) = match subject {
+            RuleSubject::Client => (None, None),
+            RuleSubject::AnyUser => (Some("*".into()), None),
+            RuleSubject::User(name) => (Some(name.clone()), None),
+            RuleSubject::Group(name) => (None, Some(name.clone())),
         };
-        let subject = match subject {
-            RuleSubject::Client => None,
-            RuleSubject::AnyUser => Some(("user", json!("*"))),
-            RuleSubject::User(name) => Some(("user", json!(&**name))),
-            RuleSubject::Group(name) => Some(("group", json!(&**name))),
-        };
-        let expires = expires.map(|end| ("expires", json!(end.to_string())));
-        let reason = reason.as_deref().map(|reason| ("reason", json!(reason)));
 
-        let members = [Some(client), subject, Some(("scopes", texts(scopes))), expires, reason];
-        members.into_iter().flatten().chain(login.members())
+        wire::AccessRule {
+            client: self.named_client().map(Arc::from),
+            self_registered: wire::flag(*client == RuleClient::SelfRegistered),
+            user,
+            group,
+            scopes: scopes.clone(),
+            mfa: wire::flag(*mfa),
+            max_age: *max_age,
+            expires: expires.map(|end| end.to_string()),
+            reason: reason.clone(),
+        }
     }
 }
 

@@ -165,7 +165,7 @@ fn api(name: &str, body: Object) -> Result<Object, InvalidField> {
 mod tests {
     use super::*;
     use crate::transfer::yaml;
-    use quorate_policy::api::FIELDS;
+    use quorate_policy::api::wire;
     use serde_json::json;
 
     const EVERY_FIELD: &str = r#"
@@ -204,7 +204,10 @@ owners: [{group: true}]
     #[test]
     fn a_scalar_has_the_type_of_its_field() {
         let body = body_of(EVERY_FIELD);
-        assert!(FIELDS.iter().all(|field| body.contains_key(*field)), "add the new field to this test");
+        assert!(
+            wire::fields::<wire::Api>().iter().all(|field| body.contains_key(*field)),
+            "add the new field to this test"
+        );
 
         let read = Value::Object(api("stock", body).unwrap());
 

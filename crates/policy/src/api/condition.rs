@@ -6,9 +6,12 @@ mod tests;
 
 pub use group::{GroupName, GroupTemplate};
 
-use super::field::{Field, Result, is_name};
+use super::{
+    field::{Field, Result, is_name},
+    wire,
+};
 use crate::error::excerpt;
-use serde_json::{Map, Value};
+use serde_json::Value;
 use std::{fmt, sync::Arc};
 
 /// Maximum number of alternatives in `when`.
@@ -76,7 +79,11 @@ impl Conditions {
 
     /// Returns the value of `when`.
     pub fn to_json(&self) -> Value {
-        self.alternatives.iter().map(Alternative::to_json).collect()
+        wire::to_json(&self.to_wire())
+    }
+
+    pub(super) fn to_wire(&self) -> Vec<wire::RouteCondition> {
+        self.alternatives.iter().map(Alternative::to_wire).collect()
     }
 
     /// Whether each request that meets these conditions is certain to meet `other` too. Parameters are compared by their
@@ -89,7 +96,7 @@ impl Conditions {
 
 impl Alternative {
     fn parse(field: &Field<'_>, parameters: &[&str]) -> Result<Self> {
-        if field.object(&["params", "group", "client"], &[])?.is_empty() {
+        if field.object(wire::fields::<wire::RouteCondition>(), &[])?.is_empty() {
             return field.invalid("must have `params`, `group` or `client`");
         }
 
@@ -106,15 +113,17 @@ impl Alternative {
 
     /// Returns the alternative as it is declared.
     pub fn to_json(&self) -> Value {
-        let member = |it: &Comparison| (it.parameter.name.to_string(), Value::from(it.operand.to_string()));
-        let params: Map<String, Value> = self.params.iter().map(member).collect();
+        wire::to_json(&self.to_wire())
+    }
 
-        let members = [
-            (!params.is_empty()).then_some(("params", Value::Object(params))),
-            self.group.as_ref().map(|group| ("group", Value::from(group.to_string()))),
-            self.client.as_deref().map(|client| ("client", Value::from(client))),
-        ];
-        members.into_iter().flatten().collect()
+    fn to_wire(&self) -> wire::RouteCondition {
+        let params = self.params.iter().map(|it| (it.parameter.name.clone(), it.operand.to_string()));
+
+        wire::RouteCondition {
+            params: (!self.params.is_empty()).then(|| params.collect()),
+            group: self.group.as_ref().map(GroupName::to_string),
+            client: self.client.clone(),
+        }
     }
 
     /// Returns the attributes of the user that it compares, as they were written.

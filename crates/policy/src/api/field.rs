@@ -206,7 +206,3 @@ pub(super) fn distinct<T: Clone + Eq + std::hash::Hash>(mut list: Vec<T>) -> Vec
     list.retain(|element| seen.insert(element.clone()));
     list
 }
-
-pub(super) fn texts(list: &[impl AsRef<str>]) -> Value {
-    list.iter().map(AsRef::as_ref).collect()
-}

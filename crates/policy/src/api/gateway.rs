@@ -4,8 +4,11 @@ mod host;
 
 pub use host::{ApiHost, MAX_HOSTS, host_key};
 
-use super::field::{Field, Result, distinct, texts};
-use serde_json::{Map, Value};
+use super::{
+    field::{Field, Result, distinct},
+    wire,
+};
+use serde_json::Value;
 use std::{sync::Arc, time::Duration};
 
 /// Maximum number of segments of a base path.
@@ -50,9 +53,10 @@ pub enum ForwardedGroups {
     Listed(Vec<Arc<str>>),
 }
 
-const ENFORCEMENTS: [(&str, Enforcement); 2] = [("enforce", Enforcement::Enforce), ("report", Enforcement::Report)];
+pub(super) const ENFORCEMENTS: [(&str, Enforcement); 2] =
+    [("enforce", Enforcement::Enforce), ("report", Enforcement::Report)];
 
-const CONSTRAINTS: [(&str, SenderConstraint); 3] =
+pub(super) const CONSTRAINTS: [(&str, SenderConstraint); 3] =
     [("dpop", SenderConstraint::Dpop), ("mtls", SenderConstraint::Mtls), ("any", SenderConstraint::Any)];
 
 /// Settings of an API for gateways, besides its routes. The defaults are neither stored nor shown.
@@ -100,26 +104,27 @@ impl GatewaySettings {
         })
     }
 
-    /// Adds the fields that differ from their defaults.
-    pub(super) fn add_to(&self, json: &mut Map<String, Value>) {
+    /// Returns a declaration with only these settings, as far as they differ from their defaults.
+    pub(super) fn to_wire(&self) -> wire::Api {
         let constraint = CONSTRAINTS.iter().find(|(_, constraint)| Some(*constraint) == self.sender_constraint);
         let groups = match &self.groups {
             ForwardedGroups::None => None,
-            ForwardedGroups::All => Some(true.into()),
-            ForwardedGroups::Listed(names) => Some(texts(names)),
+            ForwardedGroups::All => Some(wire::ForwardedGroups::All(true)),
+            ForwardedGroups::Listed(names) => Some(wire::ForwardedGroups::Listed(names.clone())),
         };
-        let members = [
-            ("hosts", (!self.hosts.is_empty()).then(|| self.hosts.iter().map(ApiHost::to_json).collect::<Value>())),
-            ("basePath", (!self.base_path.is_empty()).then(|| Value::from(&*self.base_path))),
-            ("enforcement", (self.enforcement == Enforcement::Report).then(|| "report".into())),
-            ("allowPreflight", self.allows_preflight.then_some(Value::Bool(true))),
-            ("allowEncodedSlashes", self.allows_encoded_slashes.then_some(Value::Bool(true))),
-            ("allowEncodedDelimiters", self.allows_encoded_delimiters.then_some(Value::Bool(true))),
-            ("senderConstraint", constraint.map(|(name, _)| Value::from(*name))),
-            ("forwardGroups", groups),
-            ("maxStaleSeconds", self.max_stale.map(|time| time.as_secs().into())),
-        ];
-        json.extend(members.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))));
+
+        wire::Api {
+            hosts: wire::non_empty(self.hosts.iter().map(ApiHost::to_wire)),
+            base_path: Some(self.base_path.clone()).filter(|path| !path.is_empty()),
+            enforcement: (self.enforcement == Enforcement::Report).then(|| "report".to_owned()),
+            allow_preflight: wire::flag(self.allows_preflight),
+            allow_encoded_slashes: wire::flag(self.allows_encoded_slashes),
+            allow_encoded_delimiters: wire::flag(self.allows_encoded_delimiters),
+            sender_constraint: constraint.map(|(name, _)| (*name).to_owned()),
+            forward_groups: groups,
+            max_stale_seconds: self.max_stale.map(|time| time.as_secs()),
+            ..wire::Api::default()
+        }
     }
 
     /// Returns the name of each host with its base path, in the order of `hosts`.

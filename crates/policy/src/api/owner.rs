@@ -1,11 +1,12 @@
 //! Owners of APIs and clients, and the teams within whose names and hosts they create objects.
 
 use super::{
-    field::{Field, Result, distinct, is_name, texts},
+    field::{Field, Result, distinct, is_name},
     gateway::{ApiHost, base_path, host_key},
+    wire,
     workloads::{ALLOWED_WORKLOADS, WorkloadSelector},
 };
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::sync::Arc;
 
 /// Maximum number of owners of an object, and of members of a team.
@@ -39,7 +40,7 @@ impl Owner {
     }
 
     fn parse(field: &Field<'_>) -> Result<Self> {
-        let members = field.object(&["team", "group", "client"], &[])?;
+        let members = field.object(wire::fields::<wire::Owner>(), &[])?;
         match members.keys().next().filter(|_| members.len() == 1).map(String::as_str) {
             Some("team") => field.member("team").name().map(Self::Team),
             Some("group") => field.member("group").name().map(Self::Group),
@@ -64,7 +65,21 @@ impl Owner {
 
     /// Returns a list as it is declared.
     pub fn list_to_json(owners: &[Self]) -> Value {
-        owners.iter().map(Self::parts).map(|(field, name)| json!({field: name})).collect()
+        wire::to_json(&Self::list_to_wire(owners))
+    }
+
+    pub(super) fn list_to_wire(owners: &[Self]) -> Vec<wire::Owner> {
+        owners.iter().map(Self::to_wire).collect()
+    }
+
+    fn to_wire(&self) -> wire::Owner {
+        let nobody = wire::Owner::default();
+
+        match self.clone() {
+            Self::Team(name) => wire::Owner { team: Some(name), ..nobody },
+            Self::Group(name) => wire::Owner { group: Some(name), ..nobody },
+            Self::Client(id) => wire::Owner { client: Some(id), ..nobody },
+        }
     }
 }
 
@@ -160,17 +175,13 @@ pub struct Team {
 }
 
 impl Team {
-    /// Fields of a declaration.
-    pub const FIELDS: [&str; 8] =
-        ["name", "description", "prefix", "hosts", "members", "allowedGroups", "allowedAttributes", ALLOWED_WORKLOADS];
-
     /// Parses the declaration of the team `name`.
     ///
     /// # Errors
     /// The first invalid field.
     pub fn parse(name: &str, declaration: &Value) -> Result<Self> {
         let team = Field::root(declaration);
-        team.object(&Self::FIELDS, &["_id", "_rev"])?;
+        team.object(wire::fields::<wire::Team>(), &["_id", "_rev"])?;
         if !is_name(name, "._-") || name != name.to_ascii_lowercase() {
             return team.member("name").invalid("use lower-case ASCII letters, digits, `.`, `_` and `-`");
         }
@@ -215,30 +226,23 @@ impl Team {
 
     /// Returns the JSON that is stored and shown.
     pub fn to_json(&self) -> Value {
-        let hosts: Vec<String> = self.hosts.iter().map(TeamHost::text).collect();
-        let mut json = json!({
-            "name": &*self.name, "prefix": &*self.prefix, "hosts": texts(&hosts),
-            "members": Owner::list_to_json(&self.members),
-        });
-        if let Some(description) = &self.description {
-            json["description"] = description.as_str().into();
-        }
-        if let Some(groups) = &self.allowed_groups {
-            json["allowedGroups"] = groups.iter().map(AllowedGroup::text).collect();
-        }
-        if !self.allowed_attributes.is_empty() {
-            json["allowedAttributes"] = texts(&self.allowed_attributes);
-        }
-        if !self.allowed_workloads.is_empty() {
-            json[ALLOWED_WORKLOADS] = WorkloadSelector::list_to_json(&self.allowed_workloads);
-        }
-        json
+        wire::to_json(&wire::Team {
+            name: Some(self.name.clone()),
+            description: self.description.clone(),
+            prefix: self.prefix.clone(),
+            hosts: Some(self.hosts.iter().map(TeamHost::text).collect()),
+            members: Some(Owner::list_to_wire(&self.members)),
+            allowed_groups: self.allowed_groups.as_ref().map(|groups| groups.iter().map(AllowedGroup::text).collect()),
+            allowed_attributes: wire::non_empty(self.allowed_attributes.clone()),
+            allowed_workloads: wire::non_empty(self.allowed_workloads.iter().map(WorkloadSelector::to_wire)),
+        })
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     fn host(text: &str) -> TeamHost {
         TeamHost::parse(&Field::root(&json!(text))).unwrap()

@@ -6,6 +6,7 @@ use super::{
     field::{Field, MAX_NAME, MAX_SCOPES, Result, Scalars, Scopes, distinct, is_name},
     route::login_requirement,
     test_case::MAX_TESTS,
+    wire,
 };
 use jiff::{Timestamp, civil::Date, tz::TimeZone};
 use serde::{Deserialize, Deserializer, de};
@@ -22,31 +23,6 @@ pub const MAX_RESOURCES: usize = 20;
 pub const MAX_INTROSPECTORS: usize = 100;
 /// Maximum token lifetime, in seconds.
 pub const MAX_LIFETIME: u64 = 86_400;
-
-/// Fields of a declaration.
-pub const FIELDS: [&str; 21] = [
-    "name",
-    "description",
-    "resources",
-    "scopes",
-    "tokenFormat",
-    "tokenLifetime",
-    "access",
-    "routes",
-    "introspectors",
-    "hosts",
-    "basePath",
-    "enforcement",
-    "allowPreflight",
-    "allowEncodedSlashes",
-    "allowEncodedDelimiters",
-    "senderConstraint",
-    "forwardGroups",
-    "maxStaleSeconds",
-    "tests",
-    "owners",
-    "requireSecondPerson",
-];
 
 impl Api {
     /// Parses the declaration of the API `name`. Whether clients, users and groups exist is not checked here, nor
@@ -68,7 +44,7 @@ impl Api {
 
     fn parse_with(name: &str, declaration: &Value, scalars: Scalars) -> Result<Self> {
         let api = Field::root_with(declaration, scalars);
-        api.object(&FIELDS, &["_id", "_rev"])?;
+        api.object(wire::fields::<wire::Api>(), &["_id", "_rev"])?;
         let in_body = api.member("name");
         if !is_name(name, "._-") {
             return in_body.invalid(name_rule("`.`, `_` and `-`"));
@@ -78,7 +54,7 @@ impl Api {
         }
         let scopes = scopes(&api.member("scopes"))?;
         let description = api.member("description").optional().map(|field| field.text()).transpose()?;
-        let formats = [TokenFormat::Jwt, TokenFormat::Opaque].map(|format| (format.name(), format));
+        let formats = TokenFormat::ALL.map(|format| (format.name(), format));
         Ok(Self {
             name: name.into(),
             description: description.map(str::to_owned),
@@ -197,8 +173,7 @@ fn token_lifetime(field: &Field<'_>) -> Result<u64> {
 }
 
 fn rule(field: &Field<'_>, scopes: &Scopes) -> Result<AccessRule> {
-    let members = field
-        .object(&["client", "selfRegistered", "user", "group", "scopes", "mfa", "maxAge", "expires", "reason"], &[])?;
+    let members = field.object(wire::fields::<wire::AccessRule>(), &[])?;
     // An empty `user:` or `group:` in a file must not turn the rule into one for the client itself.
     let name = |member: &str| members.contains_key(member).then(|| field.member(member).name()).transpose();
     let self_registered = field.member("selfRegistered");

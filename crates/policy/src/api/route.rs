@@ -2,8 +2,9 @@
 
 use super::{
     condition::{Alternative, Conditions},
-    field::{Field, Result, Scopes, distinct, is_name, texts},
+    field::{Field, Result, Scopes, distinct, is_name},
     pattern::Pattern,
+    wire,
 };
 use crate::login::{LoginRequirement, MAX_AGE};
 use serde_json::{Value, json};
@@ -13,9 +14,6 @@ use std::sync::Arc;
 pub const MAX_ALTERNATIVES: usize = 32;
 
 const MAX_METHODS: usize = 32;
-
-const FIELDS: [&str; 11] =
-    ["methods", "path", "scopes", "anyOf", "public", "deny", "subjectType", "when", "mfa", "maxAge", "allowUpgrade"];
 
 /// What a request needs to pass.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -104,6 +102,8 @@ pub enum SubjectType {
 }
 
 impl SubjectType {
+    pub(super) const ALL: [Self; 2] = [Self::User, Self::Client];
+
     /// Returns the value of `subjectType`.
     pub const fn name(self) -> &'static str {
         match self {
@@ -166,7 +166,7 @@ impl Route {
     }
 
     pub(super) fn parse(field: &Field<'_>, scopes: &Scopes) -> Result<Self> {
-        field.object(&FIELDS, &[])?;
+        field.object(wire::fields::<wire::Route>(), &[])?;
         let method = |field: &Field<'_>| match field.text()? {
             name if is_name(name, "-") => Ok(name.to_ascii_uppercase().into_boxed_str()),
             _ => field.invalid("must be an HTTP method; leave out `methods` to match all"),
@@ -184,7 +184,7 @@ impl Route {
         }
         let route = Self::new(methods, text, requirement).or_else(|problem| path.invalid(problem))?;
 
-        let types = [SubjectType::User, SubjectType::Client].map(|kind| (kind.name(), kind));
+        let types = SubjectType::ALL.map(|kind| (kind.name(), kind));
         let subject_type = field.restriction("subjectType", "accept users and clients")?.choice(&types)?;
         let when = field.restriction("when", "require no condition")?.optional();
         let when = when.map(|field| Conditions::parse(&field, &route.parameter_names())).transpose()?;
@@ -301,22 +301,27 @@ impl Route {
 
     /// Returns the route as it is declared.
     pub fn to_json(&self) -> Value {
-        let methods = (!self.methods.is_empty()).then(|| ("methods", texts(&self.methods)));
-        let requirement = match &self.requirement {
-            Requirement::Deny => ("deny", json!(true)),
-            Requirement::Public => ("public", json!(true)),
-            Requirement::AllOf(scopes) => ("scopes", texts(scopes)),
-            Requirement::AnyOf(alternatives) => ("anyOf", alternatives.iter().map(|scopes| texts(scopes)).collect()),
-        };
-        let subject_type = self.subject_type.map(|kind| ("subjectType", json!(kind.name())));
-        let when = self.when.as_ref().map(|when| ("when", when.to_json()));
-        let upgrade = (!self.allows_upgrade).then_some(("allowUpgrade", json!(false)));
+        wire::to_json(&self.to_wire())
+    }
 
-        [methods, Some(("path", json!(&*self.path))), Some(requirement), subject_type, when, upgrade]
-            .into_iter()
-            .flatten()
-            .chain(self.login.members())
-            .collect()
+    pub(super) fn to_wire(&self) -> wire::Route {
+        let route = wire::Route {
+            methods: wire::non_empty(self.methods.clone()),
+            path: self.path.clone(),
+            subject_type: self.subject_type.map(|kind| kind.name().to_owned()),
+            when: self.when.as_ref().map(Conditions::to_wire),
+            mfa: wire::flag(self.login.mfa),
+            max_age: self.login.max_age,
+            allow_upgrade: (!self.allows_upgrade).then_some(false),
+            ..wire::Route::default()
+        };
+
+        match self.requirement.clone() {
+            Requirement::Deny => wire::Route { deny: Some(true), ..route },
+            Requirement::Public => wire::Route { public: Some(true), ..route },
+            Requirement::AllOf(scopes) => wire::Route { scopes: Some(scopes), ..route },
+            Requirement::AnyOf(alternatives) => wire::Route { any_of: Some(alternatives), ..route },
+        }
     }
 }
 

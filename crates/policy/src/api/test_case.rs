@@ -1,8 +1,9 @@
 //! The `tests` of an API: requests with the results that its authors expect.
 
 use super::{
-    field::{Field, Result, Scopes, is_name, texts},
+    field::{Field, Result, Scopes, is_name},
     gateway::host_key,
+    wire,
 };
 use crate::login::MAX_AGE;
 use serde_json::{Value, json};
@@ -27,9 +28,6 @@ pub const TEST_OUTCOMES: [(&str, u16); 12] = [
     ("ambiguous_request", 403),
 ];
 
-const FIELDS: [&str; 11] =
-    ["name", "client", "user", "scopes", "login", "method", "host", "path", "upgrade", "expect", "outcome"];
-
 /// Expected result of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Expectation {
@@ -44,10 +42,14 @@ pub enum Expectation {
 impl Expectation {
     /// Returns the value of `expect`.
     pub fn to_json(self) -> Value {
+        wire::to_json(&self.to_wire())
+    }
+
+    fn to_wire(self) -> wire::Expectation {
         match self {
-            Self::Allow => "allow".into(),
-            Self::Deny => "deny".into(),
-            Self::Status(status) => status.into(),
+            Self::Allow => wire::Expectation::Decision("allow".to_owned()),
+            Self::Deny => wire::Expectation::Decision("deny".to_owned()),
+            Self::Status(status) => wire::Expectation::Status(status),
         }
     }
 
@@ -99,7 +101,7 @@ impl AssumedLogin {
     }
 
     fn parse(field: &Field<'_>) -> Result<Self> {
-        field.object(&["mfa", "age"], &[])?;
+        field.object(wire::fields::<wire::AssumedLogin>(), &[])?;
         let default = Self::default();
 
         let mfa = field.restriction("mfa", "assume a second factor")?.optional();
@@ -143,7 +145,7 @@ pub struct TestCase {
 
 impl TestCase {
     pub(super) fn parse(field: &Field<'_>, declared: &Scopes) -> Result<Self> {
-        let members = field.object(&FIELDS, &[])?;
+        let members = field.object(wire::fields::<wire::TestCase>(), &[])?;
         let name = |member: &str| members.contains_key(member).then(|| field.member(member).name()).transpose();
         let (client, user) = (name("client")?, name("user")?);
         if user.is_some() && client.is_none() {
@@ -194,19 +196,20 @@ impl TestCase {
             && self.outcome.is_none()
     }
 
-    pub(super) fn to_json(&self) -> Value {
-        let optional = [("name", &self.name), ("client", &self.client), ("user", &self.user), ("host", &self.host)];
-        let optional = optional.into_iter().filter_map(|(member, text)| Some((member, Value::from(text.as_deref()?))));
-        let required =
-            [("method", (&*self.method).into()), ("path", (&*self.path).into()), ("expect", self.expect.to_json())];
-        let details = [
-            self.scopes.as_ref().map(|scopes| ("scopes", texts(scopes))),
-            self.login.map(|login| ("login", json!({"mfa": login.mfa, "age": login.age}))),
-            self.is_upgrade.then_some(("upgrade", json!(true))),
-            self.outcome.map(|outcome| ("outcome", json!(outcome))),
-        ];
-
-        optional.chain(required).chain(details.into_iter().flatten()).collect()
+    pub(super) fn to_wire(&self) -> wire::TestCase {
+        wire::TestCase {
+            name: self.name.clone(),
+            client: self.client.clone(),
+            user: self.user.clone(),
+            scopes: self.scopes.clone(),
+            login: self.login.map(|login| wire::AssumedLogin { mfa: Some(login.mfa), age: Some(login.age) }),
+            method: Some(self.method.clone()),
+            host: self.host.clone(),
+            path: self.path.clone(),
+            upgrade: wire::flag(self.is_upgrade),
+            expect: Some(self.expect.to_wire()),
+            outcome: self.outcome.map(str::to_owned),
+        }
     }
 }
 

@@ -1,7 +1,10 @@
 //! Sets of workloads: those that a team may bind to its clients, and those that it has bound to one (ADR 73).
 
-use super::field::{Field, MAX_TEXT, Result};
-use serde_json::{Map, Value, json};
+use super::{
+    field::{Field, MAX_TEXT, Result},
+    wire,
+};
+use serde_json::Value;
 use std::sync::Arc;
 
 /// Member of a team with the workloads that it may bind.
@@ -91,7 +94,7 @@ impl WorkloadSelector {
     }
 
     fn parse(field: &Field<'_>) -> Result<Self> {
-        field.object(&["issuer", "claims"], &[])?;
+        field.object(wire::fields::<wire::WorkloadSelector>(), &[])?;
         let issuer = field.member("issuer").name()?;
 
         let declared = field.member("claims");
@@ -142,12 +145,12 @@ impl WorkloadSelector {
 
     /// Returns a list as it is declared.
     pub fn list_to_json(selectors: &[Self]) -> Value {
-        selectors.iter().map(Self::to_json).collect()
+        selectors.iter().map(|selector| wire::to_json(&selector.to_wire())).collect()
     }
 
-    fn to_json(&self) -> Value {
-        let claims: Map<String, Value> = self.claims.iter().map(|it| (it.name.clone(), it.value.clone())).collect();
+    pub(super) fn to_wire(&self) -> wire::WorkloadSelector {
+        let claims = self.claims.iter().map(|claim| (claim.name.clone(), claim.value.clone()));
 
-        json!({"issuer": &*self.issuer, "claims": claims})
+        wire::WorkloadSelector { issuer: self.issuer.clone(), claims: claims.collect() }
     }
 }

@@ -62,7 +62,7 @@ fn is_section(key: &str) -> bool {
 /// Whether these are the fields of an API, a workload issuer or a short client.
 fn is_object(fields: &Object) -> bool {
     let is_known = |name: &String| {
-        [&api::FIELDS[..], &workloads::config::FIELDS, &clients::FIELDS]
+        [api::wire::fields::<api::wire::Api>(), &workloads::config::FIELDS, &clients::FIELDS]
             .iter()
             .any(|known| known.contains(&name.as_str()))
     };

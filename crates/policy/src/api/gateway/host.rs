@@ -2,7 +2,7 @@
 
 use super::parse_base_path;
 use crate::api::field::{Field, Result, distinct};
-use serde_json::{Value, json};
+use crate::api::wire;
 use std::{net::Ipv6Addr, sync::Arc};
 
 /// Maximum number of hosts of an API.
@@ -43,19 +43,22 @@ impl ApiHost {
             return Ok(Self { name: parse_name(field)?, base_path: None });
         }
 
-        field.object(&["host", "basePath"], &[])?;
+        field.object(wire::fields::<wire::HostWithBasePath>(), &[])?;
         let name = parse_name(&field.member("host"))?;
         let base_path = field.restriction("basePath", "use the basePath of the API")?.optional();
 
         Ok(Self { name, base_path: base_path.map(|field| parse_base_path(&field)).transpose()? })
     }
 
-    pub(super) fn to_json(&self) -> Value {
-        match self.base_path.as_deref() {
-            None => json!(&*self.name),
-            Some("") => json!({"host": &*self.name, "basePath": "/"}),
-            Some(base_path) => json!({"host": &*self.name, "basePath": base_path}),
-        }
+    pub(super) fn to_wire(&self) -> wire::Host {
+        let host = self.name.clone();
+        let base_path = match self.base_path.as_deref() {
+            None => return wire::Host::Name(host),
+            Some("") => "/",
+            Some(base_path) => base_path,
+        };
+
+        wire::Host::WithBasePath(wire::HostWithBasePath { host, base_path: Some(base_path.into()) })
     }
 
     /// Whether its first label is `*`.
@@ -124,6 +127,7 @@ fn parse_name(field: &Field<'_>) -> Result<Arc<str>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::{Value, json};
 
     fn parsed(hosts: &Value) -> Result<Vec<ApiHost>> {
         ApiHost::parse_list(&Field::root(&json!({"hosts": hosts})).member("hosts"))
@@ -158,7 +162,7 @@ mod tests {
     fn entries_keep_their_form() {
         let hosts = json!(["a.internal", {"host": "b.example.com", "basePath": "/b"}, {"host": "c", "basePath": "/"}]);
 
-        assert_eq!(parsed(&hosts).unwrap().iter().map(ApiHost::to_json).collect::<Value>(), hosts);
+        assert_eq!(parsed(&hosts).unwrap().iter().map(|host| wire::to_json(&host.to_wire())).collect::<Value>(), hosts);
         assert_eq!(parsed(&json!(["a", {"host": "A"}])), parsed(&json!(["a"])));
     }
 
