@@ -4,7 +4,7 @@
 //! Without a description, the defaults are any content, the usual operations of the shape, and the errors of the
 //! framework, including 501.
 
-use crate::Shape;
+use crate::{Action, Shape};
 use serde_json::{Value, json};
 
 /// Operation on a resource, except actions.
@@ -35,47 +35,6 @@ pub enum Ids {
     Either,
 }
 
-/// Description of an action.
-#[derive(Clone, Debug)]
-pub struct ActionDescription {
-    /// Name in requests.
-    pub name: String,
-    /// Whether the action applies to one resource. Otherwise it applies to the collection or singleton.
-    pub on_instance: bool,
-    /// Description in one sentence.
-    pub text: String,
-    /// JSON schema of the request body.
-    pub request: Value,
-    /// JSON schema of the response; `None` for 204.
-    pub response: Option<Value>,
-}
-
-impl ActionDescription {
-    /// Creates an action of a collection or singleton, with any object as request and response.
-    pub fn new(name: impl Into<String>, text: impl Into<String>) -> Self {
-        let any = || json!({"type": "object"});
-        Self { name: name.into(), on_instance: false, text: text.into(), request: any(), response: Some(any()) }
-    }
-
-    /// Makes the action apply to one resource.
-    #[must_use]
-    pub fn on_instance(self) -> Self {
-        Self { on_instance: true, ..self }
-    }
-
-    /// Sets the schema of the request.
-    #[must_use]
-    pub fn takes(self, schema: Value) -> Self {
-        Self { request: schema, ..self }
-    }
-
-    /// Sets the schema of the response.
-    #[must_use]
-    pub fn answers(self, schema: Value) -> Self {
-        Self { response: Some(schema), ..self }
-    }
-}
-
 /// Description of a resource.
 #[derive(Clone, Debug)]
 pub struct Description {
@@ -97,8 +56,8 @@ pub struct Description {
     pub query_id: Option<String>,
     /// Whether queries return ids only, as strings.
     pub lists_ids: bool,
-    /// Actions.
-    pub actions: Vec<ActionDescription>,
+    /// Actions. The framework copies them from [`Resource::actions`](crate::Resource::actions).
+    pub actions: Vec<Action>,
     /// Status codes of errors, in addition to the framework's.
     pub errors: Vec<u16>,
 }
@@ -182,21 +141,6 @@ impl Description {
     #[must_use]
     pub fn with_query_id(self, text: impl Into<String>) -> Self {
         Self { query_id: Some(text.into()), ..self }
-    }
-
-    /// Adds an action.
-    #[must_use]
-    pub fn action(mut self, action: ActionDescription) -> Self {
-        self.actions.push(action);
-        self
-    }
-
-    /// Adds the actions `schema`, `template` and `getType`, which most configuration has.
-    #[must_use]
-    pub fn configuration(self) -> Self {
-        self.action(ActionDescription::new("schema", "The JSON schema of this configuration"))
-            .action(ActionDescription::new("template", "Defaults of this configuration"))
-            .action(ActionDescription::new("getType", "Id and name of this type of configuration"))
     }
 
     /// Adds the status code of an error.

@@ -10,6 +10,7 @@
 //! | `_queryFilter`                             | [`filter`]                               |
 //! | queries, paging, sorting, totals           | [`query`], [`cookie`], [`items`]         |
 //! | admission of work on large resources       | [`turns`]                                |
+//! | actions and their rights                   | [`action`]                               |
 //! | errors                                     | [`error`]                                |
 //! | PATCH                                      | [`patch`]                                |
 //! | API versions                               | [`version`]                              |
@@ -23,7 +24,8 @@
 //! operations return 501, as in AM. An operation gets everything it needs in the [`Call`]. When it runs, the request is
 //! valid, the read barrier has passed (the views contain everything that was acknowledged), the realm exists, and the
 //! caller has permission. Then register the resource: `rest::routes().resource(Scope::Realm, "notes", Notes)`.
-//! [`Resource::permit`] checks permissions; by default, only administrators have access. A resource that reads before
+//! [`Resource::permit`] checks permissions; by default, only administrators have access. Declare each action, with
+//! its right, in [`Resource::actions`]. A resource that reads before
 //! it writes uses [`unchanged`] as the precondition. If another request has changed the document in the meantime, the
 //! framework runs the operation again, unless the caller asked for a certain revision.
 //!
@@ -91,6 +93,7 @@
 //! # assert_eq!(percent::encode("a b"), "a%20b");
 //! ```
 
+pub mod action;
 pub mod body;
 pub mod cookie;
 pub mod describe;
@@ -104,7 +107,7 @@ pub mod native;
 pub mod openapi;
 pub mod params;
 pub mod patch;
-pub mod permissions;
+mod permissions;
 pub mod pointer;
 mod pretty;
 pub mod query;
@@ -121,7 +124,8 @@ mod text;
 pub mod turns;
 pub mod version;
 
-pub use describe::{ActionDescription, Description, Operation};
+pub use action::Action;
+pub use describe::{Description, Operation};
 pub use error::Error;
 pub use item::{Fields, Item};
 pub use items::Items;
@@ -172,6 +176,8 @@ pub struct Call<'c> {
     pub realm: &'c RealmPath,
     /// Caller; `None` only if the resource is open to unauthenticated callers.
     pub caller: Option<&'c Caller>,
+    /// Actions that the resource declares.
+    pub actions: &'static [Action],
     /// Parameters that the framework does not use.
     pub params: &'c Params,
     /// CREST protocol version.
@@ -367,6 +373,11 @@ pub trait Resource: 'static {
         Endpoint::Configuration
     }
 
+    /// Returns the actions of the resource, each with the right that it needs.
+    fn actions(&self) -> &'static [Action] {
+        &[]
+    }
+
     /// Checks whether the caller may use `verb`. `id` is `None` for the collection itself. By default, the caller needs
     /// a privilege for the [`endpoint`](Self::endpoint).
     ///
@@ -472,7 +483,7 @@ pub trait Resource: 'static {
         Err(Error::unsupported())
     }
 
-    /// Runs a named action on one resource or, without an id, on the collection or singleton.
+    /// Runs one of its [`actions`](Self::actions) on one resource or, without an id, on the collection or singleton.
     ///
     /// # Errors
     /// 501 for an unknown action.

@@ -73,8 +73,8 @@ fn resource(shape: Shape, description: &Description) -> Value {
         let actions = description.actions.iter().filter(|action| action.on_instance == on_instance);
         let actions = actions.map(|action| {
             json!({
-                "name": action.name, "description": action.text, "request": action.request,
-                "response": action.response.clone().unwrap_or_else(|| json!({})),
+                "name": action.name, "description": action.text, "request": (action.request)(),
+                "response": action.response.map_or_else(|| json!({}), |schema| schema()),
             })
         });
         actions.collect::<Vec<_>>()

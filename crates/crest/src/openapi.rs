@@ -397,14 +397,14 @@ impl Described<'_> {
         if actions.is_empty() && !creates {
             return None;
         }
-        let mut names: Vec<&str> = actions.iter().map(|action| action.name.as_str()).collect();
+        let mut names: Vec<&str> = actions.iter().map(|action| action.name).collect();
         let mut answers = Map::new();
         let mut results: Vec<Value> = Vec::new();
         let mut requests: Vec<Value> = Vec::new();
         for action in &actions {
-            requests.push(for_openapi(&action.request));
-            match &action.response {
-                Some(schema) => results.push(for_openapi(schema)),
+            requests.push(for_openapi(&(action.request)()));
+            match action.response {
+                Some(schema) => results.push(for_openapi(&schema())),
                 None => drop(answers.insert("204".into(), json!({"description": "Done"}))),
             }
         }

@@ -1,58 +1,37 @@
 //! Permissions of requests: which right an operation needs, and whether the caller has it.
 
-use crate::{Call, error::Error, request::Verb};
+use crate::{Action, Call, action, error::Error, request::Verb};
 use quorate_app::{
     identity::{access_token::TokenRights, caller::Role},
     state::privileges::{Endpoint, Right},
 };
 
-/// Returns the right that `verb` needs at `endpoint`; `None` for an action without a known right.
-pub fn required_right(endpoint: Endpoint, verb: &Verb) -> Option<Right> {
-    Some(match verb {
-        Verb::Read(_) | Verb::Query(_) => Right::Read,
-        Verb::Action(name, _) => return right_for_action(endpoint, name),
-        _ => Right::Modify,
-    })
-}
-
-fn right_for_action(endpoint: Endpoint, name: &str) -> Option<Right> {
-    Some(match (endpoint, name) {
-        (Endpoint::Policies, "evaluate" | "evaluateTree") => Right::Evaluate,
-        (Endpoint::Policies, "check" | "explain" | "explainExchange" | "whatif") => Right::Explain,
-        (Endpoint::Apis, "explain" | "test" | "proposeRules" | "inspectToken" | "reachable") => Right::Explain,
-        (Endpoint::SessionProperties, "getProperty" | "getPropertyNames" | "setProperty" | "deleteProperty") => {
-            Right::Modify
-        }
-        (Endpoint::Apis, "approve" | "reject") => Right::Modify,
-        (Endpoint::Apis, "listApis") => Right::Read,
-        (
-            Endpoint::Users,
-            "setGroups" | "updateMemberships" | "editMemberships" | "changePassword" | "unassignServices" | "reset",
-        ) => Right::Modify,
-        (Endpoint::Users, "unlock" | "invite") => Right::Support,
-        (Endpoint::Configuration, "setDescription" | "setShared" | "changestatus" | "restart" | "rotate" | "test") => {
-            Right::Modify
-        }
-        (Endpoint::Configuration, "rotations" | "check" | "search" | "summarize" | "relations")
-        | (Endpoint::Users, "lockout" | "idFromSession") => Right::Read,
-        // `groups` is a part of the configuration.
-        (Endpoint::Users | Endpoint::Configuration, "import") | (Endpoint::Users, "tryMapping") => Right::Modify,
-        (Endpoint::Configuration, "withdrawImported") | (Endpoint::Agents, "compareImported") => Right::Modify,
-        (Endpoint::Users | Endpoint::Configuration | Endpoint::Agents, "listImported") => Right::Read,
-        (_, "copy" | "move" | "clone") => Right::Modify,
-        (
-            _,
-            "schema" | "validate" | "template" | "getAllTypes" | "getCreatableTypes" | "getType" | "nextdescendents"
-            | "listOutputs",
-        ) => Right::Read,
-        _ => return None,
-    })
+/// Returns the right that `verb` needs at a resource with these actions; `None` if no privilege covers it.
+fn required_right(actions: &[Action], verb: &Verb) -> Option<Right> {
+    match verb {
+        Verb::Read(_) | Verb::Query(_) => Some(Right::Read),
+        Verb::Action(name, _) => match action::find(actions, name) {
+            Some(declared) => declared.right,
+            None => action::standard_right(name),
+        },
+        _ => Some(Right::Modify),
+    }
 }
 
 impl Call<'_> {
+    /// Returns the right that `verb` needs at this resource; `None` if no privilege covers it.
+    pub fn required_right(&self, verb: &Verb) -> Option<Right> {
+        required_right(self.actions, verb)
+    }
+
+    /// Whether `verb` is one of the actions that this resource declares.
+    pub fn is_declared_action(&self, verb: &Verb) -> bool {
+        matches!(verb, Verb::Action(name, _) if action::find(self.actions, name).is_some())
+    }
+
     /// Checks that the scope of the caller's access token, if it has one, allows `verb`.
-    pub(crate) fn token_permits(&self, endpoint: Endpoint, verb: &Verb) -> Result<(), Error> {
-        let is_reading = matches!(required_right(endpoint, verb), Some(Right::Read | Right::Explain));
+    pub(crate) fn token_permits(&self, verb: &Verb) -> Result<(), Error> {
+        let is_reading = matches!(self.required_right(verb), Some(Right::Read | Right::Explain));
         match self.caller.and_then(|caller| caller.token) {
             // A read-only plan writes only to its copy.
             Some(TokenRights::Read) if !is_reading && self.app.isolation().is_none() => {
@@ -68,7 +47,7 @@ impl Call<'_> {
     /// 401 without a session; 403 without the privilege, or for an action that no privilege covers.
     pub fn permits(&self, endpoint: Endpoint, verb: &Verb) -> Result<(), Error> {
         let caller = self.signed_in()?;
-        match required_right(endpoint, verb) {
+        match self.required_right(verb) {
             Some(right) if caller.may(endpoint, right, self.realm) => Ok(()),
             Some(_) => Err(Error::insufficient_privileges()),
             // The resource itself decides whether it supports the action.
@@ -91,27 +70,41 @@ fn unmapped(verb: &Verb) -> Error {
 mod tests {
     use super::*;
 
-    /// Rights needed by actions.
+    const ACTIONS: &[Action] = &[
+        Action::new("check", Right::Explain, "Has a right"),
+        Action::new("validate", Right::Modify, "Has the name of a standard action"),
+        Action::without_right("copy", "Has such a name, and no right"),
+    ];
+
+    fn right_of(actions: &[Action], name: &str) -> Option<Right> {
+        required_right(actions, &Verb::Action(name.to_owned(), Default::default()))
+    }
+
     #[test]
-    fn an_action_needs_what_the_table_says() {
-        let of = |endpoint, name: &str| required_right(endpoint, &Verb::Action(name.to_owned(), Default::default()));
-        for name in ["evaluate", "evaluateTree"] {
-            assert_eq!(of(Endpoint::Policies, name), Some(Right::Evaluate));
-            assert_eq!(of(Endpoint::Applications, name), None);
+    fn an_action_needs_the_right_that_its_resource_declares() {
+        assert_eq!(right_of(ACTIONS, "check"), Some(Right::Explain));
+        assert_eq!(right_of(ACTIONS, "validate"), Some(Right::Modify));
+        assert_eq!(right_of(ACTIONS, "copy"), None);
+    }
+
+    #[test]
+    fn no_privilege_covers_an_undeclared_action() {
+        for name in ["", "search", "Check", "delete"] {
+            assert_eq!(right_of(ACTIONS, name), None, "{name}");
         }
-        for name in ["copy", "move", "clone", "test"] {
-            assert_eq!(of(Endpoint::Configuration, name), Some(Right::Modify));
-        }
-        for name in ["schema", "validate", "template", "getAllTypes", "getCreatableTypes", "getType", "nextdescendents"]
-        {
-            assert_eq!(of(Endpoint::Agents, name), Some(Right::Read), "{name}");
-        }
-        assert_eq!(of(Endpoint::SessionProperties, "setProperty"), Some(Right::Modify));
-        for name in ["", "nosuch", "Evaluate", "delete"] {
-            assert_eq!(of(Endpoint::Policies, name), None, "{name}");
-        }
-        assert_eq!(required_right(Endpoint::Realms, &Verb::Read(None)), Some(Right::Read));
-        assert_eq!(required_right(Endpoint::Realms, &Verb::Create(Default::default())), Some(Right::Modify));
-        assert_eq!(required_right(Endpoint::Realms, &Verb::Put(Default::default())), Some(Right::Modify));
+        assert_eq!(right_of(&[], "check"), None);
+    }
+
+    #[test]
+    fn standard_actions_may_be_tried_on_any_resource() {
+        assert_eq!(right_of(&[], "schema"), Some(Right::Read));
+        assert_eq!(right_of(&[], "clone"), Some(Right::Modify));
+    }
+
+    #[test]
+    fn other_operations_read_or_modify() {
+        assert_eq!(required_right(&[], &Verb::Read(None)), Some(Right::Read));
+        assert_eq!(required_right(&[], &Verb::Create(Default::default())), Some(Right::Modify));
+        assert_eq!(required_right(&[], &Verb::Put(Default::default())), Some(Right::Modify));
     }
 }

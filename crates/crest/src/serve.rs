@@ -99,6 +99,7 @@ async fn respond(app: &AppState, request: &HttpRequest, routed: Routed<'_>) -> H
             consistent,
             realm,
             caller: caller.as_ref(),
+            actions: resource.actions(),
             params: &head.params,
             protocol: head.accepted.protocol,
             version: manner.version.unwrap_or(crate::Version(1, 0)),
@@ -174,7 +175,7 @@ async fn run(
         let current = resource.read(call, id).await?.whole();
         return Ok(ResourceResponse::Result(history::list(call, &key, current).await.into()));
     }
-    call.token_permits(resource.endpoint(), asked.verb)?;
+    call.token_permits(asked.verb)?;
     resource.permit(call, at.id, asked.verb)?;
     placed(resource.shape(), at, asked.verb, asked.put)?;
     let shown = |item: Item| ResourceResponse::Item(call.fields.apply(item));

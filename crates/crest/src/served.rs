@@ -1,8 +1,8 @@
 //! Resources behind a pointer. The routing table holds them so, and the code that calls them is compiled once for all.
 
 use crate::{
-    Call, Create, Resource, Shape,
-    describe::{ActionDescription, Description},
+    Action, Call, Create, Resource, Shape,
+    describe::Description,
     error::Error,
     history,
     item::Item,
@@ -13,7 +13,10 @@ use crate::{
     version::Version,
 };
 use futures_util::future::LocalBoxFuture;
-use quorate_app::state::{privileges::Endpoint, views::Object};
+use quorate_app::state::{
+    privileges::{Endpoint, Right},
+    views::Object,
+};
 use quorate_raft::{DocumentKey, RealmPath};
 
 /// Operation of a resource that is under way.
@@ -29,6 +32,9 @@ pub trait Served: 'static {
 
     /// See [`Resource::endpoint`].
     fn endpoint(&self) -> Endpoint;
+
+    /// See [`Resource::actions`].
+    fn actions(&self) -> &'static [Action];
 
     /// See [`Resource::accepts_access_tokens`].
     fn accepts_access_tokens(&self) -> bool;
@@ -102,16 +108,23 @@ impl<R: Resource> Served for R {
         Resource::endpoint(self)
     }
 
+    fn actions(&self) -> &'static [Action] {
+        Resource::actions(self)
+    }
+
     fn accepts_access_tokens(&self) -> bool {
         Resource::accepts_access_tokens(self)
     }
 
     fn describe(&self) -> Description {
         let mut description = Resource::describe(self);
+        description.actions = Resource::actions(self).to_vec();
+
         if Resource::versioned(self, &RealmPath::root(), "").is_some() {
-            let action = ActionDescription::new(history::ACTION, "Earlier versions, newest first; PUT one to go back");
+            let action =
+                Action::new(history::ACTION, Right::Read, "Earlier versions, newest first; PUT one to go back");
             let on_instance = Resource::shape(self) == Shape::Collection;
-            description.actions.push(ActionDescription { on_instance, ..action });
+            description.actions.push(Action { on_instance, ..action });
         }
         description
     }

@@ -35,8 +35,8 @@ use quorate_app::{
 };
 use quorate_base::host;
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource,
-    Returned, Shape, Totals, Verb, pointer::Names, unchanged,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
+    Shape, Totals, Verb, pointer::Names, unchanged,
 };
 use quorate_policy::api::{AccessRule, InvalidApi, RuleClient};
 use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write};
@@ -253,6 +253,14 @@ fn request_schema() -> Value {
     schema
 }
 
+fn approval_schema() -> Value {
+    json!({"type": "object", "properties": {"comment": {"type": "string"}, "expires": {"type": "string"}}})
+}
+
+fn rejection_schema() -> Value {
+    json!({"type": "object", "properties": {"comment": {"type": "string"}}})
+}
+
 /// Checks the limits for a new request, and returns the writes that delete some void ones.
 fn make_room(call: &Call<'_>, new: &AccessRequest) -> Result<Vec<Write>, Error> {
     let (rows, mut void, mut own) = (call.app.rows(call.realm, Kind::AccessRequest), Vec::new(), 0);
@@ -289,25 +297,32 @@ impl Resource for AccessRequests {
         Endpoint::Apis
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new("approve", Right::Modify, "Adds the rule, or returns its line if a file manages the API")
+                    .on_instance()
+                    .takes(approval_schema),
+                Action::new("reject", Right::Modify, "Rejects the request").on_instance().takes(rejection_schema),
+                Action::new("listApis", Right::Read, "Names, descriptions, scopes and teams of all APIs of the realm"),
+            ]
+        }
+    }
+
     fn describe(&self) -> Description {
-        let text = json!({"type": "string"});
-        let comment = json!({"type": "object", "properties": {"comment": text}});
-        let approval = json!({"type": "object", "properties": {"comment": text, "expires": text}});
-        let decide = |name, text| ActionDescription::new(name, text).on_instance();
         Description::of(Shape::Collection)
             .titled("Access requests", "Access rules that the owner of a client has requested")
             .can([Operation::Create, Operation::Read, Operation::Delete, Operation::Query])
             .written(request_schema())
             .shown(json!({"type": "object"}))
-            .action(decide("approve", "Adds the rule, or returns its line if a file manages the API").takes(approval))
-            .action(decide("reject", "Rejects the request").takes(comment))
-            .action(ActionDescription::new(
-                "listApis",
-                "Names, descriptions, scopes and teams of all APIs of the realm",
-            ))
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        // The actions concern APIs, so a privilege for clients does not cover them.
+        if call.is_declared_action(verb) {
+            return Manager::permit(call, Ownable::Api, None, verb);
+        }
+
         Manager::permit(call, Ownable::Client, None, verb).or_else(|_| Manager::permit(call, Ownable::Api, None, verb))
     }
 

@@ -48,8 +48,8 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    Call, Create, Description, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape, Totals,
-    Verb, patch, pointer::Names, reused_names, scan::aside, unchanged,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape,
+    Totals, Verb, patch, pointer::Names, reused_names, scan::aside, unchanged,
 };
 use quorate_policy::{
     api::{AccessRule, Api},
@@ -312,6 +312,31 @@ impl Resource for Apis {
 
     fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
         Some(key(realm, id))
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new(
+                    "explain",
+                    Right::Explain,
+                    "Says which scopes a client gets, or whether a request passes, and why",
+                )
+                .on_instance()
+                .takes(schema::explain_request)
+                .answers(schema::explain_response),
+                Action::new("test", Right::Explain, "Runs the tests of the API")
+                    .on_instance()
+                    .answers(schema::test_results),
+                Action::new("proposeRules", Right::Explain, "Proposes access rules for the callers that were denied")
+                    .on_instance()
+                    .answers(schema::proposal),
+                Action::new("inspectToken", Right::Explain, "Returns the type, owner and state of a token")
+                    .takes(schema::token)
+                    .answers(schema::inspected_token),
+                Action::new("reachable", Right::Explain, "The access rules of all APIs that apply to a `user`"),
+            ]
+        }
     }
 
     fn describe(&self) -> Description {

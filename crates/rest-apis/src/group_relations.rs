@@ -2,16 +2,19 @@
 //!
 //! Unlike a read of a group, their responses stay small however many members it has.
 
-use quorate_app::state::{
-    groups::{
-        self, documents, nesting,
-        sources::{self, MemberSources, Members},
+use quorate_app::{
+    state::privileges::Right,
+    state::{
+        groups::{
+            self, documents, nesting,
+            sources::{self, MemberSources, Members},
+        },
+        principal::{name_of, user_id},
+        privileges::Privilege,
+        views::{Views, offload_administrative},
     },
-    principal::{name_of, user_id},
-    privileges::Privilege,
-    views::{Views, offload_administrative},
 };
-use quorate_crest::{ActionDescription, Call, Description, Error, Object, Resource, Returned, Shape};
+use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape};
 use quorate_raft::{DocumentKey, Kind};
 use quorate_rest::{
     groups::{addressed, turn_to_read},
@@ -149,15 +152,20 @@ impl Resource for GroupRelations {
         Shape::Collection
     }
 
-    fn describe(&self) -> Description {
-        let summarize = ActionDescription::new("summarize", "Sizes, subgroups, ancestors and privileges of groups");
-        let relations = ActionDescription::new("relations", "The same for one group, and a page of its members");
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new("summarize", Right::Read, "Sizes, subgroups, ancestors and privileges of groups"),
+                Action::new("relations", Right::Read, "The same for one group, and a page of its members")
+                    .on_instance(),
+            ]
+        }
+    }
 
+    fn describe(&self) -> Description {
         Description::of(Shape::Collection)
             .titled("Group relations", "Members and subgroups of groups, with their sources")
             .can([])
-            .action(summarize)
-            .action(relations.on_instance())
     }
 
     async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {

@@ -24,7 +24,7 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    ActionDescription, Call, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape, Verb,
+    Action, Call, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape, Verb,
 };
 use quorate_policy::error::excerpt;
 use quorate_raft::{FormatLevel, Precondition, Rejection};
@@ -48,7 +48,7 @@ pub struct HoldsOf {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Action {
+enum Change {
     Hold,
     Release,
 }
@@ -58,6 +58,13 @@ enum Action {
 #[serde(deny_unknown_fields)]
 struct Selection {
     settings: Vec<String>,
+}
+
+fn selection_schema() -> Value {
+    json!({
+        "type": "object", "required": ["settings"], "additionalProperties": false,
+        "properties": {"settings": {"type": "array", "items": {"type": "string"}, "minItems": 1}},
+    })
 }
 
 /// Returns `body` with the values that the stored object inherits.
@@ -121,7 +128,7 @@ impl HoldsOf {
     }
 
     /// Returns the object's next document.
-    fn changed(&self, call: &Call<'_>, stored: &Entry, action: Action, names: &[String]) -> Result<Value, Error> {
+    fn changed(&self, call: &Call<'_>, stored: &Entry, change: Change, names: &[String]) -> Result<Value, Error> {
         let body = self.body(call, stored);
         let whole = with_inherited(call, stored, &body);
         let Value::Object(mut body) = body else { return Err(Error::not_found()) };
@@ -129,15 +136,15 @@ impl HoldsOf {
 
         for name in names {
             if let Some(routes) = SelectedRoutes::named(name).filter(|_| self.kind == Ownable::Api) {
-                match action {
-                    Action::Hold => routes.hold(stored, &mut holds)?,
-                    Action::Release => selected_routes::release(&mut holds),
+                match change {
+                    Change::Hold => routes.hold(stored, &mut holds)?,
+                    Change::Release => selected_routes::release(&mut holds),
                 }
-            } else if action == Action::Release && name == REPLACED_SECRETS {
+            } else if change == Change::Release && name == REPLACED_SECRETS {
                 body.remove(REPLACED_VERIFIERS);
-            } else if action == Action::Release && (name == ALL_REMOVALS || Removal::is_name(name)) {
+            } else if change == Change::Release && (name == ALL_REMOVALS || Removal::is_name(name)) {
                 release_removals(&mut holds, name)?;
-            } else if action == Action::Release {
+            } else if change == Change::Release {
                 holds.release(self.setting(name)?);
             } else if !holds.hold(self.setting(name)?, &whole) {
                 let message = format!("{name} has its loosest value. Write a stricter one, which is then held.");
@@ -145,7 +152,7 @@ impl HoldsOf {
             }
         }
 
-        if action == Action::Hold {
+        if change == Change::Hold {
             holds.later_addresses().clear();
         }
 
@@ -154,12 +161,12 @@ impl HoldsOf {
         Ok(Value::Object(body))
     }
 
-    async fn write(&self, call: &Call<'_>, action: Action, names: &[String]) -> Result<Object, Error> {
+    async fn write(&self, call: &Call<'_>, change: Change, names: &[String]) -> Result<Object, Error> {
         if call.app.format_level() < FormatLevel::L6 {
             return Err(Unavailable::FormatLevel.into());
         }
 
-        if action == Action::Release && names == [DELETED] {
+        if change == Change::Release && names == [DELETED] {
             let write = deleted::release(call, self.kind, &self.name).ok_or_else(Error::not_found)?;
             call.write_all(vec![write]).await?;
             return Ok(listing(json!({})));
@@ -171,7 +178,7 @@ impl HoldsOf {
             retries.next().await?;
 
             let stored = self.stored(call)?;
-            let body = self.changed(call, &stored, action, names)?;
+            let body = self.changed(call, &stored, change, names)?;
             let when = Precondition::Revision(stored.document.revision);
             let write = put(key.clone(), when, &body, stored.document.references.clone(), false);
 
@@ -201,19 +208,19 @@ impl Resource for HoldsOf {
         }
     }
 
-    fn describe(&self) -> Description {
-        let selection = json!({
-            "type": "object",
-            "required": ["settings"],
-            "additionalProperties": false,
-            "properties": {"settings": {"type": "array", "items": {"type": "string"}, "minItems": 1}},
-        });
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new("hold", Right::Modify, "Holds settings at their values").takes(selection_schema),
+                Action::new("release", Right::Modify, "Leaves settings to the owners").takes(selection_schema),
+            ]
+        }
+    }
 
+    fn describe(&self) -> Description {
         Description::of(Shape::Singleton)
             .titled("Holds", "Settings that owners cannot loosen")
             .can([Operation::Read])
-            .action(ActionDescription::new("hold", "Holds settings at their values").takes(selection.clone()))
-            .action(ActionDescription::new("release", "Leaves settings to the owners").takes(selection))
             .error(409)
     }
 
@@ -227,15 +234,15 @@ impl Resource for HoldsOf {
     }
 
     async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
-        let action = match name {
-            "hold" => Action::Hold,
-            "release" => Action::Release,
+        let change = match name {
+            "hold" => Change::Hold,
+            "release" => Change::Release,
             _ => return Err(Error::unsupported_action(name)),
         };
 
         let selection = Selection::deserialize(content).ok().filter(|selection| !selection.settings.is_empty());
         let selection = selection.ok_or_else(|| Error::bad_request("Send settings, as a list of their names."))?;
 
-        Ok(Value::Object(self.write(call, action, &selection.settings).await?).into())
+        Ok(Value::Object(self.write(call, change, &selection.settings).await?).into())
     }
 }

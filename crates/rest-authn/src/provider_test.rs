@@ -9,13 +9,16 @@
 //!
 //! The caller keeps the request between the last two. It gains nothing by changing it: it can edit the provider anyway.
 
-use quorate_app::{identity::base_url::BaseUrl, state::privileges::Endpoint};
+use quorate_app::{
+    identity::base_url::BaseUrl,
+    state::privileges::{Endpoint, Right},
+};
 use quorate_authn::{
     journey::nodes::providers::{POSTED, open_posted},
     providers::{self, ProviderResponse, RealmProvider, Request},
     upstream_groups::report::{self, ProviderInput},
 };
-use quorate_crest::{ActionDescription, Call, Description, Error, Match, Object, Resource, Returned, Shape, Verb};
+use quorate_crest::{Action, Call, Description, Error, Match, Object, Resource, Returned, Shape, Verb};
 use quorate_rest::authorization::evaluate::count_dry_run;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -94,13 +97,20 @@ impl Resource for ProviderTest {
         Shape::Singleton
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new("discover", Right::Modify, "Fetches the discovery document at `wellKnownEndpoint`"),
+                Action::new("start", Right::Modify, "Returns the URL of a test login at a `provider`"),
+                Action::new("finish", Right::Modify, "Returns the claims and groups of a test login"),
+            ]
+        }
+    }
+
     fn describe(&self) -> Description {
         Description::of(Shape::Singleton)
             .titled("Test of a provider", "Tries an identity provider, and signs nobody in")
             .can([])
-            .action(ActionDescription::new("discover", "Fetches the discovery document at `wellKnownEndpoint`"))
-            .action(ActionDescription::new("start", "Returns the URL of a test login at a `provider`"))
-            .action(ActionDescription::new("finish", "Returns the claims and groups of a test login"))
     }
 
     /// Each action makes the server send requests, so reading the settings is not enough.

@@ -12,8 +12,8 @@
 
 use crate::routes::{Routes, Scope};
 use quorate_crest::{
-    Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals,
-    Version,
+    Action, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape,
+    Totals, Version, action,
 };
 use serde_json::{Value, json};
 
@@ -67,6 +67,10 @@ impl Resource for Collection {
         VERSIONS
     }
 
+    fn actions(&self) -> &'static [Action] {
+        action::OF_LIST
+    }
+
     fn describe(&self) -> Description {
         Description::of(self.shape()).can([Operation::Read, Operation::Query])
     }
@@ -107,6 +111,10 @@ impl Resource for Bare {
         VERSIONS
     }
 
+    fn actions(&self) -> &'static [Action] {
+        action::OF_LIST
+    }
+
     fn describe(&self) -> Description {
         Description::of(self.shape()).can([Operation::Read])
     }
@@ -143,6 +151,10 @@ impl Resource for DefaultProperties {
 
     fn versions(&self) -> &[Version] {
         VERSIONS
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        const { &[action::SCHEMA, action::ALL_TYPES, action::CREATABLE_TYPES, action::DESCENDANTS] }
     }
 
     fn describe(&self) -> Description {

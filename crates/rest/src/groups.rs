@@ -36,13 +36,14 @@ use quorate_app::{
             sources::MemberSources,
         },
         principal::{NewName, id_in_universal_id, name_of, original_name, referenced, user_id},
-        privileges::{Privilege, Privileges},
+        privileges::{Privilege, Privileges, Right},
         sources::Source,
         views::offload_administrative,
     },
 };
 use quorate_crest::{
-    Call, Create, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape, Version, reused_names,
+    Action, Call, Create, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape, Version,
+    action, reused_names,
     turns::{Place, Turn},
     unchanged,
 };
@@ -333,6 +334,18 @@ impl Resource for Groups {
 
     fn versions(&self) -> &[Version] {
         &[Version(1, 2), Version(2, 1), Version(3, 0), Version(4, 1)]
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                action::SCHEMA,
+                action::TEMPLATE,
+                Action::new("import", Right::Modify, "Creates or updates a batch of groups from another system"),
+                Action::new("listImported", Right::Read, "The groups that imports have created"),
+                Action::new("withdrawImported", Right::Modify, "Withdraws what an import has given to groups"),
+            ]
+        }
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

@@ -2,7 +2,7 @@
 //! the holder could compute, so they need no session and do not tell whether a token is valid.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_crest::{ActionDescription, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
+use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
 use quorate_crypto::macaroon::{Caveat, MAX_BYTES, MAX_CAVEATS, Macaroon};
 use quorate_tokens::caveats::Caveats;
 use serde::Deserialize;
@@ -94,12 +94,17 @@ impl Resource for Macaroons {
         "no-store"
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::without_right("inspect", "Shows the parts of `macaroon`"),
+                Action::without_right("restrict", "Adds `caveat` to `macaroon`"),
+            ]
+        }
+    }
+
     fn describe(&self) -> Description {
-        Description::of(self.shape())
-            .titled("Macaroons", "Tokens that their holder can narrow")
-            .can([])
-            .action(ActionDescription::new("inspect", "Shows the parts of `macaroon`"))
-            .action(ActionDescription::new("restrict", "Adds `caveat` to `macaroon`"))
+        Description::of(self.shape()).titled("Macaroons", "Tokens that their holder can narrow").can([])
     }
 
     async fn action(&self, _: &Call<'_>, _: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {

@@ -34,8 +34,8 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
-    Shape, Totals, Verb, describe::Ids, unchanged,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
+    Verb, action, describe::Ids, unchanged,
 };
 use quorate_raft::{
     Command, DocumentKey, Kind, LogPosition, Outcome, Precondition, RealmPath, Rejection, Write, documents::RemoveRealm,
@@ -393,13 +393,15 @@ impl Resource for Realms {
         Shape::Collection
     }
 
+    fn actions(&self) -> &'static [Action] {
+        &[action::TEMPLATE, action::SCHEMA]
+    }
+
     fn describe(&self) -> Description {
         Description::of(self.shape())
             .titled("Realms", "Their ids are base64url of their paths")
             .written(schema())
             .ids(Ids::Server)
-            .action(ActionDescription::new("template", "Defaults of a realm"))
-            .action(ActionDescription::new("schema", "The JSON schema of a realm"))
     }
 
     fn endpoint(&self) -> Endpoint {

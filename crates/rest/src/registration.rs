@@ -397,6 +397,7 @@ fn call<'c>(
         consistent: request.reads.consistent(),
         realm: &request.realm,
         caller: None,
+        actions: &[],
         params,
         protocol: Protocol::V2_1,
         version: Version(1, 0),

@@ -25,10 +25,11 @@ use crate::{
 use quorate_app::{
     app::{WriteError, delete, put},
     state::consensus::Unavailable,
+    state::privileges::Right,
 };
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource,
-    Returned, Shape, Version, unchanged,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
+    Shape, Version, unchanged,
 };
 use quorate_js::Failure;
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
@@ -246,15 +247,18 @@ impl Resource for Scripts {
         Shape::Collection
     }
 
-    fn describe(&self) -> Description {
-        Description::of(self.shape())
-            .action(ActionDescription::new("validate", "Compiles a script and tells its first syntax error"))
-            .action(ActionDescription::new("test", TESTS).takes(test_schema(true)))
-            .action(ActionDescription::new("test", TESTS).takes(test_schema(false)).on_instance())
-    }
-
     fn versions(&self) -> &[Version] {
         &[Version(1, 1)]
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new("validate", Right::Read, "Compiles a script and tells its first syntax error"),
+                Action::new("test", Right::Modify, TESTS).takes(|| test_schema(true)),
+                Action::new("test", Right::Modify, TESTS).takes(|| test_schema(false)).on_instance(),
+            ]
+        }
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

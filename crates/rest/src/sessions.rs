@@ -34,8 +34,8 @@ use quorate_app::{
     state::privileges::{Endpoint, Right},
 };
 use quorate_crest::{
-    ActionDescription, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
-    Shape, Verb, Version,
+    Action, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Verb,
+    Version,
 };
 use quorate_raft::{
     Command, DocumentKey, Outcome, Rejection, Session, Timestamp, TokenHash,
@@ -237,17 +237,37 @@ impl Resource for Sessions {
         &[Version(1, 2), Version(2, 1), Version(3, 1), Version(4, 0), Version(5, 1)]
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new("validate", Right::Read, "Whether a session lives"),
+                Action::without_right("getSessionInfo", "What a session is"),
+                Action::without_right("getSessionInfoAndResetIdleTime", "What a session is, which begins to idle anew"),
+                Action::without_right("refresh", "Lets a session begin to idle anew"),
+                Action::without_right("logout", "Ends a session"),
+                Action::without_right("logoutByHandle", "Ends the sessions with `sessionHandles`"),
+                Action::without_right("logoutByUser", "Ends all sessions of `username`"),
+                Action::without_right("getSessionProperties", "The properties of a session"),
+                Action::without_right("updateSessionProperties", "Changes properties of a session"),
+                Action::without_right("isActive", "Version 1: whether a session lives"),
+                Action::without_right("getIdle", "Version 1: its idle time"),
+                Action::without_right("getMaxIdle", "Version 1: its maximum idle time"),
+                Action::without_right("getMaxSessionTime", "Version 1: its maximum lifetime"),
+                Action::without_right("getMaxTime", "Version 1: its remaining time"),
+                Action::without_right("getTimeLeft", "Version 1: its remaining time"),
+                Action::without_right("getPropertyNames", "Version 1: the names of its properties"),
+                Action::without_right("getProperty", "Version 1: reads properties"),
+                Action::without_right("setProperty", "Version 1: sets properties"),
+                Action::without_right("deleteProperty", "Version 1: removes properties"),
+            ]
+        }
+    }
+
     fn describe(&self) -> Description {
-        let action = |name: &str, text: &str| ActionDescription::new(name, text);
         Description::of(self.shape())
             .titled("Sessions", "Whoever holds a token may use it")
             .can([Operation::Query])
             .queryable(["username", "realm"])
-            .action(action("validate", "Whether a session lives"))
-            .action(action("getSessionInfo", "What a session is"))
-            .action(action("getSessionInfoAndResetIdleTime", "What a session is, which begins to idle anew"))
-            .action(action("refresh", "Lets a session begin to idle anew"))
-            .action(action("logout", "Ends a session"))
     }
 
     /// The token itself grants the right to use it. Each action and the query check further rights.

@@ -26,8 +26,8 @@ use quorate_app::{
     state::views::Entry,
 };
 use quorate_crest::{
-    Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals,
-    Version, pointer::Names,
+    Action, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape,
+    Totals, Version, action, pointer::Names,
 };
 use quorate_crypto::keys::{KeyError, RING};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write, formats::FormatLevel};
@@ -130,6 +130,10 @@ impl Resource for AllStores {
         Shape::List
     }
 
+    fn actions(&self) -> &'static [Action] {
+        action::OF_LIST
+    }
+
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         query.answer([store(call)?], Names::Exact, Totals::Unpaged)
     }
@@ -148,6 +152,10 @@ impl Resource for RealmStores {
         &[Version(1, 0), Version(2, 0)]
     }
 
+    fn actions(&self) -> &'static [Action] {
+        action::OF_LIST
+    }
+
     async fn query(&self, _: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         query.answer([], Names::Exact, Totals::Unpaged)
     }
@@ -163,6 +171,10 @@ impl Resource for RealmStores {
 impl Resource for KeyStores {
     fn shape(&self) -> Shape {
         Shape::Collection
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        const { &[action::SCHEMA, action::GET_TYPE, action::DESCENDANTS.on_instance()] }
     }
 
     fn describe(&self) -> Description {

@@ -30,8 +30,8 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals, Verb,
-    filter::Filter, query::Select, request::X_REQUESTED_WITH,
+    Action, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape,
+    Totals, Verb, filter::Filter, query::Select, request::X_REQUESTED_WITH,
 };
 use quorate_raft::RealmPath;
 use quorate_tokens::{caveats::Caveats, macaroon};
@@ -142,6 +142,15 @@ impl Resource for Tokens {
 
     fn cache_control(&self) -> &'static str {
         "no-store"
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::without_right("revoke", "Revokes the grant of a token").on_instance(),
+                Action::without_right("revokeTokens", "The same, if the token is one of `client_id`").on_instance(),
+            ]
+        }
     }
 
     fn describe(&self) -> Description {

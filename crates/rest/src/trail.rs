@@ -5,7 +5,7 @@ pub mod failed_logins;
 
 use futures_util::future::join;
 use jiff::Timestamp;
-use quorate_app::state::privileges::Endpoint;
+use quorate_app::state::privileges::{Endpoint, Right};
 use quorate_app::{
     audit::{
         Topic,
@@ -14,7 +14,7 @@ use quorate_app::{
     },
     state::{consensus::Unavailable, realm_creation},
 };
-use quorate_crest::{ActionDescription, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
+use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
 use quorate_raft::RealmPath;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
@@ -106,12 +106,14 @@ impl Resource for AuditTrail {
         Shape::Singleton
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const TEXT: &str = "Events by topics, object, person, transactionId, result, from, to and cursor; newest first";
+
+        const { &[Action::new("search", Right::Read, TEXT)] }
+    }
+
     fn describe(&self) -> Description {
-        let text = "Events by topics, object, person, transactionId, result, from, to and cursor; newest first";
-        Description::of(Shape::Singleton)
-            .titled("Audit trail", "Audit events of the realm, from all nodes")
-            .can([])
-            .action(ActionDescription::new("search", text))
+        Description::of(Shape::Singleton).titled("Audit trail", "Audit events of the realm, from all nodes").can([])
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, _: &Verb) -> Result<(), Error> {

@@ -67,8 +67,8 @@ use quorate_authn::{
     password_policy::{self, ChosenBy},
 };
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query,
-    Resource, Returned, Shape, Totals, Verb, Version,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource,
+    Returned, Shape, Totals, Verb, Version, action,
     filter::{Assertion, Filter, Operator},
     query::Select,
     unchanged,
@@ -153,7 +153,7 @@ pub(super) fn owner_or_administrator(call: &Call<'_>, id: &str, verb: &Verb) -> 
     let right = match verb {
         Verb::Read(_) | Verb::Query(_) => Right::Read,
         Verb::Delete(_) => Right::Support,
-        Verb::Action(name, _) if name == "reset" => Right::Support,
+        Verb::Action(..) if call.required_right(verb) == Some(Right::Support) => Right::Support,
         _ => Right::Modify,
     };
     if call.is_addressed_user(id) || call.may(Endpoint::Users, right) {
@@ -498,6 +498,12 @@ pub async fn confirm(call: &Call<'_>) -> Result<(), Error> {
     }
 }
 
+fn password_change_schema() -> Value {
+    json!({"type": "object", "required": ["currentpassword", PASSWORD], "properties": {
+        "currentpassword": {"type": "string"}, (PASSWORD): {"type": "string"},
+    }})
+}
+
 impl Resource for Users {
     fn shape(&self) -> Shape {
         Shape::Collection
@@ -507,26 +513,34 @@ impl Resource for Users {
         &[Version(1, 2), Version(2, 1), Version(3, 0), Version(4, 1)]
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new("idFromSession", Right::Read, "Who the caller is"),
+                Action::without_right("validateGoto", "Where a login may redirect to, for `goto`"),
+                Action::new("import", Right::Modify, "Creates or updates a batch of users from another system"),
+                Action::new("listImported", Right::Read, "A page of the users that imports have created"),
+                Action::new("tryMapping", Right::Modify, "The groups that a provider or directory gives to a user"),
+                action::TEMPLATE,
+                action::SCHEMA,
+                Action::new("lockout", Right::Read, "Until when failed logins keep the user out").on_instance(),
+                Action::new("unlock", Right::Support, "Ends a temporary lockout").on_instance(),
+                Action::new("invite", Right::Support, "Mails the user a link for setting a password").on_instance(),
+                Action::new("setGroups", Right::Modify, "Puts the user into these groups, and out of all others")
+                    .on_instance(),
+                Action::new("changePassword", Right::Modify, "Changes the caller's own password")
+                    .on_instance()
+                    .takes(password_change_schema),
+            ]
+        }
+    }
+
     fn describe(&self) -> Description {
         Description::of(self.shape())
             .titled("Users", "People who sign in")
             .written(actions::schema())
             .and(Operation::Patch)
             .with_query_id("A pattern of user names, `*` for any characters")
-            .action(ActionDescription::new("idFromSession", "Who the caller is"))
-            .action(ActionDescription::new("import", "Creates or updates a batch of users from another system"))
-            .action(ActionDescription::new("listImported", "A page of the users that imports have created"))
-            .action(ActionDescription::new("tryMapping", "The groups that a provider or directory gives to a user"))
-            .action(ActionDescription::new("template", "Defaults of a user"))
-            .action(ActionDescription::new("schema", "The JSON schema of a user"))
-            .action(ActionDescription::new("lockout", "Until when failed logins keep the user out").on_instance())
-            .action(ActionDescription::new("unlock", "Ends a temporary lockout").on_instance())
-            .action(ActionDescription::new("invite", "Mails the user a link for setting a password").on_instance())
-            .action(ActionDescription::new("changePassword", "Changes the caller's own password").on_instance().takes(
-                json!({"type": "object", "required": ["currentpassword", PASSWORD], "properties": {
-                    "currentpassword": {"type": "string"}, (PASSWORD): {"type": "string"},
-                }}),
-            ))
     }
 
     fn endpoint(&self) -> Endpoint {

@@ -96,6 +96,7 @@ async fn respond(app: &AppState, http: &HttpRequest, payload: web::Payload) -> R
         consistent: Some(state),
         realm,
         caller: Some(&caller),
+        actions: &[],
         params: &params,
         protocol: Protocol::V2_1,
         version: Version(4, 1),

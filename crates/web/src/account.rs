@@ -229,6 +229,7 @@ impl<'a> AccountVisit<'a> {
             consistent: Some(self.state),
             realm: self.caller.realm(),
             caller: Some(&self.caller),
+            actions: &[],
             params: &self.params,
             protocol: Protocol::V2_1,
             version,

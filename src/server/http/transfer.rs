@@ -10,7 +10,7 @@ use actix_http::{
 use actix_service::Service;
 use actix_web::{HttpMessage, HttpRequest, body::to_bytes, rt, web};
 use quorate_app::identity::{base_url::BaseUrl, origin::transaction::TransactionId};
-use quorate_crest::{ActionDescription, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
+use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
 use quorate_migrate::{
     admin::{
         Session, Unreachable,
@@ -132,12 +132,19 @@ impl Resource for Transfer {
         Shape::Singleton
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::without_right("import", "Imports `files` (texts by name); takes realm, dryRun and skip"),
+                Action::without_right("export", "The configuration of `realm`, without users and secrets"),
+            ]
+        }
+    }
+
     fn describe(&self) -> Description {
         Description::of(Shape::Singleton)
             .titled("Import and export", "Configuration in the formats of frodo and Amster")
             .can([])
-            .action(ActionDescription::new("import", "Imports `files` (texts by name); takes realm, dryRun and skip"))
-            .action(ActionDescription::new("export", "The configuration of `realm`, without users and secrets"))
     }
 
     fn accepts_access_tokens(&self) -> bool {

@@ -3,8 +3,8 @@
 use crate::support::{Options, Response, TestServer};
 use quorate_app::app::{delete, put};
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query,
-    Resource, Returned, Shape, Totals, Version, patch, pointer::Names, unchanged,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource,
+    Returned, Shape, Totals, Version, patch, pointer::Names, unchanged,
 };
 use quorate_raft::{DocumentKey, Kind, Precondition};
 use quorate_rest::{Routes, Scope};
@@ -30,10 +30,19 @@ impl Resource for Notes {
         &[Version(1, 2), Version(2, 1), Version(3, 0)]
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::without_right("nothing", "Answers 204").answers_nothing(),
+                Action::without_right("echo", "Returns its content"),
+            ]
+        }
+    }
+
     fn describe(&self) -> Description {
         let schema = json!({"type": "object", "properties": {"tags": {"type": "array", "uniqueItems": true, "items": {"type": "string"}}}});
         let description = Description::of(self.shape()).titled("Notes", "For tests").written(schema);
-        description.and(Operation::Patch).action(ActionDescription::new("nothing", "Answers 204"))
+        description.and(Operation::Patch)
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

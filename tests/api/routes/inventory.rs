@@ -183,7 +183,7 @@ fn rest(prefix: &str, routes: &Routes) -> Vec<Probe> {
     let mut actions = BTreeSet::from([UNKNOWN_ACTION, "create"]);
     for endpoint in &endpoints {
         if let EndpointKind::Resource { description, .. } = &endpoint.is {
-            actions.extend(description.actions.iter().map(|action| action.name.as_str()));
+            actions.extend(description.actions.iter().map(|action| action.name));
         }
     }
     let probes = endpoints.iter().flat_map(|endpoint| {

@@ -1,7 +1,7 @@
 //! Tests of the OpenAPI document and its validity.
 
 use super::{testing::check, *};
-use crate::ActionDescription;
+use crate::{Action, action};
 
 fn about() -> ServerDescription<'static> {
     ServerDescription {
@@ -29,14 +29,15 @@ fn users() -> Description {
         "list": {"type": "array"},
         "map": {"type": "object", "patternProperties": {".*": {"type": "string"}}},
     }});
-    Description::of(Shape::Collection)
+    let description = Description::of(Shape::Collection)
         .titled("Users", "People who sign in")
         .written(schema)
         .queryable(["_id", "mail"])
         .with_query_id("A pattern of names")
-        .action(ActionDescription::new("schema", "The schema"))
-        .action(ActionDescription::new("changePassword", "Changes the password").on_instance())
-        .error(428)
+        .error(428);
+    let change_password = Action::without_right("changePassword", "Changes the password").on_instance();
+
+    Description { actions: vec![action::SCHEMA, change_password], ..description }
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Description of `apis` for OpenAPI.
 
-use quorate_crest::{ActionDescription, Description, Operation, Shape};
+use quorate_crest::{Description, Operation, Shape};
 use quorate_policy::api::{
     DEFAULT_LIFETIME, MAX_AGE, MAX_ALTERNATIVES, MAX_CONDITIONS, MAX_HOSTS, MAX_INTROSPECTORS, MAX_LIFETIME,
     MAX_OWNERS, MAX_RESOURCES, MAX_ROUTES, MAX_RULES, MAX_SCOPES, MAX_STALE_SECONDS, MAX_TESTS, TEST_OUTCOMES,
@@ -11,40 +11,42 @@ use serde_json::{Value, json};
 pub(super) fn description() -> Description {
     let mut written = api();
     written["required"] = json!(["scopes"]);
-    let explain =
-        ActionDescription::new("explain", "Says which scopes a client gets, or whether a request passes, and why");
-    let test = ActionDescription::new("test", "Runs the tests of the API");
-    let propose = ActionDescription::new("proposeRules", "Proposes access rules for the callers that were denied");
-    let inspect = ActionDescription::new("inspectToken", "Returns the type, owner and state of a token");
-    let token =
-        json!({"type": "object", "required": ["token"], "properties": {"token": text("Access, refresh or ID token")}});
-    let objects = json!({"type": "array", "items": {"type": "object"}});
-    let object = |properties: Value| json!({"type": "object", "properties": properties});
-    let proposal = object(json!({
-        "rules": objects,
-        "reasons": texts("The request from which each scope comes"),
-        "remarks": texts("Other denials"),
-        "omittedRemarks": {"type": "integer"},
-    }));
-    let inspected = object(json!({
-        "type": text("access_token, refresh_token, id_token or unknown"),
-        "state": text("active, withdrawn, revoked, replaced, expired or unknown"),
-        "reason": text("The state in words"),
-    }));
+
     Description::of(Shape::Collection)
         .titled("APIs", "APIs with their scopes, access rules and gateway routes")
         .written(written)
         .shown(api())
         .and(Operation::Patch)
-        .action(explain.on_instance().takes(explain_request()).answers(explain_response()))
-        .action(
-            test.on_instance()
-                .answers(object(json!({"tests": {"type": "integer"}, "failures": objects, "warnings": objects}))),
-        )
-        .action(propose.on_instance().answers(proposal))
-        .action(inspect.takes(token).answers(inspected))
-        .action(ActionDescription::new("reachable", "The access rules of all APIs that apply to a `user`"))
         .error(429)
+}
+
+pub(super) fn test_results() -> Value {
+    json!({"type": "object", "properties": {"tests": {"type": "integer"}, "failures": objects(), "warnings": objects()}})
+}
+
+pub(super) fn proposal() -> Value {
+    json!({"type": "object", "properties": {
+        "rules": objects(),
+        "reasons": texts("The request from which each scope comes"),
+        "remarks": texts("Other denials"),
+        "omittedRemarks": {"type": "integer"},
+    }})
+}
+
+pub(super) fn token() -> Value {
+    json!({"type": "object", "required": ["token"], "properties": {"token": text("Access, refresh or ID token")}})
+}
+
+pub(super) fn inspected_token() -> Value {
+    json!({"type": "object", "properties": {
+        "type": text("access_token, refresh_token, id_token or unknown"),
+        "state": text("active, withdrawn, revoked, replaced, expired or unknown"),
+        "reason": text("The state in words"),
+    }})
+}
+
+fn objects() -> Value {
+    json!({"type": "array", "items": {"type": "object"}})
 }
 
 fn text(description: &str) -> Value {
@@ -194,7 +196,7 @@ fn test_case() -> Value {
     }})
 }
 
-fn explain_request() -> Value {
+pub(super) fn explain_request() -> Value {
     json!({"type": "object", "properties": {
         "method": text("Method of a request; GET if it is left out"),
         "path": text("Path of a request, as the caller sends it"),
@@ -209,7 +211,7 @@ fn explain_request() -> Value {
     }})
 }
 
-fn explain_response() -> Value {
+pub(super) fn explain_response() -> Value {
     json!({"type": "object", "properties": {
         "check": {"type": "object", "description": "For a request: outcome, status, message, routes, conditions and missing scopes"},
         "allowed": texts("Scopes that would be granted"),

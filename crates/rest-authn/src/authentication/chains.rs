@@ -7,7 +7,8 @@ use quorate_app::{
     state::principal::is_name,
 };
 use quorate_crest::{
-    Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
+    Action, Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
+    action,
     schema::{Attribute as A, LeftOut, Schema, Section},
 };
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition};
@@ -105,6 +106,10 @@ impl Resource for Chains {
 
     fn versions(&self) -> &[Version] {
         &[Version(1, 0), Version(2, 0)]
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        action::OF_PARENT
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

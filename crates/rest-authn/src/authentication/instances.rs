@@ -30,8 +30,8 @@ use quorate_authn::{
     upstream_groups::names,
 };
 use quorate_crest::{
-    Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
-    schema::LeftOut, unchanged,
+    Action, Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
+    action, schema::LeftOut, unchanged,
 };
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use quorate_rest::{routes::PlainCall, typed, warnings};
@@ -275,6 +275,20 @@ impl Resource for OfType {
         self.family.versions
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                action::SCHEMA,
+                action::TEMPLATE,
+                action::GET_TYPE,
+                action::ALL_TYPES,
+                action::CREATABLE_TYPES,
+                action::DESCENDANTS,
+                Action::without_right("listOutcomes", "The outcomes of a node with these settings"),
+            ]
+        }
+    }
+
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
         let given = create.id.or_else(|| create.content.get("_id").and_then(Value::as_str));
         let fresh;
@@ -374,6 +388,10 @@ impl Resource for AllTypes {
 
     fn versions(&self) -> &[Version] {
         self.0.versions
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        action::OF_LIST
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {

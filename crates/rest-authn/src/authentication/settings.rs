@@ -19,7 +19,7 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    Call, Error, Item, Match, Object, Resource, Returned, Shape, Version,
+    Action, Call, Error, Item, Match, Object, Resource, Returned, Shape, Version, action,
     schema::{LeftOut, Schema},
     unchanged,
 };
@@ -138,6 +138,10 @@ impl Resource for SettingsScope {
     /// The settings always exist.
     fn put_creates(&self) -> bool {
         false
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        const { &[action::SCHEMA, action::TEMPLATE, action::GET_TYPE, action::DESCENDANTS] }
     }
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {

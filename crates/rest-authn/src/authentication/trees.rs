@@ -15,14 +15,15 @@
 use quorate_app::{
     app::{delete, put},
     state::principal::is_name,
+    state::privileges::Right,
 };
 use quorate_authn::journey::{
     nodes::{NodeConfig, designed},
     unsupported::{self, PlacedNode},
 };
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
-    Shape, Totals, Version,
+    Action, Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
+    action,
 };
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
 use quorate_rest::{security_review, warnings};
@@ -327,13 +328,23 @@ impl Resource for Trees {
         Shape::Collection
     }
 
-    fn describe(&self) -> Description {
-        let check = ActionDescription::new("check", "Whether each node runs, runs with a limit or fails, and why");
-        Description::of(self.shape()).action(check.on_instance())
-    }
-
     fn versions(&self) -> &[Version] {
         &[Version(1, 0), Version(2, 0), Version(3, 0)]
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                action::SCHEMA,
+                action::TEMPLATE,
+                action::GET_TYPE,
+                action::ALL_TYPES,
+                action::CREATABLE_TYPES,
+                action::DESCENDANTS,
+                Action::new("check", Right::Read, "Whether each node runs, runs with a limit or fails, and why")
+                    .on_instance(),
+            ]
+        }
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

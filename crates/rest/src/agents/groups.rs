@@ -17,7 +17,7 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
+    Action, Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, action,
     pointer::Names,
     schema::{LeftOut, Read},
 };
@@ -129,6 +129,10 @@ impl Resource for Groups {
         Endpoint::Agents
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const { &[action::SCHEMA, action::TEMPLATE, action::GET_TYPE, action::DESCENDANTS.on_instance()] }
+    }
+
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
         let id = create.id.or_else(|| create.content.get("_id").and_then(Value::as_str));
         let id = id.filter(|id| is_name(id)).ok_or_else(|| Error::invalid_value("Name"))?;
@@ -210,6 +214,10 @@ impl Resource for AllGroups {
 
     fn endpoint(&self) -> Endpoint {
         Endpoint::Agents
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        action::OF_LIST
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {

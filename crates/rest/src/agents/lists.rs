@@ -3,8 +3,8 @@
 use super::{TYPES, members::OfType};
 use quorate_app::state::privileges::Endpoint;
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Items, Listing, Match, Object, Query, Resource,
-    Returned, Shape, Totals,
+    Action, Call, Create, Description, Error, Item, Items, Listing, Match, Object, Query, Resource, Returned, Shape,
+    Totals, action,
     pointer::Names,
     scan::{Rows, aside},
 };
@@ -34,12 +34,12 @@ impl Resource for AllAgents {
         Shape::List
     }
 
+    fn actions(&self) -> &'static [Action] {
+        action::OF_LIST
+    }
+
     fn describe(&self) -> Description {
-        Description::of(self.shape())
-            .titled("Agents", "Agents of all types")
-            .action(ActionDescription::new("getAllTypes", "All types of agents"))
-            .action(ActionDescription::new("getCreatableTypes", "Types of which agents can be created"))
-            .action(ActionDescription::new("nextdescendents", "All agents of all types"))
+        Description::of(self.shape()).titled("Agents", "Agents of all types")
     }
 
     fn endpoint(&self) -> Endpoint {

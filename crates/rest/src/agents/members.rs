@@ -28,7 +28,8 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Verb,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
+    Verb, action,
     scan::Rows,
     schema::{AttributePath, InheritingContent, Read, Schema},
 };
@@ -476,6 +477,21 @@ impl Resource for Agents {
         Shape::Collection
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const OF_AGENTS: &[Action] =
+            &[action::SCHEMA, action::TEMPLATE, action::GET_TYPE, action::DESCENDANTS.on_instance()];
+        const OF_CLIENTS: &[Action] = &[
+            action::SCHEMA,
+            action::TEMPLATE,
+            action::GET_TYPE,
+            action::DESCENDANTS.on_instance(),
+            Action::new("compareImported", Right::Modify, "Compares clients of another system with the stored ones"),
+            Action::new("listImported", Right::Read, "The clients that imports have created"),
+        ];
+
+        if self.0.kind == Kind::OAuth2Client { OF_CLIENTS } else { OF_AGENTS }
+    }
+
     fn describe(&self) -> Description {
         Description::of(self.shape())
             .titled(
@@ -483,7 +499,6 @@ impl Resource for Agents {
                 "Values are plain or `{\"inherited\": false, \"value\": …}`, and wrapped when one is read alone",
             )
             .written(self.0.schema.json_schema())
-            .configuration()
     }
 
     fn endpoint(&self) -> Endpoint {

@@ -25,7 +25,7 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    ActionDescription, Call, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape, Verb,
+    Action, Call, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape, Verb,
     schema::AttributePath,
 };
 use quorate_raft::{DocumentKey, DurationMs, FormatLevel, Kind, Precondition, Rejection};
@@ -197,6 +197,25 @@ impl ClientSecret {
     }
 }
 
+fn revision_schema() -> Value {
+    let revision = json!({"type": "string", "description": "Only if the client still has this revision"});
+
+    json!({"type": "object", "properties": {REVISION: revision}})
+}
+
+fn rotation_schema() -> Value {
+    json!({
+        "type": "object",
+        "required": ["secret", "keepFormerSeconds"],
+        "additionalProperties": false,
+        "properties": {
+            "secret": {"type": "string", "format": "password", "minLength": 1},
+            "keepFormerSeconds": {"type": "integer", "minimum": 0, "maximum": MAX_LIFETIME},
+            REVISION: revision_schema()["properties"][REVISION],
+        },
+    })
+}
+
 impl Resource for ClientSecret {
     fn shape(&self) -> Shape {
         Shape::Singleton
@@ -214,25 +233,20 @@ impl Resource for ClientSecret {
         Manager::permit(call, Ownable::Client, Some(&self.0), verb)
     }
 
-    fn describe(&self) -> Description {
-        let revision = json!({"type": "string", "description": "Only if the client still has this revision"});
-        let end_former = json!({"type": "object", "properties": {REVISION: revision}});
-        let rotation = json!({
-            "type": "object",
-            "required": ["secret", "keepFormerSeconds"],
-            "additionalProperties": false,
-            "properties": {
-                "secret": {"type": "string", "format": "password", "minLength": 1},
-                "keepFormerSeconds": {"type": "integer", "minimum": 0, "maximum": MAX_LIFETIME},
-                REVISION: revision,
-            },
-        });
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new(ROTATE, Right::Modify, "Sets a new secret, with or without an overlap")
+                    .takes(rotation_schema),
+                Action::new(END_FORMER, Right::Modify, "Invalidates the former secret").takes(revision_schema),
+            ]
+        }
+    }
 
+    fn describe(&self) -> Description {
         Description::of(Shape::Singleton)
             .titled("Secret of a client", "Shows until when the former secret is valid, and rotates the secret")
             .can([Operation::Read])
-            .action(ActionDescription::new(ROTATE, "Sets a new secret, with or without an overlap").takes(rotation))
-            .action(ActionDescription::new(END_FORMER, "Invalidates the former secret").takes(end_former))
             .error(409)
             .error(412)
     }

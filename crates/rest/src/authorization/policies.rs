@@ -15,13 +15,13 @@ use quorate_app::{
     app::{Purpose, WriteError, delete, disk::only_denies, put},
     state::{
         policy_identities::{self, AS_FILE},
-        privileges::Endpoint,
+        privileges::{Endpoint, Right},
         views::{Entry, Row, Views},
     },
 };
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
-    Shape, Totals, Version,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
+    Version,
     query::Select,
     reused_names,
     scan::{FieldLocation, Rows},
@@ -263,8 +263,28 @@ impl Resource for Policies {
         &[Version(1, 0), Version(2, 0), Version(2, 1)]
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new("evaluate", Right::Evaluate, "Decides about resources"),
+                Action::new("evaluateTree", Right::Evaluate, "Decides about a resource and those below it"),
+                Action::new("explain", Right::Explain, "Decides, and says why"),
+                Action::new(
+                    "explainExchange",
+                    Right::Explain,
+                    "Says whether a token exchange would be allowed, and why",
+                ),
+                Action::new("whatif", Right::Explain, "Decides by a policy set that is not stored"),
+                Action::new("check", Right::Explain, "Asks the saved questions of `application`, also with `policies`"),
+                Action::new("copy", Right::Modify, "Copies the policies of a set"),
+                Action::new("move", Right::Modify, "Moves the policies of a set"),
+                Action::new("copy", Right::Modify, "Copies a policy").on_instance(),
+                Action::new("move", Right::Modify, "Moves a policy").on_instance(),
+            ]
+        }
+    }
+
     fn describe(&self) -> Description {
-        let evaluate = |name: &str, text: &str| ActionDescription::new(name, text);
         Description::of(self.shape())
             .titled("Policies", "Who may do what to which resources, under which circumstances")
             .queryable([
@@ -277,16 +297,6 @@ impl Resource for Policies {
                 "lastModifiedDate",
             ])
             .with_query_id("`queryByIdentityUid`: policies that name the identity of the parameter `uid`")
-            .action(evaluate("evaluate", "Decides about resources"))
-            .action(evaluate("evaluateTree", "Decides about a resource and those below it"))
-            .action(evaluate("explain", "Decides, and says why"))
-            .action(evaluate("explainExchange", "Says whether a token exchange would be allowed, and why"))
-            .action(evaluate("whatif", "Decides by a policy set that is not stored"))
-            .action(ActionDescription::new("check", "Asks the saved questions of `application`, also with `policies`"))
-            .action(ActionDescription::new("copy", "Copies the policies of a set"))
-            .action(ActionDescription::new("move", "Moves the policies of a set"))
-            .action(ActionDescription::new("copy", "Copies a policy").on_instance())
-            .action(ActionDescription::new("move", "Moves a policy").on_instance())
     }
 
     fn shows_id_in_protocol_1(&self) -> bool {

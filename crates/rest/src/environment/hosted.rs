@@ -22,9 +22,9 @@ use actix_web::{
     middleware::{Next, from_fn},
     web,
 };
-use quorate_app::request::answered_as;
+use quorate_app::{request::answered_as, state::privileges::Right};
 use quorate_crest::{
-    ActionDescription, Call, Description, Error, Item, Object, Operation, Resource, Returned, Shape, Version,
+    Action, Call, Description, Error, Item, Object, Operation, Resource, Returned, Shape, Version,
     request::ACCEPT_API_VERSION,
 };
 use quorate_scripts::variables::{self, Stored};
@@ -108,9 +108,12 @@ impl Resource for Startup {
         &[Version(1, 0), Version(2, 0)]
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const { &[Action::new("restart", Right::Modify, "Changes nothing: all changes are in effect")] }
+    }
+
     fn describe(&self) -> Description {
-        let restart = ActionDescription::new("restart", "Changes nothing: all changes are in effect");
-        Description::of(self.shape()).can([Operation::Read]).action(restart)
+        Description::of(self.shape()).can([Operation::Read])
     }
 
     async fn read(&self, _: &Call<'_>, _: &str) -> Result<Item, Error> {

@@ -4,11 +4,12 @@ use super::{about, changed, check_members, date, described, set_description, tex
 use quorate_app::{
     app::{WriteError, delete},
     clock,
+    state::privileges::Right,
 };
 use quorate_authn::settings::AuthenticationSettings;
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource,
-    Returned, Shape, Totals, Version, describe::Ids, pointer::Names, unchanged,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
+    Shape, Totals, Version, describe::Ids, pointer::Names, unchanged,
 };
 use quorate_raft::{LogPosition, Precondition, RealmPath, Rejection};
 use quorate_scripts::variables::{
@@ -91,6 +92,17 @@ impl Resource for Secrets {
         &[Version(1, 0), Version(2, 0)]
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new("setShared", Right::Modify, "Sets whether other realms can read it")
+                    .on_instance()
+                    .answers_nothing(),
+                Action::new("setDescription", Right::Modify, "Changes the description").on_instance().answers_nothing(),
+            ]
+        }
+    }
+
     fn describe(&self) -> Description {
         let encodings = Encoding::ALL.map(Encoding::name);
         let schema = json!({"type": "object", "properties": {
@@ -104,8 +116,6 @@ impl Resource for Secrets {
             .ids(Ids::Client)
             .can([Operation::Create, Operation::Read, Operation::Delete, Operation::Query])
             .queryable(MEMBERS)
-            .action(ActionDescription::new("setShared", "Sets whether other realms can read it").on_instance())
-            .action(ActionDescription::new("setDescription", "Changes the description").on_instance())
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
@@ -233,13 +243,16 @@ impl Resource for Versions {
         &[Version(1, 0), Version(2, 0)]
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const { &[Action::new("changestatus", Right::Modify, "Enables or disables an older version").on_instance()] }
+    }
+
     fn describe(&self) -> Description {
         Description::of(self.shape())
             .titled("Secret versions", "Values of a secret; scripts get the newest one")
             .written(json!({"type": "object", "properties": {"valueBase64": {"type": "string"}}}))
             .ids(Ids::Server)
             .can([Operation::Create, Operation::Read, Operation::Delete, Operation::Query])
-            .action(ActionDescription::new("changestatus", "Enables or disables an older version").on_instance())
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

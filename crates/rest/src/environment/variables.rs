@@ -2,10 +2,10 @@
 
 use super::{about, check_members, described, set_description, text, value};
 use base64::{Engine, engine::general_purpose::STANDARD};
-use quorate_app::app::delete;
+use quorate_app::{app::delete, state::privileges::Right};
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
-    Shape, Totals, Version, describe::Ids, pointer::Names, unchanged,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
+    Version, describe::Ids, pointer::Names, unchanged,
 };
 use quorate_raft::{LogPosition, Precondition};
 use quorate_scripts::variables::{self, ExpressionType, Stored, Variable};
@@ -64,6 +64,10 @@ impl Resource for Variables {
         &[Version(1, 0), Version(2, 0)]
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const { &[Action::new("setDescription", Right::Modify, "Changes the description").on_instance().answers_nothing()] }
+    }
+
     fn describe(&self) -> Description {
         let types = ExpressionType::ALL.map(ExpressionType::name);
         let schema = json!({"type": "object", "properties": {
@@ -75,7 +79,6 @@ impl Resource for Variables {
             .written(schema)
             .ids(Ids::Client)
             .queryable(MEMBERS)
-            .action(ActionDescription::new("setDescription", "Changes the description").on_instance())
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

@@ -57,6 +57,7 @@ fn of_all<'c>(call: &Call<'c>, top: &'c RealmPath) -> Call<'c> {
         consistent: call.consistent,
         realm: top,
         caller: call.caller,
+        actions: call.actions,
         params: call.params,
         protocol: call.protocol,
         version: call.version,

@@ -16,7 +16,8 @@ use crate::{
 use actix_web::HttpResponse;
 use quorate_app::app::{AppState, put};
 use quorate_crest::{
-    Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals,
+    Action, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape,
+    Totals, action,
     schema::{Attribute as A, LeftOut, Schema, Section},
     unchanged,
 };
@@ -130,6 +131,10 @@ impl Resource for Scripting {
         false
     }
 
+    fn actions(&self) -> &'static [Action] {
+        action::OF_PARENT
+    }
+
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         let (revision, stored) = stored(call.app, &key(""));
         Ok(Self::to_response(revision, &stored))
@@ -201,6 +206,10 @@ impl Resource for Contexts {
         false
     }
 
+    fn actions(&self) -> &'static [Action] {
+        &[action::GET_TYPE, action::DESCENDANTS]
+    }
+
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let context = find(id).ok_or_else(Error::not_found)?;
         Ok(Self::to_response(call.app, context))
@@ -260,6 +269,10 @@ impl Resource for Engine {
 
     fn put_creates(&self) -> bool {
         false
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        action::OF_TYPE
     }
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {

@@ -8,7 +8,7 @@ use super::{
 use crate::routes::Scope;
 use quorate_app::app::put;
 use quorate_crest::{
-    Call, Description, Error, Item, Match, Object, Resource, Returned, Shape,
+    Action, Call, Description, Error, Item, Match, Object, Resource, Returned, Shape, action,
     schema::{LeftOut, Read},
     unchanged,
 };
@@ -98,11 +98,14 @@ impl Resource for GlobalService {
         Shape::Singleton
     }
 
+    fn actions(&self) -> &'static [Action] {
+        &[action::SCHEMA, action::TEMPLATE, action::GET_TYPE, action::DESCENDANTS]
+    }
+
     fn describe(&self) -> Description {
         Description::of(self.shape())
             .titled(self.0.name, "A service of the cluster, with defaults for realms")
             .written(self.json_schema())
-            .configuration()
     }
 
     fn put_creates(&self) -> bool {

@@ -26,8 +26,8 @@ use quorate_authn::{
 };
 use quorate_base::text::uri::web_url;
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
-    Shape, Totals,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
+    action,
     describe::Ids,
     schema::{Attribute as A, LeftOut, Schema, Section},
     unchanged,
@@ -249,13 +249,15 @@ impl Resource for Instances {
         Shape::Collection
     }
 
+    fn actions(&self) -> &'static [Action] {
+        &[action::SCHEMA, action::TEMPLATE, action::GET_TYPE, action::DESCENDANTS]
+    }
+
     fn describe(&self) -> Description {
         Description::of(self.shape())
             .titled(self.0.name, "What a service has several of")
             .written(self.0.schema.json_schema())
             .ids(Ids::Either)
-            .configuration()
-            .action(ActionDescription::new("nextdescendents", "All of them with their attributes"))
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

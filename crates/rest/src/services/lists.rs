@@ -2,7 +2,7 @@
 
 use super::{global::GlobalService, realm::RealmService, table::TABLE};
 use quorate_crest::{
-    ActionDescription, Call, Description, Error, Item, Listing, Object, Query, Resource, Returned, Shape, Totals,
+    Action, Call, Description, Error, Item, Listing, Object, Query, Resource, Returned, Shape, Totals, action,
 };
 use serde_json::{Value, json};
 
@@ -44,12 +44,12 @@ impl Resource for AllServices {
         Shape::List
     }
 
+    fn actions(&self) -> &'static [Action] {
+        action::OF_LIST
+    }
+
     fn describe(&self) -> Description {
-        Description::of(self.shape())
-            .titled("Services of a realm", "By their ids")
-            .action(ActionDescription::new("getAllTypes", "All services"))
-            .action(ActionDescription::new("getCreatableTypes", "Services that are not there yet"))
-            .action(ActionDescription::new("nextdescendents", "All services with their attributes"))
+        Description::of(self.shape()).titled("Services of a realm", "By their ids")
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
@@ -82,12 +82,12 @@ impl Resource for AllGlobalServices {
         Shape::List
     }
 
+    fn actions(&self) -> &'static [Action] {
+        action::OF_LIST
+    }
+
     fn describe(&self) -> Description {
-        Description::of(self.shape())
-            .titled("Services of the cluster", "By their ids")
-            .action(ActionDescription::new("getAllTypes", "All services"))
-            .action(ActionDescription::new("getCreatableTypes", "Services that are not there yet"))
-            .action(ActionDescription::new("nextdescendents", "All services with their attributes"))
+        Description::of(self.shape()).titled("Services of the cluster", "By their ids")
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {

@@ -7,12 +7,15 @@ use super::{
     test_mail,
 };
 use crate::routes::Scope;
-use quorate_app::app::{delete, put};
 use quorate_app::identity::keycloak_issuer;
+use quorate_app::{
+    app::{delete, put},
+    state::privileges::Right,
+};
 use quorate_authn::{mail::settings as mail, providers::settings as providers};
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape,
-    Version,
+    Action, Call, Create, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape, Version,
+    action,
     schema::{LeftOut, Schema},
     unchanged,
 };
@@ -88,21 +91,25 @@ impl Resource for RealmService {
         }
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const OF_MAIL: &[Action] = &[
+            action::SCHEMA,
+            action::TEMPLATE,
+            action::GET_TYPE,
+            action::ALL_TYPES,
+            action::CREATABLE_TYPES,
+            action::DESCENDANTS,
+            Action::new("test", Right::Modify, "Sends a test message to the address `to`"),
+        ];
+
+        if self.service.id == mail::SERVICE { OF_MAIL } else { action::OF_PARENT }
+    }
+
     fn describe(&self) -> Description {
-        let description = Description::of(self.shape())
+        Description::of(self.shape())
             .titled(self.service.name, "A service of a realm")
             .written(self.schema.json_schema())
             .can([Operation::Create, Operation::Read, Operation::Update, Operation::Delete])
-            .action(ActionDescription::new("getAllTypes", "Types of which the service has several objects"))
-            .action(ActionDescription::new("getCreatableTypes", "The same"))
-            .action(ActionDescription::new("nextdescendents", "These objects with their attributes"))
-            .configuration();
-        match self.service.id {
-            mail::SERVICE => {
-                description.action(ActionDescription::new("test", "Sends a test message to the address `to`"))
-            }
-            _ => description,
-        }
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

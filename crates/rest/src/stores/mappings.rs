@@ -4,11 +4,12 @@ use super::{ring, ring_key, unusable};
 use crate::agents::{fits, tag};
 use quorate_app::{
     app::{self, AppState, Payer, WriteError, put},
+    state::privileges::Right,
     state::views::Entry,
 };
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
-    Shape, Totals, pointer::Names,
+    Action, Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, action,
+    pointer::Names,
 };
 use quorate_crypto::keys::{
     KeyError, RemapError,
@@ -230,11 +231,17 @@ impl Resource for LabelMappings {
         Shape::Collection
     }
 
-    fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
-            .configuration()
-            .action(ActionDescription::new("rotate", "Plans the change to a new key").on_instance())
-            .action(ActionDescription::new("rotations", "Planned steps of all rotations"))
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                action::SCHEMA,
+                action::TEMPLATE,
+                action::GET_TYPE,
+                action::DESCENDANTS.on_instance(),
+                Action::new("rotate", Right::Modify, "Plans the change to a new key").on_instance(),
+                Action::new("rotations", Right::Read, "Planned steps of all rotations"),
+            ]
+        }
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

@@ -18,14 +18,14 @@ use quorate_app::{
     state::{
         credentials::{self, LinkMfa, SECOND_FACTORS},
         principal::{reference_to, user_of},
-        privileges::Endpoint,
+        privileges::{Endpoint, Right},
         user_profile::ALIASES,
     },
 };
 use quorate_authn::profile::{BOUND_DEVICES, DEVICE_PROFILES, OATH_DEVICES, WEBAUTHN_DEVICES, device_id};
 use quorate_crest::{
-    ActionDescription, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
-    Shape, Totals, Verb, pointer::Names, unchanged,
+    Action, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape,
+    Totals, Verb, pointer::Names, unchanged,
 };
 use quorate_raft::LogPosition;
 use serde_json::{Value, json};
@@ -156,11 +156,16 @@ impl Resource for Devices {
         Endpoint::Users
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const { &[Action::new("reset", Right::Support, "Takes all of them from the user")] }
+    }
+
     fn describe(&self) -> Description {
-        Description::of(self.shape())
-            .titled("Devices of a user", "What a user has registered to sign in with")
-            .can([Operation::Read, Operation::Delete, Operation::Query])
-            .action(ActionDescription::new("reset", "Takes all of them from the user"))
+        Description::of(self.shape()).titled("Devices of a user", "What a user has registered to sign in with").can([
+            Operation::Read,
+            Operation::Delete,
+            Operation::Query,
+        ])
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {

@@ -4,12 +4,11 @@ use super::{find, not_found, outranked, owner_or_administrator};
 use crate::groups::{self, GroupChange};
 use quorate_app::state::{
     groups::sources::{self, MemberSources},
-    privileges::Endpoint,
+    privileges::{Endpoint, Right},
     views::offload_administrative,
 };
 use quorate_crest::{
-    ActionDescription, Call, Description, Error, Item, Listing, Object, Query, Resource, Returned, Shape, Totals, Verb,
-    pointer::Names,
+    Action, Call, Error, Item, Listing, Object, Query, Resource, Returned, Shape, Totals, Verb, pointer::Names,
 };
 use serde_json::{Value, json};
 
@@ -75,22 +74,27 @@ impl Resource for Memberships {
         Shape::List
     }
 
-    fn describe(&self) -> Description {
-        Description::of(self.shape())
-            .action(ActionDescription::new(
-                "updateMemberships",
-                "Puts the user into these groups, and out of all others",
-            ))
-            .action(ActionDescription::new(
-                "editMemberships",
-                "Adds the user to the groups in add, and removes it from those in remove",
-            ))
-    }
-
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
         match verb {
             Verb::Query(_) => owner_or_administrator(call, &self.user, verb),
             _ => call.permits(Endpoint::Users, verb),
+        }
+    }
+
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::new(
+                    "updateMemberships",
+                    Right::Modify,
+                    "Puts the user into these groups, and out of all others",
+                ),
+                Action::new(
+                    "editMemberships",
+                    Right::Modify,
+                    "Adds the user to the groups in add, and removes it from those in remove",
+                ),
+            ]
         }
     }
 

@@ -22,9 +22,8 @@ use quorate_app::{
     state::privileges::{Endpoint, Right},
 };
 use quorate_crest::{
-    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource,
-    Returned, Shape, Totals, Verb,
-    permissions::required_right,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
+    Shape, Totals, Verb, action,
     schema::{LeftOut, Schema},
     unchanged,
 };
@@ -102,7 +101,7 @@ fn to_response(service: &Service, schema: &Schema, revision: Option<LogPosition>
 
 /// Allows reading for the owner and administrators, and writing for callers who may write users.
 fn permit(call: &Call<'_>, user: &str, verb: &Verb) -> Result<(), Error> {
-    match required_right(Endpoint::Users, verb) {
+    match call.required_right(verb) {
         Some(Right::Read) => owner_or_administrator(call, user, &Verb::Read(None)),
         _ => call.permits(Endpoint::Users, verb),
     }
@@ -144,13 +143,19 @@ impl Resource for UserServices {
         Endpoint::Users
     }
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                action::ALL_TYPES,
+                action::CREATABLE_TYPES,
+                action::DESCENDANTS,
+                Action::new("unassignServices", Right::Modify, "Takes the services `serviceNames` from the user"),
+            ]
+        }
+    }
+
     fn describe(&self) -> Description {
-        Description::of(self.shape())
-            .titled("Services of a user", "What services say about one user, by their ids")
-            .action(ActionDescription::new("getAllTypes", "Services that users can have"))
-            .action(ActionDescription::new("getCreatableTypes", "Services that the user does not have yet"))
-            .action(ActionDescription::new("nextdescendents", "Services of the user with their attributes"))
-            .action(ActionDescription::new("unassignServices", "Takes the services `serviceNames` from the user"))
+        Description::of(self.shape()).titled("Services of a user", "What services say about one user, by their ids")
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
@@ -226,13 +231,16 @@ impl Resource for UserService {
         Endpoint::Users
     }
 
+    fn actions(&self) -> &'static [Action] {
+        action::OF_TYPE
+    }
+
     fn describe(&self) -> Description {
         let schema = self.service.realm.as_ref().map_or_else(|| json!({"type": "object"}), Schema::json_schema);
         Description::of(self.shape())
             .titled(self.service.name, "What a service says about one user")
             .written(schema)
             .can([Operation::Create, Operation::Read, Operation::Update, Operation::Delete])
-            .configuration()
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {

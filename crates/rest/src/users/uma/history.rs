@@ -1,9 +1,7 @@
 //! `uma/auditHistory`: the latest events of the user's resources, the oldest first.
 
 use super::{PathUser, item, search};
-use quorate_crest::{
-    ActionDescription, Call, Description, Error, Item, Listing, Object, Operation, Query, Resource, Returned,
-};
+use quorate_crest::{Action, Call, Description, Error, Item, Listing, Object, Operation, Query, Resource, Returned};
 use serde_json::json;
 
 pub(super) struct History(pub PathUser);
@@ -31,11 +29,14 @@ impl History {
 impl Resource for History {
     collection_of_user!(put_creates: true);
 
+    fn actions(&self) -> &'static [Action] {
+        const { &[Action::without_right("getHistory", "Returns all events as a list")] }
+    }
+
     fn describe(&self) -> Description {
         Description::of(self.shape())
             .titled("UMA history", "Latest events of a user's resources")
             .can([Operation::Query])
-            .action(ActionDescription::new("getHistory", "Returns all events as a list"))
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {

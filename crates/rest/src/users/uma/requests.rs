@@ -1,9 +1,7 @@
 //! `uma/pendingrequests`: open requests for the user's resources.
 
 use super::{PathUser, item, search};
-use quorate_crest::{
-    ActionDescription, Call, Description, Error, Item, Listing, Object, Operation, Query, Resource, Returned,
-};
+use quorate_crest::{Action, Call, Description, Error, Item, Listing, Object, Operation, Query, Resource, Returned};
 use quorate_oauth2::uma::{
     resource::Scopes,
     sharing::{Sharer, no_request},
@@ -39,14 +37,21 @@ fn approved(content: &Object, id: &str) -> Result<Option<Scopes>, Error> {
 impl Resource for Requests {
     collection_of_user!(put_creates: true);
 
+    fn actions(&self) -> &'static [Action] {
+        const {
+            &[
+                Action::without_right("approve", "Shares `scopes`, or those that were asked for").on_instance(),
+                Action::without_right("deny", "Removes the request").on_instance(),
+                Action::without_right("approveAll", "Approves all requests"),
+                Action::without_right("denyAll", "Denies all requests"),
+            ]
+        }
+    }
+
     fn describe(&self) -> Description {
         Description::of(self.shape())
             .titled("UMA requests", "Requests for access to a user's resources")
             .can([Operation::Read, Operation::Query])
-            .action(ActionDescription::new("approve", "Shares `scopes`, or those that were asked for").on_instance())
-            .action(ActionDescription::new("deny", "Removes the request").on_instance())
-            .action(ActionDescription::new("approveAll", "Approves all requests"))
-            .action(ActionDescription::new("denyAll", "Denies all requests"))
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {

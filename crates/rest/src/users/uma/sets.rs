@@ -7,7 +7,7 @@ use super::{
 };
 use quorate_app::app::Purpose;
 use quorate_crest::{
-    ActionDescription, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
+    Action, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
 };
 use quorate_oauth2::uma::{
     resource::ProtectedResource,
@@ -48,11 +48,16 @@ fn to_response(sharer: &Sharer<'_>, resource: &ProtectedResource, own: &[Label])
 impl Resource for Sets {
     collection_of_user!(put_creates: false);
 
+    fn actions(&self) -> &'static [Action] {
+        const { &[Action::without_right("revokeAll", "Withdraws all shares of the user")] }
+    }
+
     fn describe(&self) -> Description {
-        Description::of(self.shape())
-            .titled("UMA resources", "Resources that a user owns or was given")
-            .can([Operation::Read, Operation::Update, Operation::Query])
-            .action(ActionDescription::new("revokeAll", "Withdraws all shares of the user"))
+        Description::of(self.shape()).titled("UMA resources", "Resources that a user owns or was given").can([
+            Operation::Read,
+            Operation::Update,
+            Operation::Query,
+        ])
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
