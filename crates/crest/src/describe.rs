@@ -106,6 +106,12 @@ impl Description {
         Self { shown, ..self }
     }
 
+    /// Sets one schema for requests and responses.
+    #[must_use]
+    pub fn written_and_shown(self, schema: Value) -> Self {
+        self.written(schema.clone()).shown(schema)
+    }
+
     /// Declares that queries return ids only.
     #[must_use]
     pub fn listing_ids(self) -> Self {

@@ -16,7 +16,7 @@
 //! | API versions                               | [`version`]                              |
 //! | the service *REST APIs*                    | [`settings`]                             |
 //! | transaction ids                            | [`quorate_app::identity::origin::transaction`] |
-//! | API descriptors                            | [`describe`], [`openapi`]                |
+//! | API descriptors                            | [`describe`], [`named_schema`], [`openapi`] |
 //!
 //! # How to add a resource
 //!
@@ -103,6 +103,7 @@ pub mod filter;
 mod history;
 pub mod item;
 pub mod items;
+pub mod named_schema;
 pub mod native;
 pub mod openapi;
 pub mod params;

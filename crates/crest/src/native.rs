@@ -3,6 +3,7 @@
 use crate::{
     Shape,
     describe::{Description, Ids, Operation},
+    named_schema::inlined,
     openapi::{Endpoint, EndpointKind},
 };
 use serde_json::{Map, Value, json};
@@ -34,7 +35,7 @@ pub fn document(endpoints: &[Endpoint]) -> Value {
 /// level.
 fn resource(shape: Shape, description: &Description) -> Value {
     let mut own = Map::new();
-    own.insert("resourceSchema".into(), description.schema.clone());
+    own.insert("resourceSchema".into(), inlined(&description.schema));
     own.insert("mvccSupported".into(), true.into());
     if !description.title.is_empty() {
         own.insert("title".into(), description.title.clone().into());
@@ -73,8 +74,8 @@ fn resource(shape: Shape, description: &Description) -> Value {
         let actions = description.actions.iter().filter(|action| action.on_instance == on_instance);
         let actions = actions.map(|action| {
             json!({
-                "name": action.name, "description": action.text, "request": (action.request)(),
-                "response": action.response.map_or_else(|| json!({}), |schema| schema()),
+                "name": action.name, "description": action.text, "request": inlined(&(action.request)()),
+                "response": action.response.map_or_else(|| json!({}), |schema| inlined(&schema())),
             })
         });
         actions.collect::<Vec<_>>()

@@ -10,6 +10,7 @@ use crate::{
     Shape,
     describe::{Description, Exchange, Ids, Operation},
     error::reason,
+    named_schema,
     version::Version,
 };
 use serde_json::{Map, Value, json};
@@ -50,6 +51,8 @@ pub enum EndpointKind {
         versions: Vec<Version>,
         /// Whether unauthenticated callers may use it.
         is_public: bool,
+        /// Whether administrative access tokens count.
+        accepts_access_tokens: bool,
         /// Description from the resource.
         description: Box<Description>,
     },
@@ -65,6 +68,17 @@ pub struct ServerDescription<'a> {
     pub cookie_name: &'a str,
     /// Whether changes need a header that protects against CSRF.
     pub csrf: bool,
+    /// Where the document has the definitions of [named schemas](named_schema).
+    pub definitions: Definitions,
+}
+
+/// Place of the definitions of named schemas.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Definitions {
+    /// Wherever they are used, for readers that follow no reference.
+    Inline,
+    /// In `components/schemas`, for client generators.
+    Components,
 }
 
 /// Returns the OpenAPI document.
@@ -77,9 +91,23 @@ pub fn document(endpoints: &[Endpoint], about: &ServerDescription<'_>) -> Value 
             tags.push(tag.clone());
         }
         match &endpoint.is {
-            EndpointKind::Resource { shape, versions, is_public, description } => {
-                let resource =
-                    Described { endpoint, shape: *shape, versions, is_public: *is_public, description, about, tag };
+            EndpointKind::Resource { shape, versions, is_public, accepts_access_tokens, description } => {
+                let security = match (is_public, accepts_access_tokens) {
+                    (true, _) => Some(json!([])),
+                    (false, false) => Some(json!([{"session": []}, {"sessionCookie": []}])),
+                    (false, true) => None,
+                };
+                let resource = Described {
+                    endpoint,
+                    shape: *shape,
+                    versions,
+                    is_public: *is_public,
+                    security,
+                    description,
+                    about,
+                    tag,
+                };
+
                 if endpoint.part == Part::All {
                     put(&mut paths, &endpoint.path, resource.own());
                 }
@@ -106,8 +134,8 @@ pub fn document(endpoints: &[Endpoint], about: &ServerDescription<'_>) -> Value 
         "servers": [{"url": about.server}],
         "tags": tags,
         "paths": paths,
-        "components": components(about),
-        "security": [{"session": []}, {"sessionCookie": []}],
+        "components": components(endpoints, about),
+        "security": [{"session": []}, {"sessionCookie": []}, {"accessToken": []}],
     })
 }
 
@@ -143,7 +171,40 @@ fn operation_id(path: &str, verb: &str) -> String {
     format!("{}_{verb}", name.trim_matches('_'))
 }
 
-fn components(about: &ServerDescription<'_>) -> Value {
+/// Returns the definitions of all named schemas.
+fn definitions(endpoints: &[Endpoint]) -> Map<String, Value> {
+    let descriptions = endpoints.iter().filter_map(|endpoint| match &endpoint.is {
+        EndpointKind::Resource { description, .. } => Some(description),
+        EndpointKind::Plain(_) => None,
+    });
+
+    let mut definitions = Map::new();
+    for description in descriptions {
+        let of_actions = description.actions.iter().flat_map(|action| [Some(action.request), action.response]);
+        let mut schemas: Vec<Value> = of_actions.flatten().map(|schema| schema()).collect();
+        schemas.extend([description.schema.clone(), description.shown.clone()]);
+
+        for (name, definition) in schemas.iter().flat_map(named_schema::definitions) {
+            definitions.entry(name).or_insert_with(|| for_openapi(definition));
+        }
+        if let Some(shown) = named_schema::name(&description.shown).and_then(|name| definitions.get_mut(name)) {
+            describe_item(shown);
+        }
+    }
+    definitions
+}
+
+/// Turns the schema of content into that of a response: the framework adds two members, and `_fields` removes any.
+fn describe_item(schema: &mut Value) {
+    let Some(keywords) = schema.as_object_mut() else { return };
+    keywords.remove("required");
+
+    for member in ["_id", "_rev"] {
+        schema["properties"][member] = json!({"type": "string"});
+    }
+}
+
+fn components(endpoints: &[Endpoint], about: &ServerDescription<'_>) -> Value {
     let text = |description: &str| json!({"type": "string", "description": description});
     let query = |name: &str, description: &str, schema: Value| json!({"name": name, "in": "query", "description": description, "schema": schema});
     let parameters = json!({
@@ -183,12 +244,19 @@ fn components(about: &ServerDescription<'_>) -> Value {
             },
         },
     });
+
+    let mut schemas = Map::from_iter([("Error".to_owned(), error), ("Patch".to_owned(), patch)]);
+    if about.definitions == Definitions::Components {
+        schemas.extend(definitions(endpoints));
+    }
+
     json!({
         "parameters": parameters,
-        "schemas": {"Error": error, "Patch": patch},
+        "schemas": schemas,
         "securitySchemes": {
             "session": {"type": "apiKey", "in": "header", "name": about.cookie_name},
             "sessionCookie": {"type": "apiKey", "in": "cookie", "name": about.cookie_name},
+            "accessToken": {"type": "http", "scheme": "bearer"},
         },
     })
 }
@@ -217,22 +285,40 @@ struct Described<'e> {
     shape: Shape,
     versions: &'e [Version],
     is_public: bool,
+    /// Accepted credentials, if they differ from those of the document.
+    security: Option<Value>,
     description: &'e Description,
     about: &'e ServerDescription<'e>,
     tag: String,
 }
 
 impl Described<'_> {
+    /// Converts a schema of the description.
+    fn schema(&self, schema: &Value) -> Value {
+        match self.about.definitions {
+            Definitions::Inline => for_openapi(&named_schema::inlined(schema)),
+            Definitions::Components => for_openapi(schema),
+        }
+    }
+
+    /// Returns the schema of content in requests.
+    fn written(&self) -> Value {
+        let Description { schema, shown, .. } = self.description;
+        let written = self.schema(schema);
+
+        // A definition that also describes responses requires no member.
+        let is_shared = schema == shown && named_schema::name(&written).is_some();
+        match named_schema::definition(schema).and_then(|definition| definition.get("required")) {
+            Some(required) if is_shared => json!({"allOf": [written], "required": required}),
+            _ => written,
+        }
+    }
+
     /// Returns the schema of responses, including the members that the framework adds.
     fn shown(&self) -> Value {
-        let mut shown = for_openapi(&self.description.shown);
-        if let Some(schema) = shown.as_object_mut() {
-            schema.remove("required"); // `_fields` leaves out what it likes
-            let properties = schema.entry("properties").or_insert_with(|| json!({}));
-            if let Some(properties) = properties.as_object_mut() {
-                properties.insert("_id".into(), json!({"type": "string"}));
-                properties.insert("_rev".into(), json!({"type": "string"}));
-            }
+        let mut shown = self.schema(&self.description.shown);
+        if named_schema::name(&shown).is_none() {
+            describe_item(&mut shown);
         }
         shown
     }
@@ -275,8 +361,8 @@ impl Described<'_> {
         if !self.description.text.is_empty() {
             operation["description"] = self.description.text.clone().into();
         }
-        if self.is_public {
-            operation["security"] = json!([]);
+        if let Some(security) = &self.security {
+            operation["security"] = security.clone();
         }
         operation
     }
@@ -333,7 +419,7 @@ impl Described<'_> {
             let parameters = vec![fields(), parameter("ifMatch"), parameter("ifNoneMatch")];
             let text = if creates { "Create or update" } else { "Update" };
             let mut put = self.operation(&name("put"), text, true, parameters, answers);
-            put["requestBody"] = body(for_openapi(&description.schema), true);
+            put["requestBody"] = body(self.written(), true);
             entry.insert("put".into(), put);
         }
         if description.has(Operation::Patch) {
@@ -402,15 +488,15 @@ impl Described<'_> {
         let mut results: Vec<Value> = Vec::new();
         let mut requests: Vec<Value> = Vec::new();
         for action in &actions {
-            requests.push(for_openapi(&(action.request)()));
+            requests.push(self.schema(&(action.request)()));
             match action.response {
-                Some(schema) => results.push(for_openapi(&schema())),
+                Some(schema) => results.push(self.schema(&schema())),
                 None => drop(answers.insert("204".into(), json!({"description": "Done"}))),
             }
         }
         if creates {
             names.insert(0, "create");
-            requests.push(for_openapi(&self.description.schema));
+            requests.push(self.written());
             answers.insert("201".into(), answer("The resource, created", self.shown()));
         }
         if !results.is_empty() {
@@ -513,6 +599,14 @@ const KEYWORDS: [&str; 22] = [
 /// Converts a JSON schema to OpenAPI 3.0. Unknown keywords are removed, `required` in members becomes a list, and the
 /// type `null` becomes `nullable`.
 pub fn for_openapi(schema: &Value) -> Value {
+    if let Some(reference) = named_schema::name(schema).map(named_schema::reference) {
+        // OpenAPI 3.0 ignores keywords beside a reference.
+        return match schema.get("description") {
+            Some(description) => json!({"allOf": [reference], "description": description}),
+            None => reference,
+        };
+    }
+
     let Value::Object(schema) = schema else {
         return json!({});
     };

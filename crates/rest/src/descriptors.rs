@@ -19,7 +19,7 @@ use quorate_crest::{
     Error, Params, RestSettings,
     describe::Exchange,
     native,
-    openapi::{self, ServerDescription},
+    openapi::{self, Definitions, ServerDescription},
     response::{self, ResourceResponse, ResponseFormat},
 };
 use serde_json::json;
@@ -80,10 +80,14 @@ pub(super) async fn answer(
                 server: format!("{deployment}/json"),
                 cookie_name: &app.site().cookie_name,
                 csrf: settings.csrf,
+                definitions: Definitions::Inline,
             };
             match params.get("_api") {
                 Some("complete") => complete::document(
-                    openapi::document(&below.endpoints(&quorate_raft::RealmPath::root()), &about),
+                    openapi::document(
+                        &below.endpoints(&quorate_raft::RealmPath::root()),
+                        &ServerDescription { definitions: Definitions::Components, ..about },
+                    ),
                     &deployment,
                 ),
                 _ => openapi::document(&endpoints, &about),

@@ -335,6 +335,7 @@ impl Route {
                 shape: resource.shape(),
                 versions: resource.versions().to_vec(),
                 is_public: resource.is_public(),
+                accepts_access_tokens: resource.accepts_access_tokens(),
                 description: Box::new(resource.describe()),
             },
             (None, Target::Plain { exchanges, .. }) => EndpointKind::Plain(exchanges.to_vec()),

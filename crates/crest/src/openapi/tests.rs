@@ -8,6 +8,7 @@ fn about() -> ServerDescription<'static> {
         server: "https://am.example.com/am/json".into(),
         cookie_name: "iPlanetDirectoryPro",
         csrf: true,
+        definitions: Definitions::Inline,
     }
 }
 
@@ -16,6 +17,7 @@ fn resource(path: &str, shape: Shape, description: Description) -> Endpoint {
         shape,
         versions: vec![Version(1, 0), Version(2, 1)],
         is_public: false,
+        accepts_access_tokens: true,
         description: Box::new(description),
     };
     Endpoint { path: path.into(), part: Part::All, is }
@@ -104,6 +106,7 @@ fn strangers_are_told_where_they_may() {
         request: Some(json!({"type": "object"})),
         answers: vec![(200, json!({"type": "object"}))],
         is_public: true,
+        accepts_access_tokens: true,
     };
     let plain = Endpoint { path: "/authenticate".into(), part: Part::All, is: EndpointKind::Plain(vec![exchange]) };
     let silent = Endpoint { path: "/silent".into(), part: Part::All, is: EndpointKind::Plain(Vec::new()) };
@@ -135,4 +138,52 @@ fn a_document_is_consistent() {
     ];
     let document = document(&endpoints, &about());
     check(&document);
+}
+
+/// A note.
+#[derive(schemars::JsonSchema)]
+#[expect(dead_code, reason = "only its schema is used")]
+struct Note {
+    text: String,
+    /// Who wrote it.
+    author: Option<Author>,
+}
+
+#[derive(schemars::JsonSchema)]
+#[expect(dead_code, reason = "only its schema is used")]
+struct Author {
+    age: Option<u8>,
+}
+
+fn notes(definitions: Definitions) -> Value {
+    let description = Description::of(Shape::Singleton).written_and_shown(named_schema::of::<Note>());
+    let endpoints = [resource("/note", Shape::Singleton, description)];
+
+    document(&endpoints, &ServerDescription { definitions, ..about() })
+}
+
+const WRITTEN_NOTE: &str = "/paths/~1note/put/requestBody/content/application~1json/schema";
+
+#[test]
+fn named_schemas_are_components_for_generators() {
+    let document = notes(Definitions::Components);
+    check(&document);
+
+    let written = json!({"allOf": [named_schema::reference("Note")], "required": ["text"]});
+    assert_eq!(document.pointer(WRITTEN_NOTE), Some(&written));
+
+    let note = &document["components"]["schemas"]["Note"];
+    assert_eq!((&note["properties"]["_rev"]["type"], note.get("required")), (&json!("string"), None));
+}
+
+#[test]
+fn named_schemas_are_inline_for_other_readers() {
+    let document = notes(Definitions::Inline);
+    let author = &document.pointer(WRITTEN_NOTE).expect("a schema")["properties"]["author"];
+
+    assert_eq!(author["description"], "Who wrote it.");
+    assert_eq!(
+        author["properties"]["age"],
+        json!({"type": "integer", "format": "int64", "minimum": 0, "maximum": 255})
+    );
 }
