@@ -11,6 +11,7 @@
 //! | the rule as a line for a file              | `line`      |
 //! | existing rules that an approval weakens    | `weakening` |
 //! | who may approve, and delete an approval    | `approver`  |
+//! | requests and responses                     | [`schema`]  |
 //! | mail and events                            | [`notices`] |
 
 mod approver;
@@ -18,6 +19,7 @@ mod author;
 mod decision;
 mod line;
 pub mod notices;
+pub mod schema;
 mod weakening;
 
 use crate::apis;
@@ -36,14 +38,16 @@ use quorate_app::{
 use quorate_base::host;
 use quorate_crest::{
     Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
-    Shape, Totals, Verb, pointer::Names, unchanged,
+    Shape, Totals, Verb, describe::Ids, named_schema, pointer::Names, unchanged,
 };
-use quorate_policy::api::{AccessRule, InvalidApi, RuleClient};
+use quorate_policy::api::{AccessRule, InvalidApi, RuleClient, wire};
 use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write};
 use quorate_rest::{
     authorization::object,
     ownership::{Manager, Ownable, invalid},
 };
+use schema::{Approval, Catalog, CatalogEntry, NewAccessRequest, Rejection, Shown};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -58,7 +62,8 @@ const RETENTION: i64 = 90 * 24 * 3600 * 1000;
 /// The resource `access-requests`.
 pub struct AccessRequests;
 
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "AccessRequestStatus")]
 #[serde(rename_all = "lowercase")]
 enum Status {
     Pending,
@@ -97,18 +102,6 @@ struct Basis {
     weakened: String,
 }
 
-/// A request in a response.
-#[derive(Serialize)]
-struct Shown {
-    #[serde(flatten)]
-    request: AccessRequest,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    weakens: Vec<AccessRule>,
-    /// The teams that own the client.
-    #[serde(rename = "clientTeams", skip_serializing_if = "Vec::is_empty")]
-    client_teams: Vec<String>,
-}
-
 impl AccessRequest {
     /// Reads a request, unless it is void or has outlived its retention.
     fn read(views: &Views, realm: &RealmPath, entry: &Entry) -> Option<Self> {
@@ -143,14 +136,24 @@ impl AccessRequest {
         if let Some(decision) = self.decision.as_mut().filter(|decision| decision.source.is_some()) {
             decision.line = line::of(&self.rule).filter(|_| !self.client_deleted);
         }
-        self.basis = None;
 
         let client = call.app.views().entry(&Ownable::Client.key(call.realm, &self.client));
         let owners = client.filter(|_| !self.client_deleted).map(|client| owners::of(&client)).unwrap_or_default();
         let client_teams = owners.iter().filter(|owner| owner.is_team()).map(|team| team.parts().1.to_owned());
 
-        let shown = Shown { request: self, weakens, client_teams: client_teams.collect() };
-        Item::new(id, Some(revision), object(json!(shown)))
+        let shown = Shown {
+            api: self.api,
+            client: self.client,
+            rule: self.rule,
+            status: self.status,
+            requested_by: self.requested_by,
+            requested_at: self.requested_at,
+            decision: self.decision,
+            client_deleted: wire::flag(self.client_deleted),
+            weakens: wire::non_empty(weakens),
+            client_teams: wire::non_empty(client_teams),
+        };
+        Item::new(id, Some(revision), object(wire::to_json(&shown)))
     }
 
     fn write(&self, call: &Call<'_>, id: &str, when: Precondition) -> Write {
@@ -242,25 +245,6 @@ fn parse(call: &Call<'_>, content: &Object) -> Result<AccessRequest, Error> {
     })
 }
 
-/// Returns the schema of a new request: an access rule for a named client, and its API.
-fn request_schema() -> Value {
-    let mut schema = apis::rule_schema();
-    schema["required"] = json!(["api", "client", "scopes", "reason"]);
-    if let Some(properties) = schema["properties"].as_object_mut() {
-        properties.remove("selfRegistered");
-        properties.insert("api".to_owned(), json!({"type": "string", "description": "Name of the API"}));
-    }
-    schema
-}
-
-fn approval_schema() -> Value {
-    json!({"type": "object", "properties": {"comment": {"type": "string"}, "expires": {"type": "string"}}})
-}
-
-fn rejection_schema() -> Value {
-    json!({"type": "object", "properties": {"comment": {"type": "string"}}})
-}
-
 /// Checks the limits for a new request, and returns the writes that delete some void ones.
 fn make_room(call: &Call<'_>, new: &AccessRequest) -> Result<Vec<Write>, Error> {
     let (rows, mut void, mut own) = (call.app.rows(call.realm, Kind::AccessRequest), Vec::new(), 0);
@@ -302,9 +286,14 @@ impl Resource for AccessRequests {
             &[
                 Action::new("approve", Right::Modify, "Adds the rule, or returns its line if a file manages the API")
                     .on_instance()
-                    .takes(approval_schema),
-                Action::new("reject", Right::Modify, "Rejects the request").on_instance().takes(rejection_schema),
-                Action::new("listApis", Right::Read, "Names, descriptions, scopes and teams of all APIs of the realm"),
+                    .takes(named_schema::of::<Approval>)
+                    .answers(named_schema::of::<Shown>),
+                Action::new("reject", Right::Modify, "Rejects the request")
+                    .on_instance()
+                    .takes(named_schema::of::<Rejection>)
+                    .answers(named_schema::of::<Shown>),
+                Action::new("listApis", Right::Read, "Names, descriptions, scopes and teams of all APIs of the realm")
+                    .answers(named_schema::of::<Catalog>),
             ]
         }
     }
@@ -313,8 +302,9 @@ impl Resource for AccessRequests {
         Description::of(Shape::Collection)
             .titled("Access requests", "Access rules that the owner of a client has requested")
             .can([Operation::Create, Operation::Read, Operation::Delete, Operation::Query])
-            .written(request_schema())
-            .shown(json!({"type": "object"}))
+            .ids(Ids::Server)
+            .written(named_schema::of::<NewAccessRequest>())
+            .shown(named_schema::of::<Shown>())
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
@@ -377,12 +367,9 @@ impl Resource for AccessRequests {
             (None, "listApis") => {
                 let mut apis = call.app.views().apis.in_realm(call.realm);
                 apis.sort_by(|one, other| one.api.name.cmp(&other.api.name));
-                let listed = apis.iter().map(|it| &it.api);
-                let listed =
-                    listed.map(|api| {
-json!({"name": api.name, "description": api.description, "scopes": api.scopes, "teams": api.teams()})
-});
-                Ok(json!({"result": Value::from_iter(listed)}).into())
+
+                let result = apis.iter().map(|declared| CatalogEntry::of(&declared.api)).collect();
+                Ok(json!(Catalog { result }).into())
             }
             _ => Err(Error::no_action(name)),
         }

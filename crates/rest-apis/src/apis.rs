@@ -30,7 +30,7 @@ mod proposal;
 mod reach;
 pub(crate) mod removals;
 mod reservations;
-mod schema;
+pub mod schema;
 pub(crate) mod subjects;
 mod test_run;
 mod validation;
@@ -48,11 +48,11 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape,
-    Totals, Verb, patch, pointer::Names, reused_names, scan::aside, unchanged,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource,
+    Returned, Shape, Totals, Verb, named_schema, patch, pointer::Names, reused_names, scan::aside, unchanged,
 };
 use quorate_policy::{
-    api::{AccessRule, Api},
+    api::{AccessRule, Api, wire},
     error::excerpt,
 };
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write, documents::Change};
@@ -66,7 +66,6 @@ use serde_json::Value;
 use std::sync::Arc;
 use validation::{invalid, too_large};
 
-pub(crate) use schema::rule as rule_schema;
 pub(crate) use validation::identity_of;
 
 /// The resource `apis`.
@@ -323,24 +322,28 @@ impl Resource for Apis {
                     "Says which scopes a client gets, or whether a request passes, and why",
                 )
                 .on_instance()
-                .takes(schema::explain_request)
-                .answers(schema::explain_response),
+                .takes(named_schema::of::<schema::ApiQuestion>)
+                .answers(named_schema::of::<schema::ApiExplanation>),
                 Action::new("test", Right::Explain, "Runs the tests of the API")
                     .on_instance()
-                    .answers(schema::test_results),
+                    .answers(named_schema::of::<schema::ApiTestResults>),
                 Action::new("proposeRules", Right::Explain, "Proposes access rules for the callers that were denied")
                     .on_instance()
-                    .answers(schema::proposal),
+                    .answers(named_schema::of::<schema::RuleProposal>),
                 Action::new("inspectToken", Right::Explain, "Returns the type, owner and state of a token")
-                    .takes(schema::token)
-                    .answers(schema::inspected_token),
+                    .takes(named_schema::of::<schema::TokenQuestion>)
+                    .answers(named_schema::of::<schema::InspectedToken>),
                 Action::new("reachable", Right::Explain, "The access rules of all APIs that apply to a `user`"),
             ]
         }
     }
 
     fn describe(&self) -> Description {
-        schema::description()
+        Description::of(Shape::Collection)
+            .titled("APIs", "APIs with their scopes, access rules and gateway routes")
+            .written_and_shown(named_schema::of::<wire::Api>())
+            .and(Operation::Patch)
+            .error(429)
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

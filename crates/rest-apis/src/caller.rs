@@ -1,7 +1,7 @@
 //! `{realm}/serverinfo/caller`: who the caller is, and what it may do in this realm. AM has no such API.
 
+use crate::time::Time;
 use quorate_app::{
-    audit::topic::timestamp,
     identity::{access_token::TokenRights, caller::Caller, names},
     state::{
         agent_identity,
@@ -9,11 +9,14 @@ use quorate_app::{
         privileges::{Endpoint, Privilege, Right},
     },
 };
-use quorate_crest::{Call, Description, Error, Item, Operation, Resource, Shape, Verb};
+use quorate_crest::{Call, Description, Error, Item, Operation, Resource, Shape, Verb, named_schema};
 use quorate_policy::api::{READ_SCOPE, WRITE_SCOPE};
 use quorate_raft::{Kind, RealmPath};
 use quorate_rest::authorization::object;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::json;
+use std::collections::BTreeMap;
 
 /// The groups of resources whose rights are listed, by their names in the response.
 const AREAS: [(&str, Endpoint); 8] = [
@@ -30,9 +33,45 @@ const AREAS: [(&str, Endpoint); 8] = [
 const RIGHTS: [(&str, Right); 4] =
     [("read", Right::Read), ("modify", Right::Modify), ("explain", Right::Explain), ("support", Right::Support)];
 
+/// Names of rights, by area.
+type Rights = BTreeMap<&'static str, Vec<&'static str>>;
+
+/// Who the caller is, and what it may do in this realm.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Caller")]
+struct Shown<'a> {
+    name: String,
+    /// `user`, `client` or `agent`.
+    r#type: &'a str,
+    /// The `sub` of its tokens.
+    subject: &'a str,
+    /// Realm to which it belongs.
+    realm: &'a str,
+    /// Workload that has authenticated as this client.
+    #[schemars(extend("nullable" = true))]
+    workload: Option<&'a str>,
+    privileges: Vec<&'a str>,
+    /// Rights that its privileges give, by area.
+    rights: Rights,
+    teams: Vec<&'a str>,
+    owns: OwnedObjects,
+    /// Scope of its access token.
+    #[schemars(extend("nullable" = true))]
+    scope: Option<&'a str>,
+    /// End of its login.
+    expires: Time,
+}
+
+/// Names of the APIs and clients that the caller owns.
+#[derive(Serialize, JsonSchema)]
+struct OwnedObjects {
+    apis: Vec<String>,
+    clients: Vec<String>,
+}
+
 /// Returns the rights that the caller's privileges give, by area. The scope of a token can limit them further.
-fn rights(caller: &Caller, realm: &RealmPath) -> Value {
-    let of = |endpoint: Endpoint, realm: &RealmPath| -> Value {
+fn rights(caller: &Caller, realm: &RealmPath) -> Rights {
+    let of = |endpoint: Endpoint, realm: &RealmPath| -> Vec<&'static str> {
         let held = RIGHTS.into_iter().filter(|(_, right)| caller.may(endpoint, *right, realm));
         held.map(|(name, _)| name).collect()
     };
@@ -42,16 +81,17 @@ fn rights(caller: &Caller, realm: &RealmPath) -> Value {
 }
 
 /// Returns the names of the APIs and clients that the caller owns.
-fn owned(call: &Call<'_>, memberships: &Memberships) -> Value {
+fn owned(call: &Call<'_>, memberships: &Memberships) -> OwnedObjects {
     let own = |kind: Kind| {
         let rows = call.app.rows(call.realm, kind);
         rows.iter().filter(|row| memberships.own(&row.entry)).cloned().collect::<Vec<_>>()
     };
 
     // The id of an API's document is not spelled as its name is.
-    let apis = own(Kind::Api).into_iter().map(|row| row.entry.glance(|api| api["name"].clone()));
-    let clients = own(Kind::OAuth2Client).into_iter().map(|row| json!(row.id));
-    json!({"apis": apis.collect::<Value>(), "clients": clients.collect::<Value>()})
+    let apis =
+        own(Kind::Api).into_iter().filter_map(|row| row.entry.glance(|api| api["name"].as_str().map(str::to_owned)));
+    let clients = own(Kind::OAuth2Client).into_iter().map(|row| row.id.to_string());
+    OwnedObjects { apis: apis.collect(), clients: clients.collect() }
 }
 
 /// The resource.
@@ -69,6 +109,7 @@ impl Resource for CallerInfo {
                 "The caller's name, privileges, rights, teams, objects and scope, and the end of its login",
             )
             .can([Operation::Read])
+            .shown(named_schema::of::<Shown<'_>>())
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, _: &Verb) -> Result<(), Error> {
@@ -104,18 +145,18 @@ impl Resource for CallerInfo {
         };
         let end = session.created + session.data.max_life;
 
-        let content = json!({
-            "name": caller.present_name(views),
-            "type": kind,
-            "subject": subject,
-            "realm": caller.realm().as_str(),
-            "workload": caller.workload(),
-            "privileges": privileges,
-            "rights": rights(caller, call.realm),
-            "teams": teams,
-            "owns": owned(call, &memberships),
-            "scope": scope,
-            "expires": timestamp(i64::try_from(end.unix_millis()).unwrap_or(i64::MAX)),
+        let content = json!(Shown {
+            name: caller.present_name(views),
+            r#type: kind,
+            subject: &subject,
+            realm: caller.realm().as_str(),
+            workload: caller.workload(),
+            privileges,
+            rights: rights(caller, call.realm),
+            teams,
+            owns: owned(call, &memberships),
+            scope,
+            expires: Time(end.unix_millis()),
         });
         Ok(Item::new("caller", None, object(content)))
     }

@@ -1,18 +1,20 @@
 //! `{realm}/realm-audit/checks`: the numbers of gateway checks over time, by API, from all nodes. AM has no such API.
 
-use crate::api_usage::nodes_schema;
+use crate::time::Time;
 use quorate_app::{
     app::usage::history::{HistoryInquiry, HistoryReport},
-    audit::topic::timestamp,
     state::privileges::{Endpoint, Right},
 };
-use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape, Verb};
+use quorate_crest::{Call, Description, Error, Item, Operation, Resource, Shape, Verb, named_schema};
 use quorate_rest::{
     authorization::object,
     ownership::{Manager, Ownable},
 };
 use quorate_usage::history::{Counts, Period};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::json;
+use std::collections::BTreeMap;
 
 /// The resource.
 pub struct CheckHistory;
@@ -25,10 +27,38 @@ fn period(call: &Call<'_>) -> Result<Period, Error> {
     }
 }
 
-fn shown(counts: &[Counts]) -> Value {
-    let series = |number: fn(&Counts) -> u64| counts.iter().map(number).collect::<Vec<_>>();
+/// Numbers of gateway checks over time.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(rename = "CheckHistory")]
+struct Shown {
+    /// Start of the first interval.
+    start: Time,
+    interval_seconds: u64,
+    /// Number of intervals.
+    intervals: u64,
+    /// The checks of each API, by its name.
+    apis: BTreeMap<String, CheckSeries>,
+    /// Nodes whose checks are missing.
+    unreachable_nodes: Vec<u64>,
+    /// Whether it has only the APIs that the caller owns.
+    filtered_by_ownership: bool,
+}
 
-    json!({"allowed": series(|it| it.allowed), "denied": series(|it| it.denied)})
+/// Numbers of checks, one for each interval.
+#[derive(Serialize, JsonSchema)]
+struct CheckSeries {
+    allowed: Vec<u64>,
+    denied: Vec<u64>,
+}
+
+impl CheckSeries {
+    fn of(counts: &[Counts]) -> Self {
+        Self {
+            allowed: counts.iter().map(|it| it.allowed).collect(),
+            denied: counts.iter().map(|it| it.denied).collect(),
+        }
+    }
 }
 
 impl Resource for CheckHistory {
@@ -41,21 +71,10 @@ impl Resource for CheckHistory {
     }
 
     fn describe(&self) -> Description {
-        let series = json!({"type": "array", "items": {"type": "integer"}, "description": "One number per interval"});
-        let of_api = json!({"type": "object", "properties": {"allowed": series, "denied": series}});
-        let properties = json!({
-            "start": {"type": "string", "format": "date-time"},
-            "intervalSeconds": {"type": "integer"},
-            "intervals": {"type": "integer"},
-            "apis": {"type": "object", "additionalProperties": of_api},
-            "unreachableNodes": nodes_schema(),
-            "filteredByOwnership": {"type": "boolean"},
-        });
-
         Description::of(Shape::Singleton)
             .titled("Gateway checks", "Allowed and denied checks of each API in the last `period`: `hour` or `day`")
             .can([Operation::Read])
-            .shown(json!({"type": "object", "properties": properties}))
+            .shown(named_schema::of::<Shown>())
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
@@ -74,15 +93,15 @@ impl Resource for CheckHistory {
 
         let manager = Manager::of(call, Ownable::Api, Right::Read);
         let visible = apis.iter().filter(|(name, _)| manager.manages_named(name));
-        let apis: Object = visible.map(|(name, counts)| (name.to_string(), shown(counts))).collect();
+        let apis = visible.map(|(name, counts)| (name.to_string(), CheckSeries::of(counts))).collect();
 
-        let content = json!({
-            "start": timestamp((period.first(now) * period.interval()).cast_signed()),
-            "intervalSeconds": period.interval() / 1000,
-            "intervals": period.intervals(),
-            "apis": apis,
-            "unreachableNodes": unreachable_nodes,
-            "filteredByOwnership": manager.into_limit().is_some(),
+        let content = json!(Shown {
+            start: Time(period.first(now) * period.interval()),
+            interval_seconds: period.interval() / 1000,
+            intervals: period.intervals(),
+            apis,
+            unreachable_nodes,
+            filtered_by_ownership: manager.into_limit().is_some(),
         });
         Ok(Item::new("checks", None, object(content)))
     }

@@ -12,8 +12,8 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    Call, Description, Error, Item, Listing, Operation, Query, Resource, Shape, Totals, Verb, pointer::Names,
-    scan::aside,
+    Call, Description, Error, Item, Listing, Operation, Query, Resource, Shape, Totals, Verb, named_schema,
+    pointer::Names, scan::aside,
 };
 use quorate_policy::error::excerpt;
 use quorate_raft::{Kind, RealmPath};
@@ -21,11 +21,25 @@ use quorate_rest::{
     authorization::object,
     ownership::{Manager, Ownable},
 };
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc};
 
 /// The resource `client-access`.
 pub struct ClientAccess;
+
+/// The rules that name a client, and its denials, in all APIs.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(rename = "ClientAccess")]
+struct Shown<'a> {
+    apis: &'a [AtApi<'a>],
+    /// Whether an API has the name of the client.
+    is_api: bool,
+    /// Nodes whose unsaved usage is missing.
+    unreachable_nodes: &'a [u64],
+}
 
 /// The rules and the usage of a realm's APIs.
 struct Sources {
@@ -63,7 +77,7 @@ impl Sources {
 
     fn item(&self, client: &str, apis: &[AtApi<'_>]) -> Item {
         let is_api = self.views.apis.named(&self.realm, client).is_some();
-        let content = json!({"apis": apis, "isApi": is_api, "unreachableNodes": self.usage.unreachable_nodes});
+        let content = json!(Shown { apis, is_api, unreachable_nodes: &self.usage.unreachable_nodes });
 
         Item::new(client, None, object(content))
     }
@@ -84,16 +98,10 @@ impl Resource for ClientAccess {
     }
 
     fn describe(&self) -> Description {
-        let properties = json!({
-            "apis": {"type": "array", "items": at_api::schema()},
-            "isApi": {"type": "boolean", "description": "Whether an API has the name of the client"},
-            "unreachableNodes": crate::api_usage::nodes_schema(),
-        });
-
         Description::of(Shape::Collection)
             .titled("Access of clients", "The rules that name a client, and its denials, in all APIs")
             .can([Operation::Read, Operation::Query])
-            .shown(json!({"type": "object", "properties": properties}))
+            .shown(named_schema::of::<Shown<'_>>())
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {

@@ -24,17 +24,19 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    Action, Call, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape, Verb,
+    Action, Call, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape, Verb, named_schema,
 };
 use quorate_policy::error::excerpt;
 use quorate_raft::{FormatLevel, Precondition, Rejection};
 use quorate_rest::{
+    authorization::object,
     deletions::UnfinishedDeletions,
     ownership::{Manager, Ownable},
 };
-use serde::Deserialize;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// The name by which all removals of an object are released.
 const ALL_REMOVALS: &str = "removed";
@@ -54,17 +56,21 @@ enum Change {
 }
 
 /// Content of both actions.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "HoldSelection")]
 struct Selection {
+    /// Names of the settings.
+    #[schemars(length(min = 1))]
     settings: Vec<String>,
 }
 
-fn selection_schema() -> Value {
-    json!({
-        "type": "object", "required": ["settings"], "additionalProperties": false,
-        "properties": {"settings": {"type": "array", "items": {"type": "string"}, "minItems": 1}},
-    })
+/// Settings that owners cannot loosen.
+#[derive(Default, Serialize, JsonSchema)]
+#[schemars(rename = "Holds")]
+struct Held {
+    /// The limit of each setting, by its name.
+    held: BTreeMap<String, Value>,
 }
 
 /// Returns `body` with the values that the stored object inherits.
@@ -72,10 +78,6 @@ fn with_inherited(call: &Call<'_>, stored: &Entry, body: &Value) -> Value {
     let group = inheritance::group(call.app.views(), stored);
 
     inheritance::merged(body, group.as_deref().map(Entry::json)).into_owned()
-}
-
-fn listing(held: Value) -> Object {
-    Object::from_iter([("held".to_owned(), held)])
 }
 
 fn release_removals(holds: &mut Holds, name: &str) -> Result<(), Error> {
@@ -111,7 +113,7 @@ impl HoldsOf {
             held.clear();
         }
 
-        listing(json!(held))
+        object(json!(Held { held }))
     }
 
     fn setting(&self, name: &str) -> Result<&'static Setting, Error> {
@@ -169,7 +171,7 @@ impl HoldsOf {
         if change == Change::Release && names == [DELETED] {
             let write = deleted::release(call, self.kind, &self.name).ok_or_else(Error::not_found)?;
             call.write_all(vec![write]).await?;
-            return Ok(listing(json!({})));
+            return Ok(object(json!(Held::default())));
         }
 
         let key = self.kind.key(call.realm, &self.name);
@@ -211,8 +213,12 @@ impl Resource for HoldsOf {
     fn actions(&self) -> &'static [Action] {
         const {
             &[
-                Action::new("hold", Right::Modify, "Holds settings at their values").takes(selection_schema),
-                Action::new("release", Right::Modify, "Leaves settings to the owners").takes(selection_schema),
+                Action::new("hold", Right::Modify, "Holds settings at their values")
+                    .takes(named_schema::of::<Selection>)
+                    .answers(named_schema::of::<Held>),
+                Action::new("release", Right::Modify, "Leaves settings to the owners")
+                    .takes(named_schema::of::<Selection>)
+                    .answers(named_schema::of::<Held>),
             ]
         }
     }
@@ -221,6 +227,7 @@ impl Resource for HoldsOf {
         Description::of(Shape::Singleton)
             .titled("Holds", "Settings that owners cannot loosen")
             .can([Operation::Read])
+            .shown(named_schema::of::<Held>())
             .error(409)
     }
 

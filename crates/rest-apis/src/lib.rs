@@ -24,6 +24,7 @@ pub mod client_access;
 pub mod group_relations;
 pub mod holds;
 pub mod teams;
+mod time;
 pub mod workload_issuers;
 
 use quorate_rest::{Routes, Scope, ownership::Ownable};

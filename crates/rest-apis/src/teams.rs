@@ -17,12 +17,12 @@ use quorate_app::{
 };
 use quorate_crest::{
     Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource, Shape, Totals,
-    Verb, patch,
+    Verb, named_schema, patch,
     pointer::Names,
     reused_names::{self, in_new_entries},
     unchanged,
 };
-use quorate_policy::api::{AllowedGroup, InvalidApi, Team};
+use quorate_policy::api::{AllowedGroup, InvalidApi, Team, wire};
 use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write};
 use quorate_rest::{
     authorization::object,
@@ -162,34 +162,9 @@ impl Resource for Teams {
     }
 
     fn describe(&self) -> Description {
-        let text = |description: &str| json!({"type": "string", "description": description});
-        let member = json!({"type": "object", "properties": {"group": text("Name of a group"), "client": text("Id of a client")}});
-        let workloads = json!({"type": "object", "required": ["issuer", "claims"], "properties": {
-            "issuer": text("Name of a workload issuer"),
-            "claims": {"type": "object", "description": "Claims that all these workloads have, such as a namespace"},
-        }});
-        let schema = json!({"type": "object", "required": ["prefix"], "properties": {
-            "name": text("Name, in lower case"),
-            "description": text("Text for administrators"),
-            "prefix": text("Start of the names of the APIs and clients that its members create"),
-            "hosts": {"type": "array", "items": text("hr.example.com, *.hr.example.com or api.example.com/hr")},
-            "members": {"type": "array", "items": member, "description": "Groups and clients"},
-            "allowedGroups": {
-                "type": "array", "items": text("Name of a group, or the start of names such as tenant-*"),
-                "description": "Groups that its APIs may name. Without it, routes name none, and access rules any.",
-            },
-            "allowedAttributes": {
-                "type": "array", "items": text("Name of an attribute, such as departmentNumber"),
-                "description": "Attributes of users that its routes may compare",
-            },
-            "allowedWorkloads": {
-                "type": "array", "items": workloads,
-                "description": "Workloads that it may bind to its clients",
-            },
-        }});
         Description::of(Shape::Collection)
             .titled("Teams", "Groups and clients that manage their own APIs and clients")
-            .written(schema)
+            .written_and_shown(named_schema::of::<wire::Team>())
             .and(Operation::Patch)
     }
 

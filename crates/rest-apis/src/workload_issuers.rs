@@ -161,8 +161,7 @@ impl Resource for WorkloadIssuers {
         Description::of(self.shape())
             .titled("Workload issuers", "Platforms whose tokens authenticate clients")
             .and(Operation::Patch)
-            .written(schema::written())
-            .shown(schema::shown())
+            .written_and_shown(schema::issuer())
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

@@ -15,17 +15,20 @@ use quorate_crest::{Call, Error, Object};
 use quorate_policy::api::{AccessRule, Api, MAX_TEXT};
 use quorate_raft::Precondition;
 use quorate_rest::ownership::{Manager, Ownable, invalid};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 const REPLACED: &str = "its user or group was deleted after the request, and another one has that name now";
 
 /// Who has decided a request, and when.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "AccessRequestDecision")]
 pub(super) struct Decision {
     /// Universal id of the caller.
     by: String,
+    #[schemars(extend("format" = "date-time"))]
     pub at: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     comment: Option<String>,

@@ -18,7 +18,7 @@ use quorate_decisions::Question;
 use quorate_gateway::explanation::{self, ConditionResult, Credentials, Explanation, Request, Simulation};
 use quorate_oauth2::apis::target::short_form;
 use quorate_policy::{
-    api::{AssumedLogin, MAX_SCOPES, Route, host_key},
+    api::{AssumedLogin, MAX_SCOPES, Route, host_key, wire},
     audience::GRANT,
     error::excerpt,
     explain::MAX_SHOWN,
@@ -34,9 +34,6 @@ use quorate_tokens::{apis::decision::ApiQuestion, settings::client::Client};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, net::IpAddr, sync::Arc};
 
-const FIELDS: [&str; 10] =
-    ["client", "user", "scopes", "login", "address", "method", "host", "path", "upgrade", "token"];
-
 /// The fields that ask for the decision on a request.
 const REQUEST_FIELDS: [&str; 5] = ["method", "host", "path", "upgrade", "token"];
 
@@ -48,8 +45,10 @@ const REQUEST_FIELDS: [&str; 5] = ["method", "host", "path", "upgrade", "token"]
 pub(super) async fn explain(call: &Call<'_>, api: &DeclaredApi, content: &Object) -> Result<Value, Error> {
     count_dry_run(call)?;
     at_least(call.app, call.request).await?;
-    if let Some(unknown) = content.keys().find(|name| !FIELDS.contains(&name.as_str())) {
-        return Err(invalid(excerpt(unknown), format!("unknown field; use one of {}", FIELDS.join(", "))));
+
+    let fields = wire::fields::<super::schema::ApiQuestion>();
+    if let Some(unknown) = content.keys().find(|name| !fields.contains(&name.as_str())) {
+        return Err(invalid(excerpt(unknown), format!("unknown field; use one of {}", fields.join(", "))));
     }
     if !Manager::of(call, Ownable::Api, Right::Explain).manages_named(&api.api.name) {
         return Box::pin(for_caller::explain(call, api, content)).await;

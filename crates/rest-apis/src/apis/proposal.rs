@@ -9,14 +9,15 @@ mod remarks;
 mod requests;
 mod scopes;
 
+use super::schema::RuleProposal;
 use super::unknown;
-use crate::api_usage::completeness;
+use crate::api_usage::Completeness;
 use quorate_app::{
     app::usage::{self, UsageReport},
     state::{references, views::DeclaredApi},
 };
-use quorate_crest::{Call, Error, Object};
-use quorate_policy::api::{AccessRule, Api, AssumedLogin, MAX_RULES, RuleClient, RuleSubject};
+use quorate_crest::{Call, Error};
+use quorate_policy::api::{AccessRule, Api, AssumedLogin, MAX_RULES, RuleClient, RuleSubject, wire};
 use quorate_rest::{
     authorization::{
         api_subjects::{self, TokenRequester},
@@ -28,7 +29,7 @@ use quorate_tokens::settings::client::Client;
 use quorate_usage::{ALL_SCOPES, Denial, Usage};
 use remarks::{Origin, Remarks};
 use scopes::{Denied, Selection};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -73,13 +74,14 @@ pub(super) async fn propose(call: &Call<'_>, api: &DeclaredApi) -> Result<Value,
     }
 
     let views = call.app.views();
-    let mut shown: Object = completeness(usage, views.now().unix_millis());
-    shown.insert("rules".into(), rules.iter().map(|it| references::shown(views, call.realm, it).to_json()).collect());
-    shown.insert("reasons".into(), json!(reasons));
-    shown.insert("remarks".into(), json!(remarks));
-    shown.insert("omittedRemarks".into(), json!(omitted));
-    shown.insert("unreachableNodes".into(), json!(unreachable_nodes));
-    Ok(shown.into())
+    Ok(wire::to_json(&RuleProposal {
+        rules: references::shown(views, call.realm, &rules),
+        reasons,
+        remarks,
+        omitted_remarks: omitted,
+        unreachable_nodes,
+        completeness: Completeness::of(usage, views.now().unix_millis()),
+    }))
 }
 
 /// Returns the denials that a rule might prevent, and remarks on the other denials of token requests.

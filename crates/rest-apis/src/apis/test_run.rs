@@ -3,6 +3,7 @@
 //! It has no rate limit, unlike `explain`: a pipeline runs it for each of hundreds of APIs.
 
 use super::explain::{check_json, simulate};
+use super::schema::ApiTestResults;
 use quorate_app::state::{consensus::Isolation, references, views::DeclaredApi};
 use quorate_crest::{Call, Error};
 use quorate_gateway::{
@@ -39,7 +40,8 @@ pub(super) async fn run(call: &Call<'_>, api: &DeclaredApi) -> Result<Value, Err
     }
 
     let message = "no test of this API was run: they need a script, and a read-only plan runs none. `apply` runs them.";
-    Ok(json!({"tests": 0, "failures": [], "warnings": [{"index": 0, "message": message, "check": null}]}))
+    let warning = json!({"index": 0, "message": message, "check": null});
+    Ok(json!(ApiTestResults { tests: 0, failures: Vec::new(), warnings: vec![warning] }))
 }
 
 async fn run_all(call: &Call<'_>, api: &DeclaredApi) -> Result<Value, Error> {
@@ -105,7 +107,7 @@ async fn run_all(call: &Call<'_>, api: &DeclaredApi) -> Result<Value, Error> {
             },
         }
     }
-    Ok(json!({"tests": api.api.tests.len() - skipped, "failures": failures, "warnings": warnings}))
+    Ok(json!(ApiTestResults { tests: api.api.tests.len() - skipped, failures, warnings }))
 }
 
 /// Returns the client of a test with its user, or the one of them that does not exist.

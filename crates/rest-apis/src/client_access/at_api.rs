@@ -1,15 +1,13 @@
 //! The part of one API's rules and usage that concerns one client. Denials name no user, because together with a rule
 //! for a group they would tell who is in it.
 
-use quorate_app::{
-    audit::topic::timestamp,
-    state::{references, views::Views},
-};
-use quorate_policy::api::{AccessRule, Api};
+use crate::time::Time;
+use quorate_app::state::{references, views::Views};
+use quorate_policy::api::{AccessRule, Api, wire};
 use quorate_raft::RealmPath;
 use quorate_usage::Usage;
-use serde::{Serialize, Serializer};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
@@ -17,8 +15,9 @@ use std::{
 };
 
 /// What one API grants and has denied to a client.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "ClientAccessAtApi")]
 pub(super) struct AtApi<'a> {
     name: &'a str,
     teams: Vec<&'a str>,
@@ -34,39 +33,32 @@ pub(super) struct AtApi<'a> {
     has_dropped_denials: bool,
 }
 
-/// Milliseconds since 1970.
-#[derive(Clone, Copy)]
-struct Time(u64);
-
-impl Serialize for Time {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&timestamp(self.0.cast_signed()))
-    }
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ClientRule")]
 struct Rule {
-    /// Without `reason`, which the owners of the API write for themselves.
+    // Without `reason`, which the owners of the API write for themselves.
     #[serde(flatten)]
+    #[schemars(with = "wire::AccessRule")]
     rule: AccessRule,
     expired: bool,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "ClientGrant")]
 struct Grant<'a> {
     scope: &'a str,
     last_issued: Time,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct DeniedScope<'a> {
     scope: &'a str,
     for_user: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct DeniedRequest<'a> {
     method: &'a str,
@@ -78,8 +70,9 @@ struct DeniedRequest<'a> {
     passed: bool,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "Client{T}")]
 struct Counted<T> {
     #[serde(flatten)]
     denied: T,
@@ -163,21 +156,4 @@ fn summed<T: Copy + Ord>(denials: impl Iterator<Item = Counted<T>>) -> Vec<Count
     let mut sums: Vec<Counted<T>> = sums.into_values().collect();
     sums.sort_by_key(|sum| Reverse(sum.last_denied.0));
     sums
-}
-
-/// Returns the schema of [`AtApi`].
-pub(super) fn schema() -> Value {
-    let list = |description: &str| json!({"type": "array", "items": {"type": "object"}, "description": description});
-
-    json!({"type": "object", "properties": {
-        "name": {"type": "string"},
-        "teams": {"type": "array", "items": {"type": "string"}, "description": "Teams that own the API"},
-        "rules": list("Access rules that name the client, each with `expired`"),
-        "since": {"type": "string", "format": "date-time", "description": "Time from which grants are known"},
-        "grants": list("When the client last got each scope"),
-        "calls": {"type": "integer", "description": "Number of allowed gateway checks"},
-        "denials": list("Denied scopes"),
-        "deniedChecks": list("Denied gateway checks"),
-        "hasDroppedDenials": {"type": "boolean", "description": "Whether denials may be missing"},
-    }})
 }

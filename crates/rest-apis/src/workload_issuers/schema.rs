@@ -1,12 +1,14 @@
-//! JSON schemas of a workload issuer, for API descriptors.
+//! JSON schema of a workload issuer, for API descriptors. An issuer is stored and shown as it was sent, so no type
+//! writes its JSON.
 
 use quorate_app::identity::workloads::config::{
     AUDIENCE, BEARER_TOKEN, CACHE_TIMES, HAS_BEARER_TOKEN, LIFETIMES, MAX_BINDINGS, MAX_LIFETIME,
 };
+use quorate_crest::named_schema;
 use serde_json::{Value, json};
 
-/// Returns the schema of responses.
-pub(super) fn shown() -> Value {
+/// Returns the schema of requests and responses.
+pub(super) fn issuer() -> Value {
     let text = |description: &str| json!({"type": "string", "description": description});
     let time = |description: &str| json!({"type": "integer", "minimum": CACHE_TIMES.start(), "maximum": CACHE_TIMES.end(), "description": description});
     let binding = json!({
@@ -22,8 +24,10 @@ pub(super) fn shown() -> Value {
             },
         },
     });
-    json!({
+
+    let issuer = json!({
         "type": "object",
+        "required": ["issuer"],
         "properties": {
             "description": text("Note for administrators"),
             "issuer": text("The iss claim of the tokens, or a SPIFFE trust domain such as spiffe://example.org"),
@@ -39,22 +43,30 @@ pub(super) fn shown() -> Value {
                 "description": "JWK set or SPIFFE bundle, as an object or as JSON text, instead of discovery",
             },
             "ca": text("Certificates in PEM: the only CAs that are trusted when keys are fetched"),
+            BEARER_TOKEN: {
+                "type": "string", "nullable": true, "writeOnly": true,
+                "description": "Token for fetching keys. If omitted, it is kept unless the URL changes; null removes it",
+            },
             HAS_BEARER_TOKEN: {"type": "boolean", "readOnly": true, "description": "Present if a bearerToken is stored"},
             "jwksCacheTimeout": time("Time for which fetched keys are cached, in milliseconds"),
             "jwkStoreCacheMissCacheTime": time("Minimum time between two fetches, in milliseconds"),
         },
-    })
+    });
+    named_schema::named("WorkloadIssuer", issuer)
 }
 
-/// Returns the schema of requests.
-pub(super) fn written() -> Value {
-    let mut schema = shown();
-    schema["required"] = json!(["issuer"]);
-    schema["properties"][BEARER_TOKEN] = json!({
-        "type": "string",
-        "nullable": true,
-        "writeOnly": true,
-        "description": "Token for fetching keys. If omitted, it is kept unless the URL changes; null removes it",
-    });
-    schema
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use quorate_app::identity::workloads::config::FIELDS;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn the_schema_has_the_fields_of_the_parser() {
+        let schema = issuer();
+        let properties = schema["components"]["schemas"]["WorkloadIssuer"]["properties"].as_object().unwrap();
+        let described: BTreeSet<&str> = properties.keys().map(String::as_str).collect();
+
+        assert_eq!(described, FIELDS.into_iter().chain([HAS_BEARER_TOKEN]).collect());
+    }
 }
