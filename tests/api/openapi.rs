@@ -1,4 +1,5 @@
-//! The OpenAPI document for client generators, and the endpoint reference that is generated from it.
+//! The OpenAPI document for client generators, and the files of the reference that are generated from it.
+//! `tests/rest_api` compares responses with the document.
 
 use crate::support::{TestServer, oauth2::SECRET};
 use serde_json::{Value, json};
@@ -24,6 +25,9 @@ async fn the_complete_document_takes_the_realm_as_a_parameter() {
     assert!(server.is_active("c", issued.json()["access_token"].as_str().unwrap()).await);
 }
 
+/// Start of the paths for gateways, which name their realm.
+const GATEWAYS: &str = "/oauth2/realms/root/realms/{realm}";
+
 fn has_realm(item: &Value) -> bool {
     item.to_string().contains("#/components/parameters/realm")
 }
@@ -44,7 +48,7 @@ fn row(path: &str, item: &Value) -> String {
         .flatten()
         .filter_map(Value::as_str)
         .collect();
-    let path = match path.strip_prefix("/oauth2") {
+    let path = match path.strip_prefix(GATEWAYS).or(path.strip_prefix("/oauth2")) {
         Some(rest) => format!("O{rest}"),
         None if has_realm(item) => path.replacen("/json", "R", 1),
         None => path.to_owned(),
@@ -65,15 +69,16 @@ async fn endpoint_reference_is_up_to_date() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/endpoints.md");
     let mut page = fs::read_to_string(&file).unwrap().split_once(MARKER).unwrap().0.to_owned() + MARKER;
     let mut paths: Vec<_> = document["paths"].as_object().unwrap().iter().collect();
-    for (title, prefix) in [
-        ("OAuth 2.0 and OpenID Connect", "/oauth2"),
-        ("REST API of a realm", "/json"),
-        ("REST API of the cluster", "/"),
+    for (title, prefix, takes_realm) in [
+        ("OAuth 2.0 and OpenID Connect", "/oauth2", true),
+        ("Gateways", GATEWAYS, false),
+        ("REST API of a realm", "/json", true),
+        ("REST API of the cluster", "/", false),
     ] {
         page += &format!("\n## {title}\n\n| path | methods | `_action` | purpose |\n|---|---|---|---|\n");
         page.extend(
             paths
-                .extract_if(.., |(path, item)| path.starts_with(prefix) && has_realm(item) == (prefix != "/"))
+                .extract_if(.., |(path, item)| path.starts_with(prefix) && has_realm(item) == takes_realm)
                 .map(|(path, item)| row(path, item)),
         );
     }
@@ -81,4 +86,42 @@ async fn endpoint_reference_is_up_to_date() {
         fs::write(&file, &page).unwrap();
     }
     assert!(fs::read_to_string(&file).unwrap() == page, "endpoints.md is out of date: {MARKER}");
+}
+
+/// Formats JSON for a file that is read in diffs: a value that is short has one line.
+fn formatted(value: &Value, indent: &str) -> String {
+    const SHORT: usize = 160;
+
+    let compact = value.to_string();
+    let inner = format!("{indent} ");
+    let (open, lines, close): (_, Vec<String>, _) = match value {
+        Value::Array(elements) if compact.len() > SHORT => {
+            ('[', elements.iter().map(|element| formatted(element, &inner)).collect(), ']')
+        }
+        Value::Object(members) if compact.len() > SHORT => {
+            let line = |(name, member)| format!("{}: {}", json!(name), formatted(member, &inner));
+            ('{', members.iter().map(line).collect(), '}')
+        }
+        _ => return compact,
+    };
+
+    format!("{open}\n{inner}{}\n{indent}{close}", lines.join(&format!(",\n{inner}")))
+}
+
+#[actix_web::test]
+async fn openapi_reference_is_up_to_date() {
+    const UPDATE: &str = "QUORATE_WRITE_DOCS=1 cargo test --test api openapi::";
+
+    let mut document = TestServer::new().await.admin_get("?_api=complete").await.json;
+    document["servers"] = json!([{"url": "https://auth.example.com/am"}]);
+    let text = formatted(&document, "") + "\n";
+
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/openapi.json");
+    if env::var_os("QUORATE_WRITE_DOCS").is_some() {
+        fs::write(&file, &text).unwrap();
+    }
+    assert!(
+        fs::read_to_string(&file).is_ok_and(|stored| stored == text),
+        "openapi.json is out of date: run `{UPDATE}`"
+    );
 }

@@ -4,10 +4,6 @@
 //! Callers need a session, because the descriptors show what the server can do. Each document is built from the table
 //! of routes when it is requested; resources only contribute their descriptions.
 
-mod complete;
-mod oauth2;
-mod policies;
-
 use crate::routes::Routes;
 use actix_web::{HttpRequest, HttpResponse};
 use quorate_app::{
@@ -22,6 +18,7 @@ use quorate_crest::{
     openapi::{self, Definitions, ServerDescription},
     response::{self, ResourceResponse, ResponseFormat},
 };
+use quorate_raft::RealmPath;
 use serde_json::json;
 
 /// Format of a descriptor.
@@ -82,15 +79,12 @@ pub(super) async fn answer(
                 csrf: settings.csrf,
                 definitions: Definitions::Inline,
             };
-            match params.get("_api") {
-                Some("complete") => complete::document(
-                    openapi::document(
-                        &below.endpoints(&quorate_raft::RealmPath::root()),
-                        &ServerDescription { definitions: Definitions::Components, ..about },
-                    ),
-                    &deployment,
-                ),
-                _ => openapi::document(&endpoints, &about),
+            match routes.completion.filter(|_| params.get("_api") == Some("complete")) {
+                Some(complete) => {
+                    let about = ServerDescription { definitions: Definitions::Components, ..about };
+                    complete(openapi::document(&below.endpoints(&RealmPath::root()), &about), &deployment)
+                }
+                None => openapi::document(&endpoints, &about),
             }
         }
         DescriptorFormat::Native => native::document(&endpoints),

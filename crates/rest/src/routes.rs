@@ -18,6 +18,7 @@ use quorate_crest::{
 use quorate_oauth2::administration;
 use quorate_raft::RealmPath;
 use quorate_tokens::bearer;
+use serde_json::Value;
 use std::{cell::RefCell, collections::HashMap, future::Future, rc::Rc};
 
 /// Maximum length of a path, in bytes; longer ones are refused.
@@ -102,6 +103,9 @@ type Handler = Rc<dyn Fn(PlainCall) -> LocalBoxFuture<'static, HttpResponse>>;
 /// Creates a resource from the path elements that match `{…}`.
 type Maker = Rc<dyn Fn(&[String]) -> Rc<dyn Served>>;
 
+/// Turns the OpenAPI document of the top-level realm into that of `?_api=complete`, given the URL of the deployment.
+pub type Completion = fn(Value, &str) -> Value;
+
 /// Target of a route.
 #[derive(Clone)]
 pub(super) enum Target {
@@ -128,6 +132,7 @@ pub struct Routes {
     /// Cache of resolved paths, keyed by the raw path. It only holds paths of endpoints themselves: these are few and
     /// requested often. Paths of instances are unbounded, so they are not cached.
     known: RefCell<HashMap<Box<str>, Known>>,
+    pub(super) completion: Option<Completion>,
 }
 
 /// Maximum number of cached paths. Realms change, and callers can invent any number of them.
@@ -193,6 +198,12 @@ impl Routes {
             *exchanges = described.into();
         }
         self
+    }
+
+    /// Serves `?_api=complete`. That document has endpoints of which this crate knows nothing.
+    #[must_use]
+    pub fn completed_by(self, completion: Completion) -> Self {
+        Self { completion: Some(completion), ..self }
     }
 
     fn add(mut self, scope: Scope, path: &str, target: Target) -> Self {

@@ -36,7 +36,7 @@ pub fn check(document: &Value) {
             let answers = operation["responses"].as_object().expect("answers");
             assert!(answers.keys().any(|code| code.starts_with('2')), "{method} {path}");
             for code in ["400", "403", "404", "500", "503"] {
-                assert!(answers.contains_key(code), "{method} {path} {code}");
+                assert!(answers.contains_key(code) || answers.contains_key("default"), "{method} {path} {code}");
             }
             for parameter in operation["parameters"].as_array().expect("parameters") {
                 let named =

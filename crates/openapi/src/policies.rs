@@ -1,7 +1,7 @@
 //! Types of policies in OpenAPI. Subjects and conditions come from the catalogue of the policy engine.
 
-use super::complete::{object, reference};
-use quorate_crest::openapi::for_openapi;
+use crate::object;
+use quorate_crest::{named_schema::reference, openapi::for_openapi};
 use quorate_policy::catalogue::{self, Item};
 use serde_json::{Value, json};
 
