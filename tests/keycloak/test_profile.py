@@ -6,7 +6,7 @@ from urllib.parse import parse_qs, urlencode, urlsplit
 import pytest
 
 from .application import PKCE, Application, decoded
-from .exports import CALLBACK, SECRET, Export, Json, mapper
+from .exports import CALLBACK, PASSWORD, SECRET, Export, Json, mapper
 from .realm import PROVIDER, WIKI, Realm, Report
 
 REALM_ROLES = ["composite", "direct", "included", "of-group", "of-parent"]
@@ -243,6 +243,23 @@ def test_a_service_account_keeps_its_subject_attributes_and_groups(realm: Realm,
     assert "tenant" not in decoded(wiki.post("token", grant_type="client_credentials").body["access_token"])
 
 
+def test_no_user_shares_the_subject_of_a_service_account(realm: Realm, export: Export) -> None:
+    export.service["id"] = "id-of-service"
+    imported(realm, export)
+
+    def status(path: str, body: Json) -> int:
+        return realm.node.request("PUT", f"{realm.rest}/{path}", realm.server.admin, body)[0]
+
+    assert status("users/ID-of-service", {"userpassword": PASSWORD}) == 409
+    for taken in ("id-of-service", "id-of-ann", "ann", "stock"):
+        settings = {"coreOpenIDClientConfig": {"serviceAccountSubject": taken}}
+        assert status(WIKI.replace("wiki", "other"), settings) == 409, taken
+
+    realm.admin("DELETE", WIKI)
+    wiki = imported(realm, export, "--restore-deleted")
+    assert decoded(wiki.post("token", grant_type="client_credentials").body["access_token"])["sub"] == "id-of-service"
+
+
 def test_the_mappers_of_a_scope_for_certain_roles_need_those_roles(realm: Realm, export: Export) -> None:
     names = ("usual", "asked")
     export.realm["clientScopes"] = [
@@ -253,6 +270,7 @@ def test_the_mappers_of_a_scope_for_certain_roles_need_those_roles(realm: Realm,
     wiki = imported(realm, export)
 
     assert realm.run("client", "update", "wiki", "--realm", realm.name, "--add-scope", "asked").status == 0
+    export.realm["scopeMappings"][0]["roles"].append("of-group")
     imported(realm, export)
 
     of_ann = wiki.sign_in("openid asked")
@@ -310,6 +328,17 @@ def test_a_withdrawn_scope_leaves_the_rules_of_its_api(realm: Realm, export: Exp
     assert decoded(wiki.sign_in("openid items")["access_token"])["aud"] == "stock"
 
 
+def test_a_scope_that_only_the_api_file_has_added_is_withdrawn_too(realm: Realm, export: Export) -> None:
+    wiki = imported(realm, export)
+    export.wiki["optionalClientScopes"] = ["items", "refund"]
+    with_declared_api(realm, export)
+    assert wiki.post("token", grant_type="client_credentials", scope="api://stock/refund").status == 200
+
+    export.wiki["optionalClientScopes"] = ["items"]
+    assert "its rules lose refund for wiki" in realm.run_import(export).text
+    assert wiki.post("token", grant_type="client_credentials", scope="api://stock/refund").status == 400
+
+
 def test_the_report_names_a_client_that_loses_an_audience_to_a_declared_api(realm: Realm, export: Export) -> None:
     export.wiki["optionalClientScopes"] = ["items"]
     export.wiki["protocolMappers"] = [audience("stock")]
@@ -318,11 +347,11 @@ def test_the_report_names_a_client_that_loses_an_audience_to_a_declared_api(real
         assert "With stock as declared APIs" in report.text and "can become declared" not in report.text
 
 
-def test_an_api_without_a_rule_does_not_stop_logins(realm: Realm, export: Export) -> None:
+def test_an_api_without_a_rule_for_users_does_not_stop_logins(realm: Realm, export: Export) -> None:
     export.wiki["defaultClientScopes"] = ["profile", "items"]
     export.realm["clientScopes"] = [{"name": "items", "protocolMappers": [audience("hr-api")]}]
     wiki = imported(realm, export)
-    realm.admin("PUT", "apis/hr-api", {"scopes": ["items"]})
+    realm.admin("PUT", "apis/hr-api", {"scopes": ["items"], "access": [{"client": "wiki", "scopes": ["items"]}]})
 
     access = decoded(wiki.sign_in()["access_token"])
     assert access["aud"] == "wiki" and "items" not in access["scope"]

@@ -150,15 +150,45 @@ pub fn reserve_subject(views: &Views, user: &DocumentKey, subject: &str) -> Opti
     if let Some(reserved) = views.entry(&key) {
         return (reserved.json()["user"] == *user.id).then(Vec::new);
     }
-    let mut rivals = rivals(&user.realm, subject, Named::User);
-    rivals.retain(|rival| *rival != key);
-    rivals.push(user_key(views, &user.realm, subject));
-    rivals.push(tombstone_key(&user_key(views, &user.realm, subject)));
-    let reservation = put(key, Precondition::Absent, &json!({ "user": &*user.id }), Vec::new(), false);
-    rivals
-        .iter()
-        .all(|rival| views.entry(rival).is_none())
-        .then(|| rivals.iter().map(absent).chain([reservation]).collect())
+    claim_subject(views, subject, put(key, Precondition::Absent, &json!({ "user": &*user.id }), Vec::new(), false))
+}
+
+/// Returns the writes that reserve `subject` for a client's own tokens; `None` if it is the name or subject of another
+/// identity. It can take over that of a deleted client.
+pub fn reserve_client_subject(views: &Views, client: &DocumentKey, subject: &str) -> Option<Vec<Write>> {
+    if *subject == *client.id || is_subject_of_client(views, &client.realm, &client.id, subject) {
+        return Some(Vec::new());
+    }
+
+    let key = subject_key(&client.realm, subject);
+    let when = match views.entry(&key) {
+        None => Precondition::Absent,
+        Some(reserved) => {
+            match views.document(&client.realm, Kind::OAuth2Client, reserved.json()["client"].as_str()?) {
+                None => Precondition::Revision(reserved.document.revision),
+                Some(_) => return None,
+            }
+        }
+    };
+    claim_subject(views, subject, put(key, when, &json!({ "client": &*client.id }), Vec::new(), false))
+}
+
+/// Whether `subject` is reserved for the client with this id.
+pub fn is_subject_of_client(views: &Views, realm: &RealmPath, id: &str, subject: &str) -> bool {
+    views.entry(&subject_key(realm, subject)).is_some_and(|reserved| reserved.json()["client"] == id)
+}
+
+/// Returns a reservation with its conditions; `None` if the subject is a name.
+fn claim_subject(views: &Views, subject: &str, reservation: Write) -> Option<Vec<Write>> {
+    let realm = &reservation.key.realm;
+    let user = user_key(views, realm, subject);
+
+    let mut rivals = rivals(realm, subject, Named::User);
+    rivals.retain(|rival| *rival != reservation.key);
+    rivals.extend([tombstone_key(&user), user]);
+
+    let is_free = rivals.iter().all(|rival| views.entry(rival).is_none());
+    is_free.then(|| rivals.iter().map(absent).chain([reservation]).collect())
 }
 
 /// Returns the claim `sub` of the user whose spelled id is `name`. A deleted user keeps it, for logout tokens and events.

@@ -5,7 +5,7 @@ use crate::{
     request::Request,
 };
 use quorate_app::state::views::DeclaredApi;
-use quorate_policy::api::{Api, split_scope};
+use quorate_policy::api::{Api, RuleSubject, split_scope};
 use quorate_tokens::{
     keycloak::KeycloakProfile,
     settings::{client::Client, grant_type::GrantType},
@@ -27,10 +27,12 @@ pub fn parameter<'r>(request: &Request<'r>, (id, client): (&str, &Client)) -> Op
         return sent.map(Cow::Borrowed);
     }
 
-    // Whoever declares an API must not make the logins of other clients fail by that.
+    // The declaration of an API must not make the logins of clients fail for which it has no rule yet.
+    let is_for_itself = request.params.get("grant_type") == Some(GrantType::ClientCredentials.name());
     let defaults = client.default_scopes.iter().map(|scope| &**scope);
     let (usable, without_rule): (Vec<_>, Vec<_>) = defaults.partition(|scope| {
-        api_of(request, (client, profile), scope).is_none_or(|declared| has_rule(&declared.api, id, scope))
+        api_of(request, (client, profile), scope)
+            .is_none_or(|declared| has_rule(&declared.api, (id, is_for_itself), scope))
     });
 
     scope.extend(usable);
@@ -55,9 +57,10 @@ fn api_of(
     apis.find(|declared| declared.api.scopes.contains_key(scope) && client.scope(scope).is_some())
 }
 
-/// Whether any rule of `api` names the client and the scope.
-fn has_rule(api: &Api, client: &str, scope: &str) -> bool {
-    let mut rules = api.access.iter().filter(|rule| rule.named_client() == Some(client));
+/// Whether any rule of `api` names the scope and the client, for its own tokens or else for some of its users.
+fn has_rule(api: &Api, (client, is_for_itself): (&str, bool), scope: &str) -> bool {
+    let of_client = api.access.iter().filter(|rule| rule.named_client() == Some(client));
+    let mut rules = of_client.filter(|rule| (rule.subject == RuleSubject::Client) == is_for_itself);
 
     rules.any(|rule| rule.scopes.iter().any(|granted| **granted == *scope))
 }

@@ -365,7 +365,11 @@ impl Grant<'_> {
             Owner::User(name, _) | Owner::OtherClient(name) => name.as_str(),
         };
         let profile = self.client.client.keycloak.as_ref().filter(|_| self.content.api.is_none());
-        let sub = match (&self.owner, profile.and_then(|profile| profile.service_subject.as_deref())) {
+        // One that a client only inherits is not reserved, so a user could have it too.
+        let is_reserved = |subject: &&str| names::is_subject_of_client(self.app.views(), self.realm, name, subject);
+        let own_subject = profile.and_then(|profile| profile.service_subject.as_deref()).filter(is_reserved);
+
+        let sub = match (&self.owner, own_subject) {
             (Owner::User(..), _) => names::subject(self.app.views(), self.realm, name),
             (Owner::Client, Some(subject)) => subject.into(),
             (Owner::Client | Owner::OtherClient(_), _) => client_subject(self.app.views(), self.realm, name),

@@ -366,6 +366,7 @@ impl Agents {
         let mut writes = vec![put(key.clone(), Precondition::Absent, &next.body, next.references(), false)];
         writes.extend(of_identity);
         writes.extend(self.markers(call, id, None, Some(&next.body)));
+        writes.extend(subject_reservation(call, &key, &next.body)?);
         writes.extend(beside.writes);
         if let Err(error) = identity::create_all(call, writes, id, wanted).await {
             return Err(match error {
@@ -412,6 +413,7 @@ impl Agents {
             change: Change::Keep,
         }));
         writes.extend(self.markers(call, id, Some(former.entry.json()), Some(&next.body)));
+        writes.extend(subject_reservation(call, &former.key, &next.body)?);
         let ends_access = renewed || turned || adds_removal(&before, &next.body);
         if let Err(error) = call.write_for(Purpose::of_edit(ends_access), writes).await {
             return Err(self.refused(error)?.into());
@@ -450,6 +452,22 @@ impl Agents {
             _ => Ok(error),
         }
     }
+}
+
+/// Returns the writes that reserve a client's `serviceAccountSubject`, so that no user can get the same claim `sub`.
+fn subject_reservation(call: &Call<'_>, client: &DocumentKey, body: &Value) -> Result<Vec<Write>, Error> {
+    let subject = value(body, ("coreOpenIDClientConfig", "serviceAccountSubject")).and_then(Value::as_str);
+    let Some(subject) = subject.filter(|subject| !subject.is_empty()) else { return Ok(Vec::new()) };
+    if !is_name(subject) {
+        return Err(Error::invalid_value("Service Account Subject"));
+    }
+
+    names::reserve_client_subject(call.app.views(), client, subject).ok_or_else(|| {
+        Error::new(
+            409,
+            "The serviceAccountSubject belongs to a user or another client: choose another, or delete that client",
+        )
+    })
 }
 
 /// Records the inherited attributes and removes their own values.

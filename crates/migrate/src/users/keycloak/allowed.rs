@@ -20,6 +20,8 @@ pub(crate) struct Allowed {
     pub role_groups: Vec<String>,
     /// Roles of Keycloak itself that only some users had.
     pub fixed_roles: Vec<String>,
+    /// The mappers of the export. A row that needs fewer of their roles gives no more.
+    pub mappers: Vec<Mapper>,
     /// Claims of the mappers that are left out, which an administrator may replace.
     pub claims: Vec<String>,
     /// Fingerprints of the scopes, mappers and fixed roles of the last import, if it is recorded. No administrator has added
@@ -31,6 +33,14 @@ pub(crate) struct Allowed {
 }
 
 impl Allowed {
+    /// Whether a mapper of the export differs from `row` only in applying to users with further roles, or to all.
+    fn has_wider_mapper(&self, row: &Mapper) -> bool {
+        let is_wider = |other: &Mapper| other.roles.is_empty() || row.roles.iter().all(|it| other.roles.contains(it));
+        let is_otherwise_same = |other: &Mapper| *row == Mapper { roles: row.roles.clone(), ..other.clone() };
+
+        !row.roles.is_empty() && self.mappers.iter().any(|other| is_wider(other) && is_otherwise_same(other))
+    }
+
     /// Whether the list with this name may have a value.
     pub fn includes(&self, list: &str, value: &str) -> bool {
         let has = |values: &[String]| values.iter().any(|other| other == value);
@@ -46,6 +56,7 @@ impl Allowed {
             "scopes" => has(&self.scopes) || (has(&self.limited_scopes) && is_added_here()),
             "defaultScopes" => has(&self.default_scopes),
             "roleGroups" => has(&self.role_groups),
+            "protocolMappers" if value.parse().is_ok_and(|row| self.has_wider_mapper(&row)) => true,
             "fixedRoles" | "protocolMappers" if !is_added_here() => false,
             "fixedRoles" => has(&self.fixed_roles),
             "protocolMappers" => {

@@ -1,6 +1,6 @@
 //! An API file for the audiences that client scopes add. Its rules allow each client the scopes that it has in Keycloak.
 
-use super::export::Export;
+use super::{export::Export, profile::Profile};
 use quorate_policy::api::IDENTITY_SCOPES;
 use serde_json::json;
 use std::{
@@ -27,9 +27,7 @@ impl Export {
         let enabled = self.own_clients().filter(|client| client.own["enabled"] != false);
         for mut client in enabled.filter(|client| client.restrictions().is_empty()) {
             let grants = client.grants();
-            let mappers = client.profile.iter().flat_map(|profile| &profile.mappers);
-            let for_all = mappers.filter(|mapper| mapper.roles.is_empty());
-            let added = for_all.filter_map(|mapper| Some((mapper.audience()?, mapper.scope.as_deref()?)));
+            let added = client.profile.iter().flat_map(Profile::scope_audiences);
 
             for (audience, scope) in added.filter(|(_, scope)| !IDENTITY_SCOPES.contains(scope)) {
                 for grant in &grants {

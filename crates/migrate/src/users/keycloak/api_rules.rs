@@ -2,6 +2,7 @@
 
 use super::{
     client::{ImportedClient, OPENID},
+    client_records::Source,
     target::Target,
 };
 use crate::{
@@ -27,11 +28,14 @@ fn addressed(rows: &Value) -> BTreeSet<(String, String)> {
 }
 
 impl LostScopes {
-    /// Notes what `client` loses of its `former` mappers.
-    pub(super) fn note(&mut self, former: &Value, client: &ImportedClient) {
+    /// Notes what `client` loses of its `former` mappers, and what it has lost in Keycloak since the `recorded` import.
+    /// It need not have had a mapper for the latter, because an import adds none to a client that exists.
+    pub(super) fn note(&mut self, client: &ImportedClient, former: &Value, recorded: Option<&Source>, source: &Source) {
+        let former = addressed(former);
         let kept = addressed(client.get(OPENID, "protocolMappers"));
+        let withdrawn = recorded.into_iter().flat_map(|recorded| recorded.audiences.difference(&source.audiences));
 
-        for (audience, scope) in addressed(former).difference(&kept) {
+        for (audience, scope) in former.difference(&kept).chain(withdrawn) {
             self.0.entry(audience.clone()).or_default().insert((client.id.clone(), scope.clone()));
         }
     }

@@ -376,7 +376,9 @@ impl<'c> Client<'c> {
         let scopes = self.scopes.all().filter(|scope| !is_limited_to_roles(self.export, scope)).map(str::to_owned);
         let settings = scopes.chain(self.profile.iter().flat_map(Profile::claim_settings));
         let imported = settings.map(|value| fingerprint(&value)).collect();
-        let source = Source { restrictions, authentication, service_roles, imported };
+        let audiences = self.profile.iter().flat_map(Profile::scope_audiences);
+        let audiences = audiences.map(|(audience, scope)| (audience.to_owned(), scope.to_owned())).collect();
+        let source = Source { restrictions, authentication, service_roles, audiences, imported };
 
         // The server also compares a placeholder, because an earlier import may have stored it.
         let secret = self.own["secret"].as_str().filter(|_| uses_secret && !self.is_secret_expired());
@@ -394,7 +396,8 @@ impl<'c> Client<'c> {
             return Allowed::default();
         }
 
-        let is_implicit = self.own["implicitFlowEnabled"] == true;
+        // With the profile, the import gives this grant itself where it may.
+        let is_implicit = self.own["implicitFlowEnabled"] == true && self.profile.is_none();
         let grants = GRANTS.into_iter().filter(|(name, _)| self.attribute(name).is_some()).map(|(_, grant)| grant);
         let grants = grants.chain(is_implicit.then_some(IMPLICIT)).collect();
 
@@ -409,6 +412,7 @@ impl<'c> Client<'c> {
         match &self.profile {
             Some(profile) => Allowed {
                 fixed_roles: profile.roles_of_some.clone(),
+                mappers: profile.mappers.clone(),
                 claims: profile.missing_claims.clone(),
                 ..allowed
             },

@@ -23,6 +23,8 @@ pub(super) struct Source {
     pub authentication: Option<String>,
     /// Groups for the roles of its service account.
     pub service_roles: BTreeSet<String>,
+    /// Audiences that its scopes add for all users, each with that scope. An API file may have made rules of them.
+    pub audiences: BTreeSet<(String, String)>,
     /// Fingerprints of its scopes, mappers and fixed roles, which the client here may also have from an administrator.
     pub imported: BTreeSet<String>,
 }

@@ -102,7 +102,7 @@ impl Export {
                 let mappers = attribute(&existing, OPENID, "protocolMappers").clone();
                 let Some(client) = self.restricted(new, existing, item, &record, provider) else { continue };
 
-                clients.lost_scopes.note(&mappers, &client);
+                clients.lost_scopes.note(&client, &mappers, record.source.as_ref(), &item.source);
                 clients.to_write.push(client);
             } else if record.is_deleted() && new.is_some() {
                 let notes = Vec::from_iter(record.message);

@@ -269,6 +269,13 @@ impl Profile {
         }
     }
 
+    /// Returns the audiences that scopes add for all users, each with its scope.
+    pub fn scope_audiences(&self) -> impl Iterator<Item = (&str, &str)> {
+        let for_all = self.mappers.iter().filter(|mapper| mapper.roles.is_empty());
+
+        for_all.filter_map(|mapper| Some((mapper.audience()?, mapper.scope.as_deref()?)))
+    }
+
     /// Returns its rows of `protocolMappers`, and its `fixedRoles`.
     pub fn claim_settings(&self) -> impl Iterator<Item = String> {
         self.mappers.iter().map(Mapper::to_string).chain(self.fixed_roles.iter().cloned())

@@ -306,7 +306,7 @@ settings_group! {
         service_account_roles: Vec<Box<str>>
             => "serviceAccountRoles", "Service Account Roles", check(is_role);
         /// With the token profile keycloak: the claim sub in the client's own tokens, except those for declared APIs. Empty
-        /// means the client's ID. Use no value that a user or another client has.
+        /// means the client's ID. It is reserved for the client, and cannot be inherited.
         service_account_subject: Option<Box<str>>
             => "serviceAccountSubject", "Service Account Subject";
     }
