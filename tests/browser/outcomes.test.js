@@ -349,6 +349,20 @@ test('Allow asks before it lifts the conditions of a rule', async () => {
   assert.equal(await asTom(), 'write');
 });
 
+test('Allow asks before it lifts the conditions of a rule for self-registered clients', async () => {
+  await putApi('tools', { access: [{ selfRegistered: true, user: '*', scopes: ['write'], mfa: true }] });
+
+  const form = { grant_type: 'password', username: 'tom', password: PASSWORD, audience: 'tools', scope: 'write' };
+  await asClient(`${am.base}/am/oauth2${ACME}/access_token`, 'till', 'secret', form);
+  await until('the denial is recorded', async () => (await stored('/apis/tools/usage')).denials.length);
+
+  const { page, person } = await open('rita', '/apis/tools?tab=denials');
+  await person.click('Allow write to till, acting for user tom');
+  await states(page, /no longer have to meet .* login with a second factor/);
+  await cancel(page);
+  assert.equal((await stored('/apis/tools')).access.length, 1);
+});
+
 test('History asks before it stops enforcing, and reports the hold that ends', async () => {
   const api = { owners: OWNERS, routes: [{ path: '/*', scopes: ['read'] }] };
   await putApi('shop-safe', { ...api, enforcement: 'report' });

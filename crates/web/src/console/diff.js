@@ -64,15 +64,19 @@ function marked(list, base, isOrdered) {
 }
 
 /**
- * Applies my additions and removals to their list. The result is doubtful if I may have edited an entry that they have
- * edited or removed.
+ * Applies my additions and removals to their list. The result is doubtful if one side may have edited an entry that the
+ * other has edited or removed.
  * @param {any[]} base @param {any[]} mine @param {any[]} theirs
  */
 function mergeSets(base, mine, theirs) {
   const added = removed(removed(mine, base), theirs);
   const gone = removed(base, mine);
 
-  return { merged: [...removed(theirs, gone), ...added], isDoubtful: added.length > 0 && removed(gone, theirs).some(isObject) };
+  // A scope of a client has its description after a bar.
+  const isEditable = (/** @type {any} */ entry) => isObject(entry) || String(entry).includes('|');
+  const hasAdditions = added.length > 0 || removed(removed(theirs, base), mine).length > 0;
+
+  return { merged: [...removed(theirs, gone), ...added], isDoubtful: hasAdditions && removed(gone, theirs).some(isEditable) };
 }
 
 /** One difference as a row of choices. @param {Difference} difference @param {any} base */

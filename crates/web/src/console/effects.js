@@ -1,7 +1,7 @@
 // @ts-check
 // Which updates interrupt users or services, or open access. `api.js` asks before them, whichever screen sends them.
 import { addresses } from './apis/hosts.js';
-import { callerKey, covers, hasExpired, meetsConditions, overlap, ruleText, termsText } from './apis/rules.js';
+import { callerKey, covers, hasExpired, mayOverlap, meetsConditions, overlap, ruleText, termsText } from './apis/rules.js';
 import { plain } from './schema.js';
 
 /** @typedef {import('./apis/rules.js').Rule} Rule */
@@ -21,9 +21,13 @@ export function listing(start, names) {
   return names.length > 0 && `${start}: ${names.slice(0, MAX_NAMED).join('; ')}${more}.`;
 }
 
-/** Returns JSON that does not depend on the order of members, or on undefined ones. @param {unknown} item */
-const canonical = (item) => JSON.stringify(item, (_, value) =>
-  (value?.constructor === Object ? Object.entries(value).filter(([, member]) => member !== undefined).sort() : value));
+/** Returns the members of an object that are defined, with the scopes in order. @param {object} object */
+const membersOf = (object) => Object.entries(object)
+  .filter(([, member]) => member !== undefined)
+  .map(([name, member]) => [name, name === 'scopes' && Array.isArray(member) ? member.toSorted() : member]);
+
+/** Returns JSON that does not depend on the order of members or scopes. @param {unknown} item */
+const canonical = (item) => JSON.stringify(item, (_, value) => (value?.constructor === Object ? membersOf(value).sort() : value));
 
 /** Returns the items that `after` lacks. @template T @param {T[]} [before] @param {T[]} [after] */
 export function removed(before = [], after = []) {
@@ -122,7 +126,7 @@ function bypassedGrants(before, after) {
   const { rest: added } = partition(grantsOf(after), existing);
   const wider = added.filter((grant) => !hasExpired(grant) && !existing.some((other) => covers(other, grant)));
 
-  return existing.filter((other) => wider.some((grant) => overlap(grant, other) && !meetsConditions(grant, other)));
+  return existing.filter((other) => wider.some((grant) => mayOverlap(grant, other) && !meetsConditions(grant, other)));
 }
 
 /** @param {Route} route */
@@ -154,8 +158,11 @@ function droppedRequirements(route, former) {
   if (former.deny) return ['its denial of everyone'];
 
   const isPart = (/** @type {string[]} */ part, /** @type {string[]} */ all) => part.every((scope) => all.includes(scope));
-  const hasFewerScopes = scopeSets(route).some((set) =>
-    scopeSets(former).some((old) => isPart(set, old)) && !scopeSets(former).some((old) => isPart(old, set)));
+  const isNew = (/** @type {string[]} */ set) => !scopeSets(former).some((old) => isPart(old, set));
+
+  // Another path may have scopes of its own. For the same one, any other scope admits other tokens.
+  const hasFewerScopes = scopeSets(route).filter(isNew).some((set) =>
+    route.path === former.path || scopeSets(former).some((old) => isPart(set, old)));
 
   return [
     route.public && 'a token',

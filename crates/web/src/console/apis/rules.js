@@ -73,9 +73,14 @@ export const meetsConditions = (rule, { mfa, maxAge, expires }) => (!mfa || rule
   && (!maxAge || (rule.maxAge ?? Infinity) <= maxAge)
   && (!expires || Date.parse(rule.expires ?? '') <= Date.parse(expires));
 
+/** Whether two rules have a scope and a subject in common. @param {Rule} one @param {Rule} other */
+const shareGrant = (one, other) => shareSubject(one, other) && one.scopes.some((scope) => other.scopes.includes(scope));
+
 /** Whether two rules can grant the same scope in the same token. @param {Rule} one @param {Rule} other */
-export const overlap = (one, other) =>
-  one.client === other.client && shareSubject(one, other) && one.scopes.some((scope) => other.scopes.includes(scope));
+export const overlap = (one, other) => one.client === other.client && shareGrant(one, other);
+
+/** Like `overlap`, if any named client may be a self-registered one. @param {Rule} one @param {Rule} other */
+export const mayOverlap = (one, other) => (one.client === other.client || !one.client || !other.client) && shareGrant(one, other);
 
 /** Whether a rule grants all that another does. @param {Rule} rule @param {Rule} other */
 export function covers(rule, other) {
