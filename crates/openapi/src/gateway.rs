@@ -65,9 +65,8 @@ fn response(status: u16, schema: &str) -> Value {
 /// Describes a check. `headers` are those that describe the original request.
 fn check(summary: &str, headers: &[&str]) -> Value {
     let text = json!({"type": "string"});
-    let timeout = TIMEOUT_HEADER.to_string();
 
-    let names = headers.iter().copied().chain([timeout.as_str()]);
+    let names = headers.iter().copied().chain([TIMEOUT_HEADER]);
     let parameters: Value = names.map(|name| json!({"name": name, "in": "header", "schema": text})).collect();
     let identity: Map<String, Value> =
         IDENTITY_HEADERS.iter().map(|name| (name.to_string(), json!({"schema": text}))).collect();

@@ -233,7 +233,8 @@ impl Resource for HoldsOf {
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         if deleted::release(call, self.kind, &self.name).is_some() {
-            return Ok(Item::new(self.name.as_str(), None, listing(json!({DELETED: true}))));
+            let held = BTreeMap::from([(DELETED.to_owned(), true.into())]);
+            return Ok(Item::new(self.name.as_str(), None, object(json!(Held { held }))));
         }
 
         let stored = self.stored(call)?;
