@@ -310,6 +310,7 @@ fn oauth2(endpoint: Endpoint) -> Vec<Probe> {
     let of_client = |more: &[(&str, &str)]| probe.clone().parameters(&[&[("client_id", CLIENT)], more].concat());
     let authorization = [("response_type", "code"), ("redirect_uri", CALLBACK), ("scope", "read")];
     match endpoint {
+        Endpoint::Account | Endpoint::CookieProbe => unreachable!("only the paths of Keycloak have these"),
         Endpoint::AccessToken => {
             let probe = of_client(&[("scope", "read")]);
             let grants = GrantType::ALL.map(|grant| probe.with("POST", &format!("?grant_type={}", grant.name()), true));
