@@ -1,4 +1,5 @@
 // Applications that are configured for Keycloak, after an import: keycloak-js in a page, and oauth2-proxy before a site.
+/* global keycloak -- the page of the application defines it */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
