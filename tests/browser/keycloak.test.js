@@ -1,5 +1,4 @@
 // Applications that are configured for Keycloak, after an import: keycloak-js in a page, and oauth2-proxy before a site.
-/* global keycloak -- the page of the application defines it */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,7 +15,10 @@ import { ADMIN, PASSWORD, signIn, world } from './world.js';
 const SECRET = 'the-secret-of-the-proxy';
 const SHOP = '/realms/root/realms/shop';
 
-/** The page of a single-page application, with the library's default settings. */
+/** In functions that run in a page, this name is that page's global. */
+const keycloak = /** @type {any} */ (undefined);
+
+/** The page of a single-page application, with the library's default settings. @param {string} url @param {string} onLoad */
 const application = (url, onLoad) => `<!doctype html><title>Shop</title><h1>starting</h1><script type="module">
   import Keycloak from '/keycloak.js';
   window.keycloak = new Keycloak({ url: '${url}', realm: 'shop', clientId: 'web' });
@@ -24,14 +26,16 @@ const application = (url, onLoad) => `<!doctype html><title>Shop</title><h1>star
   document.querySelector('h1').textContent = isSignedIn ? 'Hello ' + keycloak.idTokenParsed.name : 'Signed out';
 </script>`;
 
+/** @type {Awaited<ReturnType<typeof world>>} */
 let am;
-let directory;
-let pages;
+/** @type {import('node:child_process').ChildProcess | undefined} */
 let proxy;
-let proxied;
+let directory = '';
+let pages = '';
+let proxied = '';
 
 const site = http.createServer(async (request, response) => {
-  const { pathname } = new URL(request.url, 'http://site');
+  const { pathname } = new URL(request.url ?? '', 'http://site');
 
   if (pathname.endsWith('.js')) {
     response.setHeader('Content-Type', 'text/javascript');
@@ -39,17 +43,19 @@ const site = http.createServer(async (request, response) => {
   } else if (pathname === '/behind') {
     const { 'x-forwarded-email': email, 'x-forwarded-groups': groups, 'x-forwarded-access-token': token } = request.headers;
     response.setHeader('Content-Type', 'text/plain');
-    response.end(JSON.stringify({ email, groups: groups.split(','), token }));
+    response.end(JSON.stringify({ email, groups: String(groups).split(','), token }));
   } else {
     response.setHeader('Content-Type', 'text/html');
     response.end(application(am.base, pathname === '/orders' ? 'login-required' : 'check-sso'));
   }
 });
 
-const quorate = (...words) => promisify(execFile)(process.env.QUORATE, [...words, '--url', `${am.base}/am`, '--realm', 'shop'], {
+/** @param {string[]} words */
+const quorate = (...words) => promisify(execFile)(process.env.QUORATE ?? '', [...words, '--url', `${am.base}/am`, '--realm', 'shop'], {
   env: { ...process.env, QUORATE_ADMIN_PASSWORD: ADMIN },
 });
 
+/** @param {string} username @param {string} password @param {object} more */
 const user = (username, password, more) => ({
   username, enabled: true, email: `${username}@example.com`, emailVerified: true, credentials: [{ type: 'password', value: password }], ...more,
 });
@@ -96,7 +102,7 @@ before(async () => {
   am = await world();
   directory = await mkdtemp(join(tmpdir(), 'quorate-keycloak-'));
   await once(site.listen(0, '127.0.0.1'), 'listening');
-  pages = `http://localhost:${site.address().port}`;
+  pages = `http://localhost:${/** @type {import('node:net').AddressInfo} */ (site.address()).port}`;
   proxied = `http://localhost:${await freePort()}`;
 
   await importRealm();
@@ -109,6 +115,7 @@ after(async () => {
   await am.close();
 });
 
+/** @param {'add' | 'remove'} change */
 const setRole = (change) => am.send('POST', `${SHOP}/users/ann/groups?_action=editMemberships`, { [change]: ['client-role/web/reviewer'] });
 
 test('keycloak-js signs in, sees roles, refreshes and signs out', async (t) => {
@@ -152,7 +159,7 @@ test('oauth2-proxy signs in, sees roles, refreshes and signs out', async (t) => 
   await page.reload();
   const { token } = await seen();
   assert.notEqual(token, first.token);
-  assert.equal(JSON.parse(Buffer.from(token.split('.')[1], 'base64url')).resource_access.web, undefined);
+  assert.equal(JSON.parse(Buffer.from(token.split('.')[1], 'base64url').toString()).resource_access.web, undefined);
 
   await page.goto(`${proxied}/oauth2/sign_out?rd=/behind`);
   await page.getByLabel('User name').waitFor();

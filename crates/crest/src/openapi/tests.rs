@@ -106,7 +106,6 @@ fn strangers_are_told_where_they_may() {
         request: Some(json!({"type": "object"})),
         answers: vec![(200, json!({"type": "object"}))],
         is_public: true,
-        accepts_access_tokens: true,
     };
     let plain = Endpoint { path: "/authenticate".into(), part: Part::All, is: EndpointKind::Plain(vec![exchange]) };
     let silent = Endpoint { path: "/silent".into(), part: Part::All, is: EndpointKind::Plain(Vec::new()) };
@@ -134,7 +133,11 @@ fn a_document_is_consistent() {
     let endpoints = [
         resource("/realms/root/users", Shape::Collection, users()),
         resource("/realms/root/realms/users", Shape::Collection, users()),
-        resource("/global", Shape::Singleton, Description::of(Shape::Singleton).configuration()),
+        resource(
+            "/global",
+            Shape::Singleton,
+            Description { actions: action::OF_TYPE.to_vec(), ..Description::of(Shape::Singleton) },
+        ),
     ];
     let document = document(&endpoints, &about());
     check(&document);
