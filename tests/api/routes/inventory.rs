@@ -136,6 +136,9 @@ fn of_pattern(pattern: &str, is_repeated: bool) -> Vec<Probe> {
         ("/access/v1/{api}" | "/am/access/v1/{api}", false) => authzen_endpoints(before('{')),
         ("/am/realms/{levels:.+}/access/v1/{api}", false) => authzen_endpoints("/am/realms/root/access/v1/"),
 
+        // Keycloak's paths have the handlers of `/am/oauth2`, and only in realms below this one. `tests/keycloak` requests them.
+        ("", false) => Vec::new(),
+
         // Routes with a guard.
         ("/am/json/sessions", false) => {
             let signed = Probe::to(pattern).content("application/jose", "e30.e30.c2ln");
