@@ -68,13 +68,16 @@ async fn accident(cluster: &mut Cluster, of_leader: bool, more: u64) -> Accident
         must_issue(cluster.node(survivor), 100 + n).await;
     }
     assert_eq!(cluster.node(survivor).propose(revoke(1)).await, Ok(Outcome::Done));
-    let lost = cluster.node(survivor).health().applied;
-    until_marked(cluster, survivor, restored, lost).await;
+    let settled = cluster.until(survivor, "settled", |health| health.applied == health.last_log).await;
+    until_marked(cluster, survivor, restored, settled.applied).await;
     cluster.kill(restored);
     // Waits until the store of the killed node has closed its files.
     fs::File::open(cluster.data_dir(restored).join("LOCK")).and_then(|file| file.lock()).expect("locks");
     fs::rename(cluster.data_dir(restored), cluster.dir().path().join("discarded")).expect("moves");
     fs::rename(image, cluster.data_dir(restored)).expect("moves");
+
+    // Until the kill, the leader could commit an entry of its own, such as the time.
+    let lost = cluster.node(survivor).health().applied;
     Accident { restored, survivor, lagging, lost }
 }
 
