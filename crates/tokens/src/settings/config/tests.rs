@@ -48,7 +48,8 @@ fn collect_uses(path: &Path, found: &mut BTreeSet<String>) {
 
 #[test]
 fn attributes_are_read_unless_they_are_declared_without_effect() {
-    let mut read = BTreeSet::from([normalized(LOGIN_ATTRIBUTES.1)]);
+    let mut read =
+        BTreeSet::from([LOGIN_ATTRIBUTES.1, quorate_app::identity::keycloak_issuer::SETTING.1].map(normalized));
     for path in [
         "crates/tokens/src",
         "crates/gateway/src",
