@@ -142,7 +142,7 @@ class Realm:
         return claims
 
     def roles(self, user: str = "ann") -> list[str]:
-        return self.claims(user=user).get("roles") or []
+        return sorted(self.claims(user=user).get("roles") or [])
 
     def groups(self, user: str = "ann") -> list[str]:
         """Returns all groups that access rules see."""
