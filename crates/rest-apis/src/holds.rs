@@ -175,10 +175,8 @@ impl HoldsOf {
         }
 
         let key = self.kind.key(call.realm, &self.name);
-        let mut retries = call.app.retries(&key);
-        loop {
-            retries.next().await?;
 
+        let attempt = async || -> Result<Object, Error> {
             let stored = self.stored(call)?;
             let body = self.changed(call, &stored, change, names)?;
             let when = Precondition::Revision(stored.document.revision);
@@ -186,11 +184,13 @@ impl HoldsOf {
 
             // A team that has used up its memory must not prevent a hold.
             match call.write_for(Purpose::EndAccess, vec![write]).await {
-                Ok(_) => return Ok(self.shown(call, &stored, &body)),
-                Err(WriteError::Rejected(Rejection::Stale { .. } | Rejection::Dangling(_))) => {}
-                Err(error) => return Err(error.into()),
+                Ok(_) => Ok(self.shown(call, &stored, &body)),
+                // A document that it refers to was deleted after the read.
+                Err(WriteError::Rejected(Rejection::Dangling(_))) => Err(Error::stale(&key.id)),
+                Err(error) => Err(error.into()),
             }
-        }
+        };
+        call.app.retries(&key).run(attempt).await
     }
 }
 

@@ -94,18 +94,19 @@ async fn changed<T>(
     absent: impl Fn() -> Error,
     change: impl Fn(&mut Stored) -> Result<T, Error>,
 ) -> Result<T, Error> {
-    let mut retries = call.app.retries(&(call.realm, "environment", name));
-    loop {
-        retries.next().await?;
+    let attempt = async || -> Result<T, Error> {
         let (revision, stored) = find(call.app, call.realm, name).ok_or_else(&absent)?;
         let mut stored = Stored::clone(&stored);
         let result = change(&mut stored)?;
+
         match call.write(write(call.realm, name, Precondition::Revision(revision), &stored)).await {
-            Ok(_) => return Ok(result),
-            Err(WriteError::Rejected(Rejection::Stale { .. } | Rejection::Missing(_))) => {}
-            Err(error) => return Err(error.into()),
+            Ok(_) => Ok(result),
+            // It may have been created again.
+            Err(WriteError::Rejected(Rejection::Missing(_))) => Err(Error::stale(name)),
+            Err(error) => Err(error.into()),
         }
-    }
+    };
+    call.app.retries(&(call.realm, "environment", name)).run(attempt).await
 }
 
 /// Changes the description.

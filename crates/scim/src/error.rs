@@ -4,7 +4,10 @@ use actix_web::{
     HttpResponse,
     http::{StatusCode, header},
 };
-use quorate_app::{app::WriteError, state::consensus::Unavailable};
+use quorate_app::{
+    app::{AttemptError, WriteError},
+    state::consensus::Unavailable,
+};
 use serde_json::json;
 
 pub type Result<T> = std::result::Result<T, Error>;
@@ -73,6 +76,12 @@ impl From<quorate_crest::Error> for Error {
 impl From<Unavailable> for Error {
     fn from(error: Unavailable) -> Self {
         quorate_crest::Error::from(error).into()
+    }
+}
+
+impl AttemptError for Error {
+    fn is_conflict(&self) -> bool {
+        self.status == 412
     }
 }
 

@@ -53,6 +53,9 @@ pub trait AttemptError: From<Unavailable> {
 impl Retries<'_> {
     /// Repeats `attempt` until it ends without a conflict.
     ///
+    /// A mismatch with the caller's `If-Match` looks like a conflict, but is final. A change that checks it, or that
+    /// retries only for certain documents, calls [`Self::next`] in its own loop.
+    ///
     /// # Errors
     /// Any other error of `attempt`, or one of [`Self::next`].
     pub async fn run<T, E: AttemptError>(mut self, mut attempt: impl AsyncFnMut() -> Result<T, E>) -> Result<T, E> {

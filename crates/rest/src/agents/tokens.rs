@@ -7,11 +7,11 @@
 use super::client::OAUTH2_CLIENT;
 use crate::ownership::{Manager, Ownable};
 use quorate_app::{
-    app::{AppState, WriteError, put},
+    app::{AppState, put},
     state::{consensus::Unavailable, privileges::Endpoint},
 };
 use quorate_crest::{Call, Description, Error, Item, Match, Object, Operation, Resource, Shape, Verb};
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
 use quorate_tokens::{active::authorized, principals::are_current};
 use serde_json::Value;
 
@@ -69,16 +69,14 @@ impl Resource for ClientTokens {
 
     async fn delete(&self, call: &Call<'_>, _: &str, _: &Match) -> Result<Item, Error> {
         let key = DocumentKey::new(call.realm, Kind::OAuth2Client, &self.0);
-        let mut retries = call.app.retries(&key);
-        loop {
-            retries.next().await?;
+
+        let attempt = async || -> Result<Item, Error> {
             let entry = OAUTH2_CLIENT.find(call.app.views(), call.realm, &self.0).ok_or_else(Error::not_found)?;
             let when = Precondition::Revision(entry.document.revision);
-            match call.write(put(key.clone(), when, entry.json(), entry.document.references.clone(), true)).await {
-                Ok(_) => return Ok(Item::new(self.0.as_str(), None, Object::new())),
-                Err(WriteError::Rejected(Rejection::Stale { .. })) => {}
-                Err(error) => return Err(error.into()),
-            }
-        }
+
+            call.write(put(key.clone(), when, entry.json(), entry.document.references.clone(), true)).await?;
+            Ok(Item::new(self.0.as_str(), None, Object::new()))
+        };
+        call.app.retries(&key).run(attempt).await
     }
 }

@@ -9,6 +9,7 @@ use crate::{
     values::{self, elements},
 };
 use quorate_app::{
+    app::AttemptError,
     identity::adoption,
     state::{
         groups::SCIM,
@@ -203,7 +204,7 @@ where
         let entry = load(context, key).await?;
 
         match write(entry).await {
-            Err(error) if error.status == 412 => {}
+            Err(error) if error.is_conflict() => {}
             written => return written,
         }
     }
