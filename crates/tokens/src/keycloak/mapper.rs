@@ -186,6 +186,11 @@ impl Mapper {
         }
     }
 
+    /// Returns the [audience](Self::audience) and the scope that adds it, if the mapper has both.
+    pub fn scope_audience(&self) -> Option<(&str, &str)> {
+        self.audience().zip(self.scope.as_deref())
+    }
+
     fn has_valid_claim(&self) -> bool {
         let claim = self.claim();
         if self.path.len() > MAX_DEPTH || self.path.iter().any(String::is_empty) || claim.contains(CLIENT) {

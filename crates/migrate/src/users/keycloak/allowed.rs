@@ -56,11 +56,12 @@ impl Allowed {
             "scopes" => has(&self.scopes) || (has(&self.limited_scopes) && is_added_here()),
             "defaultScopes" => has(&self.default_scopes),
             "roleGroups" => has(&self.role_groups),
-            "protocolMappers" if value.parse().is_ok_and(|row| self.has_wider_mapper(&row)) => true,
-            "fixedRoles" | "protocolMappers" if !is_added_here() => false,
-            "fixedRoles" => has(&self.fixed_roles),
+            "fixedRoles" => has(&self.fixed_roles) && is_added_here(),
             "protocolMappers" => {
-                value.parse::<Mapper>().is_ok_and(|row| self.claims.iter().any(|it| it == row.claim()))
+                let Ok(row) = value.parse::<Mapper>() else { return false };
+                let replaces_omitted = self.claims.iter().any(|claim| claim == row.claim());
+
+                self.has_wider_mapper(&row) || (replaces_omitted && is_added_here())
             }
             _ => false,
         }

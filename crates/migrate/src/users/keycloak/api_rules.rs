@@ -22,9 +22,10 @@ pub(crate) struct LostScopes(BTreeMap<String, BTreeSet<(String, String)>>);
 
 /// Returns the audiences that scopes add by these `protocolMappers`, each with its scope.
 fn addressed(rows: &Value) -> BTreeSet<(String, String)> {
-    let mappers = list(rows).iter().filter_map(|row| text(row).parse::<Mapper>().ok());
+    let mappers: Vec<Mapper> = list(rows).iter().filter_map(|row| text(row).parse().ok()).collect();
+    let audiences = mappers.iter().filter_map(Mapper::scope_audience);
 
-    mappers.filter_map(|mapper| Some((mapper.audience()?.to_owned(), mapper.scope?))).collect()
+    audiences.map(|(audience, scope)| (audience.to_owned(), scope.to_owned())).collect()
 }
 
 impl LostScopes {

@@ -2,6 +2,7 @@
 
 use super::target::Target;
 use crate::{admin::Unreachable, transfer::placeholders, users::variables::is_no_secret};
+use quorate_base::text::hex;
 use quorate_crypto::{password_schemes, passwords::MAX_PASSWORD_BYTES, secrets::sha256};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -31,9 +32,7 @@ pub(super) struct Source {
 
 /// Returns a short value that stands for a text, because the size of a record is limited.
 pub(super) fn fingerprint(text: &str) -> String {
-    let start = sha256(text.as_bytes()).first_chunk().copied().unwrap_or_default();
-
-    format!("{:016x}", u64::from_be_bytes(start))
+    hex::encode(&sha256(text.as_bytes())[..8])
 }
 
 /// Reason why the secret in a file is not imported.

@@ -6,9 +6,14 @@ use super::{
     roles::Role,
 };
 use crate::users::json::{list, text};
+use quorate_app::state::user_profile::{GIVEN_NAME, MAIL, SURNAME};
 use quorate_tokens::settings::claim_mappings::Place;
 use serde_json::Value;
 use std::collections::BTreeSet;
+
+/// Properties of a user in Keycloak, each with the name of its attribute here.
+pub(super) const USER_PROPERTIES: [(&str, &str); 3] =
+    [("email", MAIL.name), ("firstName", GIVEN_NAME.name), ("lastName", SURNAME.name)];
 
 pub(super) const REALM_ROLES: &str = "oidc-usermodel-realm-role-mapper";
 pub(super) const CLIENT_ROLES: &str = "oidc-usermodel-client-role-mapper";

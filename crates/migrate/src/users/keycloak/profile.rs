@@ -4,12 +4,12 @@ use super::{
     client::{ADVANCED, OPENID},
     client_scopes::{OFFLINE, Scopes, is_limited_to_roles, is_listed_in_tokens, scope_mappings},
     export::Export,
-    mapping::{CLIENT_ROLES, GROUPS, Mapper as Declared, Mapping, REALM_ROLES},
+    mapping::{CLIENT_ROLES, GROUPS, Mapper as Declared, Mapping, REALM_ROLES, USER_PROPERTIES},
     roles::{self, Role},
     service_account,
 };
 use crate::users::json::text;
-use quorate_app::state::user_profile::{GIVEN_NAME, MAIL, PREFERRED_LOCALE, SURNAME};
+use quorate_app::state::user_profile::PREFERRED_LOCALE;
 use quorate_tokens::{
     keycloak::{
         mapper::{AUDIENCE, CLIENT, Mapper, Source, path_of},
@@ -273,7 +273,7 @@ impl Profile {
     pub fn scope_audiences(&self) -> impl Iterator<Item = (&str, &str)> {
         let for_all = self.mappers.iter().filter(|mapper| mapper.roles.is_empty());
 
-        for_all.filter_map(|mapper| Some((mapper.audience()?, mapper.scope.as_deref()?)))
+        for_all.filter_map(Mapper::scope_audience)
     }
 
     /// Returns its rows of `protocolMappers`, and its `fixedRoles`.
@@ -386,11 +386,11 @@ fn user_source(name: &str, is_json: bool) -> Option<Source> {
         "username" => return Some(Source::Username),
         "emailVerified" => return Some(Source::EmailVerified),
         "createdTimestamp" | "enabled" | "federationLink" | "serviceAccountClientLink" => return None,
-        "email" => MAIL.name.to_owned(),
-        "firstName" => GIVEN_NAME.name.to_owned(),
-        "lastName" => SURNAME.name.to_owned(),
         "locale" => PREFERRED_LOCALE.name.to_owned(),
-        other => format!("custom-{other}"),
+        other => match USER_PROPERTIES.into_iter().find(|(property, _)| *property == other) {
+            Some((_, attribute)) => attribute.to_owned(),
+            None => format!("custom-{other}"),
+        },
     };
     Some(if is_json { Source::JsonAttribute(attribute) } else { Source::Attribute(attribute) })
 }

@@ -437,13 +437,15 @@ impl<'a> Assessment<'a> {
     fn audiences(&mut self, apis: &BTreeSet<String>) {
         let Client { scopes, profile, .. } = self.client;
         let mappers = profile.iter().flat_map(|profile| &profile.mappers);
-        let added = mappers.filter_map(|mapper| Some((mapper.audience()?, mapper.scope.as_deref())));
 
-        let (mut lost, mut by_default) = (BTreeSet::new(), BTreeSet::new());
-        for (audience, scope) in added.filter(|(audience, _)| apis.contains(*audience)) {
-            match scope.filter(|scope| !IDENTITY_SCOPES.contains(scope)) {
+        let mut lost = BTreeSet::new();
+        let mut by_default = BTreeSet::new();
+        for mapper in mappers {
+            let Some(audience) = mapper.audience().filter(|audience| apis.contains(*audience)) else { continue };
+
+            match mapper.scope_audience().filter(|(_, scope)| !IDENTITY_SCOPES.contains(scope)) {
                 None => lost.insert(audience),
-                Some(scope) => scopes.default.contains(&scope) && by_default.insert(audience),
+                Some((_, scope)) => scopes.default.contains(&scope) && by_default.insert(audience),
             };
         }
         // A token has one declared API.

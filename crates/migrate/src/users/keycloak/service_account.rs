@@ -1,7 +1,7 @@
 //! The claims that mappers take from a service account. It is no user here, so they become rows with fixed values.
 
+use super::mapping::USER_PROPERTIES;
 use crate::users::json::{list, text};
-use quorate_app::state::user_profile::{GIVEN_NAME, MAIL, SURNAME};
 use quorate_tokens::{
     keycloak::mapper::{Mapper, Source},
     settings::claim_mappings::Place,
@@ -41,9 +41,8 @@ pub(super) fn rows(mapper: &Mapper, account: &Value) -> Vec<Mapper> {
 
 /// Returns the values of the attribute that has this name here.
 fn attribute<'a>(account: &'a Value, name: &str) -> impl Iterator<Item = &'a str> + use<'a> {
-    let properties = [(MAIL.name, "email"), (GIVEN_NAME.name, "firstName"), (SURNAME.name, "lastName")];
-    let value = match properties.into_iter().find(|(here, _)| *here == name) {
-        Some((_, property)) => &account[property],
+    let value = match USER_PROPERTIES.into_iter().find(|(_, here)| *here == name) {
+        Some((property, _)) => &account[property],
         None => name.strip_prefix("custom-").map_or(&Value::Null, |name| &account["attributes"][name]),
     };
 
