@@ -12,6 +12,9 @@ use quorate_tokens::{
 };
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
+/// A scope, with the declared API to which it addresses tokens.
+type Addressed<'s> = (&'s str, Option<Arc<DeclaredApi>>);
+
 /// Returns the parameter `scope` as it applies. With the profile, it also has the client's default scopes, and a scope
 /// whose mapper names a declared API is a scope of that API.
 ///
@@ -20,7 +23,7 @@ pub fn parameter<'r>(request: &Request<'r>, (id, client): (&str, &Client)) -> Op
     let sent = request.params.get("scope");
     let Some(profile) = &client.keycloak else { return sent.map(Cow::Borrowed) };
 
-    let mut scope = Vec::from_iter(sent.unwrap_or_default().split(' ').filter(|scope| !scope.is_empty()));
+    let scope = Vec::from_iter(sent.unwrap_or_default().split(' ').filter(|scope| !scope.is_empty()));
     let is_exchange = request.params.get("grant_type") == Some(GrantType::TokenExchange.name());
     let names_api = Targets::of(request).name_api() || !target::apis_in(request.app, &request.realm, &scope).is_empty();
     if is_exchange || names_api {
@@ -29,18 +32,19 @@ pub fn parameter<'r>(request: &Request<'r>, (id, client): (&str, &Client)) -> Op
 
     // The declaration of an API must not make the logins of clients fail for which it has no rule yet.
     let is_for_itself = request.params.get("grant_type") == Some(GrantType::ClientCredentials.name());
-    let defaults = client.default_scopes.iter().map(|scope| &**scope);
-    let (usable, without_rule): (Vec<_>, Vec<_>) = defaults.partition(|scope| {
-        api_of(request, (client, profile), scope)
-            .is_none_or(|declared| has_rule(&declared.api, (id, is_for_itself), scope))
+    let find_api = |scope: &str| api_of(request, (client, profile), scope);
+    let defaults = client.default_scopes.iter().map(|scope| (&**scope, find_api(scope)));
+    let (usable, without_rule): (Vec<_>, Vec<_>) = defaults.partition(|(scope, declared)| {
+        declared.as_ref().is_none_or(|declared| has_rule(&declared.api, (id, is_for_itself), scope))
     });
 
+    let mut scope: Vec<Addressed<'_>> = scope.into_iter().map(|scope| (scope, find_api(scope))).collect();
     scope.extend(usable);
     if scope.is_empty() {
         scope = without_rule;
     }
 
-    let scope = with_api(request, (client, profile), &scope);
+    let scope = with_api(&scope);
     (!scope.is_empty()).then(|| scope.join(" ").into())
 }
 
@@ -66,11 +70,11 @@ fn has_rule(api: &Api, (client, is_for_itself): (&str, bool), scope: &str) -> bo
 }
 
 /// Qualifies the scopes that belong to a declared API. A token has one audience, so this needs exactly one API.
-fn with_api(request: &Request<'_>, client: (&Client, &KeycloakProfile), scope: &[&str]) -> Vec<String> {
-    let apis = Vec::from_iter(scope.iter().map(|scope| api_of(request, client, scope)));
-    let names = BTreeSet::from_iter(apis.iter().flatten().map(|declared| &declared.api.name));
+fn with_api(scope: &[Addressed<'_>]) -> Vec<String> {
+    let apis = scope.iter().filter_map(|(_, declared)| declared.as_ref());
+    let names = BTreeSet::from_iter(apis.map(|declared| &declared.api.name));
 
-    let qualified = scope.iter().zip(&apis).map(|(scope, declared)| match declared {
+    let qualified = scope.iter().map(|(scope, declared)| match declared {
         Some(declared) if names.len() == 1 => declared.api.qualified(scope),
         _ => (*scope).to_owned(),
     });
