@@ -20,10 +20,10 @@ mod decision;
 mod line;
 pub mod notices;
 pub mod schema;
+pub(crate) mod stored;
 mod weakening;
 
 use crate::apis;
-use decision::Decision;
 use quorate_app::{
     app::{delete, put},
     audit::topic::timestamp,
@@ -47,10 +47,10 @@ use quorate_rest::{
     ownership::{Manager, Ownable, invalid},
 };
 use schema::{Approval, Catalog, CatalogEntry, NewAccessRequest, Rejection, Shown};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::sync::Arc;
+use stored::{AccessRequest, Basis, Status};
 
 /// Maximum number of requests of one caller's clients, and of a realm (G8).
 const MAX_OF_CALLER: usize = 200;
@@ -61,46 +61,6 @@ const RETENTION: i64 = 90 * 24 * 3600 * 1000;
 
 /// The resource `access-requests`.
 pub struct AccessRequests;
-
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "AccessRequestStatus")]
-#[serde(rename_all = "lowercase")]
-enum Status {
-    Pending,
-    Approved,
-    Rejected,
-}
-
-/// A stored request.
-#[derive(Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct AccessRequest {
-    api: String,
-    client: String,
-    /// It names its user or group by id.
-    rule: AccessRule,
-    status: Status,
-    requested_by: String,
-    requested_at: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    decision: Option<Decision>,
-    /// Only a pending request has it, unless release 0.4 has stored it. It is never shown.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    basis: Option<Basis>,
-    /// Whether its client was deleted. The owners of a new client with that id are no party to it.
-    #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
-    client_deleted: bool,
-}
-
-/// What was true when a request was made, and must still be true for its approval.
-#[derive(Serialize, Deserialize)]
-struct Basis {
-    /// The user or group of its rule. The request references it, so that a namesake cannot take its place. Absent below
-    /// format level 6, because release 0.4 takes a request with a third reference for void.
-    identity: Option<DocumentKey>,
-    /// Digest of the rules that it weakens.
-    weakened: String,
-}
 
 impl AccessRequest {
     /// Reads a request, unless it is void or has outlived its retention.

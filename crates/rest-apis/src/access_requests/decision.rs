@@ -1,6 +1,8 @@
 //! Approval and rejection of an access request.
 
-use super::{AccessRequest, Status, api_reader, approver, author::Author, find, line, now, weakening};
+use super::{
+    AccessRequest, Status, api_reader, approver, author::Author, find, line, now, stored::Decision, weakening,
+};
 use crate::apis::{self, Current, removals::Cause};
 use quorate_app::{
     audit::topic::timestamp,
@@ -15,33 +17,9 @@ use quorate_crest::{Call, Error, Object};
 use quorate_policy::api::{AccessRule, Api, MAX_TEXT};
 use quorate_raft::Precondition;
 use quorate_rest::ownership::{Manager, Ownable, invalid};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 const REPLACED: &str = "its user or group was deleted after the request, and another one has that name now";
-
-/// Who has decided a request, and when.
-#[derive(Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-#[schemars(rename = "AccessRequestDecision")]
-pub(super) struct Decision {
-    /// Universal id of the caller.
-    by: String,
-    #[schemars(extend("format" = "date-time"))]
-    pub at: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    comment: Option<String>,
-    /// Source of the file that manages the API of an approved request; empty for the files of the whole realm.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub source: Option<String>,
-    /// The rule as a line for that file.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub line: Option<String>,
-    /// Whether an administrator has chosen the `expires` of the rule. It is then held like that of a declared rule.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    shortened_by_administrator: bool,
-}
 
 /// Decides a pending request, and returns it.
 ///

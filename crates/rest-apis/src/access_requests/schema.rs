@@ -1,6 +1,6 @@
 //! Requests and responses of `access-requests`. The comments of the fields are published in API descriptors.
 
-use super::{Status, decision::Decision};
+use super::stored::{Decision, Status};
 use quorate_policy::api::{AccessRule, Api, wire};
 use schemars::{JsonSchema, Schema};
 use serde::Serialize;
