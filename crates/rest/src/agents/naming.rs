@@ -13,7 +13,7 @@ use quorate_policy::api::Owner;
 use quorate_raft::RealmPath;
 use quorate_tokens::settings::group_references::GroupReferences;
 use serde_json::Value;
-use std::borrow::Cow;
+use std::{borrow::Cow, collections::HashSet};
 
 /// The present names of a realm's groups.
 #[derive(Clone, Copy)]
@@ -93,12 +93,9 @@ pub(super) fn bound(call: &Call<'_>, binder: &mut Binder<'_>, settings: Object, 
 
 /// Returns the entries as responses show them, without repetitions, which a write drops.
 fn shown_entries(call: &Call<'_>, stored: &GroupReferences) -> Vec<GroupReferences> {
-    let mut distinct = Vec::new();
+    let mut entries = references::shown(call.app.views(), call.realm, stored).entries();
+    let mut seen = HashSet::new();
 
-    for entry in references::shown(call.app.views(), call.realm, stored).entries() {
-        if !distinct.contains(&entry) {
-            distinct.push(entry);
-        }
-    }
-    distinct
+    entries.retain(|entry| seen.insert(entry.clone()));
+    entries
 }

@@ -35,7 +35,7 @@ impl<'e> Selection<'e> {
 }
 
 /// The three settings of a client or an agent group.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GroupReferences {
     allowed: Vec<String>,
     roles: Vec<String>,

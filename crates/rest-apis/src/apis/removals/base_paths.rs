@@ -22,8 +22,8 @@ pub(super) fn is_replaced(former: &Api, next: &Api) -> bool {
 
 /// Returns the field by which `next` gets a base path that `former` does not use.
 pub(super) fn changing_field(former: &Api, next: &Api) -> Option<String> {
-    let base_path = &next.gateway.base_path;
-    if *base_path != former.gateway.base_path || (is_used(next, base_path) && !is_used(former, base_path)) {
+    // Undoing the change would take the base path away.
+    if is_replaced(next, former) {
         return Some(FIELD.to_owned());
     }
 
