@@ -342,7 +342,8 @@ impl Address {
             return None;
         }
 
-        let (endpoint, form) = (Endpoint::parse(addressed.rest)?, RealmForm::of(&addressed.realm));
+        let endpoint = Endpoint::parse(addressed.rest)?;
+        let form = RealmForm::of(&addressed.realm);
         Some(Self { endpoint, realm: addressed.realm, form })
     }
 

@@ -73,7 +73,8 @@ pub async fn for_apis(
     if request.app.views().apis.is_empty() {
         return Ok(None);
     }
-    let (targets, text) = (Targets::of(request), keycloak::scope::parameter(request, client));
+    let targets = Targets::of(request);
+    let text = keycloak::scope::parameter(request, client);
     let text = text.as_deref();
     let Ok(requested) = text.map(parse).transpose() else { return Ok(None) };
     let requester = (!matches!(purpose, Purpose::Authorization)).then_some(client.0);

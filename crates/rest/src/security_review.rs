@@ -409,7 +409,7 @@ fn of_realm(app: &AppState, realm: &RealmPath) -> impl Iterator<Item = Finding> 
         ),
         (
             "pkce",
-            naming("Whoever intercepts a code of these public clients can redeem it", without_pkce.map(|row| &row.id)),
+            naming("An attacker can redeem intercepted codes of these public clients", without_pkce.map(|row| &row.id)),
             "Make the applications use PKCE, and set pkce to required.",
         ),
         (

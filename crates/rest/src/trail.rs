@@ -83,7 +83,8 @@ impl Found {
 /// Searches the files of all nodes.
 async fn run(call: &Call<'_>, search: TrailSearch) -> Result<Found, Error> {
     let _permit = SEARCHES.try_acquire().map_err(|_| Error::too_many_requests(1))?;
-    let (audit, others) = (call.app.audit().clone(), call.app.ask_others(json!({"trail": search})));
+    let audit = call.app.audit().clone();
+    let others = call.app.ask_others(json!({"trail": search}));
     let (own, others) = join(actix_web::web::block(move || audit.search(&search)), others).await;
 
     let mut page = own.map_err(|_| Error::from(Unavailable::Overloaded))?;

@@ -233,7 +233,8 @@ pub fn record_use(app: &AppState, realm: &RealmPath, hash: TokenHash, used: Time
         return;
     }
 
-    let (app, touch) = (app.clone(), Command::TouchSession(TouchSession(hash)));
+    let app = app.clone();
+    let touch = Command::TouchSession(TouchSession(hash));
     // If this write is lost, the session may idle out earlier; the next use is recorded again.
     actix_web::rt::spawn(async move { drop(app.propose(touch, &Payer::Server, Purpose::Upkeep).await) });
 }

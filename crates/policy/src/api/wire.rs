@@ -235,7 +235,7 @@ pub struct AssumedLogin {
     pub age: Option<u64>,
 }
 
-/// Somebody who may manage an object. It has exactly one field.
+/// An owner, who may manage an object. It has exactly one field.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 pub struct Owner {
     /// Name of a team.

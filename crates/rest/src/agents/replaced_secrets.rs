@@ -14,13 +14,13 @@ use serde_json::Value;
 /// Maximum number of replaced secrets that a client remembers. Each costs a slow hash when an owner sets a new one.
 const MAX_REPLACED: usize = 10;
 
-fn is_administrator(call: &Call<'_>) -> bool {
+fn may_modify_all_clients(call: &Call<'_>) -> bool {
     call.may(Endpoint::Agents, Right::Modify)
 }
 
 /// Whether an administrator writes a client that has holds.
 fn overrules_owner(call: &Call<'_>, client: &Value) -> bool {
-    is_administrator(call) && holds::are_recorded(client) && call.app.format_level() >= FormatLevel::L6
+    may_modify_all_clients(call) && holds::are_recorded(client) && call.app.format_level() >= FormatLevel::L6
 }
 
 /// Returns the time for which a secret stays valid that an update to `next` replaces.
@@ -36,7 +36,7 @@ pub(super) fn overlap(call: &Call<'_>, next: &Value) -> DurationMs {
 
 /// Checks the overlap of an owner's rotation against a hold of `formerSecretLifetime`.
 pub(super) fn check_overlap(call: &Call<'_>, client: &Value, seconds: u64) -> Result<(), Error> {
-    if is_administrator(call) {
+    if may_modify_all_clients(call) {
         return Ok(());
     }
 
@@ -46,7 +46,7 @@ pub(super) fn check_overlap(call: &Call<'_>, client: &Value, seconds: u64) -> Re
 
 /// Checks that an owner's new secret is none that an administrator has replaced.
 pub(super) async fn check_new(call: &Call<'_>, client: &Value, secret: &str) -> Result<(), Error> {
-    if is_administrator(call) {
+    if may_modify_all_clients(call) {
         return Ok(());
     }
 

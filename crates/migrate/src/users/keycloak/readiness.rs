@@ -292,7 +292,8 @@ impl<'a> Assessment<'a> {
         if !self.has_grant("authorization_code") && !self.has_grant(IMPLICIT) {
             return;
         }
-        let (present, registered) = (self.values(CORE, "redirectionUris"), &self.result.allowed.redirects);
+        let present = self.values(CORE, "redirectionUris");
+        let registered = &self.result.allowed.redirects;
         let missing = registered.iter().filter(|uri| !present.iter().any(|present| allows(uri, present)));
         let (exact, patterns): (Vec<&String>, Vec<&String>) = missing.partition(|uri| is_exact(uri));
 
