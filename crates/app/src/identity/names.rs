@@ -155,6 +155,8 @@ pub fn reserve_subject(views: &Views, user: &DocumentKey, subject: &str) -> Opti
 
 /// Returns the writes that reserve `subject` for a client's own tokens; `None` if it is the name or subject of another
 /// identity. It can take over that of a deleted client.
+///
+/// The client's former subjects stay reserved: its tokens may still have them, and applications keep data under them.
 pub fn reserve_client_subject(views: &Views, client: &DocumentKey, subject: &str) -> Option<Vec<Write>> {
     if *subject == *client.id || is_subject_of_client(views, &client.realm, &client.id, subject) {
         return Some(Vec::new());
