@@ -364,3 +364,25 @@ async fn the_only_registered_uri_need_not_be_named() {
     let code = reply.redirected(CALLBACK).remove("code").expect("a code");
     assert_eq!(server.redeem("c", &code, &[]).await.status, 200);
 }
+
+#[actix_web::test]
+async fn the_security_review_names_public_clients_with_optional_pkce() {
+    let server = TestServer::for_oauth2().await;
+    let with_pkce = |value: &str| json!({"advancedOAuth2ClientConfig": {"pkce": value}});
+    let reported_risk = async || {
+        let review = server.admin_get("/global-config/security-review").await.json;
+        let findings = review["findings"].as_array().expect("findings");
+        let finding = findings.iter().find(|it| it["setting"] == "pkce" && it["realm"] == "/alpha");
+
+        finding.map(|it| it["risk"].to_string())
+    };
+
+    server.client("/alpha", "confidential", with_pkce("optional")).await;
+    server.client("/alpha", "strict", merged(public(), &with_pkce("required"))).await;
+    server.client("/alpha", "unset", public()).await;
+    assert_eq!(reported_risk().await, None);
+
+    server.client("/alpha", "legacy", merged(public(), &with_pkce("optional"))).await;
+    let risk = reported_risk().await.expect("a finding");
+    assert!(risk.contains("public clients: legacy."), "{risk}");
+}

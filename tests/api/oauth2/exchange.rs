@@ -491,3 +491,15 @@ async fn neither_a_pairwise_subject_nor_a_broken_script_gets_past_a_policy() {
         assert_eq!(reply.status, status, "{}", reply.text);
     }
 }
+
+#[actix_web::test]
+async fn an_opaque_subject_token_expires_while_the_log_is_idle() {
+    let server = services(json!({"coreOAuth2ClientConfig": {"accessTokenLifetime": 60}})).await;
+    let (alice, _) = server.signed_in("alice", "portal", "read").await;
+    server.exchanged("orders", &alice, &[]).await;
+
+    let expires = server.expire_while_idle(&alice).await;
+
+    assert_eq!(server.exchange("orders", &[("subject_token", &alice)]).await.oauth2_error(), refused());
+    assert!(server.app.views().log_time() >= expires);
+}

@@ -14,7 +14,10 @@ use quorate_app::{
 };
 use quorate_base::telemetry::Metrics;
 use quorate_cluster::Health;
-use quorate_raft::{Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, documents::WriteDocuments};
+use quorate_crypto::secrets::{HandleKind, Presented};
+use quorate_raft::{
+    Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Timestamp, documents::WriteDocuments,
+};
 use quorate_rest::Routes;
 use quorate_scripts::http::HttpClient;
 use serde_json::Value;
@@ -148,6 +151,21 @@ impl TestServer {
     pub async fn advance_clock(&self, seconds: u64) {
         self.consensus.clock_offset_ms.fetch_add(seconds * 1000, Ordering::Relaxed);
         self.app.tick().await.expect("ticks");
+    }
+
+    /// Lets an opaque access token expire while the log is idle, so that log time stays before its expiry. Returns the expiry.
+    pub async fn expire_while_idle(&self, token: &str) -> Timestamp {
+        const IDLE_MS: u64 = 500;
+
+        let hash = Presented::parse(HandleKind::Access, token).expect("an opaque token").hash;
+        let expires = self.app.views().access(&hash).expect("an active token").expires;
+        let remaining = expires.0 - self.app.views().now().0;
+
+        self.consensus.clock_offset_ms.fetch_add(remaining - IDLE_MS, Ordering::Relaxed);
+        self.app.tick().await.expect("ticks");
+
+        tokio::time::sleep(Duration::from_millis(2 * IDLE_MS)).await;
+        expires
     }
 
     /// Takes the quorum away, or restores it.

@@ -222,3 +222,23 @@ async fn an_rpt_and_a_pat_follow_the_settings_of_their_clients() {
         assert_eq!(clinic.protect("GET", "resource_set", json!({})).await.status, status);
     }
 }
+
+#[actix_web::test]
+async fn an_opaque_rpt_expires_while_the_log_is_idle() {
+    let clinic = Clinic::new().await;
+    // The PAT must outlive the RPT, or its own check would advance log time.
+    let settings = json!({
+        "coreOAuth2ClientConfig": {"scopes": ["openid", "read", "note"], "accessTokenLifetime": 60},
+        "advancedOAuth2ClientConfig": {"grantTypes": ["authorization_code", GRANT]},
+    });
+    clinic.server.client("/alpha", "clinic", settings).await;
+    clinic.share("mira", "tomas", &["read", "note"]).await;
+
+    let rpt = clinic.rpt("tomas").await;
+    assert_eq!(clinic.opens(&rpt).await, "note read");
+
+    let expires = clinic.server.expire_while_idle(&rpt).await;
+
+    assert_eq!(clinic.opens(&rpt).await, "");
+    assert!(clinic.server.app.views().log_time() >= expires);
+}
