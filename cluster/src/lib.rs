@@ -88,6 +88,7 @@ use crate::{
     tls::{SimulatedNetwork, Transport},
     types::Raft,
 };
+use futures_util::future::BoxFuture;
 use openraft::{SnapshotPolicy, async_runtime::watch::WatchReceiver};
 use quorate_raft::{
     ActorSet, Command, Outcome, Proposal, Timestamp,
@@ -357,16 +358,20 @@ struct Tasks {
 impl Tasks {
     /// Spawns a task that must run until the node stops.
     fn forever(&mut self, task: impl Future<Output = ()> + Send + 'static) {
-        let stop = self.stop.clone();
-        self.set.spawn(async move { stop.run_until_cancelled_owned(task).await.is_none() });
+        self.spawn(Box::pin(task), false);
     }
 
     /// Spawns a task that may finish earlier.
     fn once(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+        self.spawn(Box::pin(task), true);
+    }
+
+    /// Not generic, so that the runtime's code for a task is compiled once.
+    fn spawn(&mut self, task: BoxFuture<'static, ()>, may_finish: bool) {
         let stop = self.stop.clone();
         self.set.spawn(async move {
-            stop.run_until_cancelled_owned(task).await;
-            true
+            let was_stopped = stop.run_until_cancelled_owned(task).await.is_none();
+            was_stopped || may_finish
         });
     }
 

@@ -1,7 +1,7 @@
 //! The owner of a node's background tasks: each has a name, and a point of the shutdown at which it stops.
 
 use actix_web::rt::{self, task::JoinHandle};
-use futures_util::FutureExt;
+use futures_util::{FutureExt, future::LocalBoxFuture};
 use std::panic::AssertUnwindSafe;
 
 /// Point of the shutdown at which a task stops.
@@ -20,6 +20,11 @@ pub struct Tasks(Vec<(Stop, JoinHandle<()>)>);
 impl Tasks {
     /// Runs a task on this thread. If it panics, the log names it.
     pub fn spawn(&mut self, name: &'static str, stop: Stop, task: impl Future + 'static) {
+        self.spawn_boxed(name, stop, task.map(drop).boxed_local());
+    }
+
+    /// Not generic, so that the runtime's code for a task is compiled once.
+    fn spawn_boxed(&mut self, name: &'static str, stop: Stop, task: LocalBoxFuture<'static, ()>) {
         let handle = rt::spawn(async move {
             if AssertUnwindSafe(task).catch_unwind().await.is_err() {
                 tracing::error!(task = name, "a background task panicked and no longer runs; restart this node");

@@ -72,6 +72,11 @@ impl Roster {
     /// Returns the roster in which each member has the sources that `change` returns, or has left.
     #[must_use]
     pub fn changing(&self, change: impl Fn(&Arc<str>, MemberSources) -> Option<MemberSources>) -> Self {
+        self.changing_with(&change)
+    }
+
+    /// Not generic, so that the code that builds the maps is compiled once.
+    fn changing_with(&self, change: &dyn Fn(&Arc<str>, MemberSources) -> Option<MemberSources>) -> Self {
         let changed = |members: &Members| -> Members {
             members.iter().filter_map(|(user, sources)| Some((user.clone(), change(user, *sources)?))).collect()
         };
