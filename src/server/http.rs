@@ -368,7 +368,7 @@ pub fn service_with(
             web::scope("")
                 .guard(guard::fn_guard(|request| keycloak_endpoint(request.head().uri.path()).is_some()))
                 .wrap(from_fn(cors::middleware))
-                .configure(oauth2::routes::configure_keycloak(registration::HANDLERS)),
+                .configure(|cfg| oauth2::routes::configure_keycloak(cfg, registration::HANDLERS)),
         )
         .service(
             web::scope(&context)
@@ -380,12 +380,12 @@ pub fn service_with(
                 .service(
                     web::scope("/oauth2")
                         .guard(guard::fn_guard(is_only_for_oauth2))
-                        .configure(oauth2::routes::configure(registration::HANDLERS)),
+                        .configure(|cfg| oauth2::routes::configure(cfg, registration::HANDLERS)),
                 )
                 .configure(quorate_web::configure_posts)
                 .configure(uma::configure)
                 .configure(signals::configure)
-                .service(web::scope("/oauth2").configure(oauth2::routes::configure(registration::HANDLERS)))
+                .service(web::scope("/oauth2").configure(|cfg| oauth2::routes::configure(cfg, registration::HANDLERS)))
                 .configure(rest::tokens::configure)
                 .configure(oauth2::routes::configure_webfinger)
                 .configure(authzen::configure)

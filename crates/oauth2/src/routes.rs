@@ -47,18 +47,14 @@ pub struct Registration {
 type RegistrationHandler = for<'r> fn(&'r Request<'r>, &'r [u8]) -> LocalBoxFuture<'r, Result<HttpResponse>>;
 
 /// Mounts the service. The caller provides the scope `{context}/oauth2` and [`AppState`] as `web::Data`.
-pub fn configure(registration: Registration) -> impl FnOnce(&mut web::ServiceConfig) {
-    move |config| {
-        config.default_service(web::to(move |app, http, payload| serve(app, http, payload, registration)));
-    }
+pub fn configure(config: &mut web::ServiceConfig, registration: Registration) {
+    config.default_service(web::to(move |app, http, payload| serve(app, http, payload, registration)));
 }
 
 /// Like [`configure`], for Keycloak's paths. The caller provides a scope without a path, for the requests that
 /// [`keycloak_endpoint`] accepts.
-pub fn configure_keycloak(registration: Registration) -> impl FnOnce(&mut web::ServiceConfig) {
-    move |config| {
-        config.default_service(web::to(move |app, http, payload| serve_keycloak(app, http, payload, registration)));
-    }
+pub fn configure_keycloak(config: &mut web::ServiceConfig, registration: Registration) {
+    config.default_service(web::to(move |app, http, payload| serve_keycloak(app, http, payload, registration)));
 }
 
 /// Returns the endpoint that has this path in Keycloak, whether or not its realm responds there.
