@@ -10,6 +10,7 @@ use crate::{
 };
 use bytes::Bytes;
 use futures_util::StreamExt;
+use quorate_base::boxed;
 use std::{
     collections::HashMap,
     io,
@@ -83,6 +84,7 @@ pub(crate) struct Pending {
 
 impl Connection {
     /// Connects to `addr` and exchanges [`Hello`] messages.
+    #[boxed]
     pub async fn open(transport: &Transport, addr: &str, hello: Hello) -> io::Result<(Self, Hello)> {
         Self::over(transport.dial(addr), hello).await
     }
@@ -95,6 +97,7 @@ impl Connection {
         timeout(DIAL, async { Self::greet(dial.await?, hello).await }).await?
     }
 
+    #[boxed]
     async fn greet((reader, mut writer): (Reader, Writer), hello: Hello) -> io::Result<(Self, Hello)> {
         let broken = |e: WireError| io::Error::new(io::ErrorKind::InvalidData, e);
         writer.write_all(&wire::frame(0, &Request::Hello(hello)).map_err(broken)?).await?;

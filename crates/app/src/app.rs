@@ -53,7 +53,7 @@ use client_documents::ClientDocuments;
 use denial::Denial;
 use login_limits::LoginLimits;
 use memory::MemoryLimits;
-use quorate_base::telemetry::log::LogFormat;
+use quorate_base::{boxed, telemetry::log::LogFormat};
 use quorate_crypto::{keys::KeyRing, passwords::Passwords};
 use quorate_js::Engine;
 use quorate_outbound::{ldap::Directories, mail::Mailer, web_client::WebClient};
@@ -384,6 +384,7 @@ impl AppState {
     ///
     /// # Errors
     /// If a precondition or reference does not hold, if credentials would change, or without a decision.
+    #[boxed]
     pub async fn write(
         &self,
         writes: Vec<Write>,

@@ -18,6 +18,7 @@ use crate::{
     identity::caller::Caller,
     state::views::Views,
 };
+use quorate_base::boxed;
 use quorate_raft::{LogPosition, Write};
 
 /// The party that makes a change.
@@ -57,9 +58,10 @@ impl AppState {
     ///
     /// # Errors
     /// [`WriteError::Denied`], or as [`write`](Self::write).
-    pub async fn write_as(
-        &self,
-        writer: Writer<'_>,
+    #[boxed]
+    pub async fn write_as<'a>(
+        &'a self,
+        writer: Writer<'a>,
         writes: Vec<Write>,
         payer: &Payer,
         purpose: Purpose,
@@ -73,9 +75,10 @@ impl AppState {
     ///
     /// # Errors
     /// As [`write_as`](Self::write_as).
-    pub async fn commit_trial(
-        &self,
-        writer: Writer<'_>,
+    #[boxed]
+    pub async fn commit_trial<'a>(
+        &'a self,
+        writer: Writer<'a>,
         writes: Vec<Write>,
         payer: &Payer,
         purpose: Purpose,

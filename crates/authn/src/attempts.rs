@@ -33,6 +33,7 @@ use quorate_app::{
     identity::{origin, sessions},
     state::{consensus::Unavailable, principal::is_administrator},
 };
+use quorate_base::boxed;
 use quorate_crest as crest;
 use quorate_crypto::secrets;
 use quorate_raft::{
@@ -274,6 +275,7 @@ pub fn blocked(app: &AppState, attempt: &Attempt) -> Option<DurationMs> {
 ///
 /// # Errors
 /// If no decision was possible. The caller must not report the failed attempt then, because it was not counted.
+#[boxed(?Send)]
 pub async fn failed(app: &AppState, attempt: &Attempt) -> Result<(), Unavailable> {
     let (Gate::Open(counts) | Gate::Ajar(counts, _) | Gate::Closed(counts, _)) = attempt.gate(app);
     let open = |count: &&Count| count.limit > 0 && pause(app, count).is_none();
@@ -421,6 +423,7 @@ async fn decide(
 
 /// Counts a wrong password for the realm's account lockout. Normally callers do that, but during a pause they do not
 /// learn of the failure.
+#[boxed(?Send)]
 async fn lock_out(app: &AppState, account: &DocumentKey) -> Result<(), Unavailable> {
     if account.kind != Kind::User {
         return Ok(());

@@ -20,6 +20,7 @@ use quorate_app::{
         views::{Object, Row},
     },
 };
+use quorate_base::boxed;
 use quorate_crest::{Params, scan};
 use quorate_crypto::keys::aead;
 use quorate_raft::{DocumentKey, DurationMs, Kind, LogPosition, RealmPath, Rejection, Timestamp};
@@ -104,7 +105,12 @@ impl Link {
 ///
 /// # Errors
 /// Without a quorum.
-pub async fn send_link(state: Consistent<'_>, http: &HttpRequest, user: &DocumentKey) -> Result<bool, Unavailable> {
+#[boxed(?Send)]
+pub async fn send_link<'a>(
+    state: Consistent<'a>,
+    http: &'a HttpRequest,
+    user: &DocumentKey,
+) -> Result<bool, Unavailable> {
     let (app, realm) = (state.app(), &user.realm);
     let (Ok(settings), Some(entry)) = (MailSettings::of(app, realm), app.views().entry(user)) else { return Ok(false) };
     let Some(address) = user_profile::UNVERIFIED_MAIL.first(entry.json()) else { return Ok(false) };

@@ -84,6 +84,7 @@ use quorate_app::{
         request_filter::RequestFilter,
     },
 };
+use quorate_base::boxed;
 use quorate_crest::{Object, Params};
 use quorate_raft::RealmPath;
 use required::{rules, step::Enrolment};
@@ -94,6 +95,7 @@ use std::collections::{BTreeMap, BTreeSet};
 ///
 /// # Errors
 /// Returns the [`Failure`] to send.
+#[boxed(?Send)]
 pub async fn authenticate(
     app: &AppState,
     realm: &RealmPath,
@@ -109,6 +111,7 @@ pub async fn authenticate(
 ///
 /// # Errors
 /// As [`authenticate`]; the journey has expired if it is not enrolling an authenticator app.
+#[boxed(?Send)]
 pub async fn repeat_enrolment_step(
     app: &AppState,
     realm: &RealmPath,

@@ -8,6 +8,7 @@ use quorate_app::{
     guards::Writer,
     state::principal::is_administrator,
 };
+use quorate_base::boxed;
 use quorate_raft::{DocumentKey, Precondition, Rejection, Write};
 use serde_json::{Map, Value};
 
@@ -88,16 +89,42 @@ pub async fn amend_with<T>(
     further: &[Write],
     mut change: impl FnMut(&mut Map<String, Value>) -> Amended<T>,
 ) -> Result<Option<T>, WriteError> {
+    let mut last_value = None;
+    let mut attempt = |body: &mut Map<String, Value>| match change(body) {
+        Amended::Kept(value) => {
+            last_value = Some(value);
+            Amended::Kept(())
+        }
+        Amended::Changed { value, ends } => {
+            last_value = Some(value);
+            Amended::Changed { value: (), ends }
+        }
+    };
+
+    let exists = write_amended(app, writer, key, purpose, further, &mut attempt).await?;
+    Ok(last_value.filter(|_| exists))
+}
+
+/// The part of [`amend_with`] that is not generic. Returns whether the user exists.
+#[boxed(?Send)]
+async fn write_amended<'a>(
+    app: &'a AppState,
+    writer: Option<Writer<'a>>,
+    key: &DocumentKey,
+    purpose: Purpose,
+    further: &[Write],
+    change: &mut dyn FnMut(&mut Map<String, Value>) -> Amended<()>,
+) -> Result<bool, WriteError> {
     let payer = Payer::subject(key);
     let mut retries = app.retries(key);
     loop {
         retries.next().await?;
 
-        let Some(entry) = app.views().entry(key) else { return Ok(None) };
+        let Some(entry) = app.views().entry(key) else { return Ok(false) };
         let mut body = entry.json().as_object().cloned().unwrap_or_default();
-        let (value, ends) = match change(&mut body) {
-            Amended::Kept(value) => return Ok(Some(value)),
-            Amended::Changed { value, ends } => (value, ends),
+        let ends = match change(&mut body) {
+            Amended::Kept(()) => return Ok(true),
+            Amended::Changed { ends, .. } => ends,
         };
         let when = Precondition::Revision(entry.document.revision);
         let write = put(key.clone(), when, &Value::Object(body), entry.document.references.clone(), ends);
@@ -108,9 +135,9 @@ pub async fn amend_with<T>(
         };
 
         match written {
-            Ok(_) => return Ok(Some(value)),
+            Ok(_) => return Ok(true),
             Err(WriteError::Rejected(Rejection::Stale { key: stale, .. })) if stale == *key => {}
-            Err(WriteError::Rejected(Rejection::Missing(_))) => return Ok(None),
+            Err(WriteError::Rejected(Rejection::Missing(_))) => return Ok(false),
             Err(error) => return Err(error),
         }
     }

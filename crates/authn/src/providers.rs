@@ -37,7 +37,7 @@ use quorate_app::{
     },
     state::providers::provider_name,
 };
-use quorate_base::{host, text::json};
+use quorate_base::{boxed, host, text::json};
 use quorate_crypto::{
     jose::{KeySet, UnverifiedJwt},
     keys::KeyError,
@@ -203,6 +203,7 @@ pub fn is_test(state: &str) -> bool {
 ///
 /// # Errors
 /// If they cannot be fetched, or lack what a login needs.
+#[boxed(?Send)]
 pub async fn discover(app: &AppState, url: &str) -> Result<Arc<Metadata>, ProviderError> {
     let url = Url::parse(url).map_err(|_| ProviderError::of("its address is not a URL"))?;
     let published = Published::new(url, &METADATA, MAX_AGE, METADATA_PAUSE);
@@ -287,6 +288,7 @@ impl Provider {
     ///
     /// # Errors
     /// If the provider has no endpoint for that.
+    #[boxed(?Send)]
     pub async fn test_request(
         &self,
         app: &AppState,
@@ -324,6 +326,7 @@ impl Provider {
     ///
     /// # Errors
     /// If the answer does not belong to the request, or the provider says nothing.
+    #[boxed(?Send)]
     pub async fn profile(
         &self,
         app: &AppState,

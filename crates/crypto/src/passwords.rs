@@ -21,7 +21,7 @@ use futures_util::{
     FutureExt,
     future::{BoxFuture, Shared, WeakShared},
 };
-use quorate_base::{host, telemetry::trace, text::spelling};
+use quorate_base::{boxed, host, telemetry::trace, text::spelling};
 use quorate_raft::{DocumentKey, LogPosition};
 use std::{
     collections::{HashMap, HashSet},
@@ -372,6 +372,7 @@ impl Passwords {
         self.compute_hash(Queue::Administrators, password).await
     }
 
+    #[boxed]
     async fn compute_hash(&self, queue: Queue, password: &str) -> Result<String, Overloaded> {
         let (result, hashed) = oneshot::channel();
         let of_node = self.of_files.as_ref().filter(|(_, new)| *new == NewSecrets::Hashed).map(|(threads, _)| threads);
@@ -432,6 +433,7 @@ impl Passwords {
     ///
     /// # Errors
     /// [`Overloaded`] if the queue is full.
+    #[boxed]
     pub async fn verify_in(&self, queue: Queue, verifier: Option<&str>, password: &str) -> Result<bool, Overloaded> {
         let _span = trace::child_span!("check password", "internal");
         let fits = self.start_verify(queue, verifier, password)?.await?;

@@ -16,6 +16,7 @@ pub mod rules;
 use crate::{DecisionSubject, trail::PolicyTrail};
 use actix_web::HttpRequest;
 use quorate_app::app::AppState;
+use quorate_base::boxed;
 use quorate_policy::exchange::{Error, RequestedExchange, Terms};
 use quorate_raft::RealmPath;
 
@@ -71,6 +72,7 @@ impl Policies {
     ///
     /// # Errors
     /// [`Error::NoMatch`] if no back end has a rule for the exchange.
+    #[boxed(?Send)]
     pub async fn terms(&self, exchange: &Exchange<'_>) -> Result<Terms, Error> {
         for policy in &self.0 {
             let decided = match policy {

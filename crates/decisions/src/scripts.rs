@@ -14,6 +14,7 @@ use super::{NoDecision, Question, repeat::ScriptCode, services::RequestServices}
 use actix_web::HttpMessage;
 use futures_util::{StreamExt, stream};
 use quorate_app::state::{consensus::Unavailable, principal::realm_dn};
+use quorate_base::boxed;
 use quorate_js::Failure;
 use quorate_policy::{
     self as policy,
@@ -153,6 +154,7 @@ impl Question<'_> {
         }
     }
 
+    #[boxed(?Send)]
     async fn run_scripts(&self, missing: BTreeSet<Run>) -> Result<(), NoDecision> {
         let results = self.results();
         let (count, deadline) = (results.borrow().known.len(), results.borrow().deadline);

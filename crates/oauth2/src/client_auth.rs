@@ -159,7 +159,7 @@ async fn check(
         }
         // A signature cannot be guessed, so failures are not counted and wrong secrets do not block a workload.
         Proof::Workload(token) => {
-            let client = Box::pin(workload::verify(app, realm, http, token, params.get("client_id"))).await;
+            let client = workload::verify(app, realm, http, token, params.get("client_id")).await;
             return Ok((AuthenticatedClient::verified(client.map_err(doubted)?), None));
         }
         _ => None,

@@ -27,7 +27,10 @@ pub use verdict::{Notice, PasswordRejection, Verdict};
 
 use ldap3::{Ldap, LdapError, LdapResult, Scope, SearchEntry, SearchOptions, exop::PasswordModify, ldap_escape};
 use pool::Pool;
-use quorate_base::text::egress::{AllowedHost, EgressPolicy};
+use quorate_base::{
+    boxed,
+    text::egress::{AllowedHost, EgressPolicy},
+};
 use rustls::{ClientConfig, RootCertStore};
 use std::{borrow::Cow, io, sync::Arc, time::Duration};
 use tokio::runtime::Handle;
@@ -427,6 +430,7 @@ impl Directories {
     ///
     /// # Errors
     /// [`Failure`], after 8 seconds at the latest.
+    #[boxed]
     pub async fn find(&self, directory: &Arc<Directory>, name: &str) -> Result<Vec<Person>, Failure> {
         self.0.ask(directory, Find(name.to_owned())).await
     }
@@ -435,6 +439,7 @@ impl Directories {
     ///
     /// # Errors
     /// As [`find`](Self::find).
+    #[boxed]
     pub async fn search(&self, directory: &Arc<Directory>, queries: Vec<Query>) -> Result<Vec<Results>, Failure> {
         if queries.is_empty() {
             return Ok(Vec::new());
@@ -446,6 +451,7 @@ impl Directories {
     ///
     /// # Errors
     /// As [`find`](Self::find).
+    #[boxed]
     pub async fn verify(&self, directory: &Arc<Directory>, dn: &str, password: &str) -> Result<Verdict, Failure> {
         self.0.ask(directory, Verify { dn: dn.to_owned(), password: Zeroizing::new(password.to_owned()) }).await
     }
@@ -454,6 +460,7 @@ impl Directories {
     ///
     /// # Errors
     /// As [`find`](Self::find).
+    #[boxed]
     pub async fn change(
         &self,
         directory: &Arc<Directory>,

@@ -24,6 +24,7 @@ use hyper_util::{
 };
 use proxy::Proxy;
 use quorate_base::{
+    boxed,
     telemetry::trace::{self, TRACEPARENT},
     text::egress::{AllowedHost, EgressPolicy},
 };
@@ -211,6 +212,7 @@ impl WebClient {
         self.exchange(request, max_body).await
     }
 
+    #[boxed]
     async fn exchange(&self, request: Request<Full<Bytes>>, max_body: usize) -> Result<Response<Bytes>, NoResponse> {
         self.send_traced(request, |body| read_body(body, max_body)).await
     }
@@ -239,6 +241,7 @@ impl WebClient {
     ///
     /// # Errors
     /// [`NoResponse`].
+    #[boxed]
     pub async fn send_for_status(
         &self,
         limit: Duration,

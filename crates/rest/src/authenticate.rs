@@ -25,7 +25,10 @@ use quorate_authn::journey::{
     reply::{Reply, UnchangedSession},
     state::CustomCookie,
 };
-use quorate_base::telemetry::{self, label};
+use quorate_base::{
+    boxed,
+    telemetry::{self, label},
+};
 use quorate_crest::{
     Accepted, Error, Object, Params, RestSettings, Version, body,
     response::{self, ResponseFormat},
@@ -39,6 +42,7 @@ const VERSIONS: [Version; 2] = [Version(1, 2), Version(2, 1)];
 const USUAL: Version = Version(2, 0);
 
 /// Serves the endpoint.
+#[boxed(?Send)]
 pub async fn handle(call: PlainCall) -> HttpResponse {
     let header = call.request.headers().get("Accept-API-Version").and_then(|value| value.to_str().ok());
     let settings = RestSettings::of(&call.app);

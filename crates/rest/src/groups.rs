@@ -41,6 +41,7 @@ use quorate_app::{
         views::offload_administrative,
     },
 };
+use quorate_base::boxed;
 use quorate_crest::{
     Action, Call, Create, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape, Version,
     action, reused_names,
@@ -272,6 +273,7 @@ async fn remove(call: &Call<'_>, key: &DocumentKey, when: &Match) -> Result<Stor
 ///
 /// # Errors
 /// 404 if it does not exist, 403 if the caller lacks its privileges, 412 for another revision than `when`.
+#[boxed(?Send)]
 pub async fn delete(call: &Call<'_>, key: &DocumentKey, when: &Match) -> Result<(), Error> {
     remove(call, key, when).await.map(drop)
 }

@@ -66,6 +66,7 @@ use quorate_authn::{
     email,
     password_policy::{self, ChosenBy},
 };
+use quorate_base::boxed;
 use quorate_crest::{
     Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource,
     Returned, Shape, Totals, Verb, Version, action,
@@ -225,7 +226,13 @@ impl Users {
     ///
     /// # Errors
     /// As [`Resource::create`].
-    pub async fn create_with(&self, call: &Call<'_>, create: Create<'_>, internal: &Object) -> Result<Item, Error> {
+    #[boxed(?Send)]
+    pub async fn create_with<'a>(
+        &'a self,
+        call: &Call<'_>,
+        create: Create<'a>,
+        internal: &Object,
+    ) -> Result<Item, Error> {
         // Check this before hashing the password, which is slow: a PUT of an existing user comes here before it becomes
         // an update.
         if let Some(id) = create.id
@@ -283,6 +290,7 @@ impl Users {
         self.update_stored(call, &key.id, stored, content, when, internal).await
     }
 
+    #[boxed(?Send)]
     async fn update_stored(
         &self,
         call: &Call<'_>,
@@ -377,6 +385,7 @@ impl Users {
     ///
     /// # Errors
     /// As [`Resource::delete`].
+    #[boxed(?Send)]
     pub async fn delete_key(&self, call: &Call<'_>, key: &DocumentKey, when: &Match) -> Result<Item, Error> {
         let mut retries = call.app.retries(&(call.realm, Kind::Group));
         loop {
@@ -475,6 +484,7 @@ fn check_recent_factor(call: &Call<'_>) -> Result<(), Error> {
 ///
 /// # Errors
 /// 400 for a wrong password, 401 without a session, 403 without either proof, 429 after too many attempts.
+#[boxed(?Send)]
 pub async fn confirm(call: &Call<'_>) -> Result<(), Error> {
     check_recent_factor(call)?;
     let caller = call.signed_in()?;

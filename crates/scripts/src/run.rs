@@ -27,7 +27,7 @@ use quorate_app::{
     app::{AppState, consistent::Consistent},
     identity::origin::TransactionId,
 };
-use quorate_base::telemetry::trace;
+use quorate_base::{boxed, telemetry::trace};
 use quorate_js::{Failure, Host, Job, Level, Limits};
 use quorate_raft::RealmPath;
 use serde_json::{Map, Value, json};
@@ -145,12 +145,13 @@ impl Runner<'_> {
         Ok(self.run_found(id, script, input, &|_| Value::Null).await?.0)
     }
 
-    async fn run_found(
-        &self,
+    #[boxed(?Send)]
+    async fn run_found<'a>(
+        &'a self,
         id: &str,
         script: &Arc<Script>,
         mut input: Map<String, Value>,
-        on_demand: OnDemand<'_>,
+        on_demand: OnDemand<'a>,
     ) -> Result<(Value, Revisions), NoResult> {
         if let Some(isolation) = self.app.isolation() {
             isolation.skip_script();

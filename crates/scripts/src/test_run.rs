@@ -9,6 +9,7 @@
 //! | `libraries`            | sources for `require`; otherwise those of the realm | [`TestInput`]        |
 
 use super::{contexts::Context, identities::named_identity};
+use quorate_base::boxed;
 use quorate_js::{Engine, Failure, Host, Job, Level, Limits};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde::Deserialize;
@@ -167,6 +168,7 @@ fn merge(usual: &mut Value, own: &Value) {
 
 impl TestRun<'_> {
     /// Runs the script.
+    #[boxed(?Send)]
     pub async fn run(&self) -> Report {
         let job = Job {
             context: self.context.id,

@@ -19,7 +19,7 @@ use crate::{
 };
 use actix_web::rt;
 use queue::{Claim, MAX_RUNNING_OF_PARTY, Party, Queue, Ticket};
-use quorate_base::host;
+use quorate_base::{boxed, host};
 use quorate_raft::{Command, SessionData, TokenHash, sessions::CreateSession};
 use std::{
     collections::HashMap,
@@ -153,9 +153,10 @@ impl StagingCopies {
     ///
     /// # Errors
     /// See [`NotBegun`].
-    pub async fn begin(
-        &self,
-        app: Consistent<'_>,
+    #[boxed(?Send)]
+    pub async fn begin<'a>(
+        &'a self,
+        app: Consistent<'a>,
         authority: Authority,
         session: Option<Arc<SessionData>>,
         purpose: Purpose,

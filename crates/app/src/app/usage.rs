@@ -17,6 +17,7 @@ use crate::{
         views::{DeclaredApi, Views},
     },
 };
+use quorate_base::boxed;
 use quorate_raft::{Document, DocumentKey, Kind, LogPosition, Precondition, RealmPath, Write};
 use quorate_usage::{
     Usage,
@@ -110,6 +111,7 @@ pub struct UsageReport {
 }
 
 /// Returns the usage of the API with this name, or of all APIs of the realm.
+#[boxed]
 pub async fn report(app: &AppState, realm: &RealmPath, api: Option<&str>) -> UsageReport {
     let views = app.views();
     let inquiry = UsageInquiry { realm: realm.clone(), api: api.map(str::to_owned), applied: views.applied() };
@@ -221,6 +223,7 @@ impl Update {
 ///
 /// # Errors
 /// If the log did not accept a write. The usage stays in memory for the next call.
+#[boxed]
 pub async fn save(app: &AppState, changes: Changes) -> Result<(), WriteError> {
     let mut result = Ok(());
     for _ in 0..ATTEMPTS {

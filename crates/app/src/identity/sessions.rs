@@ -40,7 +40,7 @@ use crate::{
         views::{Entry, Views},
     },
 };
-use quorate_base::text::hex;
+use quorate_base::{boxed, text::hex};
 use quorate_crypto::secrets::{HandleKind, Minted};
 use quorate_raft::{
     Command, DocumentKey, DurationMs, Kind, Outcome, RealmPath, Rejection, Session, SessionData, Timestamp, TokenHash,
@@ -231,6 +231,7 @@ async fn kept_by_client(app: &AppState, data: &SessionData) -> Result<Option<Str
 ///
 /// # Errors
 /// Without a decision, the session may still be valid.
+#[boxed(?Send)]
 pub async fn end(app: &AppState, owner: &Caller) -> Result<bool, Unavailable> {
     let data = &owner.session.data;
     let ended = match owner.kept {
@@ -360,6 +361,7 @@ async fn set_mark(
 ///
 /// # Errors
 /// Without a decision, or with too many sessions for one call, some may still be valid.
+#[boxed(?Send)]
 pub async fn end_others(app: &AppState, owner: &Caller) -> Result<(), Unavailable> {
     const AT_ONCE: usize = 1000;
     let subject = &owner.session.data.subject;

@@ -24,7 +24,7 @@ mod shared_issuers;
 mod teams;
 
 pub use fields::InvalidField;
-use quorate_base::telemetry::log::LogLimiter;
+use quorate_base::{boxed, telemetry::log::LogLimiter};
 pub use record::Workload;
 use std::{
     collections::{BTreeMap, HashSet},
@@ -321,6 +321,7 @@ fn log_closest_binding(issuers: &[Arc<WorkloadIssuer>], token: &UnverifiedJwt<'_
 
 /// Returns the candidates whose keys have signed the token; at least one. Clusters can share an issuer name, so an
 /// unknown key id causes a fetch only if none of them has the key.
+#[boxed(?Send)]
 async fn signers<'c>(
     app: &AppState,
     token: &UnverifiedJwt<'_>,

@@ -4,6 +4,7 @@ use crate::{
     app::{AppState, pace},
     state::views::offload_administrative,
 };
+use quorate_base::boxed;
 use quorate_raft::{Document, DocumentKey, Kind, RealmPath};
 use std::sync::Arc;
 use tokio::time::Instant;
@@ -32,6 +33,7 @@ impl Search {
     }
 
     /// Returns the next users that fit, at least one and at most `most`; `None` at the end.
+    #[boxed]
     pub async fn next(&mut self, app: &AppState, most: usize) -> Option<Vec<(DocumentKey, Arc<Document>)>> {
         loop {
             let (realm, started) = (self.realms.last()?.clone(), Instant::now());

@@ -6,6 +6,7 @@ mod round;
 use super::source;
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use quorate_app::app::AppState;
+use quorate_base::boxed;
 use quorate_raft::DocumentKey;
 use round::Outcome;
 use std::{collections::BTreeMap, time::Duration};
@@ -44,6 +45,7 @@ fn scheduled(app: &AppState) -> Vec<(DocumentKey, Duration)> {
 }
 
 /// Runs one round for a node or module.
+#[boxed(?Send)]
 async fn check(app: &AppState, key: DocumentKey) -> (DocumentKey, Last) {
     let outcome = round::run(app, &key).await;
     let has_failed = matches!(outcome, Outcome::Failed(_));

@@ -10,6 +10,7 @@ use super::{
 };
 use crate::upstream_groups::report::{MappingReport, ReportError};
 use quorate_app::app::AppState;
+use quorate_base::boxed;
 use quorate_raft::RealmPath;
 use std::fmt::Display;
 
@@ -22,6 +23,7 @@ fn failed(error: impl Display) -> ReportError {
 ///
 /// # Errors
 /// If the realm has no such source, the directory has no such entry, or the search fails.
+#[boxed(?Send)]
 pub async fn try_mapping(
     app: &AppState,
     realm: &RealmPath,

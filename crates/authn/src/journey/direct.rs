@@ -11,6 +11,7 @@ use actix_web::{
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_app::app::AppState;
+use quorate_base::boxed;
 use quorate_crest::Params;
 use quorate_raft::RealmPath;
 
@@ -19,6 +20,7 @@ use quorate_raft::RealmPath;
 ///
 /// # Errors
 /// The [`Failure`] of the journey.
+#[boxed(?Send)]
 pub async fn identify(
     app: &AppState,
     realm: &RealmPath,

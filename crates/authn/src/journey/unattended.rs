@@ -20,6 +20,7 @@ use super::{
 use crate::settings::AuthenticationSettings;
 use actix_web::HttpRequest;
 use quorate_app::app::{AppState, consistent::Consistent};
+use quorate_base::boxed;
 use quorate_crest::Params;
 use quorate_raft::{DurationMs, RealmPath};
 use serde::{Deserialize, Serialize};
@@ -69,9 +70,10 @@ impl Unattended {
     ///
     /// # Errors
     /// The [`Failure`] of the journey.
-    pub async fn step(
-        &self,
-        state: Consistent<'_>,
+    #[boxed(?Send)]
+    pub async fn step<'a>(
+        &'a self,
+        state: Consistent<'a>,
         realm: &RealmPath,
         request: &HttpRequest,
         waited: Option<Journey>,

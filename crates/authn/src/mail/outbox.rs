@@ -15,6 +15,7 @@ use quorate_app::{
     app::{AppState, Payer, Purpose},
     state::consensus::Unavailable,
 };
+use quorate_base::boxed;
 use quorate_crypto::secrets::{HandleKind, Minted};
 use quorate_outbound::mail::Failure;
 use quorate_raft::{
@@ -64,6 +65,7 @@ pub async fn enqueue(app: &AppState, realm: &RealmPath, to: String, text: Text) 
 ///
 /// # Errors
 /// Without quorum.
+#[boxed(?Send)]
 pub async fn enqueue_expiring(
     app: &AppState,
     realm: &RealmPath,
@@ -91,6 +93,7 @@ pub async fn run(app: AppState, leads: impl Fn() -> bool) {
 }
 
 /// Makes one attempt for each mail that is due at `now`. Skips the other mails of a realm whose server is away.
+#[boxed(?Send)]
 async fn retry(app: &AppState, now: Timestamp) {
     let stored: Vec<_> = {
         let all = app.views().journeys.pin();

@@ -11,6 +11,7 @@ use quorate_app::{
         views::{Object, Views},
     },
 };
+use quorate_base::boxed;
 use quorate_raft::{DocumentKey, Kind, RealmPath, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -110,11 +111,12 @@ pub enum ProviderInput<'i> {
 ///
 /// # Errors
 /// If the provider or the user does not exist.
-pub async fn of_provider(
-    app: &AppState,
+#[boxed(?Send)]
+pub async fn of_provider<'a>(
+    app: &'a AppState,
     realm: &RealmPath,
     name: &str,
-    input: ProviderInput<'_>,
+    input: ProviderInput<'a>,
 ) -> Result<MappingReport, ReportError> {
     let views = app.views();
     let provider = StoredProvider::all(views, realm).into_iter().find(|provider| provider.name == name);

@@ -28,6 +28,7 @@ use quorate_app::{
         views::{Object, Views},
     },
 };
+use quorate_base::boxed;
 use quorate_raft::{Document, DocumentKey, DurationMs, FormatLevel, Kind, RealmPath, Timestamp};
 use serde_json::Value;
 use std::{
@@ -296,6 +297,7 @@ struct Pass {
 }
 
 impl Pass {
+    #[boxed(?Send)]
     async fn make(app: &AppState, path: &RealmPath) -> Self {
         let rules = Rules::of(app.views(), path);
         let started = Instant::now();

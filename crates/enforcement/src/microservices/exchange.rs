@@ -20,6 +20,7 @@ use super::{
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::state::consents;
+use quorate_base::boxed;
 use quorate_decisions::{DecisionSubject, exchange::Exchange};
 use quorate_oauth2::{
     client_auth::authenticated::AuthenticatedClient,
@@ -123,6 +124,7 @@ pub struct AllowedToken {
 ///
 /// # Errors
 /// As [`handle`].
+#[boxed(?Send)]
 pub async fn decide(
     request: &Request<'_>,
     settings: &MicroserviceSettings,

@@ -8,12 +8,14 @@ use quorate_app::{
     app::AppState,
     identity::workloads::{self, WorkloadRejection},
 };
+use quorate_base::boxed;
 use quorate_crypto::jose::UnverifiedJwt;
 use quorate_raft::{ClientId, RealmPath};
 use quorate_tokens::settings::{client::Client, provider::Provider, security_profile::Profile};
 
 /// Returns the active client to which `token` is bound. `wanted` is the request's `client_id`. The request
 /// keeps the workload, for [administrative tokens](crate::administration).
+#[boxed(?Send)]
 pub(super) async fn verify(
     app: &AppState,
     realm: &RealmPath,

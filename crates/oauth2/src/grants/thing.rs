@@ -15,6 +15,7 @@ use crate::{
     tokens::{admission::TokenRequest, issue::TokenResponse},
 };
 use quorate_app::identity::{caller::Caller, mfa};
+use quorate_base::boxed;
 use quorate_tokens::{
     error::{Code, Error, Result},
     settings::grant_type::GrantType,
@@ -24,6 +25,7 @@ use quorate_tokens::{
 ///
 /// # Errors
 /// `invalid_client` if the client does not exist; see also RFC 6749 §5.2.
+#[boxed(?Send)]
 pub async fn grant(request: &Request<'_>, thing: &Caller, client: &str) -> Result<TokenResponse> {
     let (app, realm) = (request.app, &request.realm);
     let client = AuthenticatedClient::of_things(app, realm, client, thing);

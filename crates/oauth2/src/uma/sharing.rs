@@ -10,6 +10,7 @@ use quorate_app::{
     app::{AppState, Purpose},
     state::principal::{addressed_user, name_of_user, resolve_user},
 };
+use quorate_base::boxed;
 use quorate_crest::Error;
 use quorate_raft::RealmPath;
 use quorate_tokens::settings::uma::{UNSUPPORTED, UmaSettings};
@@ -232,6 +233,7 @@ impl<'s> Sharer<'s> {
     ///
     /// # Errors
     /// 404 unless it is an open request for a resource of the user; see also [`set`](Self::set).
+    #[boxed(?Send)]
     pub async fn answer(&self, resource: &str, request: &str, scopes: Option<&Scopes>) -> Result<(), Error> {
         let purpose = if scopes.is_some_and(Scopes::is_empty) { Purpose::EndAccess } else { Purpose::Add };
         let approved = self.change(resource, purpose, |resource| {

@@ -12,7 +12,7 @@ use lettre::transport::smtp::{
     commands::{Data, Mail, Rcpt},
     extension::{ClientId, Extension, MailBodyParameter, MailParameter},
 };
-use quorate_base::text::egress::EgressPolicy;
+use quorate_base::{boxed, text::egress::EgressPolicy};
 use rustls_pki_types::ServerName;
 use std::{io, time::Duration};
 use tokio::{net::TcpStream, time::timeout};
@@ -75,6 +75,7 @@ pub struct Server {
 impl Server {
     /// Opens a connection to the first address within `reach` that accepts, and logs in. `hello` is the domain with
     /// which this server introduces itself (RFC 5321 §4.1.1.1).
+    #[boxed]
     pub(super) async fn connect(
         &self,
         reach: EgressPolicy,

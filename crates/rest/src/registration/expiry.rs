@@ -8,6 +8,7 @@ use quorate_app::{
     app::{AppState, Payer, Purpose, WriteError, delete},
     state::{administrative_clients::is_administrative, consensus::Unavailable, history},
 };
+use quorate_base::boxed;
 use quorate_oauth2::authorization::last_use;
 use quorate_raft::{DocumentKey, DurationMs, FormatLevel, Kind, Precondition, RealmPath, Write};
 use quorate_tokens::{
@@ -42,6 +43,7 @@ pub async fn run(app: AppState, leads: impl Fn() -> bool) {
 ///
 /// # Errors
 /// If the log did not accept a write.
+#[boxed(?Send)]
 pub async fn round(app: &AppState) -> Result<(), WriteError> {
     // Nodes of earlier releases record no use.
     if app.format_level() < FormatLevel::L5 {

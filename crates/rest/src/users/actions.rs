@@ -30,6 +30,7 @@ use quorate_authn::{
     journey::goto,
     password_policy::ChosenBy,
 };
+use quorate_base::boxed;
 use quorate_crest::{Call, Error, Object, Version};
 use quorate_crypto::passwords::is_secret;
 use quorate_raft::Precondition;
@@ -41,6 +42,7 @@ pub(super) const SIGNED_IN: &[&str] = &["idFromSession", "validateGoto"];
 /// Actions of the collection that unauthenticated callers may use.
 pub(super) const OPEN: &[&str] = &["forgotPassword", "forgotPasswordReset", "register", "confirm", "anonymousCreate"];
 
+#[boxed(?Send)]
 pub(super) async fn run(call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Value, Error> {
     let newest = call.version >= Version(4, 0);
     match (id, name) {

@@ -5,6 +5,7 @@ use crate::{
     app::{AppState, put},
     state::{realm_creation, views::Views},
 };
+use quorate_base::boxed;
 use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath};
 use quorate_usage::unmatched::{Unmatched, UnmatchedRecorder};
 use serde::{Deserialize, Serialize};
@@ -54,6 +55,7 @@ pub struct UnmatchedReport {
 }
 
 /// Returns the requests of no API of a realm.
+#[boxed]
 pub async fn report(app: &AppState, realm: &RealmPath) -> UnmatchedReport {
     let views = app.views();
     let mut parts = vec![views.unmatched(realm).snapshot()];

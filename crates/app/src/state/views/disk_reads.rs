@@ -3,8 +3,14 @@
 //! Lookups in the views are synchronous. So a handler first awaits a `load`, which fills the cache on another thread.
 //! A lookup without it is still correct, but blocks its worker, and is counted.
 
-use quorate_base::telemetry::{STORE_READS, label};
+use quorate_base::{
+    boxed,
+    telemetry::{STORE_READS, label},
+};
+use std::any::Any;
 use tokio::sync::Semaphore;
+
+type AnyValue = Box<dyn Any + Send>;
 
 /// Limit the threads that wait for the disk (G8). Administration has its own, so that it never delays a token or a check.
 static READERS: Semaphore = Semaphore::const_new(32);
@@ -21,6 +27,13 @@ pub async fn offload_administrative<T: Send + 'static>(read: impl FnOnce() -> T 
 }
 
 async fn offload_among<T: Send + 'static>(readers: &'static Semaphore, read: impl FnOnce() -> T + Send + 'static) -> T {
+    let value = run(readers, Box::new(move || Box::new(read()))).await;
+    *value.downcast().expect("the result of this read")
+}
+
+/// Not generic, so that the runtime's code for a task is compiled once.
+#[boxed]
+async fn run(readers: &'static Semaphore, read: Box<dyn FnOnce() -> AnyValue + Send>) -> AnyValue {
     metrics::counter!(STORE_READS, label::OUTCOME => "offloaded").increment(1);
     let permit = readers.acquire().await;
     let task = tokio::task::spawn_blocking(move || {

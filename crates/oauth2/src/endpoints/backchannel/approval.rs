@@ -28,6 +28,7 @@ use quorate_app::{
     identity::{base_url::RealmForm, caller::Caller, login::Login, origin, proof::Proofs},
 };
 use quorate_authn::journey::unattended::UserChannel;
+use quorate_base::boxed;
 use quorate_policy::api::LoginRequirement;
 use quorate_raft::{Kind, OwnerId, grant_sets::Authorization};
 use quorate_tokens::{
@@ -102,6 +103,7 @@ impl<'a> Approval<'a> {
     ///
     /// # Errors
     /// Without a decision.
+    #[boxed(?Send)]
     pub async fn allow(&self, app: &AppState, http: &HttpRequest) -> Result<bool> {
         let Self { request, client, caller } = self;
         if self.needs_login(app, http).is_some() {

@@ -5,6 +5,7 @@ use super::{journey, notification, stored::BackchannelRequest};
 use actix_service::{IntoServiceFactory, Service, ServiceFactory};
 use actix_web::{App, HttpRequest, dev::AppConfig, rt::time::sleep, web};
 use quorate_app::app::{AppState, consistent::Consistent};
+use quorate_base::boxed;
 use quorate_raft::TokenHash;
 use quorate_scripts::http::HttpClient;
 use quorate_tokens::error::{Error, Result};
@@ -27,6 +28,7 @@ pub(super) struct Job {
 }
 
 /// Works whenever this node `leads`, until the future is dropped. `scripts` sends the requests of scripts.
+#[boxed(?Send)]
 pub async fn run(app: AppState, scripts: Option<HttpClient>, leads: Rc<dyn Fn() -> bool>) {
     // Only an application makes an `HttpRequest`. This one has no routes, and the data that scripts look for.
     let mut blank = App::new().app_data(web::Data::new(app.clone()));
