@@ -3,7 +3,7 @@
 
 use crate::support::{TestServer, oauth2::SECRET};
 use serde_json::{Value, json};
-use std::{env, fs, path::Path};
+use std::{collections::BTreeMap, env, fs, path::Path};
 
 #[actix_web::test]
 async fn the_complete_document_takes_the_realm_as_a_parameter() {
@@ -32,7 +32,27 @@ fn has_realm(item: &Value) -> bool {
     item.to_string().contains("#/components/parameters/realm")
 }
 
-fn row(path: &str, item: &Value) -> String {
+/// Returns each path without a query, with its methods and the names of its actions.
+fn routes(document: &Value) -> BTreeMap<&str, (Value, Vec<&str>)> {
+    let mut routes = BTreeMap::<&str, (Value, Vec<&str>)>::new();
+
+    for (key, item) in document["paths"].as_object().unwrap() {
+        let path = key.split('?').next().unwrap();
+        let (methods, actions) = routes.entry(path).or_default();
+
+        for (name, member) in item.as_object().unwrap() {
+            methods[name] = member.clone();
+        }
+
+        if item["post"]["summary"] == "Create" {
+            actions.push("create");
+        }
+        actions.extend(key.split(['?', '&']).find_map(|part| part.strip_prefix("_action=")));
+    }
+    routes
+}
+
+fn row(path: &str, item: &Value, actions: &[&str]) -> String {
     let methods: Vec<_> =
         ["get", "post", "put", "patch", "delete"].into_iter().filter(|method| item[method].is_object()).collect();
     let first = &item[methods[0]];
@@ -40,14 +60,6 @@ fn row(path: &str, item: &Value) -> String {
         .get("description")
         .or(Some(&first["summary"]).filter(|_| !path.starts_with("/json")))
         .filter(|_| !path.ends_with("{id}"));
-    let action =
-        item["post"]["parameters"].as_array().into_iter().flatten().find(|parameter| parameter["name"] == "_action");
-    let actions: Vec<_> = action
-        .and_then(|action| action["schema"]["enum"].as_array())
-        .into_iter()
-        .flatten()
-        .filter_map(Value::as_str)
-        .collect();
     let path = match path.strip_prefix(GATEWAYS).or(path.strip_prefix("/oauth2")) {
         Some(rest) => format!("O{rest}"),
         None if has_realm(item) => path.replacen("/json", "R", 1),
@@ -68,7 +80,7 @@ async fn endpoint_reference_is_up_to_date() {
     let document = TestServer::new().await.admin_get("?_api=complete").await.json;
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/endpoints.md");
     let mut page = fs::read_to_string(&file).unwrap().split_once(MARKER).unwrap().0.to_owned() + MARKER;
-    let mut paths: Vec<_> = document["paths"].as_object().unwrap().iter().collect();
+    let mut paths: Vec<_> = routes(&document).into_iter().collect();
     for (title, prefix, takes_realm) in [
         ("OAuth 2.0 and OpenID Connect", "/oauth2", true),
         ("Gateways", GATEWAYS, false),
@@ -78,8 +90,8 @@ async fn endpoint_reference_is_up_to_date() {
         page += &format!("\n## {title}\n\n| path | methods | `_action` | purpose |\n|---|---|---|---|\n");
         page.extend(
             paths
-                .extract_if(.., |(path, item)| path.starts_with(prefix) && has_realm(item) == takes_realm)
-                .map(|(path, item)| row(path, item)),
+                .extract_if(.., |(path, (item, _))| path.starts_with(prefix) && has_realm(item) == takes_realm)
+                .map(|(path, (item, actions))| row(path, &item, &actions)),
         );
     }
     if env::var_os("QUORATE_WRITE_DOCS").is_some() {

@@ -59,7 +59,7 @@ def validate_response(method: str, template: str, status: int, body: object) -> 
         assert body == ""
 
 
-def actions(template: str) -> list[str]:
-    """Returns the values of `_action` at a path."""
-    parameters = map(resolved, DOCUMENT["paths"].get(template, {}).get("post", {}).get("parameters", []))
-    return [name for it in parameters if it["name"] == "_action" for name in it["schema"].get("enum", [])]
+def actions(template: str) -> dict[str, str]:
+    """Returns the actions at a path, each with its key in `paths`."""
+    prefix = f"{template}?_action="
+    return {key.removeprefix(prefix).partition("&")[0]: key for key in DOCUMENT["paths"] if key.startswith(prefix)}

@@ -51,7 +51,7 @@ def test_it_creates_and_reads_a_team_an_api_and_an_access_request(
     # The administrator has a session.
     with connect(server.admin[SESSION_HEADER], prefix="", auth_header_name=SESSION_HEADER) as admin:
         members = [models.Owner(client="pipeline")]
-        call("teams.teams_action", admin, body=models.Team(name="shop", prefix="shop-", members=members))
+        call("teams.teams_create", admin, body=models.Team(name="shop", prefix="shop-", members=members))
 
     server.create("PUT", f"realm-config/agents/OAuth2Client/shop-web?realm=/{REALM}", {"owners": [{"team": "shop"}]})
     declaration = models.Api(
@@ -64,11 +64,21 @@ def test_it_creates_and_reads_a_team_an_api_and_an_access_request(
     # The team's pipeline has an access token.
     with connect(server.token("pipeline", "quorate:write")) as pipeline:
         call("ap_is.apis_instance_put", pipeline, "shop-stock", body=declaration)
-        created = call("access_requests.access_requests_action", pipeline, body=wanted)
+        created = call("access_requests.access_requests_create", pipeline, body=wanted)
 
         team = call("teams.teams_instance_read", pipeline, "shop")
         api = call("ap_is.apis_instance_read", pipeline, "shop-stock")
         request = call("access_requests.access_requests_instance_read", pipeline, created.field_id)
+
+        # These actions share their paths with others, and need no body.
+        catalog = call("access_requests.access_requests_action_list_apis", pipeline)
+        results = call("ap_is.apis_instance_action_test", pipeline, "shop-stock")
+        proposal = call("ap_is.apis_instance_action_propose_rules", pipeline, "shop-stock")
+
+    assert isinstance(created, models.AccessRequest)
+    assert isinstance(catalog, models.ApiCatalog)
+    assert isinstance(results, models.ApiTestResults)
+    assert isinstance(proposal, models.RuleProposal)
 
     assert isinstance(team, models.Team)
     assert (team.prefix, team.members) == ("shop-", members)

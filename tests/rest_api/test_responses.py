@@ -79,13 +79,14 @@ class Client:
         response = self.server.node.send(method, target, self.server.admin, body)
         assert response.status == status, response.body
 
+        key = document.actions(template)[query["_action"]] if "_action" in query else template
         if body is not None and status < 400:
-            document.validate_request(method, template, body)
-        document.validate_response(method, template, status, response.body)
+            document.validate_request(method, key, body)
+        document.validate_response(method, key, status, response.body)
         return response.body
 
     def act(self, template: str, action: str, body: object, schema: str, ids: str = "") -> Any:
-        """The actions of a path share one operation, so the response is also validated against its own `schema`."""
+        """Runs an action whose result has the type `schema`."""
         assert action in document.actions(template)
 
         result = self.send("POST", template, body, ids=ids, _action=action)
@@ -224,9 +225,11 @@ def test_no_resource_runs_a_standard_action_that_it_does_not_declare(server: Ser
     names += ["validate", "listOutputs", "copy", "move", "clone"]
 
     undeclared = []
-    for template, item in document.DOCUMENT["paths"].items():
+    for template in {key.partition("?")[0] for key in document.DOCUMENT["paths"]}:
+        post = document.DOCUMENT["paths"].get(template, {}).get("post")
+
         # A handler that is no resource does not list its actions.
-        is_listed = "post" not in item or document.actions(template)
+        is_listed = post is None or post["summary"] == "Create" or document.actions(template)
         if not template.startswith("/json") or "{" in template or not is_listed:
             continue
 

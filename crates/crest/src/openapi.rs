@@ -2,9 +2,12 @@
 //!
 //! AM serves Swagger 2.0, with fragments in paths to distinguish operations on one path. No client of AM depends on
 //! that, and no tool can read it. This document has one entry per path and method. Operations that differ by a
-//! parameter, such as actions and creation, are described by the values of that parameter.
+//! parameter, such as actions and creation, are described by the values of that parameter. Only the document for
+//! client generators has an entry for each action.
 //!
 //! The document lists every possible status. So if a test tool finds another one, the document or the server has a bug.
+
+mod actions;
 
 use crate::{
     Shape,
@@ -72,12 +75,18 @@ pub struct ServerDescription<'a> {
     pub definitions: Definitions,
 }
 
+impl ServerDescription<'_> {
+    fn separates_actions(&self) -> bool {
+        self.definitions == Definitions::Components
+    }
+}
+
 /// Place of the definitions of named schemas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Definitions {
     /// Wherever they are used, for readers that follow no reference.
     Inline,
-    /// In `components/schemas`, for client generators.
+    /// In `components/schemas`, for client generators. Each action is then an operation of its own.
     Components,
 }
 
@@ -110,9 +119,12 @@ pub fn document(endpoints: &[Endpoint], about: &ServerDescription<'_>) -> Value 
 
                 if endpoint.part == Part::All {
                     put(&mut paths, &endpoint.path, resource.own());
+                    resource.add_actions(&mut paths, &endpoint.path, false);
                 }
                 if *shape == Shape::Collection {
-                    put(&mut paths, &format!("{}/{{id}}", endpoint.path), resource.instances());
+                    let path = format!("{}/{{id}}", endpoint.path);
+                    put(&mut paths, &path, resource.instances());
+                    resource.add_actions(&mut paths, &path, true);
                 }
             }
             EndpointKind::Plain(exchanges) => {
@@ -144,7 +156,7 @@ fn put(paths: &mut Map<String, Value>, path: &str, mut entry: Map<String, Value>
     if entry.is_empty() {
         return;
     }
-    let names = path.split('/').filter_map(|element| element.strip_prefix('{')?.strip_suffix('}'));
+    let names = path.split(['/', '?']).filter_map(|element| element.strip_prefix('{')?.strip_suffix('}'));
     let parameter =
         |name| json!({"name": name, "in": "path", "required": true, "schema": {"type": "string", "minLength": 1}});
     let parameters: Vec<Value> = names.map(parameter).collect();
@@ -476,8 +488,35 @@ impl Described<'_> {
         self.operation("query", "Query", false, parameters, answers)
     }
 
+    /// Adds the actions of `path`, if each is an operation of its own.
+    fn add_actions(&self, paths: &mut Map<String, Value>, path: &str, on_instance: bool) {
+        if !self.about.separates_actions() {
+            return;
+        }
+
+        let verb = if on_instance { "instance_action" } else { "action" };
+        let common = self.operation(verb, "An action", true, Vec::new(), Map::new());
+
+        for action in self.description.actions.iter().filter(|action| action.on_instance == on_instance) {
+            actions::add(paths, path, &common, action);
+        }
+    }
+
+    /// Describes creation alone.
+    fn create(&self) -> Value {
+        let answers = self.single("201", "The resource, created");
+
+        let mut post = self.operation("create", "Create", true, vec![parameter("fields")], answers);
+        post["requestBody"] = body(self.written(), true);
+        post
+    }
+
     /// Describes actions, and creation if the server determines the id.
     fn post(&self, on_instance: bool, creates: bool) -> Option<Value> {
+        if self.about.separates_actions() {
+            return creates.then(|| self.create());
+        }
+
         let actions: Vec<_> =
             self.description.actions.iter().filter(|action| action.on_instance == on_instance).collect();
         if actions.is_empty() && !creates {

@@ -38,6 +38,10 @@ pub fn complete(mut document: Value, deployment: &str) -> Value {
         "name": "realm", "in": "query", "description": "Path of the realm, such as `/alpha`; the default is `/`",
         "schema": {"type": "string"},
     });
+    components["parameters"]["realmOfAction"] = json!({
+        "name": "realm", "in": "path", "required": true, "description": "Path of the realm, such as `/` or `/alpha`",
+        "schema": {"type": "string", "minLength": 1},
+    });
     components["securitySchemes"]["clientSecret"] = json!({"type": "http", "scheme": "basic"});
     for (name, schema) in oauth2::schemas().into_iter().chain(gateway::schemas()) {
         components["schemas"][name] = schema;
@@ -49,19 +53,40 @@ pub fn complete(mut document: Value, deployment: &str) -> Value {
 
 /// Returns a path below `service` with its item. A parameter replaces the realm in the path, which would override it.
 fn for_any_realm(service: &str, path: &str, mut item: Value) -> (String, Value) {
-    if path.starts_with(ROOT) {
-        item.as_object_mut().into_iter().flat_map(Map::values_mut).for_each(add_realm);
+    let key = format!("{service}{}", path.trim_start_matches(ROOT));
+    if !path.starts_with(ROOT) {
+        return (key, item);
     }
 
-    (format!("{service}{}", path.trim_start_matches(ROOT)), item)
+    operations(&mut item).for_each(remove_realm_from_id);
+
+    // Generated clients cannot add a query parameter to the query in the key of an action.
+    if key.contains('?') {
+        add_parameter(&mut item, "realmOfAction");
+        return (key + "&realm={realm}", item);
+    }
+
+    operations(&mut item).for_each(|operation| add_parameter(operation, "realm"));
+    (key, item)
 }
 
-fn add_realm(operation: &mut Value) {
+fn operations(item: &mut Value) -> impl Iterator<Item = &mut Value> {
+    item.as_object_mut().into_iter().flat_map(Map::values_mut).filter(|member| member.is_object())
+}
+
+fn remove_realm_from_id(operation: &mut Value) {
     if let Some(Value::String(id)) = operation.get_mut("operationId") {
         *id = id.trim_start_matches("realms_root_").to_owned();
     }
-    if let Some(Value::Array(parameters)) = operation.get_mut("parameters") {
-        parameters.push(json!({"$ref": "#/components/parameters/realm"}));
+}
+
+/// Adds a shared parameter to an operation or a path.
+fn add_parameter(target: &mut Value, name: &str) {
+    let reference = json!({"$ref": format!("#/components/parameters/{name}")});
+
+    match &mut target["parameters"] {
+        Value::Array(parameters) => parameters.push(reference),
+        absent => *absent = Value::Array(vec![reference]),
     }
 }
 

@@ -47,6 +47,7 @@ pub(super) fn add_types(document: &mut Value) {
     ]);
     for (operation, inside) in [
         ("/get/responses/200", "/properties/result/items"),
+        ("/post/requestBody", ""),
         ("/post/responses/201", ""),
         ("~1{id}/get/responses/200", ""),
         ("~1{id}/put/requestBody", ""),

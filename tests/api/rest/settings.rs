@@ -115,6 +115,7 @@ async fn descriptors_are_about_what_is_registered() {
     let whole = server.admin_get("?_api").await;
     assert_eq!(whole.status, 200, "{}", whole.text);
     quorate_crest::openapi::testing::check(&whole.json);
+    assert!(whole.json["paths"].as_object().unwrap().keys().all(|path| !path.contains('?')));
     let paths = |document: &Value| document["paths"].as_object().expect("paths").keys().cloned().collect::<Vec<_>>();
     let endpoints = quorate::server::http::rest_routes().endpoints();
     // Things sign their requests, which a descriptor cannot express.
