@@ -187,6 +187,13 @@ def test_actions_of_apis(client: Client, server: Server) -> None:
         client.act("/json/apis", "inspectToken", {"token": token}, "InspectedToken")
 
 
+def test_decisions_are_lists(client: Client) -> None:
+    resource = "http://localhost/"
+
+    assert client.send("POST", "/json/policies", {"resources": [resource]}, _action="evaluate")
+    assert client.send("POST", "/json/policies", {"resource": resource}, _action="evaluateTree")
+
+
 def test_holds_and_the_caller(client: Client) -> None:
     holds = "/json/apis/{name}/holds"
 

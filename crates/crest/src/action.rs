@@ -27,6 +27,11 @@ fn any_object() -> Value {
     json!({"type": "object"})
 }
 
+/// Returns the schema of a list of any objects.
+pub fn any_objects() -> Value {
+    json!({"type": "array", "items": any_object()})
+}
+
 impl Action {
     /// Declares an action of a collection or singleton, with any object as request and response.
     pub const fn new(name: &'static str, right: Right, text: &'static str) -> Self {

@@ -22,6 +22,7 @@ use quorate_app::{
 use quorate_crest::{
     Action, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
     Version,
+    action::any_objects,
     query::Select,
     reused_names,
     scan::{FieldLocation, Rows},
@@ -266,18 +267,20 @@ impl Resource for Policies {
     fn actions(&self) -> &'static [Action] {
         const {
             &[
-                Action::new("evaluate", Right::Evaluate, "Decides about resources"),
-                Action::new("evaluateTree", Right::Evaluate, "Decides about a resource and those below it"),
-                Action::new("explain", Right::Explain, "Decides, and says why"),
+                Action::new("evaluate", Right::Evaluate, "Decides about resources").answers(any_objects),
+                Action::new("evaluateTree", Right::Evaluate, "Decides about a resource and those below it")
+                    .answers(any_objects),
+                Action::new("explain", Right::Explain, "Decides, and says why").answers(any_objects),
                 Action::new(
                     "explainExchange",
                     Right::Explain,
                     "Says whether a token exchange would be allowed, and why",
                 ),
-                Action::new("whatif", Right::Explain, "Decides by a policy set that is not stored"),
+                Action::new("whatif", Right::Explain, "Decides by a policy set that is not stored")
+                    .answers(any_objects),
                 Action::new("check", Right::Explain, "Asks the saved questions of `application`, also with `policies`"),
-                Action::new("copy", Right::Modify, "Copies the policies of a set"),
-                Action::new("move", Right::Modify, "Moves the policies of a set"),
+                Action::new("copy", Right::Modify, "Copies the policies of a set").answers(any_objects),
+                Action::new("move", Right::Modify, "Moves the policies of a set").answers(any_objects),
                 Action::new("copy", Right::Modify, "Copies a policy").on_instance(),
                 Action::new("move", Right::Modify, "Moves a policy").on_instance(),
             ]

@@ -1,7 +1,9 @@
 //! `uma/auditHistory`: the latest events of the user's resources, the oldest first.
 
 use super::{PathUser, item, search};
-use quorate_crest::{Action, Call, Description, Error, Item, Listing, Object, Operation, Query, Resource, Returned};
+use quorate_crest::{
+    Action, Call, Description, Error, Item, Listing, Object, Operation, Query, Resource, Returned, action::any_objects,
+};
 use serde_json::json;
 
 pub(super) struct History(pub PathUser);
@@ -30,7 +32,7 @@ impl Resource for History {
     collection_of_user!(put_creates: true);
 
     fn actions(&self) -> &'static [Action] {
-        const { &[Action::without_right("getHistory", "Returns all events as a list")] }
+        const { &[Action::without_right("getHistory", "Returns all events as a list").answers(any_objects)] }
     }
 
     fn describe(&self) -> Description {
