@@ -30,6 +30,17 @@ class Server:
         }
         self.create("PUT", f"realm-config/agents/OAuth2Client/{name}?realm=/{REALM}", client)
 
+    def log_in_member(self, group: str, privileges: list[str]) -> dict[str, str]:
+        """Creates a group with one user, and returns the headers for that user's requests."""
+        user = f"member-of-{group}"
+        content = {"members": {"uniqueMember": [user]}, "privileges": dict.fromkeys(privileges, True)}
+        self.create("PUT", f"users/{user}?realm=/{REALM}", {"userpassword": SECRET})
+        self.create("PUT", f"groups/{group}?realm=/{REALM}", content)
+
+        headers = {"X-OpenAM-Username": user, "X-OpenAM-Password": SECRET, "Accept-API-Version": "resource=2.1"}
+        _, body = self.node.request("POST", f"/am/json/authenticate?realm=/{REALM}", headers, {})
+        return {**self.admin, "iPlanetDirectoryPro": body["tokenId"]}
+
     def create(self, method: str, path: str, content: object) -> None:
         status, body = self.node.request(method, f"/am/json/{path}", self.admin, content)
         assert status in (200, 201), body

@@ -67,8 +67,9 @@ OTHER_API = {"scopes": {"read": ""}, "enforcement": "report", "senderConstraint"
 class Client:
     """Sends requests to the paths of the document, and validates them and their responses."""
 
-    def __init__(self, server: Server):
+    def __init__(self, server: Server, headers: Mapping[str, str] | None = None):
         self.server = server
+        self.headers = headers or server.admin
 
     def send(
         self, method: str, template: str, body: object = None, *, ids: str = "", status: int = 200, **query: str
@@ -76,7 +77,7 @@ class Client:
         """`ids` replaces the one parameter in the path."""
         path = "/".join(ids if element.startswith("{") else element for element in template.split("/"))
         target = f"/am{path}?{urlencode({'realm': f'/{REALM}', **query})}"
-        response = self.server.node.send(method, target, self.server.admin, body)
+        response = self.server.node.send(method, target, self.headers, body)
         assert response.status == status, response.body
 
         key = document.actions(template)[query["_action"]] if "_action" in query else template
@@ -192,6 +193,15 @@ def test_decisions_are_lists(client: Client) -> None:
 
     assert client.send("POST", "/json/policies", {"resources": [resource]}, _action="evaluate")
     assert client.send("POST", "/json/policies", {"resource": resource}, _action="evaluateTree")
+
+
+def test_a_realm_administrator_lists_the_outcomes_of_a_node(server: Server) -> None:
+    administrator = Client(server, server.log_in_member("administrators", ["RealmAdmin"]))
+    nodes = "/json/realm-config/authentication/authenticationtrees/nodes/{type}"
+
+    outcomes = administrator.send("POST", nodes, {}, ids="UsernameCollectorNode", _action="listOutcomes")
+
+    assert [outcome["id"] for outcome in outcomes] == ["outcome"]
 
 
 def test_holds_and_the_caller(client: Client) -> None:

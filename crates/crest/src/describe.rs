@@ -177,6 +177,8 @@ pub struct Exchange {
     pub request: Option<Value>,
     /// JSON schemas of the responses by status.
     pub answers: Vec<(u16, Value)>,
+    /// Actions of a POST. Their schemas must have no names.
+    pub actions: &'static [Action],
     /// Whether unauthenticated callers may use it.
     pub is_public: bool,
 }

@@ -127,11 +127,7 @@ pub fn document(endpoints: &[Endpoint], about: &ServerDescription<'_>) -> Value 
                     resource.add_actions(&mut paths, &path, true);
                 }
             }
-            EndpointKind::Plain(exchanges) => {
-                for (path, entry) in plain(endpoint, exchanges, about, &tag) {
-                    put(&mut paths, &path, entry);
-                }
-            }
+            EndpointKind::Plain(exchanges) => add_plain(&mut paths, endpoint, exchanges, about, &tag),
         }
     }
     let tags: Vec<Value> = tags.into_iter().map(|tag| json!({"name": tag})).collect();
@@ -566,12 +562,13 @@ fn any_of(mut schemas: Vec<Value>) -> Value {
     if different.len() == 1 { different.remove(0) } else { json!({"anyOf": different}) }
 }
 
-fn plain(
+fn add_plain(
+    paths: &mut Map<String, Value>,
     endpoint: &Endpoint,
     exchanges: &[Exchange],
     about: &ServerDescription<'_>,
     tag: &str,
-) -> BTreeMap<String, Map<String, Value>> {
+) {
     let mut entries: BTreeMap<String, Map<String, Value>> = BTreeMap::new();
     for exchange in exchanges {
         let path = format!("{}{}", endpoint.path, exchange.below);
@@ -604,9 +601,18 @@ fn plain(
         if exchange.is_public {
             operation["security"] = json!([]);
         }
+
+        if about.separates_actions() {
+            for action in exchange.actions {
+                actions::add(paths, &path, &operation, action);
+            }
+        }
         entries.entry(path).or_default().insert(exchange.method.to_owned(), operation);
     }
-    entries
+
+    for (path, entry) in entries {
+        put(paths, &path, entry);
+    }
 }
 
 /// JSON schema keywords that OpenAPI 3.0 supports.

@@ -55,7 +55,7 @@ pub fn routes(routes: Routes) -> Routes {
         .resource(Scope::Realm, "realm-config/authentication/authenticationtrees/trees", trees::Trees)
         .resource(Scope::Realm, "realm-config/authentication/chains", chains::Chains)
         .plain(Scope::Realm, NODES.path, Csrf::Own, served(&NODES))
-        .described(descriptors::types())
+        .described(descriptors::types(NODES.actions()))
         .plain(Scope::Realm, modules::MODULES.path, Csrf::Own, served(&modules::MODULES))
-        .described(descriptors::types())
+        .described(descriptors::types(modules::MODULES.actions()))
 }

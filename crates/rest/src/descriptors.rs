@@ -12,7 +12,7 @@ use quorate_app::{
     request::answered_as,
 };
 use quorate_crest::{
-    Error, Params, RestSettings,
+    Action, Error, Params, RestSettings, action,
     describe::Exchange,
     native,
     openapi::{self, Definitions, ServerDescription},
@@ -115,6 +115,7 @@ pub fn authenticate() -> Vec<Exchange> {
         }})),
         // Errors of version 1 have their own format.
         answers: [200, 400, 401, 405, 415, 429].map(|code| (code, json!({"type": "object"}))).into(),
+        actions: &[],
         is_public: true,
     }]
 }
@@ -133,6 +134,7 @@ pub fn subject_attributes() -> Vec<Exchange> {
                 "result": {"type": "array", "items": {"type": "string"}}, "resultCount": {"type": "integer"},
             }}),
         )],
+        actions: &[],
         is_public: false,
     }]
 }
@@ -151,17 +153,18 @@ fn configuration(below: &'static str, method: &'static str, text: &str) -> Excha
         },
         request: matches!(method, "put" | "post").then(|| json!({"type": "object"})),
         answers: answers.iter().map(|code| (*code, json!({"type": "object"}))).collect(),
+        actions: &[],
         is_public: false,
     }
 }
 
-/// Describes configuration objects of many types: `{type}`, and below it `{id}`.
-pub fn types() -> Vec<Exchange> {
+/// Describes configuration objects of many types: `{type}`, and below it `{id}`. Each type has `actions`.
+pub fn types(actions: &'static [Action]) -> Vec<Exchange> {
     vec![
         configuration("", "get", "All of all types"),
-        configuration("", "post", "An action on all types"),
+        Exchange { actions: action::OF_LIST, ..configuration("", "post", "An action on all types") },
         configuration("/{type}", "get", "All of a type"),
-        configuration("/{type}", "post", "Creates one of a type, or an action on it"),
+        Exchange { actions, ..configuration("/{type}", "post", "Creates one of a type, or an action on it") },
         configuration("/{type}/{id}", "get", "Reads one"),
         configuration("/{type}/{id}", "put", "Creates or updates one"),
         configuration("/{type}/{id}", "delete", "Deletes one"),

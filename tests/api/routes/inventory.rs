@@ -182,7 +182,7 @@ fn of_pattern(pattern: &str, is_repeated: bool) -> Vec<Probe> {
 /// Returns the requests for a table of REST routes that is mounted at `prefix`.
 fn rest(prefix: &str, routes: &Routes) -> Vec<Probe> {
     let endpoints = routes.endpoints();
-    // Plain handlers do not describe their actions, so they get those of all resources.
+    // Plain handlers need not describe their actions, so they get those of all resources.
     let mut actions = BTreeSet::from([UNKNOWN_ACTION, "create"]);
     for endpoint in &endpoints {
         if let EndpointKind::Resource { description, .. } = &endpoint.is {
@@ -281,7 +281,10 @@ fn plain(base: &Probe, exchanges: &[Exchange], actions: &BTreeSet<&str>) -> Vec<
         probes.extend(METHODS.map(|method| base.with(method, &path, is_declared(method))));
         probes.push(base.with("GET", &format!("{path}?_queryFilter=true"), false));
         if exchanges.is_empty() || takes("_action") {
-            let own = undescribed_actions(&base.route);
+            let declared = exchanges.iter().filter(|it| it.below == template).flat_map(|it| it.actions);
+            let mut own = undescribed_actions(&base.route);
+            own.extend(declared.filter(|it| !actions.contains(it.name)).map(|it| it.name.to_owned()));
+
             let actions = actions.iter().copied().chain(own.iter().map(String::as_str));
             probes.extend(actions.map(|action| base.with("POST", &format!("{path}?_action={action}"), false)));
         }

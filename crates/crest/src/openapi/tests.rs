@@ -105,6 +105,7 @@ fn strangers_are_told_where_they_may() {
         parameters: vec![("header", "X-OpenAM-Username", "The name")],
         request: Some(json!({"type": "object"})),
         answers: vec![(200, json!({"type": "object"}))],
+        actions: &[],
         is_public: true,
     };
     let plain = Endpoint { path: "/authenticate".into(), part: Part::All, is: EndpointKind::Plain(vec![exchange]) };

@@ -19,7 +19,7 @@ use actix_web::HttpResponse;
 use quorate_app::{
     app::{WriteError, delete, put},
     identity::caller::Role,
-    state::principal::is_name,
+    state::{principal::is_name, privileges::Right},
 };
 use quorate_authn::{
     journey::{
@@ -36,6 +36,17 @@ use quorate_crest::{
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use quorate_rest::{routes::PlainCall, typed, warnings};
 use serde_json::{Value, json};
+
+/// The actions of one type of node.
+const NODE_ACTIONS: &[Action] = &[
+    action::SCHEMA,
+    action::TEMPLATE,
+    action::GET_TYPE,
+    action::ALL_TYPES,
+    action::CREATABLE_TYPES,
+    action::DESCENDANTS,
+    Action::new("listOutcomes", Right::Read, "The outcomes of a node with these settings").answers(action::any_objects),
+];
 
 /// Maximum size of a stored configuration, in bytes of JSON.
 const MAX_BYTES: usize = 64 << 10;
@@ -89,6 +100,11 @@ pub struct OfType {
 }
 
 impl Family {
+    /// Returns the actions of each of its types.
+    pub(super) fn actions(&self) -> &'static [Action] {
+        if self.nodes { NODE_ACTIONS } else { action::OF_PARENT }
+    }
+
     fn find(&self, of_type: &str) -> Option<&'static ConfigType> {
         (self.types)().into_iter().find(|known| known.id == of_type)
     }
@@ -276,17 +292,7 @@ impl Resource for OfType {
     }
 
     fn actions(&self) -> &'static [Action] {
-        const {
-            &[
-                action::SCHEMA,
-                action::TEMPLATE,
-                action::GET_TYPE,
-                action::ALL_TYPES,
-                action::CREATABLE_TYPES,
-                action::DESCENDANTS,
-                Action::without_right("listOutcomes", "The outcomes of a node with these settings"),
-            ]
-        }
+        self.family.actions()
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
