@@ -23,3 +23,14 @@ def test_an_action_has_no_query_parameter_outside_its_key() -> None:
     actions = [operation for name, operation in OPERATIONS.items() if "?" in name]
 
     assert {resolved(parameter)["in"] for action in actions for parameter in action["parameters"]} == {"header"}
+
+
+def test_no_field_of_a_named_type_has_a_default() -> None:
+    for name, schema in DOCUMENT["components"]["schemas"].items():
+        assert not any("default" in field for field in schema.get("properties", {}).values()), name
+
+
+def test_lists_of_a_route_that_must_not_be_empty_say_so() -> None:
+    fields = DOCUMENT["components"]["schemas"]["Route"]["properties"]
+
+    assert fields["methods"]["minItems"] == fields["anyOf"]["minItems"] == 1

@@ -4,12 +4,12 @@
 //! published. The parsers read by hand, so that an error names its field and a remedy. They accept the [`fields`] of
 //! these types, and no others.
 //!
-//! A field that is `None` is left out.
+//! A field that is `None` is left out. Its default is in its comment: generators take the keyword `default` to mean
+//! that a field is required, or always send it.
 
 use super::{
-    DEFAULT_LIFETIME, MAX_AGE, MAX_ALTERNATIVES, MAX_CONDITIONS, MAX_HOSTS, MAX_INTROSPECTORS, MAX_LIFETIME,
-    MAX_OWNERS, MAX_RESOURCES, MAX_ROUTES, MAX_RULES, MAX_STALE_SECONDS, MAX_TESTS, SubjectType, TEST_OUTCOMES,
-    TokenFormat,
+    MAX_AGE, MAX_ALTERNATIVES, MAX_CONDITIONS, MAX_HOSTS, MAX_INTROSPECTORS, MAX_LIFETIME, MAX_OWNERS, MAX_RESOURCES,
+    MAX_ROUTES, MAX_RULES, MAX_STALE_SECONDS, MAX_TESTS, SubjectType, TEST_OUTCOMES, TokenFormat,
     gateway::{CONSTRAINTS, ENFORCEMENTS},
 };
 use schemars::JsonSchema;
@@ -36,11 +36,11 @@ pub struct Api {
     pub resources: Option<Names>,
     /// Scopes, each with its description for the consent page.
     pub scopes: BTreeMap<Arc<str>, String>,
-    /// Format of access tokens.
-    #[schemars(extend("enum" = TokenFormat::ALL.map(TokenFormat::name), "default" = TokenFormat::default().name()))]
+    /// Format of access tokens; `jwt` if it is left out.
+    #[schemars(extend("enum" = TokenFormat::ALL.map(TokenFormat::name)))]
     pub token_format: Option<String>,
-    /// Lifetime of access tokens, in seconds.
-    #[schemars(range(min = 1, max = MAX_LIFETIME), extend("default" = DEFAULT_LIFETIME))]
+    /// Lifetime of access tokens, in seconds; 300 if it is left out.
+    #[schemars(range(min = 1, max = MAX_LIFETIME))]
     pub token_lifetime: Option<u64>,
     /// Who may call the API.
     #[schemars(length(max = MAX_RULES))]
@@ -113,13 +113,14 @@ pub struct AccessRule {
 #[serde(rename_all = "camelCase")]
 pub struct Route {
     /// HTTP methods; all if it is left out.
+    #[schemars(length(min = 1))]
     pub methods: Option<Vec<Box<str>>>,
     /// Path below the base path. `{name}` matches within one segment, `{+name}` several, and a final `*` the rest.
     pub path: Box<str>,
     /// Required scopes, all of them.
     pub scopes: Option<Names>,
     /// Instead of `scopes`: sets of scopes, of which one is required.
-    #[schemars(length(max = MAX_ALTERNATIVES))]
+    #[schemars(length(min = 1, max = MAX_ALTERNATIVES))]
     pub any_of: Option<Vec<Names>>,
     /// Instead of `scopes`: requests pass without a token.
     pub public: Option<bool>,
@@ -128,7 +129,7 @@ pub struct Route {
     /// For whom the token must act.
     #[schemars(extend("enum" = SubjectType::ALL.map(SubjectType::name)))]
     pub subject_type: Option<String>,
-    /// Alternatives of which one must hold besides the scopes.
+    /// Alternatives of which one must hold besides the scopes. With an empty list, no request passes.
     #[schemars(length(max = MAX_CONDITIONS))]
     pub when: Option<Vec<RouteCondition>>,
     /// Whether the user's login must have a second factor.
@@ -136,8 +137,7 @@ pub struct Route {
     /// Maximum age of the login, in seconds.
     #[schemars(range(min = 1, max = MAX_AGE))]
     pub max_age: Option<u64>,
-    /// Whether a request may switch protocols, as to WebSocket.
-    #[schemars(extend("default" = true))]
+    /// Whether a request may switch protocols, as to WebSocket; true if it is left out.
     pub allow_upgrade: Option<bool>,
 }
 
@@ -227,11 +227,10 @@ pub enum Expectation {
 /// Login of the user in a test or an explanation.
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct AssumedLogin {
-    /// Whether it has a second factor.
-    #[schemars(extend("default" = true))]
+    /// Whether it has a second factor; true if it is left out.
     pub mfa: Option<bool>,
-    /// Its age, in seconds.
-    #[schemars(range(max = MAX_AGE), extend("default" = 0))]
+    /// Its age, in seconds; 0 if it is left out.
+    #[schemars(range(max = MAX_AGE))]
     pub age: Option<u64>,
 }
 
@@ -262,6 +261,7 @@ pub struct Team {
     #[schemars(length(max = MAX_OWNERS))]
     pub members: Option<Vec<Owner>>,
     /// Groups that its APIs may name, also by a prefix such as `tenant-*`. Without it, routes name none, and rules any.
+    /// With an empty list, neither names any.
     pub allowed_groups: Option<Vec<String>>,
     /// Attributes of users that its routes may compare.
     pub allowed_attributes: Option<Names>,
