@@ -204,6 +204,29 @@ def test_a_realm_administrator_lists_the_outcomes_of_a_node(server: Server) -> N
     assert [outcome["id"] for outcome in outcomes] == ["outcome"]
 
 
+def test_what_a_member_of_a_team_sees(client: Client, server: Server) -> None:
+    member = Client(server, server.log_in_member("buyers", []))
+    client.send("POST", "/json/teams", {"name": "buy", "prefix": "buy-", "members": [{"group": "buyers"}]}, status=201)
+
+    owned = {"owners": [{"team": "buy"}]}
+    client.send("PUT", "/json/realm-config/agents/OAuth2Client/{id}", owned, ids="buy-web", status=201)
+
+    teams = member.send("GET", "/json/teams", _queryFilter="true")
+    explanation = member.act("/json/apis/{id}", "explain", {"client": "buy-web"}, "ApiExplanation", "stock")
+
+    assert teams["filteredByOwnership"]
+    assert explanation["filteredByOwnership"]
+
+
+def test_relations_of_groups_and_users(client: Client, server: Server) -> None:
+    server.log_in_member("guests", [])
+    groups = "/json/realm-audit/groups"
+
+    assert client.act(groups, "summarize", {"groups": ["guests"]}, "GroupSummaries")["result"]
+    assert client.act(groups + "/{id}", "relations", {}, "GroupWithMembers", "guests")["members"]
+    assert client.act("/json/apis", "reachable", {"user": "member-of-guests"}, "ReachableApis")["result"]
+
+
 def test_holds_and_the_caller(client: Client) -> None:
     holds = "/json/apis/{name}/holds"
 

@@ -82,7 +82,7 @@ pub(crate) fn definition(schema: &Value) -> Option<&Value> {
 }
 
 /// Returns a schema without references. One without a name is unchanged.
-pub(crate) fn inlined(schema: &Value) -> Value {
+pub fn inlined(schema: &Value) -> Value {
     let mut inlined = definition(schema).unwrap_or(schema).clone();
     replace_references(&mut inlined, &schema["components"]["schemas"]);
     inlined

@@ -456,6 +456,7 @@ impl Described<'_> {
                 "totalPagedResultsPolicy": {"type": "string", "enum": ["NONE", "ESTIMATE", "EXACT"]},
                 "totalPagedResults": {"type": "integer"},
                 "remainingPagedResults": {"type": "integer"},
+                "filteredByOwnership": {"type": "boolean", "description": "Present if it has only the caller's own"},
             },
         });
         let names =

@@ -47,8 +47,30 @@ pub fn complete(mut document: Value, deployment: &str) -> Value {
         components["schemas"][name] = schema;
     }
 
+    open_untyped_objects(&mut document);
     shared::move_to_components(&mut document);
     document
+}
+
+/// Declares that an object without members of its own may have any. Generated clients otherwise reject or drop them.
+fn open_untyped_objects(value: &mut Value) {
+    if is_untyped_object(value) {
+        value["additionalProperties"] = true.into();
+    }
+
+    match value {
+        Value::Array(elements) => elements.iter_mut().for_each(open_untyped_objects),
+        Value::Object(members) => members.values_mut().for_each(open_untyped_objects),
+        _ => {}
+    }
+}
+
+fn is_untyped_object(schema: &Value) -> bool {
+    let mut members = schema["properties"].as_object().into_iter().flat_map(Map::keys);
+
+    schema["type"] == "object"
+        && schema["additionalProperties"].is_null()
+        && members.all(|name| name == "_id" || name == "_rev")
 }
 
 /// Returns a path below `service` with its item. A parameter replaces the realm in the path, which would override it.

@@ -333,7 +333,8 @@ impl Resource for Apis {
                 Action::new("inspectToken", Right::Explain, "Returns the type, owner and state of a token")
                     .takes(named_schema::of::<schema::TokenQuestion>)
                     .answers(named_schema::of::<schema::InspectedToken>),
-                Action::new("reachable", Right::Explain, "The access rules of all APIs that apply to a `user`"),
+                Action::new("reachable", Right::Explain, "The access rules of all APIs that apply to a `user`")
+                    .answers(named_schema::of::<reach::ReachableApis<'static>>),
             ]
         }
     }

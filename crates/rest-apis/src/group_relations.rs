@@ -14,12 +14,13 @@ use quorate_app::{
         views::{Views, offload_administrative},
     },
 };
-use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape};
+use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape, named_schema};
 use quorate_raft::{DocumentKey, Kind};
 use quorate_rest::{
     groups::{addressed, turn_to_read},
     users::memberships::source_names,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -30,11 +31,29 @@ const MAX_GROUPS: usize = 100;
 /// Number of members in a response.
 const PAGE: usize = 50;
 
-#[derive(Serialize)]
+/// Summaries of groups.
+#[derive(Serialize, JsonSchema)]
+struct GroupSummaries {
+    result: Vec<Summary>,
+}
+
+/// A group, and a page of its members.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct GroupWithMembers {
+    group: Summary,
+    members: Vec<Membership>,
+    /// Number of members that match the filter, on all pages.
+    matching_members: usize,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "GroupSummary")]
 #[serde(rename_all = "camelCase")]
 struct Summary {
     name: Arc<str>,
     revision: String,
+    #[schemars(extend("nullable" = true))]
     description: Option<String>,
     /// Number of direct members.
     member_count: usize,
@@ -46,7 +65,7 @@ struct Summary {
 }
 
 /// A user or a subgroup, and who has put it into the group.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Membership {
     name: String,
     sources: Vec<String>,
@@ -127,7 +146,7 @@ async fn summarize(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
         let _turn = turn_to_read(&views, &key).await?;
         result.extend(offload_administrative(move || summary(&views, &key)).await);
     }
-    Ok(json!({"result": result}))
+    Ok(json!(GroupSummaries { result }))
 }
 
 /// Returns the summary of a group, and a page of its members.
@@ -141,7 +160,7 @@ async fn of_group(call: &Call<'_>, name: &str, content: &Object) -> Result<Value
     let read = move || Some((summary(&views, &key)?, members(&views, &key, &selection)));
     let (summary, (members, matching)) = offload_administrative(read).await.ok_or_else(not_found)?;
 
-    Ok(json!({"group": summary, "members": members, "matchingMembers": matching}))
+    Ok(json!(GroupWithMembers { group: summary, members, matching_members: matching }))
 }
 
 /// The resource.
@@ -155,9 +174,11 @@ impl Resource for GroupRelations {
     fn actions(&self) -> &'static [Action] {
         const {
             &[
-                Action::new("summarize", Right::Read, "Sizes, subgroups, ancestors and privileges of groups"),
+                Action::new("summarize", Right::Read, "Sizes, subgroups, ancestors and privileges of groups")
+                    .answers(named_schema::of::<GroupSummaries>),
                 Action::new("relations", Right::Read, "The same for one group, and a page of its members")
-                    .on_instance(),
+                    .on_instance()
+                    .answers(named_schema::of::<GroupWithMembers>),
             ]
         }
     }

@@ -10,11 +10,12 @@ use quorate_app::state::{
     views::DeclaredApi,
 };
 use quorate_crest::{Call, Error, Object};
-use quorate_policy::api::{AccessRule, RuleSubject};
+use quorate_policy::api::{AccessRule, RuleSubject, wire};
 use quorate_rest::authorization::{
     api_subjects::{self, TokenRequester},
     evaluate::count_dry_run,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -22,12 +23,24 @@ use std::sync::Arc;
 /// Maximum number of rules in a response.
 const MAX_RULES: usize = 1000;
 
+/// The access rules that apply to a user.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct ReachableApis<'a> {
+    result: Vec<Reach<'a>>,
+    /// Number of further rules.
+    omitted: usize,
+    /// APIs that have policies besides their rules.
+    apis_with_policies: Vec<&'a str>,
+}
+
 /// A rule that applies to the user.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Reach<'a> {
     api: &'a str,
     teams: Vec<&'a str>,
+    #[schemars(with = "wire::AccessRule")]
     rule: AccessRule,
     expired: bool,
     /// The scopes of the rule that its client would get; absent for self-registered clients.
@@ -118,5 +131,5 @@ pub(super) async fn of_user(call: &Call<'_>, content: &Object) -> Result<Value, 
     };
     let with_policies: Vec<&str> = apis.iter().filter(|it| has_policies(it)).map(|it| &*it.api.name).collect();
 
-    Ok(json!({"result": result, "omitted": applying.count(), "apisWithPolicies": with_policies}))
+    Ok(json!(ReachableApis { result, omitted: applying.count(), apis_with_policies: with_policies }))
 }

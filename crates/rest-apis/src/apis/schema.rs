@@ -35,6 +35,7 @@ pub struct ApiQuestion {
 
 /// Which scopes a client gets, or whether a request passes, and why.
 #[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct ApiExplanation {
     /// For a request: outcome, status, message, routes, conditions and missing scopes.
     check: Option<Object>,
@@ -44,6 +45,10 @@ pub struct ApiExplanation {
     denied: Option<Vec<String>>,
     /// One row for each scope, as from `policies?_action=explain`.
     explanations: Option<Vec<Object>>,
+    /// For a caller who owns only the client: the teams that own the API.
+    teams: Option<Vec<String>>,
+    /// Present if it has only what concerns the caller's client.
+    filtered_by_ownership: Option<bool>,
 }
 
 /// Results of the tests of an API.

@@ -29,12 +29,12 @@ use quorate_app::{
 };
 use quorate_crest::{
     Action, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
-    Verb, action,
+    Verb, action, named_schema,
     scan::Rows,
     schema::{AttributePath, InheritingContent, Read, Schema},
 };
 use quorate_oauth2::uma::removal;
-use quorate_policy::api::{Owner, WORKLOADS};
+use quorate_policy::api::{Owner, WORKLOADS, wire};
 use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Rejection, Write, documents::Change};
 use quorate_tokens::settings::{
     config::values::{REGISTRATION, Registrant},
@@ -511,12 +511,18 @@ impl Resource for Agents {
     }
 
     fn describe(&self) -> Description {
+        let mut schema = self.0.schema.json_schema();
+        if self.0.kind == Kind::OAuth2Client {
+            let owner = named_schema::inlined(&named_schema::of::<wire::Owner>());
+            schema["properties"][OWNERS] = json!({"type": "array", "items": owner, "description": "Who may manage it"});
+        }
+
         Description::of(self.shape())
             .titled(
                 self.0.name,
                 "Values are plain or `{\"inherited\": false, \"value\": …}`, and wrapped when one is read alone",
             )
-            .written(self.0.schema.json_schema())
+            .written(schema)
     }
 
     fn endpoint(&self) -> Endpoint {
