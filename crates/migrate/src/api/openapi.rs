@@ -38,7 +38,7 @@ pub use options::FromOpenApi;
 use proof::Proof;
 pub use proof::WEAKER_THAN_DOCUMENT;
 use quorate_base::{exit::Exit, text::file};
-use quorate_policy::api::{Api, InvalidApi, MAX_KIB, MAX_NAME, Route};
+use quorate_policy::api::{Api, InvalidApi, MAX_KIB, MAX_NAME, Route, SubjectType};
 use security::Security;
 use serde_json::{Value, json};
 use servers::Place;
@@ -90,7 +90,26 @@ pub(super) fn run(options: &FromOpenApi) -> Result<Exit, String> {
         api.routes.len(),
         api.scopes.len()
     );
+    if !options.settings.ignore_flows {
+        print_subject_types(&api);
+    }
     Ok(Exit::Done)
+}
+
+/// Says how many routes accept only one kind of token. The document requires that, so `--strict` does not fail for it.
+fn print_subject_types(api: &Api) {
+    let rejected_tokens = [(SubjectType::User, "a service's own token"), (SubjectType::Client, "a user's token")];
+
+    for (subject_type, rejected) in rejected_tokens {
+        let count = api.routes.iter().filter(|route| route.subject_type == Some(subject_type)).count();
+        if count > 0 {
+            eprintln!(
+                "Routes with `subjectType: {}`, which reject {rejected}: {count}. \
+                 If the document's flows are incomplete, create the file again with --ignore-flows.",
+                subject_type.name()
+            );
+        }
+    }
 }
 
 /// Converts the bytes of a document to the text of a file with the API `api`, without reading or printing anything.

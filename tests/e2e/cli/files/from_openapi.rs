@@ -89,6 +89,18 @@ async fn a_server_decides_as_the_document_says() {
 }
 
 #[test]
+fn routes_for_one_kind_of_token_are_counted() {
+    let directory = tempfile::tempdir().expect("a directory");
+    fs::write(directory.path().join("openapi.yaml"), DOCUMENT).expect("written");
+
+    let output = convert(directory.path(), &[], 0);
+    has(&output, &["reject a service's own token: 1.", "reject a user's token: 1.", "--ignore-flows"]);
+
+    let output = convert(directory.path(), &["--ignore-flows"], 0);
+    assert!(!output.contains("subjectType"), "{output}");
+}
+
+#[test]
 fn a_file_follows_its_document() {
     const BEFORE: &str = "\u{feff}clients: {orders: {secret: hunter2}}\r
 apis:\r
