@@ -5,6 +5,8 @@ name: Release
 on:
   push:
     tags: ["v[0-9]*"]
+  # A manual run builds and tests everything, and publishes nothing.
+  workflow_dispatch:
 
 permissions: {}
 
@@ -41,7 +43,9 @@ jobs:
         name: Derive the image and the version
         run: |
           echo "image=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_OUTPUT"
-          echo "version=${GITHUB_REF_NAME#v}" >> "$GITHUB_OUTPUT"
+          echo "version=${TAG#v}" >> "$GITHUB_OUTPUT"
+        env:
+          TAG: ${{ github.event_name == 'push' && github.ref_name || 'dry-run' }}
 
   files:
     name: Files for ${{ matrix.architecture }}
@@ -77,8 +81,9 @@ jobs:
           echo "$PWD/target/conda/bin" >> "$GITHUB_PATH"
 
       - name: Build the files
-        run: deploy/release --tag "$GITHUB_REF_NAME" --image "$IMAGE" ${PLATFORM_ONLY:+--platform-only}
+        run: deploy/release ${TAG:+--tag "$TAG"} --image "$IMAGE" ${PLATFORM_ONLY:+--platform-only}
         env:
+          TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}
           IMAGE: ${{ needs.names.outputs.image }}
           PLATFORM_ONLY: ${{ matrix.platform-only || '' }}
 
@@ -142,6 +147,9 @@ jobs:
   publish:
     name: Sign and publish
     needs: [ci, advisories, names, files, image]
+    if: ${{ github.event_name == 'push' }}
+    outputs:
+      is-latest: ${{ steps.order.outputs.is-latest }}
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
@@ -192,20 +200,34 @@ jobs:
           digest=$(sed -n 's/^Digest: //p' push.log)
           cosign sign --yes "$IMAGE/charts/quorate@$digest"
 
+      # A pre-release, or a patch of an older release, must not replace the manual.
+      - id: order
+        name: Compare the version with the published ones
+        run: |
+          gh release list --repo "$GITHUB_REPOSITORY" --exclude-drafts --exclude-pre-releases --limit 1000 \
+            --json tagName --jq '.[].tagName' > tags
+          highest=$(sort --version-sort tags - <<< "$GITHUB_REF_NAME" | tail -n 1)
+          is_latest=false
+          if [[ $highest == "$GITHUB_REF_NAME" && $highest != *-* ]]; then is_latest=true; fi
+          echo "is-latest=$is_latest" >> "$GITHUB_OUTPUT"
+        env:
+          GH_TOKEN: ${{ github.token }}
+
       - name: Create the release
         run: |
           changelog=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md
           notes="Read the [changelog]($changelog) before you upgrade. The image is \`$IMAGE:$VERSION\`."
           gh release create "$GITHUB_REF_NAME" release/* --repo "$GITHUB_REPOSITORY" --verify-tag \
-            --title "Quorate $VERSION" --notes "$notes" --prerelease="$PRERELEASE"
+            --title "Quorate $VERSION" --notes "$notes" --prerelease="$PRERELEASE" --latest="$IS_LATEST"
         env:
+          IS_LATEST: ${{ steps.order.outputs.is-latest }}
           GH_TOKEN: ${{ github.token }}
           PRERELEASE: ${{ contains(github.ref_name, '-') }}
 
   site:
     name: Publish the manual
     needs: publish
-    if: ${{ !contains(github.ref_name, '-') }}
+    if: ${{ needs.publish.outputs.is-latest == 'true' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

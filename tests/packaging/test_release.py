@@ -239,6 +239,7 @@ def test_all_versions_must_agree(binary: Path, tmp_path: Path) -> None:
 
     for text in (*others, "appVersion", f"the tag is v{VERSION}", f"{binary} is quorate {VERSION}"):
         assert text in errors
+    assert "uncommitted changes" in errors
 
 
 def test_a_binary_of_another_commit_is_rejected(tmp_path: Path) -> None:
