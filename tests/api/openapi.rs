@@ -36,11 +36,11 @@ fn has_realm(item: &Value) -> bool {
 fn routes(document: &Value) -> BTreeMap<&str, (Value, Vec<&str>)> {
     let mut routes = BTreeMap::<&str, (Value, Vec<&str>)>::new();
 
-    for (key, item) in document["paths"].as_object().unwrap() {
-        let path = key.split('?').next().unwrap();
+    for (key, item) in document["paths"].as_object().expect("paths") {
+        let path = key.split('?').next().expect("a path");
         let (methods, actions) = routes.entry(path).or_default();
 
-        for (name, member) in item.as_object().unwrap() {
+        for (name, member) in item.as_object().expect("a path item") {
             methods[name] = member.clone();
         }
 
