@@ -218,6 +218,28 @@ def test_what_a_member_of_a_team_sees(client: Client, server: Server) -> None:
     assert explanation["filteredByOwnership"]
 
 
+def test_a_request_can_have_every_member_of_a_client(client: Client) -> None:
+    """A generated client drops undeclared members, and the server keeps the value of an absent one."""
+    collection = "/json/realm-config/agents/OAuth2Client"
+    instance = collection + "/{id}"
+    workloads = [{"issuer": "ci", "claims": {"sub": "repo:shop:jobs"}}]
+
+    content = {"_id": "shop-jobs", "owners": [{"team": "shop"}], "workloads": workloads}
+    created = client.send("POST", collection, content, status=201)
+    assert created.items() >= content.items()
+
+    schema = document.DOCUMENT["paths"][instance]["put"]["requestBody"]["content"]["application/json"]["schema"]
+    assert set(created) - {"_id", "_rev", "_type"} == set(schema["properties"])
+
+    assert "workloads" not in client.send("PUT", instance, {"workloads": []}, ids="shop-jobs")
+
+
+def test_a_request_can_have_a_custom_attribute_of_a_user(client: Client) -> None:
+    content = {"userPassword": "a password of some length", "custom-tenant": ["north"]}
+
+    assert client.send("PUT", "/json/users/{id}", content, ids="tenant", status=201)["custom-tenant"] == ["north"]
+
+
 def test_relations_of_groups_and_users(client: Client, server: Server) -> None:
     server.log_in_member("guests", [])
     groups = "/json/realm-audit/groups"

@@ -48,6 +48,7 @@ pub fn complete(mut document: Value, deployment: &str) -> Value {
     }
 
     open_untyped_objects(&mut document);
+    declare_ids_of_new_resources(&mut document["paths"]);
     shared::move_to_components(&mut document);
     document
 }
@@ -71,6 +72,29 @@ fn is_untyped_object(schema: &Value) -> bool {
     schema["type"] == "object"
         && schema["additionalProperties"].is_null()
         && members.all(|name| name == "_id" || name == "_rev")
+}
+
+/// Adds `_id` to the requests that create named settings, such as a client. Their schemas list only the settings, so
+/// generated clients would drop it.
+fn declare_ids_of_new_resources(paths: &mut Value) {
+    let replaceable = paths.as_object().into_iter().flatten().filter(|(_, item)| item["put"].is_object());
+    let collections: Vec<String> =
+        replaceable.filter_map(|(key, _)| key.strip_suffix("/{id}")).map(str::to_owned).collect();
+
+    for collection in collections {
+        let Some(item) = paths.get_mut(&collection) else { continue };
+        let Some(schema) = item.pointer_mut("/post/requestBody/content/application~1json/schema") else { continue };
+
+        if lacks_a_name(schema) {
+            schema["properties"]["_id"] = json!({"type": "string", "description": "Name of the new resource"});
+        }
+    }
+}
+
+fn lacks_a_name(schema: &Value) -> bool {
+    let members = &schema["properties"];
+
+    members.is_object() && members["name"].is_null() && schema["additionalProperties"].is_null()
 }
 
 /// Returns a path below `service` with its item. A parameter replaces the realm in the path, which would override it.

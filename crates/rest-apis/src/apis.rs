@@ -334,6 +334,7 @@ impl Resource for Apis {
                     .takes(named_schema::of::<schema::TokenQuestion>)
                     .answers(named_schema::of::<schema::InspectedToken>),
                 Action::new("reachable", Right::Explain, "The access rules of all APIs that apply to a `user`")
+                    .takes(named_schema::of::<schema::UserQuestion>)
                     .answers(named_schema::of::<reach::ReachableApis<'static>>),
             ]
         }

@@ -546,9 +546,13 @@ impl Resource for Users {
     }
 
     fn describe(&self) -> Description {
+        // Generated clients would otherwise drop custom attributes.
+        let mut schema = actions::schema();
+        schema["additionalProperties"] = true.into();
+
         Description::of(self.shape())
             .titled("Users", "People who sign in")
-            .written(actions::schema())
+            .written(schema)
             .and(Operation::Patch)
             .with_query_id("A pattern of user names, `*` for any characters")
     }

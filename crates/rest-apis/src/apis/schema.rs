@@ -83,6 +83,13 @@ pub struct RuleProposal {
     pub(super) completeness: Completeness,
 }
 
+/// The user whose access rules to list.
+#[derive(Serialize, JsonSchema)]
+pub struct UserQuestion {
+    /// Name of the user.
+    user: String,
+}
+
 /// A token to inspect.
 #[derive(Serialize, JsonSchema)]
 pub struct TokenQuestion {

@@ -515,6 +515,10 @@ impl Resource for Agents {
         if self.0.kind == Kind::OAuth2Client {
             let owner = named_schema::inlined(&named_schema::of::<wire::Owner>());
             schema["properties"][OWNERS] = json!({"type": "array", "items": owner, "description": "Who may manage it"});
+
+            let workload = named_schema::inlined(&named_schema::of::<wire::WorkloadSelector>());
+            schema["properties"][WORKLOADS] =
+                json!({"type": "array", "items": workload, "description": "Workloads that authenticate as it"});
         }
 
         Description::of(self.shape())
