@@ -235,7 +235,7 @@ def test_a_request_can_have_every_member_of_a_client(client: Client) -> None:
 
 
 def test_a_request_can_have_a_custom_attribute_of_a_user(client: Client) -> None:
-    content = {"userPassword": "a password of some length", "custom-tenant": ["north"]}
+    content = {"username": "tenant", "userpassword": "a password of some length", "custom-tenant": ["north"]}
 
     assert client.send("PUT", "/json/users/{id}", content, ids="tenant", status=201)["custom-tenant"] == ["north"]
 
