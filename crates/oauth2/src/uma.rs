@@ -26,7 +26,6 @@ pub mod registration;
 pub mod removal;
 pub mod resource;
 pub mod rpt;
-pub mod schema;
 pub mod sharing;
 pub mod store;
 pub mod ticket;

@@ -1,38 +1,17 @@
 //! The service `uma` in exports of AM up to 7.1, whose attributes are not in groups.
 
+pub use quorate_tokens::settings::uma::SERVICE;
+
 use quorate_crest::Object;
+use quorate_tokens::settings::uma::schema::SECTIONS;
 use serde_json::Value;
-
-/// Id of the service.
-pub const SERVICE: &str = "uma";
-
-/// Today's groups, with the attributes that those exports have.
-const GROUPS: [(&str, &[&str]); 2] = [
-    (
-        "generalSettings",
-        &[
-            "permissionTicketLifetime",
-            "deletePoliciesOnDeleteRS",
-            "deleteResourceSetsOnDeleteRS",
-            "pendingRequestsEnabled",
-            "emailResourceOwnerOnPendingRequestCreation",
-            "emailRequestingPartyOnPendingRequestApproval",
-            "userProfileLocaleAttribute",
-            "resharingMode",
-            "grantRptConditions",
-            "grantResourceOwnerImplicitConsent",
-            "usernameAttribute",
-        ],
-    ),
-    ("claimsGathering", &["interactiveClaimsGatheringEnabled", "claimsGatheringService", "pctLifetime"]),
-];
 
 /// Moves attributes into their groups.
 pub fn group(service: &mut Object) {
-    for (group, attributes) in GROUPS {
-        let loose: Object = attributes.iter().filter_map(|name| service.remove_entry(*name)).collect();
+    for section in SECTIONS {
+        let loose: Object = section.attributes.iter().filter_map(|it| service.remove_entry(it.name)).collect();
         if !loose.is_empty()
-            && let Value::Object(group) = service.entry(group).or_insert_with(|| Object::new().into())
+            && let Value::Object(group) = service.entry(section.name).or_insert_with(|| Object::new().into())
         {
             group.extend(loose);
         }

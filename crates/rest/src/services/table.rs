@@ -35,12 +35,12 @@ use quorate_crest::{
 };
 use quorate_crypto::authorities::is_authority;
 use quorate_enforcement::microservices::settings as microservices;
-use quorate_oauth2::{cors, uma::schema as uma};
+use quorate_oauth2::cors;
 use quorate_outbound::mail::{Security, message::is_sender};
 use quorate_pages::theme;
 use quorate_tokens::settings::{
     config::{global::GlobalConfig, provider},
-    uma::SERVICE as UMA,
+    uma::{SERVICE as UMA, schema as uma},
 };
 
 /// Creates a list of a mail server's attributes, followed by others.

@@ -1,5 +1,7 @@
 //! The realm's service `uma`. A realm serves UMA if it has the service.
 
+pub mod schema;
+
 use quorate_app::{app::AppState, state::settings::Attributes};
 use quorate_raft::{DurationMs, Kind, LogPosition, RealmPath};
 use serde_json::Value;

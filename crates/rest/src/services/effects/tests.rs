@@ -99,7 +99,7 @@ fn sources(dir: &Path, found: &mut Vec<(String, String)>) {
             "crates/rest/src/services",
             "crates/rest/src/agents",
             "crates/tokens/src/settings/config",
-            "crates/oauth2/src/uma/schema",
+            "crates/tokens/src/settings/uma/schema",
             "crates/commands",
             "crates/migrate",
             "src/server/cli",

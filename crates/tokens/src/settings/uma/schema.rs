@@ -1,7 +1,7 @@
 //! Attributes of the service `uma`, with AM's defaults.
 
+use super::{PARTIAL_GRANTS, PCT_SECS, TICKET_SECS};
 use quorate_crest::schema::{Attribute as A, Section};
-use quorate_tokens::settings::uma::{PARTIAL_GRANTS, PCT_SECS, TICKET_SECS};
 
 /// Attributes in a realm.
 pub const SECTIONS: &[Section] = &[
