@@ -291,12 +291,14 @@ async fn measure(
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
     let route = route(request.path(), &measuring.context_path);
+    let is_health_check = route == "health";
     let start = Instant::now();
     let request_trace = match &measuring.tracer {
-        Some(tracer) if route != "health" => tracer.begin(&app, request.request(), route),
+        Some(tracer) if !is_health_check => tracer.begin(&app, request.request(), route),
         _ => RequestTrace::none(),
     };
-    let response = request_trace.scope(origin::observe(&app, &measuring.context_path, request, next)).await?;
+    let response =
+        request_trace.scope(origin::observe(&app, &measuring.context_path, is_health_check, request, next)).await?;
     let span = request_trace.span();
     span.record("http.response.status_code", i64::from(response.status().as_u16()));
     let status = match response.status().as_u16() {

@@ -73,6 +73,28 @@ async fn requests_are_recorded_before_and_after() {
     assert_eq!((&outcome["component"], &outcome["request"]["detail"]), (&json!("OAuth"), &expected));
 }
 
+#[actix_web::test]
+async fn health_checks_are_not_recorded() {
+    let server = TestServer::capturing_audit(everything()).await;
+
+    for (path, events) in [
+        ("/livez", 0),
+        ("/readyz", 0),
+        ("/metrics", 0),
+        ("/am/json/health/ready", 0),
+        ("/am/oauth2/apis/stock/ready", 0),
+        ("/am/oauth2/alpha/gateway/ready", 0),
+        // A gateway's caller chooses the end of these paths.
+        ("/am/oauth2/apis/stock/ext-authz/apis/stock/ready", 2),
+        ("/am/oauth2/apis/stock/ext-authz/livez", 2),
+        ("/am/oauth2/apis/stock/.well-known/oauth-protected-resource/gateway/ready", 2),
+    ] {
+        server.request("GET", path).send().await;
+
+        assert_eq!(server.audit_events().len(), events, "{path}");
+    }
+}
+
 /// Members of `config` and `activity`. Only changes that happened are recorded, with the state before and after.
 #[actix_web::test]
 async fn changes_are_recorded_once_they_are_acknowledged() {

@@ -135,34 +135,20 @@ impl Access {
     }
 }
 
-/// Returns the component that handles `path` (below the context path); `None` for requests that are not recorded.
-pub fn component(path: &str) -> Option<Component> {
+/// Returns the component that handles `path`, which is below the context path.
+fn component(path: &str) -> Component {
     let Some(json) = path.strip_prefix("/json/") else {
-        return match path {
-            "/livez" | "/readyz" | "/metrics" => None,
-            _ if is_gateway_readiness(path) => None,
-            _ if path.starts_with("/oauth2/") => Some(Component::OAuth),
-            _ if path.split('/').any(|element| matches!(element, "access" | "authzen-configuration")) => {
-                Some(Component::Policy)
-            }
-            _ => Some(Component::OAuth),
-        };
-    };
-    if json.starts_with("health/") {
-        return None;
-    }
-    match json.split('/').filter_map(family).min_by_key(|&(precedence, _)| precedence) {
-        Some((_, Component::Config)) if json.starts_with("global-config/realms") => Some(Component::Realms),
-        Some((_, component)) => Some(component),
-        None => Some(Component::Config),
-    }
-}
+        let is_authzen = !path.starts_with("/oauth2/")
+            && path.split('/').any(|element| matches!(element, "access" | "authzen-configuration"));
 
-/// Whether a gateway asks if it may send checks. The end of an `ext-authz` path is the caller's, and may look the same.
-fn is_gateway_readiness(path: &str) -> bool {
-    path.strip_prefix("/oauth2").and_then(|below| below.strip_suffix("/ready")).is_some_and(|owner| {
-        !owner.contains("/ext-authz") && (owner.ends_with("/gateway") || owner.rsplit('/').nth(1) == Some("apis"))
-    })
+        return if is_authzen { Component::Policy } else { Component::OAuth };
+    };
+
+    match json.split('/').filter_map(family).min_by_key(|&(precedence, _)| precedence) {
+        Some((_, Component::Config)) if json.starts_with("global-config/realms") => Component::Realms,
+        Some((_, component)) => component,
+        None => Component::Config,
+    }
 }
 
 /// Returns the component for an element of a path below `/json`, with its precedence (lower wins). Precedence is needed
@@ -251,10 +237,10 @@ pub async fn observe<B: MessageBody>(
     request: ServiceRequest,
     next: Next<B>,
 ) -> Result<ServiceResponse<EitherBody<B>>, Error> {
-    let below = request.path().strip_prefix(context_path).unwrap_or(request.path());
-    let Some(component) = component(below) else {
+    if arrival.is_health_check {
         return next.call(request).await.map(ServiceResponse::map_into_left_body);
-    };
+    }
+
     let topics = audit.topics().filter(|topics| topics.records(Topic::Access) && topics.picks_request());
     let context = Arc::new(Context::of(&request, &arrival, topics.is_some()));
     let Some(topics) = topics else {
@@ -267,6 +253,8 @@ pub async fn observe<B: MessageBody>(
         return Ok(request.into_response(busy).map_into_right_body());
     };
     let start = Instant::now();
+    let below = request.path().strip_prefix(context_path).unwrap_or(request.path());
+    let component = component(below);
     let requested = Arc::new(Requested::of(&request, &arrival, component, topics.redactor()));
     let realm_of_path = realm_of(below);
     record(
@@ -332,27 +320,22 @@ mod tests {
     #[test]
     fn components_by_family() {
         for (path, expected) in [
-            ("/livez", None),
-            ("/oauth2/apis/stock/ready", None),
-            ("/oauth2/alpha/gateway/ready", None),
-            ("/oauth2/apis/stock/ext-authz/apis/stock/ready", Some(Component::OAuth)),
-            ("/metrics", None),
-            ("/json/health/ready", None),
-            ("/oauth2/access_token", Some(Component::OAuth)),
-            ("/oauth2/realms/root/realms/alpha/introspect", Some(Component::OAuth)),
-            ("/access/v1/evaluation", Some(Component::Policy)),
-            ("/json/authenticate", Some(Component::Authentication)),
-            ("/json/realms/root/sessions", Some(Component::Session)),
-            ("/json/realms/root/users/demo", Some(Component::Users)),
-            ("/json/groups", Some(Component::Groups)),
-            ("/json/policies", Some(Component::Policy)),
-            ("/json/alpha/resourcetypes/x", Some(Component::Policy)),
-            ("/json/global-config/realms/Lw", Some(Component::Realms)),
-            ("/json/global-config/services/audit", Some(Component::Config)),
-            ("/json/realms/root/realm-config/agents/OAuth2Client/x", Some(Component::Config)),
-            ("/json/scripts", Some(Component::Script)),
-            ("/json/serverinfo/*", Some(Component::ServerInfo)),
-            ("/json/global-audit/access", Some(Component::Audit)),
+            ("/oauth2/apis/stock/ext-authz/apis/stock/ready", Component::OAuth),
+            ("/oauth2/access_token", Component::OAuth),
+            ("/oauth2/realms/root/realms/alpha/introspect", Component::OAuth),
+            ("/access/v1/evaluation", Component::Policy),
+            ("/json/authenticate", Component::Authentication),
+            ("/json/realms/root/sessions", Component::Session),
+            ("/json/realms/root/users/demo", Component::Users),
+            ("/json/groups", Component::Groups),
+            ("/json/policies", Component::Policy),
+            ("/json/alpha/resourcetypes/x", Component::Policy),
+            ("/json/global-config/realms/Lw", Component::Realms),
+            ("/json/global-config/services/audit", Component::Config),
+            ("/json/realms/root/realm-config/agents/OAuth2Client/x", Component::Config),
+            ("/json/scripts", Component::Script),
+            ("/json/serverinfo/*", Component::ServerInfo),
+            ("/json/global-audit/access", Component::Audit),
         ] {
             assert_eq!(component(path), expected, "{path}");
         }
@@ -381,7 +364,7 @@ mod tests {
                 request = request.insert_header(("X-HTTP-Method-Override", method));
             }
             let request = request.to_srv_request();
-            let component = component(request.path()).expect("recorded");
+            let component = component(request.path());
             let asked = AuditedOperation::of(&request, component, &redactor.parameters(request.query_string()));
             assert_eq!((asked.protocol, asked.operation), (Some("CREST"), Some(operation)), "{method} {uri}");
             assert_eq!(asked.detail.get("action").and_then(Value::as_str), action, "{method} {uri}");

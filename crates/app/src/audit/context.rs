@@ -69,6 +69,8 @@ pub struct User {
 pub struct Arrival {
     /// Client address; `None` for a request without a connection.
     pub client: Option<Client>,
+    /// Whether it is a health check or a scrape of metrics. These are not recorded.
+    pub is_health_check: bool,
     /// Whether the client uses https.
     pub is_secure: fn(&ServiceRequest) -> bool,
     /// Returns the transaction id of a request.

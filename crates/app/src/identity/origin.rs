@@ -32,6 +32,7 @@ use std::net::IpAddr;
 pub async fn observe<B: MessageBody>(
     app: &AppState,
     context_path: &str,
+    is_health_check: bool,
     request: ServiceRequest,
     next: Next<B>,
 ) -> Result<ServiceResponse<EitherBody<B>>, Error> {
@@ -41,6 +42,7 @@ pub async fn observe<B: MessageBody>(
             Some(visitor) => Some(visitor.client()),
             None => request.peer_addr().map(Client::from),
         },
+        is_health_check,
         is_secure: arrived_secure,
         transaction: |request| TransactionId::of(request.request()).shared(),
     };
