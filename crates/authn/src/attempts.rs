@@ -415,7 +415,7 @@ async fn decide(
     match pause {
         None => Ok(false),
         Some(pause) => {
-            Box::pin(lock_out(app, &attempt.account)).await?;
+            lock_out(app, &attempt.account).await?;
             Err(AttemptError::Paused(pause))
         }
     }

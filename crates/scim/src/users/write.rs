@@ -9,7 +9,6 @@ use crate::{
     values::{self, elements},
 };
 use quorate_app::{
-    app::AttemptError,
     identity::adoption,
     state::{
         groups::SCIM,
@@ -198,16 +197,9 @@ async fn retrying<F>(context: &Context<'_>, key: &DocumentKey, write: impl Fn(Ar
 where
     F: Future<Output = Result<()>>,
 {
-    let mut retries = context.call.app.retries(key);
-    loop {
-        retries.next().await?;
-        let entry = load(context, key).await?;
+    let attempt = async || write(load(context, key).await?).await;
 
-        match write(entry).await {
-            Err(error) if error.is_conflict() => {}
-            written => return written,
-        }
-    }
+    context.call.app.retries(key).run(attempt).await
 }
 
 async fn deactivate(context: &Context<'_>, key: &DocumentKey) -> Result<()> {
