@@ -240,6 +240,50 @@ def test_a_request_can_have_a_custom_attribute_of_a_user(client: Client) -> None
     assert client.send("PUT", "/json/users/{id}", content, ids="tenant", status=201)["custom-tenant"] == ["north"]
 
 
+def test_a_user_is_a_plain_map_that_can_be_written_back(client: Client) -> None:
+    """With declared members, a client for TypeScript sends its own spellings too, which the server rejects."""
+    instance = "/json/users/{id}"
+    client.send("PUT", instance, {"userpassword": "a password of some length"}, ids="edited", status=201)
+
+    user = client.send("GET", instance, ids="edited")
+    assert client.send("PUT", instance, {**user, "cn": ["Edited"]}, ids="edited")["cn"] == ["Edited"]
+
+    schema = document.DOCUMENT["paths"][instance]["put"]["requestBody"]["content"]["application/json"]["schema"]
+    assert schema.keys().isdisjoint({"properties", "required"})
+
+
+def test_history(client: Client) -> None:
+    instance = "/json/teams/{id}"
+    client.send("PUT", instance, {"prefix": "old-"}, ids="renamed", status=201)
+    client.send("PUT", instance, {"prefix": "new-"}, ids="renamed")
+
+    history = client.act(instance, "history", {}, "History", "renamed")
+
+    assert history["current"]["prefix"] == "new-"
+    assert [version["content"]["prefix"] for version in history["result"]] == ["old-"]
+
+
+def test_search_of_the_audit_trail(client: Client) -> None:
+    conditions = {"topics": ["config"], "object": "stock", "from": "2020-01-31T12:00:00Z"}
+
+    client.act("/json/realm-audit/trail", "search", {}, "AuditEvents")
+    client.act("/json/realm-audit/trail", "search", conditions, "AuditEvents")
+
+    assert document.SCHEMAS["AuditSearch"]["properties"].keys().isdisjoint({"realm", "objectHolders", "personHolders"})
+
+
+def test_rotation_of_a_secret(client: Client, server: Server) -> None:
+    secret = "/json/realm-config/agents/OAuth2Client/{client}/secret"
+    server.create_client("rotated", [])
+
+    status = client.send("GET", secret, ids="rotated")
+    document.validate_as(status, "SecretStatus")
+
+    rotation = {"secret": "the next secret", "keepFormerSeconds": 60, "revision": status["revision"]}
+    assert client.act(secret, "rotate", rotation, "FormerSecret", "rotated")["formerValidUntil"]
+    assert client.act(secret, "endFormer", {}, "FormerSecret", "rotated")["formerValidUntil"] is None
+
+
 def test_relations_of_groups_and_users(client: Client, server: Server) -> None:
     server.log_in_member("guests", [])
     groups = "/json/realm-audit/groups"

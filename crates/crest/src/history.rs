@@ -4,20 +4,34 @@
 //! the change, and deleted with the resource. To go back, callers PUT its content: that is checked like any other change,
 //! and generations never move backwards (G3).
 
-use crate::{Call, served::Served};
+use crate::{Action, Call, named_schema, served::Served};
 use actix_web::HttpMessage;
 use quorate_app::{
     app::{delete, put},
     state::{
         history::{self, EarlierVersion},
+        privileges::Right,
         views::Object,
     },
 };
 use quorate_raft::{DocumentKey, Precondition, Write, documents::Change};
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::{Value, json};
 
-/// Name of the action.
-pub const ACTION: &str = "history";
+/// The action.
+pub const ACTION: Action = Action::new("history", Right::Read, "Earlier versions, newest first; PUT one to go back")
+    .answers(named_schema::of::<History>);
+
+/// The versions of a resource.
+#[derive(Serialize, JsonSchema)]
+struct History {
+    /// The resource as it is now, with its `_rev`.
+    #[schemars(with = "Object")]
+    current: Value,
+    /// Its earlier versions, newest first.
+    result: Vec<EarlierVersion>,
+}
 
 /// Attributes that have no history: every version shows their current value. Otherwise going back could enable a
 /// disabled client, or trust a withdrawn key again.
@@ -105,5 +119,5 @@ pub(super) async fn list(call: &Call<'_>, key: &DocumentKey, mut current: Value)
     for version in &mut versions {
         with_current(&mut version.content, &current);
     }
-    json!({"current": current, "result": versions})
+    json!(History { current, result: versions })
 }

@@ -168,7 +168,7 @@ async fn run(
     asked: RequestedOperation<'_>,
 ) -> Result<ResourceResponse, Error> {
     let id = at.id.unwrap_or_default();
-    if matches!(asked.verb, Verb::Action(name, _) if name == history::ACTION)
+    if matches!(asked.verb, Verb::Action(name, _) if name == history::ACTION.name)
         && let Some(key) = resource.versioned(call.realm, id)
     {
         resource.permit(call, at.id, &Verb::Read(None))?;

@@ -13,10 +13,7 @@ use crate::{
     version::Version,
 };
 use futures_util::future::LocalBoxFuture;
-use quorate_app::state::{
-    privileges::{Endpoint, Right},
-    views::Object,
-};
+use quorate_app::state::{privileges::Endpoint, views::Object};
 use quorate_raft::{DocumentKey, RealmPath};
 
 /// Operation of a resource that is under way.
@@ -121,10 +118,8 @@ impl<R: Resource> Served for R {
         description.actions = Resource::actions(self).to_vec();
 
         if Resource::versioned(self, &RealmPath::root(), "").is_some() {
-            let action =
-                Action::new(history::ACTION, Right::Read, "Earlier versions, newest first; PUT one to go back");
             let on_instance = Resource::shape(self) == Shape::Collection;
-            description.actions.push(Action { on_instance, ..action });
+            description.actions.push(Action { on_instance, ..history::ACTION });
         }
         description
     }

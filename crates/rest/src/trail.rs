@@ -14,8 +14,10 @@ use quorate_app::{
     },
     state::{consensus::Unavailable, realm_creation},
 };
-use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
+use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape, Verb, named_schema};
 use quorate_raft::RealmPath;
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
@@ -27,6 +29,25 @@ static SEARCHES: Semaphore = Semaphore::const_new(4);
 
 /// Audit trail of a realm.
 pub struct AuditTrail;
+
+/// One page of audit events.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct AuditEvents {
+    /// The events, newest first.
+    #[schemars(with = "Vec<Object>")]
+    result: Vec<Value>,
+    /// The `cursor` for the next page; `null` on the last one.
+    #[schemars(extend("nullable" = true))]
+    cursor: Option<String>,
+    /// Whether every node has searched all of its files.
+    complete: bool,
+    /// Time before which events may have been removed; `null` if none was.
+    #[schemars(extend("nullable" = true))]
+    since: Option<String>,
+    /// Ids of the nodes that did not respond.
+    silent_nodes: Vec<u64>,
+}
 
 fn conditions(call: &Call<'_>, content: &Object) -> Result<TrailSearch, Error> {
     let content = Value::Object(content.clone());
@@ -110,7 +131,11 @@ impl Resource for AuditTrail {
     fn actions(&self) -> &'static [Action] {
         const TEXT: &str = "Events by topics, object, person, transactionId, result, from, to and cursor; newest first";
 
-        const { &[Action::new("search", Right::Read, TEXT)] }
+        const {
+            &[Action::new("search", Right::Read, TEXT)
+                .takes(named_schema::of::<TrailSearch>)
+                .answers(named_schema::of::<AuditEvents>)]
+        }
     }
 
     fn describe(&self) -> Description {
@@ -129,13 +154,13 @@ impl Resource for AuditTrail {
         let mut found = run(call, conditions(call, content)?).await?;
         let cursor = found.page.cut();
 
-        let result = json!({
-            "result": found.page.events,
-            "cursor": cursor,
-            "complete": found.is_complete(),
-            "since": found.page.since,
-            "silentNodes": found.silent_nodes,
-        });
-        Ok(result.into())
+        let events = AuditEvents {
+            complete: found.is_complete(),
+            result: found.page.events,
+            cursor,
+            since: found.page.since,
+            silent_nodes: found.silent_nodes,
+        };
+        Ok(json!(events).into())
     }
 }

@@ -372,7 +372,7 @@ impl Users {
         let revision = call.write_for(Purpose::of_edit(new_generation), vec![write]).await?;
         addresses::report_unverified(call, &key, revision, &mut body).await;
         let mut item = shown(&key, revision, &body);
-        if is_new_address && let Err(error) = Box::pin(email::send_link(call.state()?, call.request, &key)).await {
+        if is_new_address && let Err(error) = email::send_link(call.state()?, call.request, &key).await {
             tracing::warn!(%error, "no verification link was sent; the user can request one on the account page");
         }
         if let Some(caller) = call.caller.filter(|_| is_own) {
@@ -546,9 +546,12 @@ impl Resource for Users {
     }
 
     fn describe(&self) -> Description {
-        // Generated clients would otherwise drop custom attributes.
-        let mut schema = actions::schema();
-        schema["additionalProperties"] = true.into();
+        // A plain map: generated clients rename declared members, and then send both spellings if others are allowed.
+        let schema = json!({
+            "type": "object",
+            "additionalProperties": true,
+            "description": "Attributes by name. `_action=schema` lists the standard ones, and their types.",
+        });
 
         Description::of(self.shape())
             .titled("Users", "People who sign in")

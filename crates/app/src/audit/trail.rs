@@ -11,6 +11,7 @@ use super::{
     index::{AuditIndex, Chunk, Field, Term},
 };
 use crate::state::principal::{escaped, user_id};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::{
@@ -37,12 +38,15 @@ const CHUNK: u64 = 256 << 10;
 const LARGE: usize = 64 << 10;
 
 /// Conditions that events must meet.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(rename = "AuditSearch", !default)]
 pub struct TrailSearch {
     /// Path of the realm. Events without one belong to the top-level realm.
+    #[schemars(skip)]
     pub realm: String,
     /// Names of the topics; empty for all.
+    #[schemars(with = "Option<Vec<String>>")]
     pub topics: Vec<String>,
     /// Id of the changed object: its `objectId`, or only its name.
     pub object: Option<String>,
@@ -52,17 +56,20 @@ pub struct TrailSearch {
     pub transaction_id: Option<String>,
     /// Result of a login.
     pub result: Option<String>,
-    /// Earliest time, in the format of events.
+    // A search compares both times as text, so its caller converts them to the format of events.
+    /// Earliest time, such as `2030-01-31T12:00:00Z`.
     pub from: Option<String>,
-    /// Latest time, in the format of events.
+    /// Latest time, in the same format.
     pub to: Option<String>,
     /// End of the previous page.
     pub cursor: Option<String>,
     /// The identities that `object` means, unless its text is enough to tell.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
     pub object_holders: Option<Holders>,
     /// The same for `person`.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
     pub person_holders: Option<Holders>,
 }
 

@@ -4,6 +4,7 @@ use super::views::{Object, Views};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use miniz_oxide::{deflate::compress_to_vec, inflate::decompress_to_vec_with_limit};
 use quorate_raft::{DocumentKey, Kind, documents::HISTORY_PREFIX};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -17,7 +18,7 @@ const MAX_BYTES: usize = 512 << 10;
 const MAX_SINGLE_BYTES: usize = 2 * MAX_BYTES;
 
 /// Content of an object before a change.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EarlierVersion {
     /// Time of the change, in seconds since 1970.

@@ -13,7 +13,10 @@
 //! their content, because CREST allows no `If-Match` on a POST.
 
 use super::{client::OAUTH2_CLIENT, replaced_secrets, secret, tag};
-use crate::ownership::{Manager, Ownable};
+use crate::{
+    authorization::object,
+    ownership::{Manager, Ownable},
+};
 use quorate_app::{
     app::{Purpose, WriteError, put},
     identity::agent_secret::{FORMER, SEALED, VERIFIER},
@@ -25,7 +28,7 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    Action, Call, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape, Verb,
+    Action, Call, Description, Error, Item, Match, Object, Operation, Resource, Returned, Shape, Verb, named_schema,
     schema::AttributePath,
 };
 use quorate_raft::{DocumentKey, DurationMs, FormatLevel, Kind, Precondition, Rejection};
@@ -33,13 +36,13 @@ use quorate_tokens::settings::{
     client_secret::{self, MAX_LIFETIME, Secrets},
     config::client::SigningClientConfig,
 };
-use serde::Deserialize;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
 const ROTATE: &str = "rotate";
 const END_FORMER: &str = "endFormer";
-const FORMER_VALID_UNTIL: &str = "formerValidUntil";
 const REVISION: &str = "revision";
 
 /// Settings with the algorithms of what the server signs or encrypts for a client. It never uses the former secret there.
@@ -56,6 +59,40 @@ const RESPONSE_ALGORITHMS: [AttributePath; 8] = [
 
 /// Secret of the client with this id.
 pub struct ClientSecret(pub String);
+
+/// The secret that a rotation has replaced.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct FormerSecret {
+    /// End of its validity; `null` if only the current secret is valid.
+    #[schemars(extend("format" = "date-time", "nullable" = true))]
+    former_valid_until: Option<String>,
+}
+
+impl FormerSecret {
+    /// Reads it from the document of a client.
+    fn of(call: &Call<'_>, document: &Value) -> Self {
+        let former = Secrets::compile(document).former.filter(|former| call.app.views().now() < former.until);
+        let seconds = former.and_then(|former| i64::try_from(former.until.unix_secs()).ok());
+        let until = seconds.and_then(|seconds| jiff::Timestamp::from_second(seconds).ok());
+
+        Self { former_valid_until: until.map(|until| until.to_string()) }
+    }
+}
+
+/// The state of a client's secrets, and what a rotation would do.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct SecretStatus {
+    #[serde(flatten)]
+    former: FormerSecret,
+    /// Revision of the client, which the actions take as a precondition.
+    revision: String,
+    /// Whether a rotation can keep the former secret valid.
+    can_keep_former: bool,
+    /// Settings that make the secret the key of responses. These use a new secret at once.
+    response_key_settings: Vec<&'static str>,
+}
 
 /// Content of the action `rotate`, without the revision.
 #[derive(Deserialize)]
@@ -140,15 +177,6 @@ fn without(client: &Entry, members: &[&str]) -> Object {
     let mut body = client.json().as_object().cloned().unwrap_or_default();
     body.retain(|name, _| !members.contains(&name.as_str()));
     body
-}
-
-/// Returns the response for a client with this document.
-fn status(call: &Call<'_>, document: &Value) -> Object {
-    let former = Secrets::compile(document).former.filter(|former| call.app.views().now() < former.until);
-    let seconds = former.and_then(|former| i64::try_from(former.until.unix_secs()).ok());
-    let until = seconds.and_then(|seconds| jiff::Timestamp::from_second(seconds).ok());
-
-    Object::from_iter([(FORMER_VALID_UNTIL.to_owned(), json!(until.map(|until| until.to_string())))])
 }
 
 impl ClientSecret {
@@ -237,8 +265,11 @@ impl Resource for ClientSecret {
         const {
             &[
                 Action::new(ROTATE, Right::Modify, "Sets a new secret, with or without an overlap")
-                    .takes(rotation_schema),
-                Action::new(END_FORMER, Right::Modify, "Invalidates the former secret").takes(revision_schema),
+                    .takes(rotation_schema)
+                    .answers(named_schema::of::<FormerSecret>),
+                Action::new(END_FORMER, Right::Modify, "Invalidates the former secret")
+                    .takes(revision_schema)
+                    .answers(named_schema::of::<FormerSecret>),
             ]
         }
     }
@@ -247,6 +278,7 @@ impl Resource for ClientSecret {
         Description::of(Shape::Singleton)
             .titled("Secret of a client", "Shows until when the former secret is valid, and rotates the secret")
             .can([Operation::Read])
+            .shown(named_schema::of::<SecretStatus>())
             .error(409)
             .error(412)
     }
@@ -256,12 +288,13 @@ impl Resource for ClientSecret {
         let group = inheritance::group(call.app.views(), &client);
         let settings = inheritance::merged(client.json(), group.as_deref().map(Entry::json));
 
-        let mut content = status(call, client.json());
-        content.insert(REVISION.into(), revision_of(call, &client).into());
-        content.insert("canKeepFormer".into(), can_keep_former(call, &settings).into());
-        content.insert("responseKeySettings".into(), response_key_settings(&settings).into());
-
-        Ok(Item::new(self.0.as_str(), None, content))
+        let status = SecretStatus {
+            former: FormerSecret::of(call, client.json()),
+            revision: revision_of(call, &client),
+            can_keep_former: can_keep_former(call, &settings),
+            response_key_settings: response_key_settings(&settings),
+        };
+        Ok(Item::new(self.0.as_str(), None, object(json!(status))))
     }
 
     async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
@@ -275,6 +308,6 @@ impl Resource for ClientSecret {
         };
 
         let document = self.write(call, rotation.as_ref(), revision.as_deref()).await?;
-        Ok(Value::Object(status(call, &document)).into())
+        Ok(json!(FormerSecret::of(call, &document)).into())
     }
 }
