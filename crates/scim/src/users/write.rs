@@ -9,6 +9,7 @@ use crate::{
     values::{self, elements},
 };
 use quorate_app::{
+    app::AttemptError,
     identity::adoption,
     state::{
         groups::SCIM,
@@ -197,9 +198,18 @@ async fn retrying<F>(context: &Context<'_>, key: &DocumentKey, write: impl Fn(Ar
 where
     F: Future<Output = Result<()>>,
 {
-    let attempt = async || write(load(context, key).await?).await;
+    let mut retries = context.call.app.retries(key);
+    loop {
+        retries.next().await?;
 
-    context.call.app.retries(key).run(attempt).await
+        // The 412 for another version than that in `If-Match` is final.
+        let entry = load(context, key).await?;
+
+        match write(entry).await {
+            Err(error) if error.is_conflict() => {}
+            written => return written,
+        }
+    }
 }
 
 async fn deactivate(context: &Context<'_>, key: &DocumentKey) -> Result<()> {
