@@ -77,10 +77,16 @@ fn with_current(content: &mut Object, current: &Value) {
 /// Reads a resource that is about to be changed, for [`amend`].
 pub(super) async fn note(resource: &dyn Served, call: &Call<'_>, id: &str) {
     let Some(key) = resource.versioned(call.realm, id) else { return };
-    call.app.views().stored.load(&history::key(&key)).await;
     if let Ok(item) = resource.read(call, id).await {
-        call.request.extensions_mut().insert(Before(key, item.content));
+        keep_version(call, key, item.content).await;
     }
+}
+
+/// Makes `content` an earlier version if this request changes the document `key`. The framework does that for the
+/// resource that a request addresses, so call it only before a change of another one.
+pub async fn keep_version(call: &Call<'_>, key: DocumentKey, content: Object) {
+    call.app.views().stored.load(&history::key(&key)).await;
+    call.request.extensions_mut().insert(Before(key, content));
 }
 
 /// Adds the writes that keep the histories of the written documents up to date.

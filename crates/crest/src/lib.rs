@@ -128,6 +128,7 @@ pub mod version;
 pub use action::Action;
 pub use describe::{Description, Operation};
 pub use error::Error;
+pub use history::keep_version;
 pub use item::{Fields, Item};
 pub use items::Items;
 pub use params::Params;

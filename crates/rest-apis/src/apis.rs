@@ -152,6 +152,9 @@ pub(crate) async fn add_rule(
         return Ok(call.write_all(vec![beside, former.unchanged(call)]).await?);
     }
 
+    let before = former.item(call.app.views(), call.realm);
+    quorate_crest::keep_version(call, key(call.realm, &former.api.name), before.content).await;
+
     let prepared = prepare_with_rule(call, former, rule, cause)?;
     let stored = prepared.store(call, vec![beside]).await?;
     stored.and(call.written.get()).ok_or_else(|| Error::stale(&former.api.name))
