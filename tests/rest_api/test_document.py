@@ -19,6 +19,21 @@ def test_an_operation_has_one_type_of_result() -> None:
         assert schemas[0].keys().isdisjoint({"anyOf", "oneOf"}), name
 
 
+def test_what_is_read_as_a_map_is_written_as_a_map() -> None:
+    """Otherwise a generated client drops or renames members when it writes back what it has read."""
+    writes = [it for name, it in OPERATIONS.items() if name.startswith("put /json") and "200" in it["responses"]]
+
+    for write in writes:
+        request = write["requestBody"]["content"]["application/json"]["schema"]
+        result = write["responses"]["200"]["content"]["application/json"]["schema"]
+
+        if "$ref" in result:
+            assert result in (request, *request.get("allOf", [])), write["operationId"]
+        else:
+            assert request["additionalProperties"] is result["additionalProperties"] is True, write["operationId"]
+            assert "properties" not in request | result, write["operationId"]
+
+
 def test_an_action_has_no_query_parameter_outside_its_key() -> None:
     actions = [operation for name, operation in OPERATIONS.items() if "?" in name]
 

@@ -173,6 +173,10 @@ def test_access_requests(client: Client) -> None:
     approved = client.send("POST", "/json/access-requests", {**request, "api": "orders"}, status=201)
     client.act(instance, "approve", {"expires": "2099-01-01"}, "AccessRequest", approved["_id"])
 
+    history = client.act("/json/apis/{id}", "history", {}, "History", "orders")
+    assert len(history["current"]["access"]) == 1
+    assert [version["content"]["access"] for version in history["result"]] == [[]]
+
     client.act("/json/access-requests", "listApis", {}, "ApiCatalog")
     client.send("GET", "/json/access-requests", _queryFilter="true")
     client.send("DELETE", instance, ids=weakening["_id"])
@@ -218,8 +222,7 @@ def test_what_a_member_of_a_team_sees(client: Client, server: Server) -> None:
     assert explanation["filteredByOwnership"]
 
 
-def test_a_request_can_have_every_member_of_a_client(client: Client) -> None:
-    """A generated client drops undeclared members, and the server keeps the value of an absent one."""
+def test_the_descriptor_of_a_client_lists_every_member(client: Client) -> None:
     collection = "/json/realm-config/agents/OAuth2Client"
     instance = collection + "/{id}"
     workloads = [{"issuer": "ci", "claims": {"sub": "repo:shop:jobs"}}]
@@ -228,7 +231,9 @@ def test_a_request_can_have_every_member_of_a_client(client: Client) -> None:
     created = client.send("POST", collection, content, status=201)
     assert created.items() >= content.items()
 
-    schema = document.DOCUMENT["paths"][instance]["put"]["requestBody"]["content"]["application/json"]["schema"]
+    _, descriptor = client.server.node.request("GET", f"/am{collection}?_api", client.headers)
+    put = descriptor["paths"][instance.replace("/json", "/realms/root")]["put"]
+    schema = put["requestBody"]["content"]["application/json"]["schema"]
     assert set(created) - {"_id", "_rev", "_type"} == set(schema["properties"])
 
     assert "workloads" not in client.send("PUT", instance, {"workloads": []}, ids="shop-jobs")
@@ -240,16 +245,23 @@ def test_a_request_can_have_a_custom_attribute_of_a_user(client: Client) -> None
     assert client.send("PUT", "/json/users/{id}", content, ids="tenant", status=201)["custom-tenant"] == ["north"]
 
 
-def test_a_user_is_a_plain_map_that_can_be_written_back(client: Client) -> None:
-    """With declared members, a client for TypeScript sends its own spellings too, which the server rejects."""
+def test_a_user_that_was_read_can_be_written_back(client: Client) -> None:
     instance = "/json/users/{id}"
     client.send("PUT", instance, {"userpassword": "a password of some length"}, ids="edited", status=201)
 
     user = client.send("GET", instance, ids="edited")
+
     assert client.send("PUT", instance, {**user, "cn": ["Edited"]}, ids="edited")["cn"] == ["Edited"]
 
-    schema = document.DOCUMENT["paths"][instance]["put"]["requestBody"]["content"]["application/json"]["schema"]
-    assert schema.keys().isdisjoint({"properties", "required"})
+
+def test_a_client_that_was_read_can_be_written_back(client: Client) -> None:
+    instance = "/json/realm-config/agents/OAuth2Client/{id}"
+    content = {"advancedOAuth2ClientConfig": {"dpop_bound_access_tokens": True}}
+    client.send("PUT", instance, content, ids="bound", status=201)
+
+    read = client.send("GET", instance, ids="bound")
+
+    assert client.send("PUT", instance, read, ids="bound") == read
 
 
 def test_history(client: Client) -> None:

@@ -7,9 +7,11 @@
 //! | types of policies                           | `policies`                 |
 //! | OAuth 2.0 and OpenID Connect                | `oauth2`                   |
 //! | endpoints for gateways                      | `gateway`                  |
+//! | content without a named type                | `maps`                     |
 //! | references in place of what would repeat    | `shared`                   |
 
 mod gateway;
+mod maps;
 mod oauth2;
 mod policies;
 mod shared;
@@ -47,54 +49,9 @@ pub fn complete(mut document: Value, deployment: &str) -> Value {
         components["schemas"][name] = schema;
     }
 
-    open_untyped_objects(&mut document);
-    declare_ids_of_new_resources(&mut document["paths"]);
+    maps::declare(&mut document);
     shared::move_to_components(&mut document);
     document
-}
-
-/// Declares that an object without members of its own may have any. Generated clients otherwise reject or drop them.
-fn open_untyped_objects(value: &mut Value) {
-    if is_untyped_object(value) {
-        value["additionalProperties"] = true.into();
-    }
-
-    match value {
-        Value::Array(elements) => elements.iter_mut().for_each(open_untyped_objects),
-        Value::Object(members) => members.values_mut().for_each(open_untyped_objects),
-        _ => {}
-    }
-}
-
-fn is_untyped_object(schema: &Value) -> bool {
-    let mut members = schema["properties"].as_object().into_iter().flat_map(Map::keys);
-
-    schema["type"] == "object"
-        && schema["additionalProperties"].is_null()
-        && members.all(|name| name == "_id" || name == "_rev")
-}
-
-/// Adds `_id` to the requests that create named settings, such as a client. Their schemas list only the settings, so
-/// generated clients would drop it.
-fn declare_ids_of_new_resources(paths: &mut Value) {
-    let replaceable = paths.as_object().into_iter().flatten().filter(|(_, item)| item["put"].is_object());
-    let collections: Vec<String> =
-        replaceable.filter_map(|(key, _)| key.strip_suffix("/{id}")).map(str::to_owned).collect();
-
-    for collection in collections {
-        let Some(item) = paths.get_mut(&collection) else { continue };
-        let Some(schema) = item.pointer_mut("/post/requestBody/content/application~1json/schema") else { continue };
-
-        if lacks_a_name(schema) {
-            schema["properties"]["_id"] = json!({"type": "string", "description": "Name of the new resource"});
-        }
-    }
-}
-
-fn lacks_a_name(schema: &Value) -> bool {
-    let members = &schema["properties"];
-
-    members.is_object() && members["name"].is_null() && schema["additionalProperties"].is_null()
 }
 
 /// Returns a path below `service` with its item. A parameter replaces the realm in the path, which would override it.

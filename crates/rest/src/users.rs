@@ -546,16 +546,9 @@ impl Resource for Users {
     }
 
     fn describe(&self) -> Description {
-        // A plain map: generated clients rename declared members, and then send both spellings if others are allowed.
-        let schema = json!({
-            "type": "object",
-            "additionalProperties": true,
-            "description": "Attributes by name. `_action=schema` lists the standard ones, and their types.",
-        });
-
         Description::of(self.shape())
             .titled("Users", "People who sign in")
-            .written(schema)
+            .written(actions::schema())
             .and(Operation::Patch)
             .with_query_id("A pattern of user names, `*` for any characters")
     }
