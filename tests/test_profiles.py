@@ -1,4 +1,4 @@
-"""The levels of optimization in `Cargo.toml`. Cargo reports none of these mistakes, and no other check builds the profiles."""
+"""The levels of optimization in `Cargo.toml`. No other check builds these profiles."""
 
 import tomllib
 from pathlib import Path

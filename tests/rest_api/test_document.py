@@ -45,6 +45,18 @@ def test_no_field_of_a_named_type_has_a_default() -> None:
         assert not any("default" in field for field in schema.get("properties", {}).values()), name
 
 
+def test_a_union_with_an_object_is_a_one_of_with_a_plain_reference() -> None:
+    """The generator for TypeScript reads any other as an empty object."""
+    types = DOCUMENT["components"]["schemas"].values()
+    fields = [field for schema in types for field in schema.get("properties", {}).values()]
+
+    for field in fields:
+        schema = field.get("items", field)
+
+        assert all(it.get("type", "object") != "object" for it in schema.get("anyOf", [])), field
+        assert all("$ref" in it or it.get("type", "object") != "object" for it in schema.get("oneOf", [])), field
+
+
 def test_lists_of_a_route_that_must_not_be_empty_say_so() -> None:
     fields = DOCUMENT["components"]["schemas"]["Route"]["properties"]
 

@@ -16,6 +16,7 @@ from . import document
 from .server import REALM, Server
 
 PACKAGE = "quorate_client"
+HOSTS = ["stock.example.com", "old.example.com"]
 SESSION_HEADER = "iPlanetDirectoryPro"
 
 
@@ -51,12 +52,13 @@ def test_it_creates_and_reads_a_team_an_api_and_an_access_request(
     # The administrator has a session.
     with connect(server.admin[SESSION_HEADER], prefix="", auth_header_name=SESSION_HEADER) as admin:
         members = [models.Owner(client="pipeline")]
-        call("teams.teams_create", admin, body=models.Team(name="shop", prefix="shop-", members=members))
+        call("teams.teams_create", admin, body=models.Team(name="shop", prefix="shop-", members=members, hosts=HOSTS))
 
     server.create("PUT", f"realm-config/agents/OAuth2Client/shop-web?realm=/{REALM}", {"owners": [{"team": "shop"}]})
     declaration = models.Api(
         scopes=models.ApiScopes.from_dict({"read": "Read stock levels"}),
         token_format=models.ApiTokenFormat.OPAQUE,
+        hosts=["stock.example.com", models.HostWithBasePath(host="old.example.com", base_path="/stock")],
         routes=[models.Route(path="/items", scopes=["read"])],
     )
     wanted = models.NewAccessRequest(api="shop-stock", client="shop-web", scopes=["read"], reason="Shows items")
@@ -84,6 +86,7 @@ def test_it_creates_and_reads_a_team_an_api_and_an_access_request(
     assert (team.prefix, team.members) == ("shop-", members)
 
     assert isinstance(api, models.Api)
+    assert api.hosts == declaration.hosts
     assert api.token_format is models.ApiTokenFormat.OPAQUE
     assert (api.scopes["read"], api.routes[0].path, api.owners[0].team) == ("Read stock levels", "/items", "shop")
 

@@ -8,6 +8,7 @@
 //! | OAuth 2.0 and OpenID Connect                | `oauth2`                   |
 //! | endpoints for gateways                      | `gateway`                  |
 //! | content without a named type                | `maps`                     |
+//! | values with one of several types            | `unions`                   |
 //! | references in place of what would repeat    | `shared`                   |
 
 mod gateway;
@@ -15,6 +16,7 @@ mod maps;
 mod oauth2;
 mod policies;
 mod shared;
+mod unions;
 
 use serde_json::{Map, Value, json};
 
@@ -50,6 +52,7 @@ pub fn complete(mut document: Value, deployment: &str) -> Value {
     }
 
     maps::declare(&mut document);
+    unions::use_one_of(&mut document["components"]["schemas"]);
     shared::move_to_components(&mut document);
     document
 }

@@ -38,10 +38,8 @@ pub(super) fn issuer() -> Value {
                 "description": "Maximum lifetime of a token, in seconds; 24 hours if it is left out",
             },
             "jwksUri": text("URL of a JWK set or SPIFFE bundle, instead of discovery"),
-            "jwkSet": {
-                "oneOf": [{"type": "object"}, {"type": "string"}],
-                "description": "JWK set or SPIFFE bundle, as an object or as JSON text, instead of discovery",
-            },
+            // Without a type: a generated client would read a union with an untyped object as `{}`.
+            "jwkSet": {"description": "JWK set or SPIFFE bundle, as an object or as JSON text, instead of discovery"},
             "ca": text("Certificates in PEM: the only CAs that are trusted when keys are fetched"),
             BEARER_TOKEN: {
                 "type": "string", "nullable": true, "writeOnly": true,
