@@ -3,7 +3,7 @@
 //! | topic                                                 | here              |
 //! |-------------------------------------------------------|-------------------|
 //! | `AM-ACCESS-ATTEMPT` before, `AM-ACCESS-OUTCOME` after | [`observe`]       |
-//! | `component` by family of endpoints                    | [`component`]     |
+//! | `component` by family of endpoints                    | `component`       |
 //! | `request{protocol, operation, detail}`                | `AuditedOperation`           |
 //! | `http`, `client`, `server`, `response`                | `Access::members` |
 //! | redaction of secrets                                  | [`Redactor`]      |
