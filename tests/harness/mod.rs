@@ -5,6 +5,7 @@ mod ports;
 
 pub use ports::free_port;
 use reqwest::{Client, Method, RequestBuilder, StatusCode};
+use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
 use serde_json::{Value, json};
 use std::{
     fs::File,
@@ -127,6 +128,20 @@ impl Node {
     pub fn signal(&self, name: &str) {
         let sent = Command::new("kill").args([&format!("-{name}"), &self.pid().to_string()]).status();
         assert!(sent.expect("kill runs").success(), "signal {name} to node {}", self.id);
+    }
+
+    /// Sends SIGSTOP, and waits until all threads have stopped. On a busy machine, some would otherwise still respond.
+    pub fn pause(&self) {
+        let pid = Pid::from_child(self.child.as_ref().expect("the node runs"));
+        self.signal("STOP");
+
+        let changes = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
+        let status = waitid(WaitId::Pid(pid), changes).expect("a child of this process");
+        assert!(status.is_some_and(|status| status.stopped()), "node {} has ended; {}", self.id, self.log_tail());
+    }
+
+    pub fn resume(&self) {
+        self.signal("CONT");
     }
 
     pub fn kill(&mut self) {

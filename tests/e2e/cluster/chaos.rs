@@ -115,9 +115,9 @@ async fn random_faults_break_no_promise() {
             tokio::time::sleep(pause).await;
             cluster.borrow_mut().nodes[victim].start();
         } else {
-            cluster.borrow().nodes[victim].signal("STOP");
+            cluster.borrow().nodes[victim].pause();
             tokio::time::sleep(pause).await;
-            cluster.borrow().nodes[victim].signal("CONT");
+            cluster.borrow().nodes[victim].resume();
         }
         tokio::time::sleep(Duration::from_millis(300 + dice.roll(1500))).await;
     }

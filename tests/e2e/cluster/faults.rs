@@ -88,13 +88,13 @@ async fn the_leader_is_paused() {
     let leader = cluster.leader().await;
     let [a, b] = others(leader);
     let token = cluster.issue(leader, "svc").await.expect("issues");
-    cluster.nodes[leader].signal("STOP");
+    cluster.nodes[leader].pause();
     let start = Instant::now();
     while cluster.revoke(a, "svc", &token).await.is_err() {
         assert!(start.elapsed() < Duration::from_secs(30), "nothing can be revoked any more");
     }
     assert_eq!(cluster.is_active(b, "svc", &token).await, Ok(false));
-    cluster.nodes[leader].signal("CONT");
+    cluster.nodes[leader].resume();
     // Even the first answers after the pause must be an error or "inactive", never "active".
     for _ in 0..50 {
         assert_ne!(

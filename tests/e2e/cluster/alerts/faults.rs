@@ -66,15 +66,15 @@ async fn a_revocation_and_a_check_wait_for_nodes_that_hang() {
     })
     .await;
 
-    cluster.nodes[followers[0]].signal("STOP");
+    cluster.nodes[followers[0]].pause();
     cluster.revoke(leader, "svc", &token).await.expect("revokes");
 
-    cluster.nodes[followers[1]].signal("STOP");
+    cluster.nodes[followers[1]].pause();
     let response = check(leader).header("X-Quorate-Timeout-Ms", "500").send().await.expect("a response");
     assert_eq!(response.status(), 429);
 
     for follower in followers {
-        cluster.nodes[follower].signal("CONT");
+        cluster.nodes[follower].resume();
     }
     evening.look(&mut cluster).await;
     evening.fires(&["QuorateSettlingSlow", "QuorateChecksTimeOut"]);
