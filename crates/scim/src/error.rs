@@ -19,6 +19,8 @@ pub struct Error {
     /// Value of `scimType`.
     pub kind: Option<&'static str>,
     detail: String,
+    /// Whether another write came first. A mismatch with the caller's `If-Match` has the same status, but is final.
+    is_conflict: bool,
 }
 
 impl Error {
@@ -28,7 +30,7 @@ impl Error {
             409 => Some("uniqueness"),
             _ => None,
         };
-        Self { status, kind, detail: detail.into().chars().take(1000).collect() }
+        Self { status, kind, detail: detail.into().chars().take(1000).collect(), is_conflict: false }
     }
 
     /// Creates a 400 with this `scimType`.
@@ -69,7 +71,7 @@ impl Error {
 
 impl From<quorate_crest::Error> for Error {
     fn from(error: quorate_crest::Error) -> Self {
-        Self::new(error.code(), error.message())
+        Self { is_conflict: error.is_conflict(), ..Self::new(error.code(), error.message()) }
     }
 }
 
@@ -81,7 +83,7 @@ impl From<Unavailable> for Error {
 
 impl AttemptError for Error {
     fn is_conflict(&self) -> bool {
-        self.status == 412
+        self.is_conflict
     }
 }
 

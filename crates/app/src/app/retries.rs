@@ -53,7 +53,7 @@ pub trait AttemptError: From<Unavailable> {
 impl Retries<'_> {
     /// Repeats `attempt` until it ends without a conflict.
     ///
-    /// A mismatch with the caller's `If-Match` looks like a conflict, but is final. A change that checks it, or that
+    /// A mismatch with the caller's `If-Match` is final. A change whose errors do not tell it from a conflict, or that
     /// retries only for certain documents, calls [`Self::next`] in its own loop.
     ///
     /// # Errors

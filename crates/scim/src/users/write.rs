@@ -9,7 +9,6 @@ use crate::{
     values::{self, elements},
 };
 use quorate_app::{
-    app::AttemptError,
     identity::adoption,
     state::{
         groups::SCIM,
@@ -193,23 +192,14 @@ async fn load(context: &Context<'_>, key: &DocumentKey) -> Result<Arc<Entry>> {
     Ok(entry)
 }
 
-/// Repeats a write of a user while it fails with 412, because another write came first.
+/// Repeats a write of a user while other writes come first.
 async fn retrying<F>(context: &Context<'_>, key: &DocumentKey, write: impl Fn(Arc<Entry>) -> F) -> Result<()>
 where
     F: Future<Output = Result<()>>,
 {
-    let mut retries = context.call.app.retries(key);
-    loop {
-        retries.next().await?;
+    let attempt = async || write(load(context, key).await?).await;
 
-        // The 412 for another version than that in `If-Match` is final.
-        let entry = load(context, key).await?;
-
-        match write(entry).await {
-            Err(error) if error.is_conflict() => {}
-            written => return written,
-        }
-    }
+    context.call.app.retries(key).run(attempt).await
 }
 
 async fn deactivate(context: &Context<'_>, key: &DocumentKey) -> Result<()> {
