@@ -65,6 +65,9 @@ fn conditions(call: &Call<'_>, content: &Object) -> Result<TrailSearch, Error> {
             time.parse::<Timestamp>().map_err(|_| Error::bad_request("Write times as 2030-01-31T12:00:00Z"))?;
         *time = timestamp(parsed.as_millisecond());
     }
+    if search.cursor.as_deref().is_some_and(|cursor| !is_cursor(cursor)) {
+        return Err(Error::bad_request("The cursor is invalid. Send that of the previous page unchanged."));
+    }
 
     let holders = |name: &str| Holders::of(call.app.views(), call.realm, name, search.to.as_deref());
     let object_holders = search.object.as_deref().and_then(holders);
@@ -72,6 +75,11 @@ fn conditions(call: &Call<'_>, content: &Object) -> Result<TrailSearch, Error> {
     let from = search.from.clone().max(earliest(call, &search)?);
 
     Ok(TrailSearch { from, object_holders, person_holders, ..search })
+}
+
+/// Whether a text begins with a time, as every cursor does.
+fn is_cursor(text: &str) -> bool {
+    text.split_once(' ').is_some_and(|(time, _)| time.parse::<Timestamp>().is_ok())
 }
 
 /// Returns the time before which events belong to a deleted realm with the same path, if the search must leave them out.
