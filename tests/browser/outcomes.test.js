@@ -379,6 +379,26 @@ test('History asks before it stops enforcing, and reports the hold that ends', a
   assert.equal(await check(am, 'shop-safe', 'GET /items'), 200);
 });
 
+test('History asks before it gives the rule of a leaver to a namesake', async () => {
+  const createUser = () => am.put(`${ACME}/users/sam`, { userpassword: PASSWORD }, '4.1');
+  await createUser();
+  await putApi('payroll', { access: [{ ...READ, user: 'sam' }] });
+  await putApi('payroll', {});
+  await am.send('DELETE', `${ACME}/users/sam`);
+  await createUser();
+
+  const { page, person } = await open('rita', '/history/apis?id=payroll');
+  await person.click('Bring back this version');
+  await states(page, 'It would now apply to the user sam~~2.');
+  await cancel(page);
+  assert.deepEqual((await stored('/apis/payroll')).access ?? [], []);
+
+  await person.click('Bring back this version');
+  await person.confirm('Give access');
+  await says(page, /payroll is again as it was/);
+  assert.equal((await stored('/apis/payroll')).access[0].user, 'sam');
+});
+
 test('a change that opens a route asks, and one that restricts it does not', async () => {
   const admin = { path: '/admin/*', scopes: ['write'], mfa: true, when: [{ group: 'admins' }] };
   const health = { path: '/health', public: true };

@@ -2,7 +2,8 @@
 //!
 //! A version is the result of a read before the change, so it has no secrets (G5). It is written in the same log entry as
 //! the change, and deleted with the resource. To go back, callers PUT its content: that is checked like any other change,
-//! and generations never move backwards (G3).
+//! and generations never move backwards (G3). Like a file, a version can name a leaver, so that PUT needs
+//! [`reusedNames`](crate::reused_names).
 
 use crate::{Action, Call, named_schema, served::Served};
 use actix_web::HttpMessage;
@@ -114,7 +115,7 @@ pub(super) fn amend(call: &Call<'_>, writes: &mut Vec<Write>) {
 }
 
 /// Returns the result of the action.
-pub(super) async fn list(call: &Call<'_>, key: &DocumentKey, mut current: Value) -> Value {
+pub(super) async fn list(resource: &dyn Served, call: &Call<'_>, key: &DocumentKey, mut current: Value) -> Value {
     call.app.views().stored.load(&history::key(key)).await;
     // Scripts are read without a revision, but accept that of their document.
     if current["_rev"].is_null() {
@@ -124,6 +125,10 @@ pub(super) async fn list(call: &Call<'_>, key: &DocumentKey, mut current: Value)
     let mut versions = history::read(call.app.views(), key);
     for version in &mut versions {
         with_current(&mut version.content, &current);
+
+        if let Some(current) = current.as_object() {
+            resource.complete_version(call, &mut version.content, current);
+        }
     }
     json!(History { current, result: versions })
 }

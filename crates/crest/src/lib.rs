@@ -394,6 +394,10 @@ pub trait Resource: 'static {
         None
     }
 
+    /// Adds to an earlier version what a PUT needs to remove the members that only `current` has. A resource needs this
+    /// if its updates keep omitted members.
+    fn complete_version(&self, call: &Call<'_>, version: &mut Object, current: &Object) {}
+
     /// Whether unauthenticated callers may use the resource. Then operations in the top-level realm run without a read
     /// barrier.
     fn is_public(&self) -> bool {

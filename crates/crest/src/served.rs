@@ -60,6 +60,9 @@ pub trait Served: 'static {
     /// See [`Resource::versioned`].
     fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey>;
 
+    /// See [`Resource::complete_version`].
+    fn complete_version(&self, call: &Call<'_>, version: &mut Object, current: &Object);
+
     /// See [`Resource::put_creates`].
     fn put_creates(&self) -> bool;
 
@@ -150,6 +153,10 @@ impl<R: Resource> Served for R {
 
     fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
         Resource::versioned(self, realm, id)
+    }
+
+    fn complete_version(&self, call: &Call<'_>, version: &mut Object, current: &Object) {
+        Resource::complete_version(self, call, version, current);
     }
 
     fn put_creates(&self) -> bool {

@@ -316,6 +316,10 @@ impl Resource for Apis {
         Some(key(realm, id))
     }
 
+    fn complete_version(&self, call: &Call<'_>, version: &mut Object, current: &Object) {
+        Manager::of(call, Ownable::Api, Right::Modify).complete_version(version, current);
+    }
+
     fn actions(&self) -> &'static [Action] {
         const {
             &[

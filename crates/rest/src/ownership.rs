@@ -17,6 +17,7 @@
 //! | what an administrator has tightened or removed stays so       | `holds`, `client_lists`      |
 //! | a team that an administrator has removed is not added again   | `removed_teams`              |
 //! | a client gets only the workloads that its team may bind       | `workloads`                  |
+//! | reverting removes the owners and workloads that came later    | `versions`                   |
 
 pub mod addresses;
 mod allowed_names;
@@ -32,6 +33,7 @@ mod owned;
 mod owner_changes;
 pub mod remaining;
 mod removed_teams;
+mod versions;
 mod workloads;
 
 use quorate_app::{

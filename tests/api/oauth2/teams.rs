@@ -12,6 +12,7 @@ mod notices;
 mod requests;
 mod second_person;
 mod tokens;
+mod versions;
 
 use super::*;
 

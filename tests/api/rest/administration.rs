@@ -83,6 +83,27 @@ async fn going_back_revives_nothing() {
 }
 
 #[actix_web::test]
+async fn reverting_a_service_unsets_an_attribute_that_was_set_later() {
+    let server = TestServer::for_oauth2().await;
+    let section = |template: Value| json!({"advancedOAuth2Config": {"customLoginUrlTemplate": template}});
+    let template = json!("https://login.example.com/?goto=${goto}");
+
+    for (path, change, pointer) in [
+        ("/alpha/realm-config/services/oauth-oidc", section(template.clone()), ""),
+        ("/global-config/services/oauth-oidc", json!({"defaults": section(template.clone())}), "/defaults"),
+    ] {
+        let pointer = format!("{pointer}/advancedOAuth2Config/customLoginUrlTemplate");
+        server.admin_send("PUT", path, json!({})).await;
+        let changed = server.admin_send("PUT", path, change).await;
+        assert_eq!(changed.json.pointer(&pointer), Some(&template), "{}", changed.text);
+
+        let versions = results(&server, &format!("{path}?_action=history"), json!({})).await;
+        let reverted = server.admin_send("PUT", path, versions[0]["content"].clone()).await;
+        assert_eq!((reverted.status, reverted.json.pointer(&pointer)), (200, None), "{}", reverted.text);
+    }
+}
+
+#[actix_web::test]
 async fn history_is_bounded_and_ends_with_its_object() {
     let server = TestServer::new().await;
     let path = format!("{SHOP}?_action=history");
@@ -123,7 +144,7 @@ async fn the_trail_is_searched_across_rotated_files_within_one_realm() {
         assert_eq!(results(&server, &path, search.clone()).await.len(), count, "{search}");
     }
     assert!(results(&server, TRAIL, json!({"realm": "/alpha", "object": "team1"})).await.is_empty());
-    for wrong in [json!({"from": "today"}), json!({"topics": ["../x"]}), json!({"who": "x"})] {
+    for wrong in [json!({"from": "today"}), json!({"topics": ["../x"]}), json!({"who": "x"}), json!({"cursor": "2"})] {
         assert_eq!(server.admin_send("POST", TRAIL, wrong).await.status, 400);
     }
 }

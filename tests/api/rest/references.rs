@@ -6,6 +6,7 @@ mod files;
 mod policies;
 mod rules;
 mod trail;
+mod versions;
 
 use crate::support::{
     Response, TestServer,

@@ -157,6 +157,28 @@ impl Schema {
         })
     }
 
+    /// Adds `null` to `content` for each attribute that only `current` has, so that [`LeftOut::Keep`] does not keep it.
+    pub fn unset_omitted(&self, content: &mut Object, current: &Object) {
+        for section in self.sections {
+            let is_set =
+                |name: &&'static str| Self::given(current, (section.name, name)).is_some_and(|it| !it.is_null());
+            let mut names = section.attributes.iter().map(|attribute| attribute.name).filter(is_set).peekable();
+            if names.peek().is_none() {
+                continue;
+            }
+
+            let values = match section.name {
+                "" => Some(&mut *content),
+                name => content.entry(name).or_insert_with(|| Object::new().into()).as_object_mut(),
+            };
+            let Some(values) = values else { continue };
+
+            for name in names {
+                values.entry(name).or_insert(Value::Null);
+            }
+        }
+    }
+
     /// Returns an attribute's value exactly as the client sent it.
     pub fn given(content: &Object, (section, name): AttributePath) -> Option<&Value> {
         let group = if section.is_empty() { Some(content) } else { content.get(section).and_then(Value::as_object) };

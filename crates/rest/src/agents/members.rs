@@ -491,6 +491,12 @@ impl Resource for Agents {
         Some(DocumentKey::new(realm, self.0.kind, id))
     }
 
+    fn complete_version(&self, call: &Call<'_>, version: &mut Object, current: &Object) {
+        if self.0.kind == Kind::OAuth2Client {
+            Manager::of(call, Ownable::Client, Right::Modify).complete_version(version, current);
+        }
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }

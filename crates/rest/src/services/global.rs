@@ -9,7 +9,7 @@ use crate::routes::Scope;
 use quorate_app::app::put;
 use quorate_crest::{
     Action, Call, Description, Error, Item, Match, Object, Resource, Returned, Shape, action,
-    schema::{LeftOut, Read},
+    schema::{LeftOut, Read, Schema},
     unchanged,
 };
 use quorate_raft::{DocumentKey, LogPosition, Precondition, RealmPath};
@@ -37,9 +37,14 @@ impl GlobalService {
         Item::new("", revision, content)
     }
 
+    /// Returns the schema of the member `defaults`, if the service has that.
+    fn schema_of_defaults(&self) -> Option<&Schema> {
+        self.0.realm.as_ref().filter(|_| self.0.defaults == Defaults::Apart)
+    }
+
     /// Returns `defaults` as the API shows them; `None` if the service has no such member.
     fn defaults(&self, stored: &Object) -> Option<Object> {
-        let schema = self.0.realm.as_ref().filter(|_| self.0.defaults == Defaults::Apart)?;
+        let schema = self.schema_of_defaults()?;
         let nothing = Object::new();
         Some(schema.service(stored.get(DEFAULTS).and_then(Value::as_object).unwrap_or(&nothing)))
     }
@@ -48,7 +53,7 @@ impl GlobalService {
     fn merged(&self, content: &Object, former: &Object) -> Result<Object, Error> {
         // The cluster's schema passes `defaults` through; they are read with the realm's schema here.
         let mut stored = self.0.global.read(content, LeftOut::Keep(former))?.stored;
-        let Some(schema) = self.0.realm.as_ref().filter(|_| self.0.defaults == Defaults::Apart) else {
+        let Some(schema) = self.schema_of_defaults() else {
             return Ok(stored);
         };
         let nothing = Object::new();
@@ -77,7 +82,7 @@ impl GlobalService {
 
     fn json_schema(&self) -> Value {
         let mut schema = self.0.global.explained(|place| effects::only_kept(self.0.id, place));
-        let realm = self.0.realm.as_ref().filter(|_| self.0.defaults == Defaults::Apart);
+        let realm = self.schema_of_defaults();
         if let (Some(realm), Some(properties)) = (realm, schema["properties"].as_object_mut()) {
             let order = properties.len();
             let mut defaults = realm.explained(|place| effects::only_kept(self.0.id, place));
@@ -92,6 +97,17 @@ impl GlobalService {
 impl Resource for GlobalService {
     fn versioned(&self, _: &RealmPath, _: &str) -> Option<DocumentKey> {
         Some(self.0.global_key())
+    }
+
+    fn complete_version(&self, _: &Call<'_>, version: &mut Object, current: &Object) {
+        self.0.global.unset_omitted(version, current);
+
+        if let Some(schema) = self.schema_of_defaults()
+            && let Some(Value::Object(earlier)) = version.get_mut(DEFAULTS)
+            && let Some(Value::Object(current)) = current.get(DEFAULTS)
+        {
+            schema.unset_omitted(earlier, current);
+        }
     }
 
     fn shape(&self) -> Shape {

@@ -79,6 +79,10 @@ impl Resource for RealmService {
         Some(self.service.realm_key(realm))
     }
 
+    fn complete_version(&self, _: &Call<'_>, version: &mut Object, current: &Object) {
+        self.schema.unset_omitted(version, current);
+    }
+
     fn shape(&self) -> Shape {
         Shape::Singleton
     }

@@ -59,6 +59,8 @@ function agent(before, after) {
     Boolean(plain(core(after).userpassword)) && (keepsFormer
       ? 'The current secret stops working when the Former Secret Lifetime is over.'
       : 'The current secret stops working now, and all tokens end.'),
+    listing('Workloads of these issuers lose a binding to this client',
+      removed(before.workloads, after.workloads ?? before.workloads).map(({ issuer }) => issuer)),
     lostOwners(before, after),
   ];
 }

@@ -101,6 +101,19 @@ async fn a_token_is_verified_as_for_any_binding() {
 }
 
 #[actix_web::test]
+async fn reverting_removes_a_binding_that_was_added_later() {
+    let it = Platform::new().await;
+    let (company, path) = (&it.company, "realm-config/agents/OAuth2Client/shop-app");
+
+    let history = succeeds(company.send(&company.sam, "POST", &format!("{path}?_action=history"), json!({})).await);
+    let reverted =
+        succeeds(company.send(&company.sam, "PUT", path, history.json["result"][0]["content"].clone()).await);
+
+    assert_eq!(reverted.json["workloads"], Value::Null);
+    assert_eq!(it.client(&[]).await, rejected());
+}
+
+#[actix_web::test]
 async fn a_team_binds_only_what_it_is_allowed() {
     let it = Platform::new().await;
     let elsewhere = json!([{"issuer": "other", "claims": {NAMESPACE: "shop"}}]);

@@ -7,7 +7,7 @@ fn api_of_user(user: &str, scope: &str) -> Value {
 }
 
 /// Returns an object for each place in which a group gets something.
-fn places(group: &str) -> Vec<(String, Value)> {
+pub(super) fn places(group: &str) -> Vec<(String, Value)> {
     let api = |name: &str, more: Value| (format!("apis/{name}"), merged(json!({"scopes": ["read"]}), &more));
     let subject =
         json!({"type": "Identity", "subjectValues": [format!("id={group},ou=group,o=alpha,ou=services,ou=am-config")]});

@@ -13,6 +13,36 @@ import { nameIn } from './events.js';
 /** @param {string} name of a collection, or of settings @param {string} [id] */
 export const historyLink = (name, id = '') => link('History', to(['history', ...name.split('/')], { id }), 'button');
 
+/**
+ * Writes an earlier version. If a name in it has had another holder, the user decides whether the present one is meant.
+ * @param {string} address @param {import('../api.js').Request} request
+ */
+async function revert(address, request) {
+  try {
+    await ask(address, { ...request, method: 'PUT', query: { reusedNames: 'reject' } });
+  } catch (error) {
+    const holders = error instanceof Refused && error.detail?.reusedNames;
+    if (!holders) throw error;
+
+    await ask(address, { ...request, method: 'PUT', query: { reusedNames: 'accept' }, confirm: reusedNamesQuestion(holders) });
+  }
+}
+
+/** @param {{ user?: string, group?: string }[]} holders @returns {import('../confirm.js').Question} */
+function reusedNamesQuestion(holders) {
+  const ids = holders.map(({ user, group }) => (user === undefined ? `the group ${group}` : `the user ${user}`));
+
+  return {
+    title: 'Give access to the present holders of these names?',
+    effects: [
+      'This version has names that another user or group has had. It may have been written for that earlier holder.',
+      `It would now apply to ${ids.join(', ')}.`,
+      'If you do not want that, cancel, and make the other changes by editing the object.',
+    ],
+    action: 'Give access',
+  };
+}
+
 /** @param {...string} parts @returns {Promise<import('../main.js').Screen>} */
 export async function history(...parts) {
   const [kind, id] = [await describe(parts.join('/')), parameter('id') || undefined];
@@ -25,7 +55,7 @@ export async function history(...parts) {
   function section({ replacedAt, replacedBy, content }) {
     const [said, until] = [h('div'), moment(replacedAt * 1000)];
     const restore = attempt(said, async () => {
-      await ask(path(name, id), { method: 'PUT', body: content, revision: current._rev, version }).catch((error) => {
+      await revert(path(name, id), { body: content, revision: current._rev, version }).catch((error) => {
         const isStale = error instanceof Refused && error.status === 412;
         throw isStale ? new Error('Somebody has changed it since. Load this page again to see how.') : error;
       });
