@@ -389,7 +389,7 @@ test('History asks before it gives the rule of a leaver to a namesake', async ()
 
   const { page, person } = await open('rita', '/history/apis?id=payroll');
   await person.click('Bring back this version');
-  await states(page, 'It would now apply to the user sam~~2.');
+  await states(page, 'Another user or group has had these names: sam.');
   await cancel(page);
   assert.deepEqual((await stored('/apis/payroll')).access ?? [], []);
 

@@ -8,7 +8,7 @@ use quorate_app::state::{
     references::{self, Referrer},
     reused_names::ReusedName,
 };
-use quorate_policy::{error::excerpt, model::Policy};
+use quorate_policy::{error::excerpt, model::Policy, subject::SubjectTree};
 use quorate_raft::Kind;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -69,15 +69,45 @@ pub fn in_new_entries<T: Referrer + PartialEq>(call: &Call<'_>, written: &[T], s
     reused
 }
 
-/// Returns the reused names under which the file of a policy grants access, except for those that stay bound as in `former`.
+/// Returns the reused names under which the file of a policy gives their present holders more than `former` does.
 pub fn in_policy(call: &Call<'_>, policy: &Policy, former: Option<&Value>) -> Vec<ReusedName> {
     if !is_of_file(call) {
         return Vec::new();
     }
 
     let views = call.app.views();
-    let grantees = policy_identities::new_grantees(views, call.realm, policy, former);
+    let new_grantees = |former: Option<&Value>| policy_identities::new_grantees(views, call.realm, policy, former);
+    let mut grantees = new_grantees(former);
+
+    // A name that the stored policy has counts too, unless it stays bound to an earlier holder.
+    if let Some(former) = former.filter(|former| !Policy::from_stored(former).is_ok_and(|it| covers(&it, policy))) {
+        let not_yet_named = new_grantees(Some(&policy_identities::to_rebind(views, call.realm, former)));
+        grantees.extend(new_grantees(None).into_iter().filter(|grantee| !not_yet_named.contains(grantee)));
+    }
+
     grantees.iter().filter_map(|key| ReusedName::find(views, &key.realm, key.kind, &name_of(views, key))).collect()
+}
+
+/// Whether `next` certainly gives an identity that both policies name no more than `former` does.
+fn covers(former: &Policy, next: &Policy) -> bool {
+    let mut granted = next.action_values.iter().filter(|(_, is_granted)| **is_granted);
+    let has_same_terms = former.subject == next.subject && former.condition == next.condition;
+    let was_unconditional = is_list_of_alternatives(&former.subject) && former.condition.is_none();
+
+    (former.active || !next.active)
+        && former.application_name == next.application_name
+        && next.resources.iter().all(|resource| former.resources.contains(resource))
+        && granted.all(|(action, _)| former.action_values.get(action) == Some(&true))
+        && (has_same_terms || was_unconditional)
+}
+
+/// Whether each identity that a subject names satisfies it alone.
+fn is_list_of_alternatives(subject: &SubjectTree) -> bool {
+    match subject {
+        SubjectTree::And(_) | SubjectTree::Not(_) => false,
+        SubjectTree::Or(subjects) => subjects.iter().all(is_list_of_alternatives),
+        _ => true,
+    }
 }
 
 /// Returns an object with its names in lower case.
@@ -108,7 +138,8 @@ pub fn check(call: &Call<'_>, mut reused: Vec<ReusedName>) -> Result<(), Error> 
         _ => Holder::User(name.holder.id.to_string()),
     };
     let holders: Vec<Holder> = reused.iter().map(holder).collect();
-    Err(Error::bad_request(sentences.join(" ")).with_detail(json!({PARAMETER: holders})))
+    let names: Vec<&str> = reused.iter().map(|name| name.name.as_str()).collect();
+    Err(Error::bad_request(sentences.join(" ")).with_detail(json!({PARAMETER: holders, "names": names})))
 }
 
 fn advice(reused: &ReusedName) -> String {

@@ -1,6 +1,9 @@
 //! Writes from files, which may still have the name of a leaver (G17).
 
-use super::*;
+use super::{
+    policies::{claim, policy},
+    *,
+};
 
 fn api_of_user(user: &str, scope: &str) -> Value {
     json!({"scopes": ["read", "write"], "access": [{"client": "web", "user": user, "scopes": [scope]}]})
@@ -142,5 +145,32 @@ async fn a_new_object_reserves_nothing_for_the_successor_of_a_leaver() {
     realm.group("staff", &ada).await;
     for (path, body) in places("staff") {
         assert_eq!(realm.rejected_holders(&path, body).await, json!([{"group": "staff~~2"}]), "{path}");
+    }
+}
+
+#[actix_web::test]
+async fn a_policy_that_names_a_namesake_does_not_give_it_what_the_former_holder_had() {
+    let realm = Realm::new().await;
+    realm.send("PUT", "apis/stock", json!({"scopes": ["read", "write"]})).await;
+    realm.user("sam").await;
+    realm.delete("users/sam").await;
+    realm.user("sam").await;
+
+    let sam = claim("sub", "sam");
+    let with_client = json!({"type": "AND", "subjects": [sam, claim("client", "web")]});
+    let changed = |change: Value| merged(policy("read", &sam), &change);
+
+    for stored in [
+        policy("write", &sam),
+        policy("read", &with_client),
+        changed(json!({"active": false})),
+        changed(json!({"actionValues": {"GRANT": false}})),
+        changed(json!({"condition": {"type": "AuthLevel", "authLevel": 2}})),
+    ] {
+        realm.send("PUT", "policies/own", stored.clone()).await;
+        succeeds(realm.put_from_file("policies/own", merged(stored.clone(), &json!({"description": "new"}))).await);
+
+        let holders = realm.rejected_holders("policies/own", policy("read", &sam)).await;
+        assert_eq!(holders, json!([{"user": "sam~~2"}]), "{stored}");
     }
 }

@@ -21,22 +21,20 @@ async function revert(address, request) {
   try {
     await ask(address, { ...request, method: 'PUT', query: { reusedNames: 'reject' } });
   } catch (error) {
-    const holders = error instanceof Refused && error.detail?.reusedNames;
-    if (!holders) throw error;
+    if (!(error instanceof Refused && error.detail?.reusedNames)) throw error;
 
-    await ask(address, { ...request, method: 'PUT', query: { reusedNames: 'accept' }, confirm: reusedNamesQuestion(holders) });
+    const confirm = reusedNamesQuestion(error.detail.names);
+    await ask(address, { ...request, method: 'PUT', query: { reusedNames: 'accept' }, confirm });
   }
 }
 
-/** @param {{ user?: string, group?: string }[]} holders @returns {import('../confirm.js').Question} */
-function reusedNamesQuestion(holders) {
-  const ids = holders.map(({ user, group }) => (user === undefined ? `the group ${group}` : `the user ${user}`));
-
+/** @param {string[]} names @returns {import('../confirm.js').Question} */
+function reusedNamesQuestion(names) {
   return {
     title: 'Give access to the present holders of these names?',
     effects: [
-      'This version has names that another user or group has had. It may have been written for that earlier holder.',
-      `It would now apply to ${ids.join(', ')}.`,
+      `Another user or group has had these names: ${names.join(', ')}.`,
+      'This version may have been written for the earlier holders, but would apply to the present ones.',
       'If you do not want that, cancel, and make the other changes by editing the object.',
     ],
     action: 'Give access',
