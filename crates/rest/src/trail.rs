@@ -77,9 +77,12 @@ fn conditions(call: &Call<'_>, content: &Object) -> Result<TrailSearch, Error> {
     Ok(TrailSearch { from, object_holders, person_holders, ..search })
 }
 
-/// Whether a text begins with a time, as every cursor does.
+/// Whether a text has the form of a cursor: the time of an event, its process, and its number with 20 places.
 fn is_cursor(text: &str) -> bool {
-    text.split_once(' ').is_some_and(|(time, _)| time.parse::<Timestamp>().is_ok())
+    let Some((time, id)) = text.split_once(' ') else { return false };
+    let is_time_of_event = time.parse::<Timestamp>().is_ok_and(|parsed| timestamp(parsed.as_millisecond()) == time);
+
+    is_time_of_event && id.split_once(' ').is_some_and(|(_, number)| number.len() >= 20)
 }
 
 /// Returns the time before which events belong to a deleted realm with the same path, if the search must leave them out.

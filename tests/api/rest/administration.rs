@@ -144,8 +144,13 @@ async fn the_trail_is_searched_across_rotated_files_within_one_realm() {
         assert_eq!(results(&server, &path, search.clone()).await.len(), count, "{search}");
     }
     assert!(results(&server, TRAIL, json!({"realm": "/alpha", "object": "team1"})).await.is_empty());
-    for wrong in [json!({"from": "today"}), json!({"topics": ["../x"]}), json!({"who": "x"}), json!({"cursor": "2"})] {
+    for wrong in [json!({"from": "today"}), json!({"topics": ["../x"]}), json!({"who": "x"})] {
         assert_eq!(server.admin_send("POST", TRAIL, wrong).await.status, 400);
+    }
+
+    let cursor = first["cursor"].as_str().expect("a cursor");
+    for wrong in ["2", &cursor[..cursor.len() - 1], &cursor.replace("Z ", "+01:00 ")] {
+        assert_eq!(server.admin_send("POST", &path, json!({"cursor": wrong})).await.status, 400, "{wrong}");
     }
 }
 
