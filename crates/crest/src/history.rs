@@ -78,7 +78,7 @@ fn with_current(content: &mut Object, current: &Value) {
 /// Reads a resource that is about to be changed, for [`amend`].
 pub(super) async fn note(resource: &dyn Served, call: &Call<'_>, id: &str) {
     let Some(key) = resource.versioned(call.realm, id) else { return };
-    if let Ok(item) = resource.read(call, id).await {
+    if let Ok(item) = resource.read_version(call, id).await {
         keep_version(call, key, item.content).await;
     }
 }

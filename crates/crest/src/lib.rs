@@ -453,6 +453,14 @@ pub trait Resource: 'static {
         Err(Error::unsupported())
     }
 
+    /// Reads a resource to keep it as an earlier version. The result must not depend on the caller.
+    ///
+    /// # Errors
+    /// As [`read`](Self::read).
+    async fn read_version(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        self.read(call, id).await
+    }
+
     /// Replaces the content of a resource.
     ///
     /// # Errors

@@ -72,6 +72,9 @@ pub trait Served: 'static {
     /// See [`Resource::read`].
     fn read<'s>(&'s self, call: &'s Call<'s>, id: &'s str) -> Running<'s, Item>;
 
+    /// See [`Resource::read_version`].
+    fn read_version<'s>(&'s self, call: &'s Call<'s>, id: &'s str) -> Running<'s, Item>;
+
     /// See [`Resource::update`].
     fn update<'s>(&'s self, call: &'s Call<'s>, id: &'s str, content: &'s Object, when: &'s Match)
     -> Running<'s, Item>;
@@ -169,6 +172,10 @@ impl<R: Resource> Served for R {
 
     fn read<'s>(&'s self, call: &'s Call<'s>, id: &'s str) -> Running<'s, Item> {
         Box::pin(Resource::read(self, call, id))
+    }
+
+    fn read_version<'s>(&'s self, call: &'s Call<'s>, id: &'s str) -> Running<'s, Item> {
+        Box::pin(Resource::read_version(self, call, id))
     }
 
     fn update<'s>(

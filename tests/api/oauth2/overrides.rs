@@ -104,4 +104,9 @@ async fn an_unset_script_is_shown_as_the_providers_and_stays_unset() {
     assert_eq!(stored().await, Value::Null);
     change(&server, json!({SCRIPT: "[Empty]"})).await;
     assert_eq!([shown().await, stored().await], ["[Empty]", "[Empty]"]);
+
+    // An earlier version does not have the script that its writer was shown.
+    let history = server.admin_send("POST", &format!("{path}?_action=history"), json!({})).await.json();
+    server.admin_send("PUT", &path, history["result"][0]["content"].clone()).await;
+    assert_eq!(stored().await, Value::Null);
 }

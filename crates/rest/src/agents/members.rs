@@ -212,9 +212,14 @@ impl Agents {
     }
 
     fn shown(&self, call: &Call<'_>, id: &str, stored: &Stored) -> Item {
+        InheritedScripts::of(call, self.0).filled(self.as_stored(call, id, stored))
+    }
+
+    /// Formats the agent without the scripts that it takes from the provider.
+    fn as_stored(&self, call: &Call<'_>, id: &str, stored: &Stored) -> Item {
         let naming = Naming::of(call);
         let item = self.0.wrapped(naming, id, stored.tag(), stored.entry.json(), stored.group());
-        InheritedScripts::of(call, self.0).filled(naming.with_owners(item, &owners::of(&stored.entry)))
+        naming.with_owners(item, &owners::of(&stored.entry))
     }
 
     /// Computes the new state of the agent from `content`, and checks that the caller may write it.
@@ -553,6 +558,11 @@ impl Resource for Agents {
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let stored = self.find(call, id)?;
         Ok(self.shown(call, id, &stored))
+    }
+
+    async fn read_version(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        let stored = self.find(call, id)?;
+        Ok(self.as_stored(call, id, &stored))
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
