@@ -1,6 +1,5 @@
 """Gateways while nodes fail."""
 
-import signal
 import threading
 import time
 from collections import Counter
@@ -83,11 +82,11 @@ def check_hanging_node(gateways: Sequence[Gateway], cluster: ApiCluster, tokens:
     pending = cluster.token(READ)
     try:
         with mixed_callers(gateways, cluster, tokens, revoked_token(cluster), lost, fault):
-            node.process.send_signal(signal.SIGSTOP)
+            node.pause()
             # Until this is settled, denials of revoked tokens wait: for longer than the timeout of one attempt.
             cluster.revoke(pending, cluster.nodes[(lost + 1) % 3])
     finally:
-        node.process.send_signal(signal.SIGCONT)
+        node.resume()
 
     node.wait_until("it is ready", node.is_ready)
     for gateway in gateways:

@@ -4,11 +4,12 @@ import itertools
 import json
 import os
 import re
+import signal
 import socket
 import subprocess
 import time
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPMessage
 from pathlib import Path
@@ -25,6 +26,9 @@ PORTS = range(20_000, 32_000)
 PORT_ATTEMPTS = itertools.count(os.getpid() * 97)
 # UDP sockets with the numbers of the ports that this process was given. ports.rs claims its ports in the same way.
 PORT_CLAIMS: list[socket.socket] = []
+# States of a thread in /proc.
+STOPPED = "T"
+ZOMBIE = "Z"
 
 T = TypeVar("T")
 
@@ -73,6 +77,27 @@ def claim_port() -> int:
         PORT_CLAIMS.append(claim)
         return port
     raise CheckFailedError(f"no port from {PORTS[0]} to {PORTS[-1]} is free")
+
+
+def pause_process(pid: int) -> None:
+    """Sends SIGSTOP, and waits until all threads have stopped. On a busy machine, some would still respond."""
+    os.kill(pid, signal.SIGSTOP)
+
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while (states := thread_states(pid)) != {STOPPED}:
+        require(states - {ZOMBIE}, f"process {pid} has ended")
+        require(time.monotonic() < deadline, f"process {pid} does not stop: its threads have the states {states}")
+        time.sleep(0.001)
+
+
+def thread_states(pid: int) -> set[str]:
+    states = set()
+    for thread in Path(f"/proc/{pid}/task").glob("*"):
+        with suppress(FileNotFoundError, ProcessLookupError):  # the thread has ended
+            after_name = (thread / "stat").read_text().rpartition(")")[2]
+            states.add(after_name.split()[0])
+
+    return states
 
 
 @dataclass(frozen=True)
@@ -124,6 +149,13 @@ class Node:
         """Asks the node to shut down, which it must do cleanly."""
         self.process.terminate()
         require(self.process.wait(TIMEOUT_SECONDS) == 0, f"unclean shutdown: {self.state()}")
+
+    def pause(self) -> None:
+        require(self.process.poll() is None, f"the node has exited with status {self.process.returncode}")
+        pause_process(self.process.pid)
+
+    def resume(self) -> None:
+        self.process.send_signal(signal.SIGCONT)
 
     def kill(self) -> None:
         self.process.kill()

@@ -6,7 +6,6 @@ Needs root, `ip` and /dev/net/tun. That a removal waits is checked by the clock,
 timeouts. The simulation in cluster/tests checks upper limits of time.
 """
 
-import signal
 import sys
 import time
 from collections.abc import Callable
@@ -57,7 +56,7 @@ def paused_follower(cluster: WanCluster) -> None:
     nodes = cluster.nodes
     require(set(api.lease_states(leader).values()) == {"held"}, "the status does not show the leases")
     with closing(nodes[paused].connect()) as queued, ThreadPoolExecutor(5) as pool:
-        nodes[paused].process.send_signal(signal.SIGSTOP)
+        nodes[paused].pause()
         started = time.monotonic()
 
         def timed(report: Callable[[], object]) -> tuple[object, float]:
@@ -79,7 +78,7 @@ def paused_follower(cluster: WanCluster) -> None:
         api.revoke(second, leader)
         require(0 < before == timeouts(nodes[leader], nodes[other]), "the second revocation has waited")
         send_check(queued, second)
-        nodes[paused].process.send_signal(signal.SIGCONT)
+        nodes[paused].resume()
         results = {result(queued), check(nodes[paused], first), check(nodes[paused], second)}
     require(not results & PERMITS, f"the resumed node: {results}")
     require(api.lease_states(leader)[paused] == "released", "the status does not show the release")
@@ -100,7 +99,7 @@ def long_wait(cluster: WanCluster) -> None:
 
     leader, paused, other = api.roles()
     nodes = [cluster.nodes[leader], cluster.nodes[other]]
-    cluster.nodes[paused].process.send_signal(signal.SIGSTOP)
+    cluster.nodes[paused].pause()
     nodes[0].wait_until("it has released the lease", lambda: "released the read lease" in nodes[0].log.read_text())
     for node in nodes:
         node.log_in(PASSWORD)
@@ -174,19 +173,19 @@ def partition(cluster: WanCluster) -> None:
 def lost_leader(cluster: WanCluster) -> None:
     """While the leader hangs or dies, the others pass every check, and stay in the gateways' pools."""
     api = ProtectedApi(cluster)
-    for fault in (signal.SIGSTOP, signal.SIGKILL):
+    for fault in (Node.pause, Node.kill):
         api.wait_for_leases()
         leader, *others = (cluster.nodes[number] for number in api.roles())
-        leader.process.send_signal(fault)
+        fault(leader)
         end, results = time.monotonic() + 3, []
         while time.monotonic() < end:
             results += [(check(node, api.known), is_ready_for(node, "stock")) for node in others]
             time.sleep(0.02)
         # An election on a busy machine may outlast the lease.
-        require(all(basis in PERMITS for basis, _ in results), f"during {fault.name}: {set(results)}")
-        require(results.count(("lease", True)) > 0.9 * len(results), f"during {fault.name}: {results}")
-        require(all(is_ready for _, is_ready in results), f"not ready during {fault.name}: {results}")
-        leader.process.send_signal(signal.SIGCONT)
+        require(all(basis in PERMITS for basis, _ in results), f"during {fault.__name__}: {set(results)}")
+        require(results.count(("lease", True)) > 0.9 * len(results), f"during {fault.__name__}: {results}")
+        require(all(is_ready for _, is_ready in results), f"not ready during {fault.__name__}: {results}")
+        leader.resume()
 
 
 def lost_leader_without_leases(cluster: WanCluster) -> None:
@@ -195,7 +194,7 @@ def lost_leader_without_leases(cluster: WanCluster) -> None:
     cluster.command(1, "leases", "off")
     leader, *others = (cluster.nodes[number] for number in api.roles())
 
-    leader.process.send_signal(signal.SIGSTOP)
+    leader.pause()
     with ThreadPoolExecutor(2) as pool:
         checks = [pool.submit(decision, node, partial(status_at_gateway, node, api.known)) for node in others]
         while not all(it.done() for it in checks):

@@ -17,7 +17,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from tests.gateways.expectations import wait_until
-from tests.harness.node import TIMEOUT_SECONDS, require, run
+from tests.harness.node import TIMEOUT_SECONDS, CheckFailedError, pause_process, require, run
 
 ROOT = Path(__file__).resolve().parents[2]
 Shell = Callable[[str], str]
@@ -52,6 +52,19 @@ def booted(system: Path, directory: Path) -> Iterator[Shell]:
             Path(nested).rmdir()
 
 
+def pid_on_host(shell: Shell, pid_in_container: str) -> int:
+    namespace = Path(shell("readlink /proc/self/ns/pid").strip())
+
+    for process in Path("/proc").glob("[0-9]*"):
+        with suppress(OSError):  # the process has ended
+            status = (process / "status").read_text()
+            has_pid = re.search(rf"^NSpid:.*\t{pid_in_container}$", status, re.MULTILINE)
+            if has_pid and (process / "ns/pid").readlink() == namespace:
+                return int(process.name)
+
+    raise CheckFailedError(f"the container has no process {pid_in_container}")
+
+
 def runbook() -> str:
     page = (ROOT / "docs/operations/disaster-recovery.md").read_text()
     block = page.partition("### With the Debian package")[2].split("```")[1]
@@ -73,7 +86,7 @@ def check_watchdog(shell: Shell, is_ready: str) -> None:
     """)
     require(show("NRestarts") == "0", "the watchdog has restarted a healthy node")
 
-    shell(f"kill -STOP {show('MainPID')}")
+    pause_process(pid_on_host(shell, show("MainPID")))
     wait_until("the node is restarted", lambda: show("NRestarts") == "1" and show("ActiveState") == "active")
     shell(is_ready)
 

@@ -3,7 +3,6 @@
 `installed.py` tests the restart itself, under real systemd.
 """
 
-import signal
 import socket
 import subprocess
 from collections.abc import Iterator
@@ -103,10 +102,10 @@ def test_a_stopped_process_is_restarted(binary: Path, tmp_path: Path, manager: S
     with Node([binary], tmp_path, manager.settings) as node:
         manager.wait_for(KEEP_ALIVE)
 
-        node.process.send_signal(signal.SIGSTOP)
+        node.pause()
         assert manager.would_restart()
 
-        node.process.send_signal(signal.SIGCONT)
+        node.resume()
         manager.wait_for(KEEP_ALIVE)
 
 
@@ -167,7 +166,7 @@ def test_a_node_without_a_quorum_is_not_restarted(binary: Path, tmp_path: Path, 
         cluster.wait_until_ready()
 
         for other in (2, 3):
-            cluster.nodes[other].process.send_signal(signal.SIGSTOP)
+            cluster.nodes[other].pause()
         assert not manager.would_restart()
 
         for other in (2, 3):

@@ -3,7 +3,6 @@
 The checks that need an idle machine are in `python3 -m tests.gateways.check BINARY --kubernetes`.
 """
 
-import signal
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack
 from functools import partial
@@ -177,14 +176,14 @@ def test_a_hanging_node_leaves_the_pool_and_returns(probing: Mapping[str, Gatewa
             wait_until(f"{gateway.name} uses the node", partial(uses, gateway, node, valid))
 
     wait_until_used()
-    node.process.send_signal(signal.SIGSTOP)
+    node.pause()
     try:
         for pool in pools:
             wait_until(f"{pool.gateway.name} removes the node", partial(pool.has_removed, follower))
             wait_for_service(pool.gateway, valid)
             wait_until("a revoked token gets 401", partial(is_rejected, pool.gateway, revoked, 401))
     finally:
-        node.process.send_signal(signal.SIGCONT)
+        node.resume()
 
     wait_until_used()
 
