@@ -4,9 +4,15 @@ from pathlib import Path
 
 import pytest
 
+from tests.harness.seed import SEED
+
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--binary", type=Path, help="the quorate binary to test, such as target/debug/quorate")
+
+
+def pytest_report_header() -> str:
+    return f"TEST_SEED={SEED}"
 
 
 @pytest.fixture(scope="session")

@@ -13,6 +13,7 @@ from scim2_tester import Status, check_server
 
 from tests.harness.cluster import Cluster
 from tests.harness.node import Node, require
+from tests.harness.seed import SEED
 
 from .realm import PASSWORD, Realm
 
@@ -23,7 +24,7 @@ MIN_CHECKS = 200
 def check_conformance(node: Node, headers: dict[str, str]) -> None:
     url = f"http://127.0.0.1:{node.port}/am/scim/v2"
     with Client(base_url=url, headers=headers, trust_env=False, timeout=30) as client:
-        results = check_server(SyncSCIMClient(client), seed=1)
+        results = check_server(SyncSCIMClient(client), seed=SEED + 1)
     passed = sum(result.status == Status.SUCCESS for result in results)
     failed = [result for result in results if result.status not in (Status.SUCCESS, Status.SKIPPED)]
     require(not failed, "\n".join(f"{result.status.name} {result.title}: {result.reason}" for result in failed))

@@ -26,6 +26,7 @@ import pytest
 
 from tests.gateways.expectations import wait_until
 from tests.harness.node import Node, free_ports
+from tests.harness.seed import seeds
 
 from . import tables
 from .packages import HERE, install_packages
@@ -33,7 +34,8 @@ from .tables import MAX_ROUTES, Route
 
 pytestmark = pytest.mark.extended
 
-SEEDS = range(*map(int, os.environ.get("ROUTER_SEEDS", "0..150").split("..")))
+GIVEN_SEEDS = os.environ.get("ROUTER_SEEDS")
+SEEDS = range(*map(int, GIVEN_SEEDS.split(".."))) if GIVEN_SEEDS else seeds(150)
 REQUESTS_PER_TABLE = 40
 SCOPES = [f"route{index}" for index in range(MAX_ROUTES)]
 UNDECLARED = Route((), "/*")

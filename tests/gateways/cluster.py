@@ -1,12 +1,13 @@
 """Three nodes with the APIs `stock` and `hr`, and clients that may call them."""
 
-import secrets
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from random import Random
 from typing import Any
 
 from tests.harness.cluster import Cluster
 from tests.harness.node import Node, free_ports, require
+from tests.harness.seed import SEED
 
 ROUTES = [
     {"path": "/items/costs", "scopes": ["write"]},
@@ -31,6 +32,7 @@ class ApiCluster:
         self.processes = Cluster(binary, directory, {"QUORATE_TRUSTED_PROXIES": "127.0.0.1"})
         self.password = self.processes.password
         self.admin: dict[str, str] = {}
+        self.random = Random(SEED)
 
         self.ports = [host.port for host in self.processes.hosts.values()]
         self.grpc_ports = free_ports(3)
@@ -76,10 +78,10 @@ class ApiCluster:
         self.processes.kill(max(self.processes.nodes))
 
     def leader(self) -> int:
-        return self.processes.leader(at=secrets.choice(list(self.processes.nodes))) - 1
+        return self.processes.leader(at=self.random.choice(list(self.processes.nodes))) - 1
 
     def any_node(self) -> Node:
-        return secrets.choice(list(self.nodes.values()))
+        return self.random.choice(list(self.nodes.values()))
 
     def put(self, path: str, body: object) -> None:
         status, response = self.any_node().request("PUT", f"/am/json/{path}", self.admin, body)

@@ -10,6 +10,8 @@ from urllib.parse import quote
 
 from rstr.xeger import Xeger
 
+from tests.harness.seed import SEED
+
 # A parameter, whose pattern may have braces of its own; or one as Express writes it.
 PARAMETER = re.compile(r"(\{(?:[^{}]|\{[^{}]*\})*\}|(?<=/):\w+|(?<=/)\*+(?=/|$))")
 # Members with which documents say that a parameter's slashes are not encoded.
@@ -78,7 +80,7 @@ def value_matching(pattern: str, word: str) -> str:
     narrowed = re.sub(r"\[\^/\][+*]", word, pattern)
     narrowed = re.sub(r"(?<![^/])\.[+*]", f"{word}/a", narrowed)
 
-    generator = Xeger(random.Random(0))
+    generator = Xeger(random.Random(SEED))
     values = [generator.xeger(narrowed) for _ in range(ATTEMPTS)]
     plain = [value for value in values if PLAIN_VALUE.fullmatch(value)]
 

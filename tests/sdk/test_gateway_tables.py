@@ -19,6 +19,7 @@ from tests.gateways.expectations import bearer, wait_until
 from tests.gateways.gateway import Gateway
 from tests.gateways.scripted_nodes import Script, scripted_nodes
 from tests.harness.node import Node
+from tests.harness.seed import seeds
 
 from .realm import PASSWORD
 from .service import COMMANDS, LONG_TIMEOUT_MS, Service
@@ -88,7 +89,7 @@ def test_a_path_is_decided_as_at_a_gateway_and_reaches_the_router_unchanged(
     service = Service(framework, packages, [api.node.port], api="shop", timeoutMs=LONG_TIMEOUT_MS)
 
     with service, closing(api.connection):
-        for seed in range(ROUTE_TABLES):
+        for seed in seeds(ROUTE_TABLES):
             random = Random(seed)
             routes = api.declare(tables.table(random), Settings.chosen_by(random))
 
