@@ -1,12 +1,11 @@
-#!/usr/bin/env python3
 """Schemathesis against one node: what the OpenAPI document does not tell must not happen.
 
-    tests/schemathesis/run.py                      against the document that the node serves
-    tests/schemathesis/run.py --document FILE      against another one (JSON or YAML)
-    tests/schemathesis/run.py --quorate PATH --cases N --seed N
+    python3 -m tests.schemathesis.run                      against the document that the node serves
+    python3 -m tests.schemathesis.run --document FILE      against another one (JSON or YAML)
+    python3 -m tests.schemathesis.run --quorate PATH --cases N --seed N
 
 Starts a node of its own on loopback with data of its own, signs in as its administrator, asks, and stops the node. Needs
-Python 3.9 and, once, the package index: Schemathesis goes into a virtual environment below target/.
+Python 3.11 and, once, the package index: Schemathesis goes into a virtual environment below target/.
 
 A document written by others may leave out what Common REST answers to any request that is malformed, in conflict or not
 permitted. For such a document those statuses are added to every operation before it is used, and the report says so; a
@@ -14,19 +13,17 @@ server error is never among them.
 """
 
 import argparse
-import base64
 import json
 import os
 import pathlib
 import re
 import secrets
-import shutil
-import socket
 import subprocess
 import sys
 import tempfile
-import time
-import urllib.request
+
+from tests.harness.node import LOOPBACK, Node, require
+from tests.harness.seed import SEED
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -48,66 +45,17 @@ def python():
     return interpreter
 
 
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
+def send(node, session, method, path, body=None):
+    headers = {**session, "Accept-API-Version": "protocol=2.1"}
+    status, response = node.request(method, f"/am{path}", headers, body)
+    require(status < 300, f"{method} {path}: {status} {response}")
+    return response
 
 
-class Node:
-    """A node that lives as long as the block it is used in."""
-
-    def __init__(self, binary):
-        self.binary = binary
-        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="quorate-schemathesis-"))
-        self.password = secrets.token_urlsafe(24)
-        self.address = f"127.0.0.1:{free_port()}"
-        self.base = f"http://{self.address}/am"
-
-    def __enter__(self):
-        variables = {name: value for name, value in os.environ.items() if not name.startswith("QUORATE_")}
-        variables["QUORATE_ADMIN_PASSWORD"] = self.password
-        variables["QUORATE_MASTER_KEY"] = base64.b64encode(secrets.token_bytes(32)).decode()
-        command = [str(self.binary), "serve", "--data-dir", str(self.directory / "data"), "--http", self.address]
-        self.log = open(self.directory / "log", "wb")
-        self.process = subprocess.Popen(command, env=variables, stdout=self.log, stderr=self.log)
-        deadline = time.monotonic() + 60
-        while not self.is_ready():
-            if self.process.poll() is not None or time.monotonic() > deadline:
-                sys.exit("the node does not get ready:\n" + (self.directory / "log").read_text())
-            time.sleep(0.05)
-        return self
-
-    def __exit__(self, *_):
-        self.process.terminate()
-        self.process.wait(30)
-        self.log.close()
-        shutil.rmtree(self.directory)
-
-    def is_ready(self):
-        try:
-            with urllib.request.urlopen(f"{self.base}/json/health/ready", timeout=5) as answer:
-                return json.load(answer).get("ready") is True
-        except OSError:
-            return False
-
-    def ask(self, method, path, headers=(), body=None):
-        data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(self.base + path, data, dict(headers), method=method)
-        request.add_header("Accept-API-Version", "protocol=2.1")
-        if body is not None:
-            request.add_header("Content-Type", "application/json")
-        with urllib.request.urlopen(request, timeout=30) as answer:
-            return json.load(answer)
-
-    def sign_in(self):
-        headers = {"X-OpenAM-Username": "amAdmin", "X-OpenAM-Password": self.password}
-        return self.ask("POST", "/json/realms/root/authenticate", headers, {})["tokenId"]
-
-    def errors(self):
-        """Lines of the log that tell of a mistake of ours."""
-        lines = (self.directory / "log").read_text(errors="replace").splitlines()
-        return [line for line in lines if re.search(r" ERROR (?!openraft::raft::api::management)|panicked", line)]
+def errors(node):
+    """Lines of the log that tell of a mistake of ours."""
+    lines = node.log.read_text(errors="replace").splitlines()
+    return [line for line in lines if re.search(r" ERROR (?!openraft::raft::api::management)|panicked", line)]
 
 
 def loosened(value):
@@ -142,26 +90,34 @@ def main():
     arguments.add_argument("--document", type=pathlib.Path)
     arguments.add_argument("--quorate", type=pathlib.Path, default=ROOT / "target" / "debug" / "quorate")
     arguments.add_argument("--cases", type=int, default=25, help="cases for each operation at most")
-    arguments.add_argument("--seed", type=int, default=1)
+    arguments.add_argument("--seed", type=int, default=SEED + 1)
     given = arguments.parse_args()
     interpreter = python()
-    with Node(given.quorate) as node:
-        session = node.sign_in()
+    password = secrets.token_urlsafe(24)
+
+    with (
+        tempfile.TemporaryDirectory(prefix="quorate-schemathesis-") as name,
+        Node([given.quorate.resolve()], pathlib.Path(name), {"QUORATE_ADMIN_PASSWORD": password}) as node,
+    ):
+        directory = pathlib.Path(name)
+        base = f"http://{LOOPBACK}:{node.port}/am"
+        session = node.log_in(password)
+
         realm = {"name": "alpha", "parentPath": "/", "active": True, "aliases": []}
-        node.ask("POST", "/json/global-config/realms?_action=create", {"iPlanetDirectoryPro": session}, realm)
-        where = node.directory / "document.json"
+        send(node, session, "POST", "/json/global-config/realms?_action=create", realm)
+        where = directory / "document.json"
         if given.document:
             load = "import json,sys,yaml; json.dump(yaml.safe_load(open(sys.argv[1])), sys.stdout, default=str)"
             loaded = subprocess.run([interpreter, "-c", load, given.document], check=True, capture_output=True).stdout
             document = completed(json.loads(loaded))
             print(f"{given.document.name}: statuses {', '.join(FRAMEWORK)} are added to each of its operations")
         else:
-            document = node.ask("GET", "/json?_api", {"iPlanetDirectoryPro": session})
+            document = send(node, session, "GET", "/json?_api")
         # Paths of ours are below /json; those of others start with it.
-        url = node.base if given.document else f"{node.base}/json"
+        url = base if given.document else f"{base}/json"
         document["servers"] = [{"url": url}]
         where.write_text(json.dumps(document))
-        (node.directory / "schemathesis.toml").write_text(CONFIGURATION)
+        (directory / "schemathesis.toml").write_text(CONFIGURATION)
         checks = "not_a_server_error,status_code_conformance"
         if not given.document:
             checks += ",content_type_conformance,response_schema_conformance"
@@ -190,10 +146,10 @@ def main():
             "--warnings",
             "off",
         ]
-        signing_in = {"NODE_BASE": node.base, "NODE_PASSWORD": node.password}
+        signing_in = {"NODE_BASE": base, "NODE_PASSWORD": password}
         signing_in["SCHEMATHESIS_HOOKS"] = str(HERE / "administrator.py")
-        done = subprocess.run(command, cwd=node.directory, env=os.environ | signing_in)
-        problems = node.errors()
+        done = subprocess.run(command, cwd=directory, env=os.environ | signing_in)
+        problems = errors(node)
         for line in problems[:20]:
             print("log:", line)
     sys.exit(done.returncode or bool(problems))
