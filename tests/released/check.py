@@ -1,35 +1,64 @@
-"""Opens the archives of each release in format 2 with a binary, and runs the checks of its `expected.json`.
-
-Usage: python3 -m tests.released.check BINARY [ARCHIVE...]
+"""Opens the archives of each release with a binary, and runs the checks of its `expected.json`.
 
 README.md describes the format.
 """
 
-import argparse
 import json
 import re
-import sys
+import shutil
+import subprocess
 import tempfile
 import time
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any
 
-from tests.harness.node import CheckFailedError, Node, Response, require, run
+from tests.harness.node import LOOPBACK, TIMEOUT_SECONDS, CheckFailedError, Node, Response, environment, require, run
 
 from . import credentials, jose
 from .jose import Json
 
+HERE = Path(__file__).resolve().parent
+RELEASES = sorted(file.parent for file in HERE.glob("*/expected.json"))
+# The only release with version 1 of the data directory.
+FIRST_RELEASE = HERE / "0.1.0-d579e5b"
+
 TEXT_CALLBACKS = ("NameCallback", "PasswordCallback", "HiddenValueCallback", "DeviceProfileCallback")
 RESPONSE_KEYS = {"status", "said", "contains", "answer", "counts", "remember"}
-CHECK_KEYS = {"name", "archives", "start", "eventually", "request", "jwts", *RESPONSE_KEYS}
+CHECK_KEYS = {
+    "name",
+    "archives",
+    "start",
+    "eventually",
+    "files",
+    "workload",
+    "command",
+    "request",
+    "jwts",
+    *RESPONSE_KEYS,
+}
+COMMAND_RESULT_KEYS = {"status", "answer"}
 REQUEST_KEYS = {"method", "path", "headers", "json", "form", "proof", "answers"}
 JWT_KEYS = {"token", "at", "header", "claims", "encrypted", "for", "by"}
 STARTS = (1, 2, 3)
+# Checks of 0.5 were recorded for two starts. An import at the end of the second removes the role that this one expects.
+LAST_STARTS = {("0.5.0-0e3b2d6", "Keycloak: a user's token"): 2}
 EVENTUALLY_SECONDS = 30
+
+
+def read_expected(release: Path) -> Json:
+    return dict(json.loads((release / "expected.json").read_bytes()))
+
+
+def checks_for(archive_name: str, expected: Json) -> list[Json]:
+    return [check for check in expected["checks"] if "archives" not in check or archive_name in check["archives"]]
+
+
+def runs_at(start: int, check: Json, release: Path) -> bool:
+    last_start = LAST_STARTS.get((release.name, check["name"]), STARTS[-1])
+    return start <= last_start and check.get("start", start) == start
 
 
 def short(value: object) -> str:
@@ -81,7 +110,10 @@ def require_supported(check: Json) -> None:
         unknown |= jwt.keys() - JWT_KEYS
     require(not unknown, f"the check `{check['name']}` has the unknown keys {sorted(unknown)}: add them to check.py")
 
-    has_response = "request" in check or not check.keys() & RESPONSE_KEYS
+    require(not {"request", "command"} <= check.keys(), f"the check `{check['name']}` has a request and a command")
+
+    need_request = RESPONSE_KEYS - COMMAND_RESULT_KEYS if "command" in check else RESPONSE_KEYS
+    has_response = "request" in check or not check.keys() & need_request
     require(has_response, f"the check `{check['name']}` describes a response, but has no request")
     require(check.get("start", 1) in STARTS, f"the check `{check['name']}` would never run: correct its `start`")
 
@@ -96,13 +128,17 @@ def check_response(response: Response, check: Json) -> None:
 
     if "contains" in check:
         text = check["contains"]
-        require(isinstance(response.body, str) and text in response.body, f"the page lacks {short(text)}")
+        is_rest_api = check.get("request", {}).get("path", "").startswith("/am/json/")
+        page = json.dumps(response.body) if is_rest_api else response.body
+        require(isinstance(page, str) and text in page, f"the page lacks {short(text)}")
 
 
 @dataclass
 class Client:
     """Runs checks against the data of one archive, and remembers values from one check to the next."""
 
+    binary: Path
+    directory: Path
     keys: dict[str, Json]
     known: Json
 
@@ -117,7 +153,11 @@ class Client:
             time.sleep(0.1)
 
     def check_once(self, node: Node, check: Json) -> None:
+        self.prepare(node, check)
+
         body = None
+        if "command" in check:
+            body = self.run_command(self.filled(check["command"]), check["status"])
         if "request" in check:
             response = self.send(node, self.filled(check["request"]))
             check_response(response, check)
@@ -131,6 +171,44 @@ class Client:
             self.check_jwt(expected["token"] if "token" in expected else value_at(body, expected["at"]), expected)
         for name, path in check.get("remember", {}).items():
             self.known[name] = value_at(body, path)
+
+    def prepare(self, node: Node, check: Json) -> None:
+        """Provides the files and values that a check uses."""
+        self.known["url"] = f"http://{LOOPBACK}:{node.port}/am"
+
+        for name, content in check.get("files", {}).items():
+            file = self.directory / name
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.touch(mode=0o600)
+            file.write_text(json.dumps(self.filled(content)), encoding="utf-8")
+
+        if "workload" in check:
+            # A token from an earlier check has the node's time, which may be ahead of this machine's.
+            now = jose.claims(self.known["billing"])["iat"]
+            claims = {**check["workload"], "exp": now + 3600}
+            self.known["workload"] = jose.sign_es256(self.keys["platform"], {"kid": "platform"}, claims)
+
+    def run_command(self, arguments: str, status: int) -> Any:
+        """Runs the binary with the stored logins in `directory`. Returns its output, parsed if it is JSON."""
+        home = {"HOME": str(self.directory), "XDG_CONFIG_HOME": str(self.directory / ".config")}
+        done = subprocess.run(
+            [self.binary, *arguments.split()],
+            cwd=self.directory,
+            env=environment(home),
+            input="",
+            capture_output=True,
+            text=True,
+            timeout=TIMEOUT_SECONDS,
+            check=False,
+        )
+
+        output = done.stdout + done.stderr
+        require(done.returncode == status, f"exit status {done.returncode}, expected {status}: {output}")
+
+        try:
+            return json.loads(done.stdout)
+        except ValueError:
+            return output
 
     def send(self, node: Node, request: Json) -> Response:
         """Sends a request, and one more for each step of a journey. Returns the last response."""
@@ -189,6 +267,8 @@ class Report:
 def unpack(binary: Path, archive: Path, directory: Path) -> None:
     """Makes a data directory of an archive, which contains either one or a backup."""
     run(["tar", "--no-same-owner", "-xf", archive], directory)
+    if archive.parent == FIRST_RELEASE:
+        shutil.copy(FIRST_RELEASE / "quorate-data.key", directory)
     for key in directory.glob("*.key"):
         key.chmod(0o600)
     if (directory / "cluster.backup").exists():
@@ -208,13 +288,31 @@ def prepare_master_keys(directory: Path, start: int) -> dict[str, str]:
     return {}
 
 
+def wait_for_switch(node: Node, directory: Path) -> None:
+    """Waits until a node with version 1 of the data directory has noticed the switch of formats."""
+    node.wait_until("the formats are switched", (directory / "quorate-data/UPGRADE").exists)
+
+
+def finish_start(binary: Path, archive: Path, directory: Path, node: Node, start: int) -> None:
+    """Switches the formats after the second start. Until then, a rollback to release 0.1 needs its directory."""
+    is_first_release = archive.parent == FIRST_RELEASE
+    if is_first_release:
+        has_version_1 = (directory / "quorate-data/snap").exists()
+        require(has_version_1 == (start <= 2), f"start {start}: `snap` must exist until the switch, and no longer")
+
+    if start == 2:
+        run([binary, "cluster", "upgrade", "--data-dir", "quorate-data"], directory)
+        if is_first_release:
+            wait_for_switch(node, directory)
+
+
 def check_archive(binary: Path, archive: Path, expected: Json) -> Report:
     """Starts a node three times: on the release's data, on what it has written itself, and after `cluster upgrade`."""
     report = Report()
-    client = Client(expected["keys"], dict(expected["known"]))
-    checks = [check for check in expected["checks"] if archive.name in check["archives"]]
+    checks = checks_for(archive.name, expected)
     with tempfile.TemporaryDirectory(prefix="quorate-released-") as name:
         directory = Path(name)
+        client = Client(binary, directory, expected.get("keys", {}), dict(expected["known"]))
         try:
             require(checks, "expected.json has no checks for this archive")
             for check in checks:
@@ -223,43 +321,13 @@ def check_archive(binary: Path, archive: Path, expected: Json) -> Report:
             unpack(binary, archive, directory)
             for start in STARTS:
                 with Node([binary], directory, prepare_master_keys(directory, start)) as node:
-                    for check in (check for check in checks if check.get("start", start) == start):
+                    for check in (check for check in checks if runs_at(start, check, archive.parent)):
                         try:
                             client.check(node, check)
                             report.passed += 1
                         except Exception as error:  # such as a response of another shape; the other checks still run
                             report.failures.append(f"start {start}, {check['name']}: {error!r}")
-                    if start == 2:
-                        run([binary, "cluster", "upgrade", "--data-dir", "quorate-data"], directory)
+                    finish_start(binary, archive, directory, node, start)
         except CheckFailedError as error:
             report.failures.append(str(error))
     return report
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("binary", type=Path)
-    parser.add_argument("archives", nargs="*", help="check only the archives with these file names")
-    arguments = parser.parse_args()
-
-    # Two at a time, because a node spends much of its time waiting for its disk or for the client.
-    with ThreadPoolExecutor(2) as pool:
-        reports = {
-            f"{file.parent.name}/{name}": pool.submit(
-                check_archive, arguments.binary.resolve(), file.with_name(name), expected
-            )
-            for file in sorted(Path(__file__).resolve().parent.glob("*/expected.json"))
-            if (expected := json.loads(file.read_bytes()))["format"] != 1
-            for name in expected["archives"]
-            if not arguments.archives or name in arguments.archives
-        }
-    if not reports:
-        sys.exit("no archive was found")
-    for name, future in reports.items():
-        report = future.result()
-        print(f"{name}: {report.passed} passed, {len(report.failures)} failed", *report.failures, sep="\n  ")
-    return int(any(future.result().failures for future in reports.values()))
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,14 +1,11 @@
-"""Compares the JSON types of default objects with those of the last release, because typed clients depend on them.
+"""Records the JSON types of a release's default objects in json-types.json, for test_json_types.py.
 
-Usage: python3 -m tests.released.json_types BINARY [--write]
-
-With --write and the binary of a release, it records that release's types in json-types.json.
+Usage: python3 -m tests.released.json_types BINARY --write
 """
 
 import argparse
 import json
 import secrets
-import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -67,28 +64,26 @@ def changes(released: Any, current: Any, path: str) -> Iterator[str]:
         yield f"{path} is {current}, expected {released}"
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("binary", type=Path)
-    parser.add_argument("--write", action="store_true")
-    arguments = parser.parse_args()
+def default_types(binary: Path) -> Any:
     password = secrets.token_hex(16)
     with (
         tempfile.TemporaryDirectory() as directory,
-        Node([arguments.binary.resolve()], Path(directory), {"QUORATE_ADMIN_PASSWORD": password}) as node,
+        Node([binary], Path(directory), {"QUORATE_ADMIN_PASSWORD": password}) as node,
     ):
         # AM's clients name a version of its API.
         headers = node.log_in(password) | {"Accept-API-Version": "protocol=2.1"}
-        current = types_of(dict(default_objects(node, headers)))
-    if arguments.write:
-        lines = (f"{json.dumps(name)}: {json.dumps(types, sort_keys=True)}" for name, types in sorted(current.items()))
-        RECORD.write_text("{\n" + ",\n".join(lines) + "\n}\n", encoding="utf-8")
-        return 0
-    released = json.loads(RECORD.read_bytes())
-    found = list(changes(released, current, ""))
-    print(f"{len(released)} default objects, {len(found)} changed types", *found, sep="\n  ")
-    return int(bool(found))
+        return types_of(dict(default_objects(node, headers)))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("binary", type=Path)
+    parser.add_argument("--write", action="store_true", required=True)
+    current = default_types(parser.parse_args().binary.resolve())
+
+    lines = (f"{json.dumps(name)}: {json.dumps(types, sort_keys=True)}" for name, types in sorted(current.items()))
+    RECORD.write_text("{\n" + ",\n".join(lines) + "\n}\n", encoding="utf-8")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -1,6 +1,5 @@
 """A check of released data must fail if the response differs, or if check.py does not understand it."""
 
-import json
 import re
 from http.client import HTTPMessage
 from pathlib import Path
@@ -8,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.harness.node import CheckFailedError, Response
-from tests.released.check import check_archive, check_response, require_supported
+from tests.released.check import RELEASES, Client, check_archive, check_response, read_expected, require_supported
 from tests.released.jose import Json
 
 REQUEST = {"method": "GET", "path": "/"}
@@ -45,6 +44,8 @@ def test_a_different_response_fails(expected: Json, error: str) -> None:
         ({"request": {**REQUEST, "cookies": {}}}, "unknown keys ..cookies"),
         ({"jwts": [{"token": "a", "nested": {}}]}, "unknown keys ..nested"),
         ({"said": {"Location": "/"}}, "has no request"),
+        ({"command": "whoami", "contains": "a"}, "has no request"),
+        ({"command": "whoami", "request": REQUEST}, "has a request and a command"),
         ({"request": REQUEST, "start": 4}, "would never run"),
     ],
 )
@@ -56,13 +57,19 @@ def test_an_unsupported_check_fails_its_archive(check: Json, error: str, tmp_pat
     assert re.search(error, failure)
 
 
-def test_every_recorded_check_is_supported_and_names_existing_archives() -> None:
-    releases = {file: json.loads(file.read_bytes()) for file in Path(__file__).parent.glob("*/expected.json")}
-    in_format_2 = {file: expected for file, expected in releases.items() if expected["format"] == 2}
-    assert in_format_2
+def test_a_different_exit_status_fails(tmp_path: Path) -> None:
+    client = Client(Path("false"), tmp_path, {}, {})
 
-    for file, expected in in_format_2.items():
-        assert set(expected["archives"]) == {archive.name for archive in file.parent.glob("*.tar.xz")}
+    with pytest.raises(CheckFailedError, match="exit status 1, expected 0"):
+        client.run_command("whoami", 0)
+
+
+def test_every_recorded_check_is_supported_and_names_existing_archives() -> None:
+    assert RELEASES
+
+    for release in RELEASES:
+        expected = read_expected(release)
+        assert set(expected["archives"]) == {archive.name for archive in release.glob("*.tar.*")}
         for check in expected["checks"]:
             require_supported(check)
-            assert set() < set(check["archives"]) <= set(expected["archives"])
+            assert set() < set(check.get("archives", expected["archives"])) <= set(expected["archives"])
