@@ -1,5 +1,6 @@
 """Options and fixtures for all tests that pytest runs: python3 -m pytest tests --binary BINARY"""
 
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -9,6 +10,7 @@ from tests.harness.seed import SEED
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--binary", type=Path, help="the quorate binary to test, such as target/debug/quorate")
+    parser.addoption("--binary-0-4", type=Path, help="the binary of release 0.4, for the upgrade in Kubernetes")
 
 
 def pytest_report_header() -> str:
@@ -26,3 +28,12 @@ def binary(pytestconfig: pytest.Config) -> Path:
     if not path.is_file():
         pytest.fail(f"{path} is not a file: build it, or correct --binary", pytrace=False)
     return path
+
+
+@pytest.fixture(scope="session")
+def namespaces() -> None:
+    """Skips a test that needs network namespaces where there are none. Anything else that a test lacks is a failure."""
+    probe = subprocess.run(["unshare", "--net", "true"], capture_output=True, check=False)
+
+    if probe.returncode != 0 or not Path("/dev/net/tun").is_char_device():
+        pytest.skip("NOT RUN, because no network namespace with a TUN device can be created here")

@@ -1,23 +1,13 @@
-"""Runs the configurations of deploy/gateways in front of a sample API and three nodes.
+"""What every gateway must do in front of a sample API and three nodes. test_cluster.py runs these checks."""
 
-Usage: python3 -m tests.gateways.check BINARY [GATEWAY...] [--kubernetes] [--middleware]
-
-A GATEWAY is nginx, caddy, traefik, envoy or envoy-grpc, from the PATH, or NAME=PROGRAM.
-"""
-
-import argparse
 import hashlib
 import secrets
-import sys
-import tempfile
-import threading
 import time
 from base64 import urlsafe_b64encode
 from collections.abc import Sequence
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from http.client import IncompleteRead
-from pathlib import Path
 from urllib.parse import quote
 
 from cryptography import x509
@@ -26,17 +16,12 @@ from cryptography.hazmat.primitives.serialization import Encoding
 from jwcrypto.jwk import JWK
 from jwcrypto.jwt import JWT
 
-from tests.harness.node import CheckFailedError, require
-from tests.sdk.service import start_services
+from tests.harness.node import require
 
 from .cluster import CERTIFICATE_HEADER, MOST_LISTED_SCOPES, MOST_SCOPES, ApiCluster
 from .expectations import IDENTITY, READ, WRITE, bearer, expect, wait_for_service
 from .failures import check_failover, check_hanging_nodes, check_lost_quorum
-from .gateway import Gateway, Headers, Response, installed_gateway
-from .kubernetes.proxy import RecipeGateway
-from .kubernetes.recipe import NAMES, Recipe
-from .pool import log_pool
-from .sample_api import SampleApi
+from .gateway import Gateway, Headers, Response
 from .traffic import check_clients, check_streams, check_without_token
 
 # All characters that RFC 9110 allows in a header name, except letters, digits and the hyphen.
@@ -229,50 +214,10 @@ def check_all(gateways: Sequence[Gateway], cluster: ApiCluster) -> None:
         for check in CHECKS:
             check(gateway, cluster)
     check_streams(gateways, cluster)
+    check_failures(gateways, cluster)
+
+
+def check_failures(gateways: Sequence[Gateway], cluster: ApiCluster) -> None:
     check_hanging_nodes(gateways, cluster)
     check_failover(gateways, cluster)
     check_lost_quorum(gateways, cluster)
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("binary", type=Path)
-    parser.add_argument("gateways", nargs="*", type=installed_gateway)
-    parser.add_argument("--kubernetes", action="store_true", help="run the recipes; needs envoy, traefik and helm")
-    parser.add_argument("--middleware", action="store_true", help="also check the middleware of sdk/")
-    given = parser.parse_args()
-    if not (given.gateways or given.kubernetes or given.middleware):
-        parser.error("name a gateway, or add --kubernetes or --middleware")
-
-    with ExitStack() as stack:
-        directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        api = stack.enter_context(SampleApi())
-        threading.Thread(target=api.serve_forever, daemon=True).start()
-        stack.callback(api.shutdown)
-        cluster = ApiCluster(given.binary.resolve(), directory)
-        stack.callback(cluster.stop)
-        gateways: list[Gateway] = []
-        try:
-            cluster.start()
-            ports = cluster.ports_behind_gateway(api.server_port)
-            for index, (name, program) in enumerate(given.gateways):
-                gateways.append(Gateway(name, program, directory / f"gateway{index}", ports, log_pool))
-                stack.callback(gateways[-1].stop)
-            for name in NAMES if given.kubernetes else ():
-                gateways.append(stack.enter_context(RecipeGateway(Recipe.read(name), directory / name, ports)))
-            if given.middleware:
-                gateways += start_services(stack, directory, cluster.ports, api.server_port)
-            check_all(gateways, cluster)
-        except CheckFailedError as error:
-            for gateway in gateways:
-                print(f"-- log of {gateway.name}:\n{gateway.log.read_text(errors='replace')[-1000:]}", file=sys.stderr)
-            for index, node in cluster.nodes.items():
-                print(f"-- node {index + 1}: {node.state()}", file=sys.stderr)
-            print(f"FAILED: {error}", file=sys.stderr)
-            return 1
-    print("all checks passed")
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

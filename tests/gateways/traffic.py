@@ -40,6 +40,8 @@ def check_clients(gateway: Gateway, cluster: ApiCluster) -> None:
 
 def check_streams(gateways: Sequence[Gateway], cluster: ApiCluster) -> None:
     """An event arrives when it is sent, also after a long silence."""
+    sample_api.release.clear()
+
     with ExitStack() as stack:
         stack.callback(sample_api.release.set)
         streams = []

@@ -1,13 +1,8 @@
-"""Builds the Debian package of a binary and checks its version, dependencies, notices and example settings.
-
-Usage: python3 -m tests.packaging.debian BINARY
-"""
+"""Checks of the Debian package's version, dependencies, notices and example settings, for test_release.py."""
 
 import re
 import secrets
 import subprocess
-import sys
-import tempfile
 from base64 import b64encode
 from itertools import pairwise
 from pathlib import Path
@@ -73,21 +68,3 @@ def check_example_settings(root: Path) -> None:
     for settings in (packaged, with_examples):
         (directory / "test.toml").write_text(settings)
         run([binary, "config", "validate", "--config", "test.toml"], directory)
-
-
-def main(binary: Path) -> None:
-    check_versions_increase()
-    with tempfile.TemporaryDirectory(prefix="quorate-debian-") as name:
-        directory = Path(name)
-        # Compressing a debug binary would take minutes.
-        run([ROOT / "deploy/package", binary], ROOT, {"DPKG_DEB_COMPRESSOR_TYPE": "none", "PACKAGE_DIR": name})
-        [package] = directory.glob("quorate_*.deb")
-        check_control(package, binary)
-        run(["dpkg-deb", "--extract", package, "root"], directory)
-        check_notices(directory / "root/usr/share/doc/quorate")
-        check_example_settings(directory / "root")
-        print(f"{package.name} is complete")
-
-
-if __name__ == "__main__":
-    main(Path(sys.argv[1]).resolve())

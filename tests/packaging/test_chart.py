@@ -1,4 +1,4 @@
-"""What the Helm chart renders for its values. Needs `helm`; `tests.packaging.kubernetes` runs the result."""
+"""What the Helm chart renders for its values. Needs `helm`; `tests/packaging/kubernetes` runs the result."""
 
 import json
 import re

@@ -17,7 +17,7 @@ from tests.harness.node import LOOPBACK, Node, free_ports
 
 from . import sandbox
 from .service_manager import KEEP_ALIVE, ServiceManager, frozen, threads
-from .systemd import UNIT
+from .test_systemd import UNIT
 
 # Prefix of the threads with an event loop. Those of the actors are started before those of the ports.
 EVENT_LOOP = "actix-rt"

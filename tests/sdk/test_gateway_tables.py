@@ -1,6 +1,6 @@
 """Runs the tests of gateways and routers against the middleware.
 
-Those with a cluster are in `python3 -m tests.gateways.check BINARY --middleware`.
+Those with a cluster are in tests/gateways/test_cluster.py.
 """
 
 from collections import Counter

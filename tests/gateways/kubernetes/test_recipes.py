@@ -1,6 +1,6 @@
 """The recipes for Kubernetes meet the expectations for the shipped gateways, in front of three nodes.
 
-The checks that need an idle machine are in `python3 -m tests.gateways.check BINARY --kubernetes`.
+The checks that need an idle machine are in tests/gateways/test_cluster.py.
 """
 
 from collections.abc import Callable, Iterator, Mapping

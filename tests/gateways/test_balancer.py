@@ -1,18 +1,14 @@
 """Runs `plan`, `apply` and `drift` through deploy/haproxy.cfg and three nodes, as an administrator and as teams.
 
-Usage: python3 -m tests.gateways.balancer BINARY
-
 `haproxy` must be on the PATH.
 """
 
-import argparse
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
 from tests.harness.balancer import Balancer
-from tests.harness.node import CheckFailedError, environment, require, run
+from tests.harness.node import environment, require, run
 
 from .cluster import ApiCluster
 from .teams import check_teams
@@ -52,10 +48,7 @@ def check_commands(cluster: ApiCluster, port: int) -> None:
         require(gateway_status(token) == 401, "the withdrawn token passes")
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("binary", type=Path)
-    binary = parser.parse_args().binary.resolve()
+def test_commands_work_through_haproxy(binary: Path) -> None:
     with tempfile.TemporaryDirectory() as directory:
         cluster = ApiCluster(binary, Path(directory))
         port = cluster.public_port = cluster.balancer_port
@@ -64,14 +57,5 @@ def main() -> int:
             with Balancer(Path(directory), port, cluster.ports):
                 check_commands(cluster, port)
                 check_teams(cluster, port)
-        except CheckFailedError as error:
-            print(f"FAILED: {error}", file=sys.stderr)
-            return 1
         finally:
             cluster.stop()
-    print("plan, apply and drift work through HAProxy")
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -2,12 +2,16 @@
 
 import time
 
+import pytest
+
 from tests.harness.api_checks import check
 from tests.harness.cluster import Host
 from tests.harness.node import Node, require
 from tests.network.cluster import WanCluster
 from tests.network.protected_api import PERMITS, ProtectedApi, decide, is_ready_for
 from tests.network.wan import address
+
+pytestmark = pytest.mark.timed
 
 # Longer than a lease, and than the time after which stale permits would begin.
 WATCH_SECONDS = 5
@@ -22,7 +26,7 @@ def require_no_permit(node: Node, revoked: str) -> None:
         time.sleep(0.05)
 
 
-def removed_node(cluster: WanCluster) -> None:
+def test_removed_node(cluster: WanCluster) -> None:
     """A removed node serves no stale permits, and tells gateways that it is not ready."""
     api = ProtectedApi(cluster)
     api.declare([{"client": "app"}], maxStaleSeconds=3600)
@@ -42,7 +46,7 @@ def removed_node(cluster: WanCluster) -> None:
     require(node.request("GET", "/am/oauth2/gateway/ready")[0] == 503, "the removed node is ready for the realm")
 
 
-def replaced_node(cluster: WanCluster) -> None:
+def test_replaced_node(cluster: WanCluster) -> None:
     """The replacement of a node confirms no removal while the former process may still hold its lease."""
     cluster.settings["QUORATE_LEASES_DURATION_MS"] = "10000"
     api = ProtectedApi(cluster)
@@ -70,7 +74,7 @@ def replaced_node(cluster: WanCluster) -> None:
     require(decide(new, revoked) == "401" and decide(new, api.known) in PERMITS, "the new process decides wrongly")
 
 
-def replaced_at_the_same_address(cluster: WanCluster) -> None:
+def test_replaced_at_the_same_address(cluster: WanCluster) -> None:
     """A process whose address has moved to its replacement stays removed, whichever node leads."""
     api = ProtectedApi(cluster)
     api.declare([{"client": "app"}], maxStaleSeconds=3600)

@@ -1,7 +1,5 @@
 """Runs the services of docker-compose.yml as processes, and restarts each node behind HAProxy under load.
 
-Usage: python3 -m tests.packaging.compose_services BINARY
-
 Needs root, `ip`, /dev/net/tun, `haproxy` and `docker-compose`, but no container engine.
 """
 
@@ -9,7 +7,6 @@ import json
 import secrets
 import socket
 import subprocess
-import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
@@ -18,12 +15,16 @@ from pathlib import Path
 from threading import Event, Thread
 from typing import Any
 
+import pytest
+
 from tests.gateways.expectations import wait_until
 from tests.harness.namespaces import enter
 from tests.harness.node import require, run
 from tests.network.wan import address
 
 from .containers import ROOT, Containers
+
+pytestmark = [pytest.mark.extended, pytest.mark.timed, pytest.mark.usefixtures("namespaces")]
 
 HOSTS = {"node1": 1, "node2": 2, "node3": 3, "certs": 4, "balancer": 254}
 PASSWORD = secrets.token_hex(16)
@@ -136,14 +137,10 @@ def check_health_with_tls(containers: Containers) -> None:
     wait_until("a node with TLS is healthy", lambda: containers.start("certs", ["quorate-ready"], {}, {}).wait() == 0)
 
 
-def main(binary: Path) -> None:
+def test_a_rolling_restart_and_the_health_checks(binary: Path) -> None:
     with (
         tempfile.TemporaryDirectory(prefix="quorate-compose-") as name,
         Containers(binary, Path(name), HOSTS) as containers,
     ):
         check(containers)
         check_health_with_tls(containers)
-
-
-if __name__ == "__main__":
-    main(Path(sys.argv[1]).resolve())

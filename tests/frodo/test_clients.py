@@ -1,20 +1,15 @@
 """Exports clients with frodo, and imports them into the same realm and into another.
 
-Usage: python3 -m tests.frodo.check BINARY
-
 It installs frodo with npm.
 """
 
-import argparse
 import json
 import secrets
-import sys
-import tempfile
 import time
 from pathlib import Path
 from typing import Any
 
-from tests.harness.node import CheckFailedError, Node, require, run
+from tests.harness.node import Node, require, run
 
 HERE = Path(__file__).resolve().parent
 CLIENTS = "realm-config/agents/OAuth2Client"
@@ -88,23 +83,8 @@ def check(server: Server) -> None:
     require(server.send("GET", f"beta/scripts/{SCRIPT_ID}")["name"] == SCRIPT["name"], "the script was not imported")
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("binary", type=Path)
-    binary = parser.parse_args().binary.resolve()
-    try:
-        run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], HERE)
-        with (
-            tempfile.TemporaryDirectory() as directory,
-            Node([binary], Path(directory), {"QUORATE_ADMIN_PASSWORD": PASSWORD}) as node,
-        ):
-            check(Server(node, Path(directory)))
-    except CheckFailedError as error:
-        print(f"FAILED: {error}", file=sys.stderr)
-        return 1
-    print("frodo exports and imports clients")
-    return 0
+def test_export_and_import(binary: Path, tmp_path: Path) -> None:
+    run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], HERE)
 
-
-if __name__ == "__main__":
-    sys.exit(main())
+    with Node([binary], tmp_path, {"QUORATE_ADMIN_PASSWORD": PASSWORD}) as node:
+        check(Server(node, tmp_path))

@@ -1,9 +1,5 @@
-"""Runs the binary under the seccomp filters of the systemd unit: snapshots, backups, slow scripts and a restart.
+"""Runs the binary under the seccomp filters of the systemd unit: snapshots, backups, slow scripts and a restart."""
 
-Usage: python3 -m tests.packaging.systemd BINARY [--unit FILE]
-"""
-
-import argparse
 import os
 import secrets
 import signal
@@ -17,9 +13,13 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
 
+import pytest
+
 from tests.harness.node import Node, require, run
 
 from . import sandbox
+
+pytestmark = [pytest.mark.extended, pytest.mark.timed]
 
 UNIT = Path(__file__).resolve().parents[2] / "deploy/debian/quorate.service"
 PASSWORD = secrets.token_hex(16)
@@ -77,13 +77,9 @@ def check_backups_and_restart(program: Command, directory: Path) -> None:
         require(status == 200, f"the session did not survive the restart: {status} {body}")
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("binary", type=Path)
-    parser.add_argument("--unit", type=Path, default=UNIT)
-    arguments = parser.parse_args()
-    launcher = [sys.executable, sandbox.__file__, arguments.unit.resolve()]
-    program = [*launcher, arguments.binary.resolve()]
+def test_the_binary_works_under_the_filters(binary: Path) -> None:
+    launcher: Command = [sys.executable, sandbox.__file__, UNIT]
+    program = [*launcher, binary]
 
     with tempfile.TemporaryDirectory(prefix="quorate-systemd-") as name:
         directory = Path(name)
@@ -93,10 +89,5 @@ def main() -> None:
             check_slow_script(node)
         # Three nodes with connections between them, a failover, and scripts that send requests.
         run([*program, "demo", "--scripts", "--exit"], directory)
-    errors = sandbox.directive(arguments.unit, "SystemCallErrorNumber")
+    errors = sandbox.directive(UNIT, "SystemCallErrorNumber")
     require(errors == ["EPERM"], "without SystemCallErrorNumber=EPERM, a denied call that no test makes kills the node")
-    print("backups, a snapshot, a restart, a slow script and the demo work under the unit's filters")
-
-
-if __name__ == "__main__":
-    main()

@@ -10,6 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import partial
 
+import pytest
+
 from tests.harness.api_checks import check
 from tests.harness.node import CheckFailedError, Node, require, run
 from tests.network.app import PASSWORD
@@ -17,6 +19,8 @@ from tests.network.cluster import WanCluster
 from tests.network.protected_api import PERMITS, ProtectedApi, decision
 from tests.network.realm import Realm
 from tests.network.removals import KINDS, WITHOUT_EFFECT, Removal
+
+pytestmark = pytest.mark.timed
 
 DELAY_SECONDS = 0.4
 MAX_REPETITIONS = 2
@@ -109,7 +113,7 @@ class DelayedHolder:
         return all([response.result(), denial.result()])
 
 
-def each_removal_alone(cluster: WanCluster) -> None:
+def test_each_removal_alone(cluster: WanCluster) -> None:
     """Neither the response to a removal nor a denial comes before the late holder has stopped permitting."""
     holder = DelayedHolder(cluster)
     numbers = itertools.count()
@@ -136,7 +140,7 @@ def each_removal_alone(cluster: WanCluster) -> None:
         holder.expect_settled(prepared, partial(prepare, kind), holder.prompt[number // 2 % 2])
 
 
-def reset_password(cluster: WanCluster) -> None:
+def test_reset_password(cluster: WanCluster) -> None:
     """`quorate reset-password` succeeds only when the administrator's tokens pass nowhere."""
     holder = DelayedHolder(cluster)
     holder.api.register("web")

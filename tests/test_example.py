@@ -1,9 +1,5 @@
-"""Runs examples/run.py, and follows examples/README.md.
+"""Runs examples/run.py, and follows examples/README.md."""
 
-Usage: python3 -m tests.example BINARY
-"""
-
-import argparse
 import os
 import re
 import select
@@ -103,7 +99,7 @@ def interrupt(example: subprocess.Popen[bytes]) -> None:
         raise CheckFailedError("the example did not stop after Ctrl-C") from None
 
 
-def check_example(binary: Path) -> None:
+def test_the_example_follows_its_readme(binary: Path) -> None:
     command = [sys.executable, str(EXAMPLES / "run.py"), "--quorate", str(binary)]
     with subprocess.Popen(command, stdout=subprocess.PIPE) as example:
         try:
@@ -129,25 +125,7 @@ def check_example(binary: Path) -> None:
             require(probe.connect_ex(("127.0.0.1", httpx2.URL(url).port)) != 0, f"{url} is still running")
 
 
-def check_missing_binary() -> None:
+def test_a_missing_binary_is_reported() -> None:
     command = [sys.executable, str(EXAMPLES / "run.py"), "--quorate", str(EXAMPLES / "missing")]
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=TIMEOUT_SECONDS)
     require(done.returncode == 1 and done.stderr.startswith("Not found: "), f"without a binary: {done.stderr}")
-
-
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("binary", type=Path)
-    options = parser.parse_args()
-
-    try:
-        check_missing_binary()
-        check_example(options.binary.resolve())
-    except CheckFailedError as error:
-        sys.exit(str(error))
-
-    print("the example works")
-
-
-if __name__ == "__main__":
-    main()

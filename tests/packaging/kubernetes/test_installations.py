@@ -1,17 +1,14 @@
 """Installs, upgrades and repairs the Helm chart and the plain manifests, under the real controllers of Kubernetes.
 
-Usage: python3 -m tests.packaging.kubernetes BINARY [BINARY_OF_0.4]
-
 Needs root, `ip`, /dev/net/tun, `etcd`, `kube-apiserver`, `kube-controller-manager`, `kubectl`, `helm`, `nginx` and
 `openssl`. Everything runs in network namespaces of its own, and the scenarios run at the same time. Pods are
 processes: no kubelet takes part, and nothing enforces network policies.
 
-deploy-0.4.tar.xz has the chart and the manifests of release 0.4. Their pods run BINARY, unless BINARY_OF_0.4 is given.
+deploy-0.4.tar.xz has the chart and the manifests of release 0.4. Their pods run --binary, unless --binary-0-4 is given.
 """
 
 import secrets
 import shutil
-import sys
 import tempfile
 import time
 from base64 import b64encode
@@ -19,6 +16,8 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from threading import Event
+
+import pytest
 
 from tests.harness.namespaces import enter
 from tests.harness.node import run
@@ -29,6 +28,8 @@ from . import scaling, scenarios
 from .control_plane import ControlPlane
 from .installation import Installation
 from .kubelet import Kubelet
+
+pytestmark = [pytest.mark.extended, pytest.mark.timed, pytest.mark.usefixtures("namespaces")]
 
 Scenario = Callable[[Installation], None]
 
@@ -88,7 +89,8 @@ def play(scenario: Scenario, it: Installation) -> None:
     print(f"{scenario.__name__} has passed in {time.monotonic() - started_at:.0f} s")
 
 
-def main(binary: Path, released_binary: Path) -> None:
+def test_all_scenarios(binary: Path, pytestconfig: pytest.Config) -> None:
+    released_binary = Path(pytestconfig.getoption("binary_0_4") or binary).resolve()
     images = {"quorate:new": binary, "quorate:0.4.0": released_binary}
     with tempfile.TemporaryDirectory(prefix="quorate-kubernetes-") as temporary:
         directory = Path(temporary)
@@ -108,7 +110,3 @@ def main(binary: Path, released_binary: Path) -> None:
                     results.append(pool.submit(play, scenario, installation))
                 for result in results:
                     result.result()
-
-
-if __name__ == "__main__":
-    main(Path(sys.argv[1]).resolve(), Path(sys.argv[-1]).resolve())

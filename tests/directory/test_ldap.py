@@ -1,4 +1,4 @@
-"""Checks groups and accounts from a real OpenLDAP server: python3 -m tests.directory.ldap BINARY
+"""Checks groups and accounts from a real OpenLDAP server.
 
 Needs Debian's slapd on the PATH, installed or unpacked.
 """
@@ -6,7 +6,6 @@ Needs Debian's slapd on the PATH, installed or unpacked.
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 import uuid
 from collections.abc import Iterator, Mapping, Sequence
@@ -138,12 +137,7 @@ class Check:
             )
 
 
-def main(binary: Path) -> None:
+def test_access_follows_the_directory(binary: Path) -> None:
     settings = {"QUORATE_ADMIN_PASSWORD": PASSWORD, "QUORATE_DIRECTORIES_ALLOWED_HOSTS": "127.0.0.1"}
     with tempfile.TemporaryDirectory() as directory, Node([binary], Path(directory), settings) as node:
         Check(node, Path(directory)).run()
-    print("all checks passed")
-
-
-if __name__ == "__main__":
-    main(Path(sys.argv[1]).resolve())

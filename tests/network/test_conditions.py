@@ -3,11 +3,15 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
+
 from tests.harness.api_checks import check
 from tests.harness.node import require
 from tests.network.app import PASSWORD
 from tests.network.cluster import WanCluster
 from tests.network.protected_api import PERMITS, ProtectedApi, decide
+
+pytestmark = pytest.mark.timed
 
 # The path of a check is /items.
 BOTH_CONDITIONS = {"params": {"tenant": "user.departmentNumber"}, "group": "tenant-{tenant}"}
@@ -41,11 +45,11 @@ def change_in_a_partition(cluster: WanCluster, resource: str, change: object) ->
     require(afterwards.result() == ["503", "403", "403"], f"checks after the change: {afterwards.result()}")
 
 
-def attribute_in_a_partition(cluster: WanCluster) -> None:
+def test_attribute_in_a_partition(cluster: WanCluster) -> None:
     """Leases serve conditions. Once a new attribute is acknowledged, no node permits by the former one."""
     change_in_a_partition(cluster, "users/ada", {"departmentNumber": ["other"]})
 
 
-def group_in_a_partition(cluster: WanCluster) -> None:
+def test_group_in_a_partition(cluster: WanCluster) -> None:
     """Once the end of a membership is acknowledged, no node permits by a condition on it."""
     change_in_a_partition(cluster, "groups/tenant-items", {"members": {"uniqueMember": []}})

@@ -1,27 +1,24 @@
 """The topologies of docs/operations/multi-site.md, with real processes on a delayed and partitioned network.
 
-    python3 -m tests.network.check BINARY [CHECK …]
-
 Needs root, `ip` and /dev/net/tun. Time limits are checked by the simulation in cluster/tests.
 """
 
 import json
-import sys
-import time
-from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
-from pathlib import Path
-from tempfile import TemporaryDirectory
 from threading import Event
 
-from tests.harness.node import CheckFailedError, require
+import pytest
+
+from tests.harness.node import require
 from tests.network import app
 from tests.network.cluster import WanCluster
 from tests.network.wan import address
 
+pytestmark = [pytest.mark.extended, pytest.mark.timed]
 
-def three_zones(cluster: WanCluster) -> None:
+
+def test_three_zones(cluster: WanCluster) -> None:
     """Five voters. One is down, and the leader reaches only one other: the remaining three take over."""
     cluster.wan.round_trip_seconds = 0.002
     cluster.create(1, 2, 3, 4, 5)
@@ -37,7 +34,7 @@ def three_zones(cluster: WanCluster) -> None:
     require(not app.is_active(cluster.nodes[leader], token), "the former leader accepts a revoked token")
 
 
-def three_regions(cluster: WanCluster) -> None:
+def test_three_regions(cluster: WanCluster) -> None:
     """The preferred node leads, and the cluster survives the loss of its region."""
     cluster.wan.round_trip_seconds = 0.150
     cluster.settings["QUORATE_RAFT_PREFERRED_LEADERS"] = "3"
@@ -56,7 +53,7 @@ def three_regions(cluster: WanCluster) -> None:
     preferred.wait_until("it serves again", partial(app.is_served_by, preferred))
 
 
-def rolling_restart(cluster: WanCluster) -> None:
+def test_rolling_restart(cluster: WanCluster) -> None:
     """Each node restarts in an idle cluster, and again while clients use the others. No request fails."""
     cluster.wan.round_trip_seconds = 0.080
     cluster.create(1, 2, 3)
@@ -81,7 +78,7 @@ def rolling_restart(cluster: WanCluster) -> None:
     require(all(app.is_served_by(node) for node in cluster.nodes.values()), "a restarted node does not serve")
 
 
-def standby(cluster: WanCluster) -> None:
+def test_standby(cluster: WanCluster) -> None:
     """A learner serves at a second site, and becomes a new cluster when the first site is lost."""
     cluster.wan.round_trip_seconds = 0.030
     cluster.create(1, 2, 3)
@@ -108,24 +105,3 @@ def standby(cluster: WanCluster) -> None:
     added.wait_until("it is ready", added.is_ready)
     require(app.is_served_by(added), "the restored cluster does not serve the client")
     require(app.is_active(added, token) is False, "a token from before the restore is not inactive")
-
-
-CHECKS = (three_zones, three_regions, rolling_restart, standby)
-
-
-def run_checks(checks: Sequence[Callable[[WanCluster], None]], binary: str, *names: str) -> None:
-    by_name = {check.__name__: check for check in checks}
-    for name in names or by_name:
-        started = time.monotonic()
-        with TemporaryDirectory() as directory, WanCluster(Path(binary).resolve(), Path(directory)) as cluster:
-            try:
-                by_name[name](cluster)
-            except CheckFailedError as error:
-                sys.exit(f"FAILED {name}: {error}")
-        print(f"ok {name} ({time.monotonic() - started:.0f} s)", flush=True)
-
-
-if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        sys.exit(__doc__)
-    run_checks(CHECKS, *sys.argv[1:])

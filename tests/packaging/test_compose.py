@@ -1,6 +1,6 @@
-"""Lets Docker Compose resolve docker-compose.yml, and checks that each image is built once. It starts no container.
+"""Lets Docker Compose resolve docker-compose.yml, and checks that each image is built once.
 
-Usage: python3 -m tests.packaging.compose
+It starts no container.
 """
 
 import json
@@ -11,7 +11,7 @@ from tests.harness.node import require, run
 ROOT = Path(__file__).resolve().parents[2]
 
 
-def main() -> None:
+def test_each_image_is_built_once() -> None:
     services = json.loads(run(["docker-compose", "config", "--format", "json"], ROOT))["services"]
     builders = {name: service["image"] for name, service in services.items() if "build" in service}
     require(len(builders) == len(set(builders.values())) > 0, f"Docker rejects two builds of one tag: {builders}")
@@ -20,8 +20,3 @@ def main() -> None:
             if service["image"] == image and name != builder:
                 require(service.get("pull_policy") == "never", f"{name} would look for {image} in a registry")
                 require(builder in service["depends_on"], f"{name} does not wait for {builder}")
-    print(f"{len(services)} services, built by {', '.join(builders)}")
-
-
-if __name__ == "__main__":
-    main()

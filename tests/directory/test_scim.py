@@ -1,6 +1,5 @@
-"""Runs the conformance suite scim2-tester against a cluster, and ends access: python3 -m tests.directory.scim BINARY"""
+"""Runs the conformance suite scim2-tester against a cluster, and ends access."""
 
-import sys
 import tempfile
 from contextlib import ExitStack
 from itertools import product
@@ -69,7 +68,7 @@ def check_withdrawal(nodes: list[Node], realm: Realm, headers: dict[str, str]) -
         require(statuses(token) == {401}, f"a check has passed after the {ending}")
 
 
-def main(binary: Path) -> None:
+def test_conformance_and_withdrawal(binary: Path) -> None:
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         cluster = stack.enter_context(Cluster(binary, directory, {"QUORATE_ADMIN_PASSWORD": PASSWORD}))
@@ -78,7 +77,3 @@ def main(binary: Path) -> None:
         headers = realm.scim_headers()
         check_conformance(nodes[0], headers)
         check_withdrawal(nodes, realm, headers)
-
-
-if __name__ == "__main__":
-    main(Path(sys.argv[1]).resolve())

@@ -1,28 +1,25 @@
 """Read leases (G16), with real processes that are paused, cut off and killed.
 
-    python3 -m tests.network.leases BINARY [CHECK …]
-
 Needs root, `ip` and /dev/net/tun. That a removal waits is checked by the clock, and that it does not by the metric of
 timeouts. The simulation in cluster/tests checks upper limits of time.
 """
 
-import sys
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from functools import partial
 
+import pytest
+
 from tests.harness.api_checks import check, result, send_check
 from tests.harness.node import Node, Response, require
 from tests.network import app
 from tests.network.app import PASSWORD
-from tests.network.check import run_checks
 from tests.network.cluster import WanCluster
-from tests.network.conditions import attribute_in_a_partition, group_in_a_partition
-from tests.network.delayed_holder import each_removal_alone, reset_password
-from tests.network.former_members import removed_node, replaced_at_the_same_address, replaced_node
 from tests.network.protected_api import PERMITS, ProtectedApi, decide, decision, is_ready_for
+
+pytestmark = pytest.mark.timed
 
 # No removal is reported sooner after the loss of a holder.
 LEAST_WAIT_SECONDS = 1.5
@@ -47,7 +44,7 @@ def first_non_permit(node: Node, token: str) -> str:
     return node.wait_until("the token stops passing", lambda: "" if (found := check(node, token)) in PERMITS else found)
 
 
-def paused_follower(cluster: WanCluster) -> None:
+def test_paused_follower(cluster: WanCluster) -> None:
     """Every report waits for a paused holder, once. It permits nothing afterwards, not even for a queued check."""
     api = ProtectedApi(cluster)
     first, second = api.token(), api.token()
@@ -85,7 +82,7 @@ def paused_follower(cluster: WanCluster) -> None:
     require(nodes[leader].metric('quorate_lease_releases_total{cause="unresponsive"}') >= 1, "no metric")
 
 
-def long_wait(cluster: WanCluster) -> None:
+def test_long_wait(cluster: WanCluster) -> None:
     """A denial that would outlast the gateway's timeout gets 429. What reports no removal does not wait at all."""
     cluster.settings["QUORATE_LEASES_DURATION_MS"] = "10000"
     api = ProtectedApi(cluster)
@@ -122,10 +119,10 @@ def long_wait(cluster: WanCluster) -> None:
     require(all(node.metric("quorate_check_deadlines_total") >= 2 for node in nodes), "no metric")
 
 
-def partition(cluster: WanCluster) -> None:
+def test_partition(cluster: WanCluster) -> None:
     """A holder that is cut off from its peers permits for a while, but never after any removal is reported.
 
-    One removal that waits covers for the others here. `each_removal_alone` tests their classification.
+    One removal that waits covers for the others here. `test_each_removal_alone` tests their classification.
     """
     api = ProtectedApi(cluster)
     for client in ("web", "ruled", "disabled"):
@@ -170,7 +167,7 @@ def partition(cluster: WanCluster) -> None:
     require(set(found.values()) == {("503", "401")}, f"checks after the reports: {found}")
 
 
-def lost_leader(cluster: WanCluster) -> None:
+def test_lost_leader(cluster: WanCluster) -> None:
     """While the leader hangs or dies, the others pass every check, and stay in the gateways' pools."""
     api = ProtectedApi(cluster)
     for fault in (Node.pause, Node.kill):
@@ -188,7 +185,7 @@ def lost_leader(cluster: WanCluster) -> None:
         leader.resume()
 
 
-def lost_leader_without_leases(cluster: WanCluster) -> None:
+def test_lost_leader_without_leases(cluster: WanCluster) -> None:
     """While checks wait for the election, the others stay in the gateways' pools, and no check fails."""
     api = ProtectedApi(cluster)
     cluster.command(1, "leases", "off")
@@ -203,7 +200,7 @@ def lost_leader_without_leases(cluster: WanCluster) -> None:
     require([it.result() for it in checks] == ["200"] * 2, "a check has failed during the election")
 
 
-def new_and_expired_tokens(cluster: WanCluster) -> None:
+def test_new_and_expired_tokens(cluster: WanCluster) -> None:
     """A token passes on every node at once, and never after its expiry, with or without a quorum."""
     api = ProtectedApi(cluster)
     api.declare([{"client": "app"}], "brief", tokenLifetime=3, maxStaleSeconds=60)
@@ -224,7 +221,7 @@ def new_and_expired_tokens(cluster: WanCluster) -> None:
         require(found == ("401" if has_quorum else "503"), f"an expired token: {found}")
 
 
-def shutdown_and_switch(cluster: WanCluster) -> None:
+def test_shutdown_and_switch(cluster: WanCluster) -> None:
     """Neither a shutdown nor, with leases off, a crash delays a revocation."""
     api = ProtectedApi(cluster)
     for role in (1, 0):
@@ -251,7 +248,7 @@ def shutdown_and_switch(cluster: WanCluster) -> None:
     require(api.lease_states(leader)[crashed] == "none", "a node holds a lease against its setting")
 
 
-def without_quorum(cluster: WanCluster) -> None:
+def test_without_quorum(cluster: WanCluster) -> None:
     """An API with `maxStaleSeconds` is served for that long. Nothing else is."""
     api = ProtectedApi(cluster)
     api.declare([{"client": "app"}], "lenient", maxStaleSeconds=10)
@@ -276,7 +273,7 @@ def without_quorum(cluster: WanCluster) -> None:
     require("serving stale permits for" in log and "stopped serving stale permits" in log, "no warnings")
 
 
-def isolated_node(cluster: WanCluster) -> None:
+def test_isolated_node(cluster: WanCluster) -> None:
     """One API with `maxStaleSeconds` keeps a node in a shared gateway's pool. For the others, it fails at once."""
     api = ProtectedApi(cluster)
     api.declare([{"client": "app"}], "lenient", maxStaleSeconds=3600)
@@ -297,28 +294,3 @@ def isolated_node(cluster: WanCluster) -> None:
 
     # A barrier waits for 3 seconds. A busy machine does not delay every one of these.
     require(min(seconds_to_fail() for _ in range(5)) < 1, "checks for another API wait for their 503")
-
-
-CHECKS = (
-    paused_follower,
-    long_wait,
-    partition,
-    attribute_in_a_partition,
-    group_in_a_partition,
-    each_removal_alone,
-    reset_password,
-    lost_leader,
-    lost_leader_without_leases,
-    new_and_expired_tokens,
-    shutdown_and_switch,
-    without_quorum,
-    isolated_node,
-    removed_node,
-    replaced_node,
-    replaced_at_the_same_address,
-)
-
-if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        sys.exit(__doc__)
-    run_checks(CHECKS, *sys.argv[1:])

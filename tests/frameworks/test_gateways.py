@@ -1,13 +1,8 @@
 """Runs the shipped gateway files in front of Express, FastAPI and a gRPC server.
 
 The routes come from `quorate api from-openapi`, and Express and FastAPI are behind the shared files.
-
-Usage: python3 -m tests.frameworks.check BINARY GATEWAY...
-
-A GATEWAY is nginx, caddy, traefik, envoy or envoy-grpc, from the PATH, or NAME=PROGRAM.
 """
 
-import argparse
 import json
 import os
 import subprocess
@@ -19,6 +14,8 @@ from contextlib import ExitStack, suppress
 from functools import cache
 from pathlib import Path
 
+import pytest
+
 from tests.gateways.cluster import ApiCluster
 from tests.gateways.expectations import READ, WRITE, bearer, wait_until
 from tests.gateways.gateway import Gateway, Response, SharedGateway, for_grpc, installed_gateway
@@ -27,6 +24,10 @@ from tests.harness.node import CheckFailedError, free_ports, require
 from . import grpc_api
 from .document import BASE_PATH, HOST, OPERATIONS, SCOPES, SHAPES, Operation, document
 from .packages import HERE, install_packages
+
+pytestmark = pytest.mark.extended
+
+GATEWAYS = ("nginx", "caddy", "traefik", "envoy-grpc")
 
 
 def declare(cluster: ApiCluster, source: Path) -> None:
@@ -100,7 +101,7 @@ def check_all(cluster: ApiCluster, gateways: list[tuple[str, str]], stack: ExitS
         ["node", str(HERE / "express-api.js"), str(source), str(ports["Express"])],
         [sys.executable, "-m", "tests.frameworks.fastapi_api", str(ports["FastAPI"])],
     ):
-        stack.callback(stack.enter_context(subprocess.Popen(command)).kill)
+        stack.callback(stack.enter_context(subprocess.Popen(command, cwd=HERE.parents[1])).kill)
     stack.callback(grpc_api.start(ports["gRPC"]).stop, None)
     cluster.start()
     declare(cluster, source)
@@ -132,23 +133,12 @@ def check_all(cluster: ApiCluster, gateways: list[tuple[str, str]], stack: ExitS
                 gateway.stop()
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("binary", type=Path)
-    parser.add_argument("gateways", nargs="+", type=installed_gateway)
-    given = parser.parse_args()
+def test_frameworks_behind_gateways(binary: Path) -> None:
+    gateways = [installed_gateway(name) for name in GATEWAYS]
     install_packages()
-    with ExitStack() as stack:
-        cluster = ApiCluster(given.binary.resolve(), Path(stack.enter_context(tempfile.TemporaryDirectory())))
+
+    with tempfile.TemporaryDirectory() as directory, ExitStack() as stack:
+        cluster = ApiCluster(binary, Path(directory))
         stack.callback(cluster.stop)
-        try:
-            check_all(cluster, given.gateways, stack)
-        except CheckFailedError as error:
-            print(f"FAILED: {error}", file=sys.stderr)
-            return 1
-    print("all checks passed")
-    return 0
 
-
-if __name__ == "__main__":
-    sys.exit(main())
+        check_all(cluster, gateways, stack)
