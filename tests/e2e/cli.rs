@@ -9,7 +9,6 @@ mod demo;
 mod files;
 mod help;
 mod import;
-mod released;
 mod roots;
 mod scripts;
 
