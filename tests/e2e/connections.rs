@@ -16,7 +16,6 @@ mod certificates;
 mod crowd;
 mod ext_authz;
 mod framing;
-mod node;
 mod passwords;
 mod protocols;
 mod sizes;

@@ -3,6 +3,7 @@
 mod declarations;
 mod guides;
 mod links;
+mod node;
 mod quickstart;
 mod reference;
 mod rest_tour;

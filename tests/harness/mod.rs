@@ -1,7 +1,10 @@
 //! Real nodes for black-box tests: child processes on loopback. They are killed by pid, and always cleaned up. Tests
 //! wait for conditions, never for a fixed time.
 
+mod images;
 mod ports;
+pub mod raw;
+pub mod shared;
 
 pub use ports::free_port;
 use reqwest::{Client, Method, RequestBuilder, StatusCode};
@@ -9,8 +12,10 @@ use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
 use serde_json::{Value, json};
 use std::{
     fs::File,
+    net::SocketAddr,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
+    sync::Arc,
     time::{Duration, Instant},
 };
 use tempfile::TempDir;
@@ -19,14 +24,14 @@ pub const ADMIN_PASSWORD: &str = "an-administrator's-password";
 pub const MASTER_KEY: &str = "cXVvcmF0ZS10ZXN0LW1hc3Rlci1rZXktMzItYnl0ZXM=";
 
 /// Timeout for all conditions.
-const PATIENCE: Duration = Duration::from_secs(60);
+pub const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Cluster of child processes.
 pub struct Cluster {
     pub nodes: Vec<Node>,
     outside: Outside,
-    /// Holds the data directories and logs until the cluster is dropped.
-    _dir: TempDir,
+    /// Owner of the nodes, if they are [shared](shared::Shared).
+    _shared: Option<Arc<Cluster>>,
 }
 
 /// Client access to the cluster.
@@ -47,21 +52,35 @@ impl std::ops::Deref for Cluster {
 /// Node, running or stopped.
 pub struct Node {
     pub id: u64,
-    http: u16,
+    pub http: SocketAddr,
     cluster: String,
     peer: u16,
     pub data_dir: PathBuf,
     log: PathBuf,
     base_url: String,
     child: Option<Child>,
+    /// Reserves the image from which the data were copied.
+    image: Option<Arc<images::Image>>,
+    /// Holds the data directories and logs until all nodes are dropped.
+    _dir: Arc<TempDir>,
 }
 
 /// Returns a command for the executable under test. Its environment contains only the search path.
 pub fn plain_command() -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    // Cargo provides the executable only to the tests of its own package.
+    let mut command = match option_env!("CARGO_BIN_EXE_quorate") {
+        Some(binary) => Command::new(binary),
+        None => Command::new(std::env::var_os("TEST_BINARY").expect("TEST_BINARY names the executable")),
+    };
+
     let path = std::env::var_os("PATH").map(|path| ("PATH", path));
     command.env_clear().envs(path).stdin(Stdio::null());
     command
+}
+
+/// Returns the seed for random choices of cases and faults: `TEST_SEED`, or 0.
+pub fn seed() -> u64 {
+    std::env::var("TEST_SEED").map_or(0, |text| text.parse().expect("TEST_SEED is a decimal u64"))
 }
 
 pub fn http_client() -> Client {
@@ -69,6 +88,8 @@ pub fn http_client() -> Client {
         .no_proxy()
         .timeout(Duration::from_secs(10))
         .connect_timeout(Duration::from_secs(2))
+        // A node closes an unused connection after five seconds, which could cross a request.
+        .pool_idle_timeout(Duration::from_secs(2))
         .redirect(reqwest::redirect::Policy::none())
         .build()
         .expect("an HTTP client")
@@ -88,7 +109,7 @@ impl Node {
             .args(["--dev", "--node-id", &self.id.to_string()])
             .arg("--data-dir")
             .arg(&self.data_dir)
-            .args(["--http", &format!("127.0.0.1:{}", self.http)])
+            .args(["--http", &self.http.to_string()])
             .args(["--peer", &self.peer()])
             .args(["--cluster", &self.cluster])
             .env("QUORATE_ADMIN_PASSWORD", ADMIN_PASSWORD)
@@ -109,11 +130,14 @@ impl Node {
 
     /// Starts the node with additional environment variables.
     pub fn start_with(&mut self, variables: &[(&str, &Path)]) {
+        self.spawn(self.command().envs(variables.iter().copied()));
+    }
+
+    fn spawn(&mut self, command: &mut Command) {
         assert!(self.child.is_none(), "node {} runs already", self.id);
         let log = File::options().create(true).append(true).open(&self.log).expect("a log file");
         let errors = log.try_clone().expect("a second handle");
-        let variables = variables.iter().copied();
-        self.child = Some(self.command().envs(variables).stdout(log).stderr(errors).spawn().expect("the node starts"));
+        self.child = Some(command.stdout(log).stderr(errors).spawn().expect("the node starts"));
     }
 
     pub fn pid(&self) -> u32 {
@@ -151,11 +175,16 @@ impl Node {
         }
     }
 
-    /// Sends SIGTERM, and returns how long the process took to end. Its status must be success.
-    pub fn stop(&mut self) -> Duration {
-        let start = Instant::now();
+    /// Sends SIGTERM, and waits until the process has ended.
+    pub fn stop(&mut self) {
         self.signal("TERM");
-        let mut child = self.child.take().expect("the node runs");
+        self.wait_for_exit();
+    }
+
+    /// Waits until the process has ended. Its status must be success.
+    pub fn wait_for_exit(&mut self) {
+        let start = Instant::now();
+        let child = self.child.as_mut().expect("the node runs");
         let status = loop {
             if let Some(status) = child.try_wait().expect("a child of ours") {
                 break status;
@@ -164,7 +193,7 @@ impl Node {
             std::thread::sleep(Duration::from_millis(5));
         };
         assert!(status.success(), "node {} ended with {status}; {}", self.id, self.log_tail());
-        start.elapsed()
+        self.child = None;
     }
 
     pub fn log_text(&self) -> String {
@@ -208,14 +237,20 @@ impl Cluster {
     }
 
     fn prepared(count: usize, first: Option<&Path>) -> Self {
-        let dir = tempfile::tempdir().expect("a directory");
         let ports: Vec<u16> = (0..2 * count).map(|_| free_port()).collect();
+        Self::on_ports(&ports, first)
+    }
+
+    /// `ports` has the HTTP ports of all nodes, and then their peer ports.
+    fn on_ports(ports: &[u16], first: Option<&Path>) -> Self {
+        let count = ports.len() / 2;
+        let dir = Arc::new(tempfile::tempdir().expect("a directory"));
         let (http, peers) = ports.split_at(count);
         let members: Vec<_> = peers.iter().enumerate().map(|(n, port)| format!("{}=127.0.0.1:{port}", n + 1)).collect();
         let nodes = (0..count)
             .map(|n| Node {
                 id: n as u64 + 1,
-                http: http[n],
+                http: SocketAddr::from(([127, 0, 0, 1], http[n])),
                 peer: peers[n],
                 cluster: members.join(","),
                 data_dir: match first {
@@ -225,9 +260,11 @@ impl Cluster {
                 log: dir.path().join(format!("node-{}.log", n + 1)),
                 base_url: format!("http://127.0.0.1:{}", http[0]),
                 child: None,
+                image: None,
+                _dir: dir.clone(),
             })
             .collect();
-        Self { nodes, outside: Outside { client: http_client(), http: http.to_vec() }, _dir: dir }
+        Self { nodes, outside: Outside { client: http_client(), http: http.to_vec() }, _shared: None }
     }
 
     async fn started(mut self) -> Self {
@@ -254,7 +291,7 @@ impl Cluster {
             let node = &mut self.nodes[n];
             assert!(node.is_running(), "node {} died; {}", node.id, node.log_tail());
             assert!(start.elapsed() < PATIENCE, "node {} does not get ready; {}", node.id, node.log_tail());
-            tokio::time::sleep(Duration::from_millis(10)).await;
+            tokio::time::sleep(Duration::from_millis(40)).await;
         }
     }
 
@@ -342,6 +379,8 @@ impl Outside {
             .request(n, method.clone(), path)
             .header("iPlanetDirectoryPro", admin)
             .header("X-Requested-With", "test")
+            // An import or a new key needs seconds of processor time, and no test is about that duration.
+            .timeout(PATIENCE)
             .json(&body);
         let answer = request.send().await.expect("an answer");
         let status = answer.status();

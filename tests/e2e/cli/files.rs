@@ -15,7 +15,7 @@ mod teams;
 
 use crate::{
     cli::import::{fixture, text},
-    harness::{ADMIN_PASSWORD, Cluster, http_client, plain_command},
+    harness::{ADMIN_PASSWORD, Cluster, http_client, plain_command, shared::OwnRealm},
 };
 use reqwest::{Method, StatusCode};
 use serde_json::{Map, Value, json};
@@ -30,15 +30,40 @@ struct Described {
     cluster: Cluster,
     directory: TempDir,
     admin: String,
+    /// Realm of the test on a shared node; `None` if it has the whole node.
+    realm: Option<String>,
     /// Value of `&{secret:shared}`.
     secret: &'static str,
 }
 
 impl Described {
     async fn new() -> Self {
-        let cluster = Cluster::of(1).await;
+        let cluster = Cluster::single().await;
         let admin = cluster.admin(0).await;
-        Self { cluster, directory: tempfile::tempdir().expect("a directory"), admin, secret: "client-secret" }
+        Self {
+            cluster,
+            directory: tempfile::tempdir().expect("a directory"),
+            admin,
+            realm: None,
+            secret: "client-secret",
+        }
+    }
+
+    /// For a test that needs only a realm. Commands, and the paths that the methods here take, refer to that realm.
+    async fn in_realm() -> Self {
+        let OwnRealm { cluster, admin, name } = OwnRealm::new().await;
+        let directory = tempfile::tempdir().expect("a directory");
+
+        Self { cluster, directory, admin, realm: Some(name), secret: "client-secret" }
+    }
+
+    /// Converts a path of the top-level realm, such as `/json/users`, to that in the test's realm.
+    fn path(&self, path: &str) -> String {
+        let Some(realm) = &self.realm else { return path.to_owned() };
+
+        let (service, endpoint) = path[1..].split_once('/').expect("a service");
+        let endpoint = endpoint.trim_start_matches("realms/root/");
+        format!("/{service}/realms/root/realms/{realm}/{endpoint}")
     }
 
     fn write(&self, name: &str, content: &Value) {
@@ -56,6 +81,14 @@ impl Described {
         let mut command = plain_command();
         command.args(args).arg(path).args(["--url", &self.cluster.url(0, "")]);
         command.env("QUORATE_ADMIN_PASSWORD", ADMIN_PASSWORD).env("SECRET_SHARED", self.secret);
+
+        if let Some(realm) = &self.realm {
+            command.args(["--realm", realm]);
+            if args.contains(&"--user") {
+                command.args(["--login-realm", realm]);
+            }
+        }
+
         let output = command.output().expect("the binary runs");
         let told = text(&output);
         assert_eq!(output.status.code(), Some(status), "{args:?}: {told}");
@@ -69,7 +102,8 @@ impl Described {
 
     /// Reads on a new connection: the node may have closed the last one while a command ran.
     async fn read(&self, path: &str) -> (StatusCode, Value) {
-        let request = http_client().get(self.cluster.url(0, path)).header("iPlanetDirectoryPro", &self.admin);
+        let request =
+            http_client().get(self.cluster.url(0, &self.path(path))).header("iPlanetDirectoryPro", &self.admin);
         let answer = request.send().await.expect("an answer");
         (answer.status(), answer.json().await.expect("JSON"))
     }
@@ -321,7 +355,7 @@ async fn files_that_are_read_in_part_prune_nothing() {
 
 #[actix_web::test]
 async fn a_user_with_an_unusable_password_hash_fails() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let hash = "$2b$20$abcdefghijklmnopqrstuuIhCoPVlXa9Jlk2eeHTbLyyiwtRAAZHm";
     it.write("ann.json", &json!({"user": {"ann": {"username": "ann", "userpassword": hash}}}));
     for command in [&["import", "--dry-run"][..], &["import"], &["plan"], &["apply"]] {
@@ -353,7 +387,7 @@ async fn files_of_frodo_and_of_export_are_applied_once() {
 
 #[actix_web::test]
 async fn what_a_file_no_longer_says_is_taken_out() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     it.write("set.json", &policy_set("set"));
     let mut wide = policy("p", "set");
     wide["description"] = "for a while".into();

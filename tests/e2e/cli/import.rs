@@ -78,7 +78,7 @@ fn comparable(mut value: Value) -> Value {
 
 #[actix_web::test]
 async fn what_others_export_is_imported_once_and_comes_back() {
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let (all, amster) = (fixture("frodo-all.json"), fixture("amster"));
     let files = [all.to_str().expect("text"), amster.to_str().expect("text")];
     let import = |more: &[&str]| run(&cluster, 0, &[&["import"], &files[..], &["--json"], more].concat());
@@ -174,7 +174,7 @@ async fn what_others_export_is_imported_once_and_comes_back() {
     }
 
     // Another node that imports this export has the same configuration.
-    let other = Cluster::of(1).await;
+    let other = Cluster::single().await;
     let copy = run(&other, 0, &["import", one.to_str().expect("text"), "--json"]);
     assert_eq!(copy.status.code(), Some(0), "{}", text(&copy));
     let out = run(&other, 0, &["export"]);
@@ -191,7 +191,7 @@ async fn what_others_export_is_imported_once_and_comes_back() {
 
 #[actix_web::test]
 async fn what_cannot_be_imported_says_why_and_changes_nothing() {
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let dir = tempfile::tempdir().expect("a directory");
     let file = |name: &str, text: &str| {
         let path = dir.path().join(name);
@@ -237,7 +237,7 @@ async fn scripts_come_with_their_text() {
     const OWN: &str = "22222222-aaaa-4222-8222-222222222222";
     const SHIPPED: &str = "36863ffb-40ec-48b9-94b1-9a99f71cc3b5";
     let encoded = |text: &str| json!(STANDARD.encode(text));
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let dir = tempfile::tempdir().expect("a directory");
     let script = json!({
         "_id": OWN, "name": "Claims", "language": "JAVASCRIPT", "context": "OIDC_CLAIMS", "script": "file://Claims.script.js",
@@ -279,7 +279,7 @@ async fn scripts_come_with_their_text() {
     let file = dir.path().join("all.json");
     let file = file.to_str().expect("text");
     assert_eq!(run(&cluster, 0, &["export", "--out", file]).status.code(), Some(0));
-    let other = Cluster::of(1).await;
+    let other = Cluster::single().await;
     for verdict in ["updated", "unchanged"] {
         let told = report(&run(&other, 0, &["import", file, "--json"]));
         assert_eq!(told[&format!("/ script {SHIPPED}")].0, verdict, "{told:?}");
@@ -289,7 +289,7 @@ async fn scripts_come_with_their_text() {
 /// Goal: the journeys that come with the program run as they are.
 #[actix_web::test]
 async fn journeys_for_self_service_are_taken_over_whole() {
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/journeys/self-service.json");
     let output = run(&cluster, 0, &["import", file.to_str().expect("text"), "--strict", "--json"]);
     assert_eq!(output.status.code(), Some(0), "{}", text(&output));
@@ -304,7 +304,7 @@ async fn journeys_for_self_service_are_taken_over_whole() {
 /// They may withhold the salt, and have a default service by which `amAdmin` cannot sign in.
 #[actix_web::test]
 async fn a_placeholder_holds_up_its_own_object_only() {
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let module = |name: &str| json!({"_id": name, "_type": {"_id": name}, "authenticationLevel": 3});
     let export = json!({
         "global": {"realm": {"Lw": {"name": "/", "parentPath": "", "active": true, "aliases": ["&{fqdn}"]}}},

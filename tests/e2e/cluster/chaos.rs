@@ -5,15 +5,11 @@
 //! - After a revocation is *acknowledged*, no later introspection returns "active".
 //! - After one "inactive", a token is never "active" again.
 //!
-//! `CHAOS_SECONDS` sets the duration (12 by default), `CHAOS_SEED` repeats a choice of faults.
+//! `CHAOS_SECONDS` sets the duration (12 by default), and `TEST_SEED` selects the faults and requests.
 
-use crate::harness::Cluster;
+use crate::harness::{self, Cluster, PATIENCE};
 use serde_json::json;
-use std::{
-    cell::RefCell,
-    rc::Rc,
-    time::{Duration, Instant},
-};
+use std::{cell::RefCell, rc::Rc, time::Duration};
 
 /// Random number generator with a seed, so that a run can be repeated.
 struct Dice(u64);
@@ -41,10 +37,20 @@ struct History {
     tokens: Vec<Rc<RefCell<Token>>>,
     answers: usize,
     violations: Vec<String>,
+    have_faults_ended: bool,
 }
 
-async fn client(cluster: Rc<RefCell<Cluster>>, history: Rc<RefCell<History>>, mut dice: Dice, until: Instant) {
-    while Instant::now() < until {
+impl History {
+    fn is_conclusive(&self) -> bool {
+        self.tokens.len() > 20 && self.answers > 50
+    }
+}
+
+async fn client(cluster: Rc<RefCell<Cluster>>, history: Rc<RefCell<History>>, mut dice: Dice) {
+    while !history.borrow().have_faults_ended {
+        // A dead node refuses connections at once, so a loop without a pause would spin.
+        tokio::time::sleep(Duration::from_millis(dice.roll(40))).await;
+
         let node = dice.roll(3) as usize;
         let known = history.borrow().tokens.len() as u64;
         // Separate handle for each request, so that the cluster is not borrowed across an `await`.
@@ -92,22 +98,25 @@ async fn client(cluster: Rc<RefCell<Cluster>>, history: Rc<RefCell<History>>, mu
 #[actix_web::test]
 async fn random_faults_break_no_promise() {
     let seconds = std::env::var("CHAOS_SECONDS").ok().and_then(|text| text.parse().ok()).unwrap_or(12);
-    let seed = std::env::var("CHAOS_SEED").ok().and_then(|text| text.parse().ok()).unwrap_or_else(|| {
-        std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).map_or(1, |since| since.as_nanos() as u64)
-    });
-    println!("CHAOS_SEED={seed}");
+    let seed = harness::seed();
+    println!("TEST_SEED={seed}");
     let cluster = Cluster::of(3).await;
     let admin = cluster.admin(0).await;
     cluster.register(0, &admin, "root", "svc", json!({})).await;
     let cluster = Rc::new(RefCell::new(cluster));
     let history = Rc::new(RefCell::new(History::default()));
-    let until = Instant::now() + Duration::from_secs(seconds);
     let clients: Vec<_> = (0..8)
-        .map(|n| actix_web::rt::spawn(client(cluster.clone(), history.clone(), Dice(seed ^ (n << 32)), until)))
+        .map(|n| actix_web::rt::spawn(client(cluster.clone(), history.clone(), Dice(seed ^ (n << 32)))))
         .collect();
 
     let mut dice = Dice(seed);
-    while Instant::now() < until {
+    let mut planned = Duration::ZERO;
+    let duration = Duration::from_secs(seconds);
+
+    // A slow machine gets the same faults, and further ones until enough requests have succeeded.
+    while planned < duration || !history.borrow().is_conclusive() {
+        assert!(planned < duration + PATIENCE, "too little happened to prove anything");
+
         let victim = dice.roll(3) as usize;
         let pause = Duration::from_millis(100 + dice.roll(1500));
         if dice.roll(2) == 0 {
@@ -119,27 +128,31 @@ async fn random_faults_break_no_promise() {
             tokio::time::sleep(pause).await;
             cluster.borrow().nodes[victim].resume();
         }
-        tokio::time::sleep(Duration::from_millis(300 + dice.roll(1500))).await;
+
+        let recovery = Duration::from_millis(300 + dice.roll(1500));
+        tokio::time::sleep(recovery).await;
+        planned += pause + recovery;
     }
+
+    history.borrow_mut().have_faults_ended = true;
     for client in clients {
         client.await.expect("a client");
     }
     let mut cluster = Rc::into_inner(cluster).expect("all clients are gone").into_inner();
     cluster.all_ready().await;
     let history = history.take();
-    assert!(history.violations.is_empty(), "CHAOS_SEED={seed}: {:#?}", history.violations);
+    assert!(history.violations.is_empty(), "TEST_SEED={seed}: {:#?}", history.violations);
     for token in &history.tokens {
         let token = token.take();
         for n in 0..3 {
             let active = cluster.is_active(n, "svc", &token.text).await;
             if !token.revocation_sent {
-                assert_eq!(active, Ok(true), "CHAOS_SEED={seed}: lost");
+                assert_eq!(active, Ok(true), "TEST_SEED={seed}: lost");
             }
             if token.revocation_acknowledged || token.seen_inactive {
-                assert_eq!(active, Ok(false), "CHAOS_SEED={seed}: back from the dead");
+                assert_eq!(active, Ok(false), "TEST_SEED={seed}: back from the dead");
             }
         }
     }
     println!("{} tokens, {} answers checked", history.tokens.len(), history.answers);
-    assert!(history.tokens.len() > 20 && history.answers > 50, "too little happened to prove anything");
 }

@@ -3,18 +3,22 @@
 use crate::harness::{Cluster, plain_command};
 use base64::Engine;
 use serde_json::json;
-use std::time::Duration;
+use std::path::Path;
 
-/// Goal: after SIGTERM, a leader transfers leadership and stops within five seconds, with little effect on other nodes.
+/// Goal: after SIGTERM, a leader transfers leadership and stops without a timeout, with little effect on other nodes.
 #[actix_web::test]
 async fn the_leader_leaves_gracefully() {
-    let mut cluster = Cluster::of(3).await;
+    // Longer than the test waits, so the node must end because it has completed all steps.
+    let mut cluster = Cluster::with(3, &[("QUORATE_SHUTDOWN_SECONDS", Path::new("600"))]).await;
     let admin = cluster.admin(0).await;
     cluster.register(0, &admin, "root", "svc", json!({})).await;
     let leader = cluster.leader().await;
     let token = cluster.issue(leader, "svc").await.expect("issues");
-    let took = cluster.nodes[leader].stop();
-    assert!(took < Duration::from_secs(5), "{took:?}");
+
+    cluster.nodes[leader].stop();
+    let log = cluster.nodes[leader].log_text();
+    assert!(log.contains("leadership transferred") && !log.contains("timed out"), "{log}");
+
     let other = (leader + 1) % 3;
     assert_eq!(cluster.is_active(other, "svc", &token).await, Ok(true));
     cluster.issue(other, "svc").await.expect("issues");

@@ -1,6 +1,7 @@
 //! Back-channel logout on three nodes: a client learns that a session has ended, although an attempt fails.
 
 use crate::{cluster::party::claims_of, harness::Cluster};
+use futures_util::future::join_all;
 use reqwest::Method;
 use serde_json::json;
 use std::time::Duration;
@@ -28,41 +29,38 @@ async fn form(stream: &mut TcpStream) -> String {
 }
 
 #[actix_web::test]
-async fn a_client_learns_of_a_logout_although_the_first_attempt_fails() {
-    expect_logout_token(None).await;
-}
+async fn a_client_learns_of_each_end_of_a_session_although_the_first_attempt_fails() {
+    let cluster = Cluster::of(3).await;
+    let admin = cluster.admin(0).await;
 
-#[actix_web::test]
-async fn a_client_learns_of_sessions_that_an_account_change_ends() {
-    for change in [
-        (Method::PUT, json!({"inetUserStatus": "Inactive"})),
-        (Method::PUT, json!({"userpassword": "another password"})),
-        (Method::DELETE, json!({})),
-    ] {
-        expect_logout_token(Some(change)).await;
-    }
+    let cases = [
+        ("leaving", None),
+        ("disabled", Some((Method::PUT, json!({"inetUserStatus": "Inactive"})))),
+        ("reset", Some((Method::PUT, json!({"userpassword": "another password"})))),
+        ("deleted", Some((Method::DELETE, json!({})))),
+    ];
+    join_all(cases.map(|(user, change)| expect_logout_token(&cluster, &admin, user, change))).await;
 }
 
 /// Ends a session by a change of its user, or else by a logout.
-async fn expect_logout_token(change: Option<(Method, serde_json::Value)>) {
-    let cluster = Cluster::of(3).await;
+async fn expect_logout_token(cluster: &Cluster, admin: &str, user: &str, change: Option<(Method, serde_json::Value)>) {
+    let client_id = &format!("web-{user}");
     let client = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = format!("http://{}/logout", client.local_addr().expect("an address"));
-    let admin = cluster.admin(0).await;
     let settings = json!({
         "coreOAuth2ClientConfig": { "redirectionUris": [CALLBACK], "scopes": ["openid"] },
         "advancedOAuth2ClientConfig": { "grantTypes": ["authorization_code"] },
         "coreOpenIDClientConfig":
             { "backchannel_logout_uri": address, "backchannel_logout_session_required": true },
     });
-    cluster.register(0, &admin, "root", "web", settings).await;
-    let body = json!({"username": "demo", "userpassword": "correct horse", "subject": "u-17"});
-    cluster.administer(0, &admin, Method::POST, "/json/realms/root/users?_action=create", body).await;
-    let session = cluster.login(0, "root", "demo", "correct horse").await.expect("logs in");
+    cluster.register(0, admin, "root", client_id, settings).await;
+    let body = json!({"username": user, "userpassword": "correct horse", "subject": format!("u-{user}")});
+    cluster.administer(0, admin, Method::POST, "/json/realms/root/users?_action=create", body).await;
+    let session = cluster.login(0, "root", user, "correct horse").await.expect("logs in");
 
     let fields = [
         ("response_type", "code"),
-        ("client_id", "web"),
+        ("client_id", client_id),
         ("redirect_uri", CALLBACK),
         ("scope", "openid"),
         ("decision", "allow"),
@@ -77,7 +75,7 @@ async fn expect_logout_token(change: Option<(Method, serde_json::Value)>) {
         ("grant_type", "authorization_code"),
         ("code", code),
         ("redirect_uri", CALLBACK),
-        ("client_id", "web"),
+        ("client_id", client_id),
         ("client_secret", "client-secret"),
     ];
     let (_, tokens) = cluster.form(2, "/oauth2/access_token", &fields).await.expect("an answer");
@@ -86,8 +84,9 @@ async fn expect_logout_token(change: Option<(Method, serde_json::Value)>) {
     let logout = cluster.request(2, Method::POST, "/json/realms/root/sessions?_action=logout");
     let logout =
         logout.header("iPlanetDirectoryPro", &session).header("Accept-API-Version", "resource=4.0").json(&json!({}));
+    let path = format!("/json/realms/root/users/{user}");
     match change {
-        Some((method, body)) => drop(cluster.administer(2, &admin, method, "/json/realms/root/users/demo", body).await),
+        Some((method, body)) => drop(cluster.administer(2, admin, method, &path, body).await),
         None => assert!(logout.send().await.expect("an answer").status().is_success()),
     }
 
@@ -99,7 +98,7 @@ async fn expect_logout_token(change: Option<(Method, serde_json::Value)>) {
     stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n").await.expect("sent");
     let told = claims_of(form.strip_prefix("logout_token=").expect("a logout token"));
     for same in ["iss", "aud", "sub", "sid"] {
-        assert_eq!(told[same], id_token[same], "{same}");
+        assert_eq!(told[same], id_token[same], "{user}: {same}");
     }
     assert!(told["events"]["http://schemas.openid.net/event/backchannel-logout"].is_object());
     assert!(told["jti"].is_string() && told.get("nonce").is_none());

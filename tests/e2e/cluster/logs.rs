@@ -61,7 +61,7 @@ async fn a_node_that_is_down_is_told_once() {
 /// A refused client gets few details. Operators find the reason in the log, by the transaction id of the response.
 #[actix_web::test]
 async fn the_log_says_why_a_client_was_turned_away() {
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let admin = cluster.admin(0).await;
     cluster.register(0, &admin, "root", "svc", json!({})).await;
     let mut transactions = Vec::new();

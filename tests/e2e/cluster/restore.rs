@@ -54,7 +54,7 @@ struct Site {
 
 impl Site {
     async fn new() -> Self {
-        let cluster = Cluster::of(1).await;
+        let cluster = Cluster::single().await;
         store_secrets(&cluster).await;
 
         let admin = cluster.admin(0).await;
@@ -336,7 +336,7 @@ async fn swapped_keys_are_not_reported_as_a_loss() {
 
 #[actix_web::test]
 async fn apply_repairs_a_lost_client_secret_with_the_same_value() {
-    let mut site = Site { cluster: Cluster::of(1).await, files: tempfile::tempdir().expect("a directory") };
+    let mut site = Site { cluster: Cluster::single().await, files: tempfile::tempdir().expect("a directory") };
     let secret = "s".repeat(40);
     let client = json!({"coreOAuth2ClientConfig": {"userpassword": secret},
         "advancedOAuth2ClientConfig": {"tokenEndpointAuthMethod": "client_secret_jwt"}});

@@ -119,6 +119,7 @@ impl Site {
         };
         let tokens = async {
             while !is_done.get() {
+                tokio::time::sleep(Duration::from_millis(50)).await;
                 if let Ok(token) = self.cluster.issue(2, "svc").await
                     && self.cluster.is_active(1, "svc", &token).await == Ok(true)
                 {

@@ -1,9 +1,6 @@
 //! Client certificates (RFC 8705): who is asked for one, and what it is good for.
 
-use crate::{
-    connections::node::Node,
-    harness::{ADMIN_PASSWORD, free_port},
-};
+use crate::harness::{ADMIN_PASSWORD, Node, free_port};
 use rcgen::{CertifiedKey, KeyPair, generate_simple_self_signed};
 use rustls::{ClientConfig, RootCertStore};
 use rustls_pki_types::{PrivateKeyDer, ServerName};

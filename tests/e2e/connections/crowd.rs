@@ -1,6 +1,9 @@
 //! More connections than allowed.
 
-use crate::connections::node::{Client, Node, READY};
+use crate::harness::{
+    Node,
+    raw::{Client, READY},
+};
 
 /// Connects, sends one request, and keeps the connection open.
 async fn idle(node: &Node, address: &str) -> Client {
@@ -25,7 +28,7 @@ async fn a_crowd_at_one_address_costs_only_its_own_connections() {
     assert!(node.metric("quorate_http_connections_closed_total{outcome=\"room\"}").await >= 160.0);
     assert!(crowd[0].is_closed().await, "the oldest of the crowd went first");
     assert_eq!(crowd.last_mut().expect("one").ask(READY).await.expect("the newest stayed").status, 200);
-    assert_eq!(node.log().matches("too many HTTP connections").count(), 1, "{}", node.log());
+    assert_eq!(node.log_text().matches("too many HTTP connections").count(), 1, "{}", node.log_text());
 }
 
 /// A client that has not sent its first request yet does not count as idle.

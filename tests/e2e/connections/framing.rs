@@ -1,7 +1,10 @@
 //! RFC 9112 §6.3 and §11.2: a request is refused if a proxy and this node could disagree about its end. Following data
 //! on the connection are not processed as a request.
 
-use crate::connections::node::{Client, Node, READY};
+use crate::harness::{
+    Node,
+    raw::{Client, READY},
+};
 
 const NEXT: &str = "GET /livez HTTP/1.1\r\nHost: node\r\n\r\n";
 

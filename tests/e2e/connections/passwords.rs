@@ -1,6 +1,6 @@
 //! Passwords are slow to check on purpose. A client that sends many of them must not block other requests.
 
-use crate::connections::node::{Client, Node};
+use crate::harness::{Node, raw::Client};
 use serde_json::{Value, json};
 
 fn login(n: usize) -> String {

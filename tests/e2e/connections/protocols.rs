@@ -1,6 +1,6 @@
 //! The protocols that a TLS port offers.
 
-use crate::{connections::node::Node, harness::free_port};
+use crate::harness::{Node, free_port};
 use rustls::{ClientConfig, RootCertStore};
 use rustls_pki_types::ServerName;
 use std::{fs, sync::Arc};

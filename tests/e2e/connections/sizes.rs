@@ -1,7 +1,10 @@
 //! Request bodies over the limits get status 413 in the error format of the endpoint. Configured limits replace the
 //! defaults.
 
-use crate::connections::node::{Answer, Client, Node};
+use crate::harness::{
+    Node,
+    raw::{Answer, Client},
+};
 use serde_json::{Value, json};
 
 const FORM: &str = "application/x-www-form-urlencoded";

@@ -1,7 +1,9 @@
 //! Slow clients. The limits are short here. The tests check that connections are closed, not when.
 
-use crate::connections::node::{Client, Node, PATIENCE, READY};
-use crate::harness::free_port;
+use crate::harness::{
+    Node, PATIENCE, free_port,
+    raw::{Client, READY},
+};
 use std::time::{Duration, Instant};
 use tokio::{io::AsyncWriteExt, time::sleep};
 

@@ -1,6 +1,9 @@
 //! Shutdown of a node.
 
-use crate::connections::node::{Answer, Client, Node, READY};
+use crate::harness::{
+    Node,
+    raw::{Answer, Client, READY},
+};
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -16,9 +19,13 @@ async fn a_balancer_hears_that_a_node_stops_before_it_does() {
         sleep(Duration::from_secs(1)).await;
         assert_eq!(check(&node).await.expect("an answer").status, 200);
     }
-    node.terminate();
+    node.signal("TERM");
     let mut failed = 0;
-    while let Some(answer) = check(&node).await {
+    loop {
+        // The node waits only for a balancer that keeps its interval.
+        sleep(Duration::from_secs(1)).await;
+        let Some(answer) = check(&node).await else { break };
+
         if answer.status == 503 {
             assert!(answer.body.contains("stopping"), "{answer:?}");
             failed += 1;
@@ -29,10 +36,9 @@ async fn a_balancer_hears_that_a_node_stops_before_it_does() {
                 assert_eq!(served.status, 200);
             }
         }
-        sleep(Duration::from_millis(100)).await;
     }
     assert!(failed >= 3, "{failed} checks failed before the port was closed");
-    node.ended().await;
+    node.wait_for_exit();
 }
 
 #[tokio::test]
@@ -41,8 +47,8 @@ async fn a_node_that_nobody_checks_stops_although_clients_are_idle() {
     let mut idle = node.client().await;
     assert_eq!(idle.ask("GET /livez HTTP/1.1\r\nHost: node\r\n\r\n").await.expect("an answer").status, 200);
     sleep(Duration::from_millis(500)).await;
-    node.terminate();
+    node.signal("TERM");
     // Even half of the ten minutes would exceed the timeout of this test.
-    node.ended().await;
+    node.wait_for_exit();
     assert!(idle.is_closed().await);
 }

@@ -1,13 +1,9 @@
 //! Every declaration that the manual shows in a `yaml` block can be planned and applied on a fresh node, unchanged. Those
 //! that a page writes in an `sh` block are applied by its own commands.
 
-use crate::{
-    harness::free_port,
-    manual::{bash, guides::START_NODE, pages, root},
-};
+use crate::manual::{bash, guides::START_NODE, node::EmptyNode, pages, root};
 use regex::Regex;
 use std::{fs, sync::LazyLock};
-use tempfile::TempDir;
 
 const PLAN_AND_APPLY: &str = "
 export QUORATE_URL=http://127.0.0.1:8080/am QUORATE_ADMIN_PASSWORD=changeit-please SECRET_ORDERS=orders-secret
@@ -28,12 +24,11 @@ fn declarations(page: &str) -> Vec<&str> {
 }
 
 /// Returns what the commands print if one of them fails.
-fn failure(declaration: &str) -> Option<String> {
-    let dir = TempDir::new().expect("a directory");
+fn failure(node: &EmptyNode, declaration: &str) -> Option<String> {
+    let dir = node.copy();
     fs::write(dir.path().join("example.yaml"), declaration).expect("written");
 
-    let address = format!("127.0.0.1:{}", free_port());
-    let script = format!("{START_NODE}{PLAN_AND_APPLY}").replace("127.0.0.1:8080", &address);
+    let script = node.with_address(&format!("{START_NODE}{PLAN_AND_APPLY}"));
     let run = bash(&script, dir.path()).output().expect("bash");
 
     let printed = [run.stdout, run.stderr].concat();
@@ -45,13 +40,15 @@ fn every_declaration_applies() {
     let mut all_pages = pages(&root().join("docs"));
     all_pages.extend(["README.md", "examples/README.md"].map(|page| root().join(page)));
 
+    let node = EmptyNode::new();
     let mut checked = 0;
     let mut failures = Vec::new();
     for page in all_pages {
         let text = fs::read_to_string(&page).expect("the page");
         for declaration in declarations(&text) {
             checked += 1;
-            failures.extend(failure(declaration).map(|printed| format!("{}:\n{declaration}{printed}", page.display())));
+            let printed = failure(&node, declaration);
+            failures.extend(printed.map(|printed| format!("{}:\n{declaration}{printed}", page.display())));
         }
     }
 

@@ -1,17 +1,13 @@
-//! The commands of every guide work on a fresh node, and print what the guide shows. Needs `curl`, `jq` and `openssl`.
+//! The commands of every guide work on an empty node, and print what the guide shows. Needs `curl`, `jq` and `openssl`.
 //!
 //! The `sh` blocks of a page run in order, in one shell, in the node's working directory. A `text` or `json` block that
 //! directly follows one is its standard output; a block without one must print nothing. In the shown output, `…` stands for
 //! any text. Whitespace and numbers with four or more digits are ignored. Commands that cannot run here are in `console`
 //! blocks. `MANUAL_PAGE=mfa` checks only the pages whose path contains that text.
 
-use crate::{
-    harness::free_port,
-    manual::{bash, pages, root},
-};
+use crate::manual::{bash, node::EmptyNode, pages, root};
 use regex::Regex;
 use std::{env, fs, path::Path, sync::LazyLock, thread};
-use tempfile::TempDir;
 
 pub const START_NODE: &str = r#"
 set -e
@@ -50,9 +46,9 @@ fn is_shown_as(printed: &str, shown: &str) -> bool {
 }
 
 /// Runs the commands of a page, and describes what differs from the page.
-fn differences(page: &Path) -> Vec<String> {
-    let (dir, address) = (TempDir::new().expect("a directory"), format!("127.0.0.1:{}", free_port()));
-    let with_free_port = |script: &str| script.replace("127.0.0.1:8080", &address);
+fn differences(node: &EmptyNode, page: &Path) -> Vec<String> {
+    let dir = node.copy();
+    let with_free_port = |script: &str| node.with_address(script);
     fs::create_dir(dir.path().join("examples")).expect("created");
     for file in ["examples/session.sh", "examples/stock.yaml"] {
         let text = fs::read_to_string(root().join(file)).expect(file);
@@ -95,8 +91,10 @@ fn commands_print_what_their_page_shows() {
     pages.retain(|page| page.to_string_lossy().contains(&wanted));
     assert!(!pages.is_empty(), "no page matches MANUAL_PAGE");
     let found: Vec<String> = thread::scope(|scope| {
-        let share =
-            |first| pages.iter().skip(first).step_by(THREADS).flat_map(|page| differences(page)).collect::<Vec<_>>();
+        let share = |first| {
+            let node = EmptyNode::new();
+            pages.iter().skip(first).step_by(THREADS).flat_map(|page| differences(&node, page)).collect::<Vec<_>>()
+        };
         let threads: Vec<_> = (0..THREADS).map(|first| scope.spawn(move || share(first))).collect();
         threads.into_iter().flat_map(|thread| thread.join().expect("no panic")).collect()
     });

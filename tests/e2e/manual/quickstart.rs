@@ -41,7 +41,7 @@ fn the_quickstart_works_with_a_real_gateway() {
 
 #[test]
 fn the_readme_has_the_five_commands_of_the_quickstart() {
-    let (page, readme) = (read(PAGE), read("README.md").replace("target/quick/quorate", "quorate"));
+    let (page, readme) = (read(PAGE), read("README.md").replace("target/debug/quorate", "quorate"));
     let (commands, _) = &examples(&page)[0];
     assert_eq!(commands.replace("\\\n", "").lines().count(), 5, "{commands}");
     assert!(readme.contains(commands), "the README differs from:\n{commands}");

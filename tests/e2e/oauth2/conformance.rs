@@ -2,11 +2,11 @@
 //! published suite. It runs most tests once for each plan: basic, implicit, hybrid, and each of them with `form_post`.
 //! [`FLOWS`] lists these variants.
 
-use crate::harness::{Cluster, http_client};
+use crate::harness::{Cluster, http_client, shared::Shared};
 use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode, decode_header, jwk::JwkSet};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 const CALLBACK: &str = "https://rp.example.com/callback";
 const SECRET: &str = "client-secret";
@@ -44,8 +44,8 @@ struct Tokens {
 }
 
 impl Party {
-    async fn new() -> Self {
-        let cluster = Cluster::of(1).await;
+    async fn start_provider() -> Cluster {
+        let cluster = Cluster::single().await;
         let admin = cluster.admin(0).await;
         let scopes = ["openid", "profile", "email", "address", "phone"];
         let client = json!({
@@ -75,6 +75,14 @@ impl Party {
         });
         let path = "/json/realms/root/realm-config/services/oauth-oidc";
         cluster.administer(0, &admin, Method::PUT, path, provider).await;
+        cluster
+    }
+
+    /// The tests share the provider, whose configuration they do not change. Each has its own session.
+    async fn new() -> Self {
+        static PROVIDER: Shared = Shared::new();
+        let cluster = PROVIDER.join(Self::start_provider()).await;
+
         let session = cluster.login(0, "root", "demo", "Passw0rd!").await.expect("logs in");
         let keys = cluster.request(0, Method::GET, "/oauth2/connect/jwk_uri").send().await.expect("an answer");
         let keys = keys.json().await.expect("a key set");
@@ -359,7 +367,8 @@ async fn a_login_that_is_too_old_is_not_enough() {
             break;
         }
         answers += 1;
-        assert!(answers < 10_000, "the session stays young");
+        assert!(answers < 600, "the session stays young");
+        tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
 

@@ -83,7 +83,7 @@ const RESTRICTED: &str = "apis:
 
 #[actix_web::test]
 async fn explain_simulates_the_login_the_scopes_the_host_and_an_upgrade() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     it.write("ann.json", &json!({"user": {"ann": {"username": "ann", "userpassword": "&{secret:shared}"}}}));
     it.save("stock.yaml", format!("{CALLER}{RESTRICTED}"));
     it.run(&["apply"], 0);
@@ -111,7 +111,7 @@ async fn explain_simulates_the_login_the_scopes_the_host_and_an_upgrade() {
 
 #[actix_web::test]
 async fn plan_and_apply_print_a_warning_for_a_test_without_a_route() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let text = format!("{CALLER}{RESTRICTED}    tests:\n      - {{path: /paymnets, expect: deny}}\n");
     let file = it.save("stock.yaml", &text);
     let place = format!("stock.yaml: line {}: tests[0]: GET /paymnets without a token", text.lines().count());

@@ -36,7 +36,7 @@ impl Described {
         path
     }
 
-    /// Returns an object of the top-level realm without its revision; null if it does not exist.
+    /// Returns an object of the test's realm without its revision; null if it does not exist.
     async fn object(&self, path: &str) -> Value {
         let (status, mut object) = self.read(&format!("{ROOT}/{path}")).await;
         if status == StatusCode::NOT_FOUND {
@@ -48,12 +48,13 @@ impl Described {
     }
 
     async fn put(&self, path: &str, body: Value) {
-        self.cluster.administer(0, &self.admin, Method::PUT, &format!("{ROOT}/{path}"), body).await;
+        let path = self.path(&format!("{ROOT}/{path}"));
+        self.cluster.administer(0, &self.admin, Method::PUT, &path, body).await;
     }
 
     /// Returns the scopes that `orders` gets for `stock`, or the error.
     pub(super) async fn granted(&self) -> Value {
-        let request = self.cluster.request(0, Method::POST, "/oauth2/access_token");
+        let request = self.cluster.request(0, Method::POST, &self.path("/oauth2/access_token"));
         let request = request.basic_auth("orders", Some(self.secret)).header("Connection", "close");
         let response = request.form(&[("grant_type", "client_credentials"), ("audience", "stock")]).send().await;
         let body: Value = response.expect("a response").json().await.expect("JSON");
@@ -112,7 +113,7 @@ async fn one_file_leads_from_an_empty_server_to_a_token() {
 
 #[actix_web::test]
 async fn a_copy_of_a_file_may_withdraw_access_and_change_nothing_else() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let original = it.save("stock.yaml", STOCK);
     it.run_on(&original, &["apply"], 0);
     let widened = it.save("widened.yaml", STOCK.replace("scopes: [read]", "scopes: [read, write]"));
@@ -128,7 +129,7 @@ async fn a_copy_of_a_file_may_withdraw_access_and_change_nothing_else() {
 
 #[actix_web::test]
 async fn teams_share_a_realm_without_affecting_each_other() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let platform = it.save("platform/till.json", json!({"application": {"till": {}}}).to_string());
     let stock = it.save("stock/api.yaml", STOCK);
     let both = "clients: {orders: }\napis:\n  billing: {scopes: [pay]}\n  Invoices: {scopes: [read]}\n";
@@ -167,7 +168,7 @@ async fn teams_share_a_realm_without_affecting_each_other() {
 
 #[actix_web::test]
 async fn objects_are_created_and_deleted_in_the_order_of_their_references() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let api = |name: &str| {
         let access = [json!({"client": "orders", "group": "staff", "scopes": ["read"]})];
         json!({"apis": {name: {"scopes": ["read"], "resources": ["https://stock.example.com"], "access": access}}})
@@ -253,7 +254,7 @@ async fn files_are_read_as_editors_save_them() {
 
 #[actix_web::test]
 async fn mistakes_name_file_line_and_field_and_change_nothing() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     it.save("a.yaml", STOCK);
     let api = |rest: &str| format!("apis:\n  hr:\n    scopes: [read]\n{rest}\n");
     for (text, message) in [
@@ -343,7 +344,7 @@ async fn an_export_reproduces_apis_and_issuers() {
 
 #[actix_web::test]
 async fn a_policy_administrator_imports_apis() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let password = it.save("password.txt", "pat's password");
     it.put("users/pat", json!({"username": "pat", "userpassword": "pat's password"})).await;
     it.put("groups/owners", json!({"members": {"uniqueMember": ["pat"]}, "privileges": {"PolicyAdmin": true}})).await;
@@ -360,7 +361,7 @@ async fn a_policy_administrator_imports_apis() {
 
 #[actix_web::test]
 async fn one_apply_moves_an_address_between_enforcing_apis() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let api = |hosts: &[&str]| json!({"scopes": ["read"], "hosts": hosts, "basePath": "/b"});
     let rest = json!({"scopes": ["read"], "hosts": ["shared.test"], "enforcement": "report"});
     let write =
@@ -385,7 +386,7 @@ async fn one_apply_moves_an_address_between_enforcing_apis() {
 
 #[actix_web::test]
 async fn nested_apis_are_renamed_and_deleted_by_one_apply() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let api = |base_path: &str, enforcement: &str| json!({"scopes": ["read"], "hosts": ["a.example.com"], "basePath": base_path, "enforcement": enforcement});
     let with_inner = |name: &str, inner: Value| json!({"apis": {"rest": api("/", "report"), name: inner}});
     it.write("apis.json", &with_inner("old", api("/billing", "enforce")));

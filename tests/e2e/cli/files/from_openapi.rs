@@ -70,7 +70,7 @@ fn convert(directory: &Path, args: &[&str], status: i32) -> String {
 
 #[actix_web::test]
 async fn a_server_decides_as_the_document_says() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let (directory, file) = (it.directory.path(), it.directory.path().join("bank.yaml"));
     fs::write(directory.join("openapi.yaml"), DOCUMENT).expect("written");
 

@@ -119,7 +119,7 @@ async fn a_file_leaves_what_scim_has_given() {
 
 #[actix_web::test]
 async fn a_prune_deletes_only_groups_that_files_have_created() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     add_users(&it, "", &["ada", "bob"]).await;
     it.send(Method::PUT, "groups/old", json!({"members": {"uniqueMember": ["ada"]}})).await;
 
@@ -149,7 +149,7 @@ async fn a_prune_deletes_only_groups_that_files_have_created() {
 
 #[actix_web::test]
 async fn an_unchanged_file_gives_a_namesake_no_membership() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     add_users(&it, "", &["bob"]).await;
     it.send(Method::PUT, "groups/night", json!({})).await;
     apply(&it, "groups: {ops: {members: [bob], subgroups: [night]}}", &[], 0);

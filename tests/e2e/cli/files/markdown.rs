@@ -22,7 +22,7 @@ apis:
 const UNCHANGED: &str = "Access is unchanged";
 
 async fn applied() -> Described {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     it.run_on(&it.save("stock.yaml", FILE), &["apply"], 0);
     it
 }
@@ -183,7 +183,7 @@ async fn access_is_not_called_unchanged_after_a_failure_or_an_unanalyzed_change(
 
 #[actix_web::test]
 async fn text_stays_text_and_a_long_comment_keeps_what_matters_most() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
 
     let hostile = json!({"clients": {"web": {}}, "groups": {"` @all <b>\n/merge\u{202e}": {"subgroups": ["none"]}}});
     let text = comment(&it, &hostile.to_string(), 1);

@@ -26,7 +26,7 @@ async fn replace_sam(it: &Described) {
 
 #[actix_web::test]
 async fn an_unchanged_file_gives_a_namesake_no_rule() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     create_sam(&it).await;
     let file = it.save("stock.yaml", STOCK);
     it.run(&["apply"], 0);
@@ -64,7 +64,7 @@ async fn an_export_without_users_gives_a_namesake_no_policy_and_no_group() {
 
 #[actix_web::test]
 async fn files_mean_the_group_that_they_create_again() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let mut export = client("portal", &["api"]);
     export["application"]["portal"]["coreOpenIDClientConfig"] = json!({"allowedGroups": ["staff"]});
     export["userGroup"] = json!({"staff": {"username": "staff"}, "all": {"username": "all", "subgroups": ["staff"]}});
@@ -81,7 +81,7 @@ async fn files_mean_the_group_that_they_create_again() {
 
 #[actix_web::test]
 async fn a_withdrawal_gets_through_while_the_file_names_a_leaver() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     create_sam(&it).await;
     it.save("stock.yaml", STOCK);
     it.run(&["apply"], 0);
@@ -102,7 +102,7 @@ async fn a_withdrawal_gets_through_while_the_file_names_a_leaver() {
 
 #[actix_web::test]
 async fn a_declared_leaver_gives_a_namesake_no_password_and_no_privilege() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let declare = |user: &str, group: &str| {
         let user = json!({user: {"username": user, "userpassword": "&{secret:shared}"}});
         let group = json!({group: {"username": group, "privileges": {"RealmAdmin": true}}});

@@ -14,9 +14,8 @@ workloadIssuers:
   ci: {issuer: "https://127.0.0.1:1"}
 "#;
 
-/// Starts a node with the team `hr`, and its member `hana`.
-async fn with_team() -> Described {
-    let it = Described::new().await;
+/// Adds the team `hr`, and its member `hana`.
+fn with_team(it: Described) -> Described {
     let people = json!({
         "user": {"hana": {"username": "hana", "userpassword": "hana's password"}},
         "userGroup": {"hr": {"members": {"uniqueMember": ["hana"]}}},
@@ -36,7 +35,7 @@ fn as_member(it: &Described, command: &[&str], declaration: &str, status: i32) -
 
 #[actix_web::test]
 async fn a_file_restores_nothing_that_an_administrator_has_ended() {
-    let it = with_team().await;
+    let it = with_team(Described::in_realm().await);
     let file = |secret: &str, lifetime: u64| {
         let api = json!({"scopes": ["read"], "tokenLifetime": lifetime});
         format!("clients: {{hr-app: {{secret: {secret}}}}}\napis: {{hr-staff: {api}}}")
@@ -58,7 +57,7 @@ async fn a_file_restores_nothing_that_an_administrator_has_ended() {
 
 #[actix_web::test]
 async fn an_administrator_lists_and_releases_holds_by_command() {
-    let it = with_team().await;
+    let it = with_team(Described::in_realm().await);
     let file = "clients: {hr-app: {}}\napis: {hr-staff: {scopes: [read], forwardGroups: [hr]}}";
     let holds =
         |args: &[&str], name: &str, status: i32| it.run_on(Path::new(name), &[&["holds"], args].concat(), status);
@@ -78,7 +77,7 @@ async fn an_administrator_lists_and_releases_holds_by_command() {
 
 #[actix_web::test]
 async fn a_team_binds_workloads_in_its_file() {
-    let it = with_team().await;
+    let it = with_team(Described::new().await);
     let file = |claims: &str| format!("clients:\n  hr-app:\n    workloads: [{{issuer: ci, claims: {{{claims}}}}}]");
     let stored = async |it: &Described| it.read(&format!("{CLIENTS}/hr-app")).await.1["workloads"].clone();
     as_member(&it, &["apply"], "clients: {hr-app: {}}", 0);
@@ -103,7 +102,7 @@ async fn a_team_binds_workloads_in_its_file() {
 
 #[actix_web::test]
 async fn a_file_hands_a_client_without_a_secret_to_a_team() {
-    let it = with_team().await;
+    let it = with_team(Described::in_realm().await);
     for fields in ["", "owners: [{team: hr}]"] {
         it.run_on(&it.save("client.yaml", format!("clients: {{orders: {{{fields}}}}}")), &["import"], 0);
     }

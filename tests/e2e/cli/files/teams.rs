@@ -8,8 +8,10 @@ const ROOT: &str = "/json/realms/root";
 
 impl Described {
     pub(super) async fn send(&self, method: Method, path: &str, body: Value) -> Value {
+        let path = self.path(&format!("{ROOT}/{path}"));
+
         // A new connection: the node may have closed the last one while a command ran.
-        let request = self.cluster.request(0, method, &format!("{ROOT}/{path}")).header("Connection", "close");
+        let request = self.cluster.request(0, method, &path).header("Connection", "close");
         let request = request.header("iPlanetDirectoryPro", &self.admin).header("Accept-API-Version", "protocol=2.1");
         let response = request.json(&body).send().await.expect("a response");
 
@@ -22,7 +24,7 @@ impl Described {
 
 #[actix_web::test]
 async fn the_line_of_an_approval_applies_as_the_requested_rule() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let declaration = r#"
 clients:
   "123": {secret: "&{secret:shared}"}
@@ -81,7 +83,7 @@ apis:
 
 #[actix_web::test]
 async fn a_member_names_no_direct_owner_in_a_file_and_its_removal_names_those_that_exist() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let password = it.save("password.txt", "carl's password");
     it.send(Method::PUT, "users/carl", json!({"userpassword": "carl's password"})).await;
     it.send(Method::PUT, "groups/contractors", json!({"members": {"uniqueMember": ["carl"]}})).await;
@@ -108,7 +110,7 @@ async fn a_member_names_no_direct_owner_in_a_file_and_its_removal_names_those_th
 
 #[actix_web::test]
 async fn the_default_owner_of_a_new_client_is_no_deviation() {
-    let it = Described::new().await;
+    let it = Described::in_realm().await;
     let password = it.save("password.txt", "carl's password");
     it.send(Method::PUT, "users/carl", json!({"userpassword": "carl's password"})).await;
     it.send(Method::PUT, "groups/contractors", json!({"members": {"uniqueMember": ["carl"]}})).await;

@@ -8,7 +8,7 @@ use std::fs;
 
 #[actix_web::test]
 async fn variables_travel_and_secrets_stay() {
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let dir = tempfile::tempdir().expect("a directory");
     let path = |name: &str| dir.path().join(name).to_str().expect("text").to_owned();
     let (key, all, many) = (path("key"), path("all.json"), path("many"));
@@ -52,7 +52,7 @@ async fn variables_travel_and_secrets_stay() {
         let (variable, secret) = verdicts(&cluster, file);
         assert_eq!((variable.as_str(), secret.0.as_str()), ("unchanged", "unchanged"), "{file}");
     }
-    let other = Cluster::of(1).await;
+    let other = Cluster::single().await;
     let (variable, secret) = verdicts(&other, &all);
     assert_eq!((variable.as_str(), secret.0.as_str()), ("created", "unsupported"));
     assert!(secret.2.contains("quorate esv set-secret esv-mail-key"), "{}", secret.2);

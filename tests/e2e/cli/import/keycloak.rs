@@ -1,7 +1,7 @@
 //! An import of a Keycloak realm grants no more than Keycloak did.
 
 use super::{fixture, run, text};
-use crate::harness::{Cluster, merge};
+use crate::harness::{Cluster, merge, shared::OwnRealm};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
@@ -17,23 +17,21 @@ struct Realm {
     cluster: Cluster,
     admin: String,
     /// Value for `--realm`.
-    name: &'static str,
+    name: String,
     /// Its part of a URL.
-    path: &'static str,
+    path: String,
 }
 
 impl Realm {
     async fn top_level() -> Self {
-        let cluster = Cluster::of(1).await;
+        let cluster = Cluster::single().await;
         let admin = cluster.admin(0).await;
-        Self { cluster, admin, name: "/", path: "root" }
+        Self { cluster, admin, name: "/".into(), path: "root".into() }
     }
 
     async fn new() -> Self {
-        let Self { cluster, admin, .. } = Self::top_level().await;
-        let body = json!({"name": "shop", "parentPath": "/", "active": true, "aliases": []});
-        cluster.administer(0, &admin, Method::POST, "/json/global-config/realms?_action=create", body).await;
-        Self { cluster, admin, name: "shop", path: "root/realms/shop" }
+        let OwnRealm { cluster, admin, name } = OwnRealm::new().await;
+        Self { cluster, admin, path: format!("root/realms/{name}"), name }
     }
 
     /// Imports a directory with these files.
@@ -43,7 +41,7 @@ impl Realm {
             fs::write(directory.path().join(format!("{number}.json")), content.to_string()).unwrap();
         }
 
-        let command = ["import", "--realm", self.name, directory.path().to_str().unwrap()];
+        let command = ["import", "--realm", &self.name, directory.path().to_str().unwrap()];
         run(&self.cluster, 0, &[&command[..], options].concat())
     }
 
@@ -62,7 +60,7 @@ impl Realm {
     }
 
     async fn session(&self, user: &str) -> Option<String> {
-        self.cluster.login(0, self.path, user, PASSWORD).await
+        self.cluster.login(0, &self.path, user, PASSWORD).await
     }
 
     fn endpoint(&self, method: Method, name: &str) -> reqwest::RequestBuilder {
@@ -337,7 +335,7 @@ async fn a_password_that_keycloak_no_longer_accepts_is_removed() {
     assert_eq!(report.matches("the password of an earlier import is removed").count(), 2, "{report}");
     assert_eq!(realm.session("unused").await, None);
     assert_eq!(realm.session("rehashed").await, None);
-    assert!(realm.cluster.login(0, realm.path, "own", "Set-in-this-realm-7").await.is_some());
+    assert!(realm.cluster.login(0, &realm.path, "own", "Set-in-this-realm-7").await.is_some());
 
     import(names.map(|name| user(name, json!({}))));
     assert!(realm.session("rehashed").await.is_some());

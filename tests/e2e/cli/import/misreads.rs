@@ -6,7 +6,7 @@ use std::fs;
 
 #[actix_web::test]
 async fn a_file_is_read_as_its_author_meant_it_or_fails_strict() {
-    let (cluster, dir) = (Cluster::of(1).await, tempfile::tempdir().unwrap());
+    let (cluster, dir) = (Cluster::single().await, tempfile::tempdir().unwrap());
     let client =
         |seconds| format!(r#"[{{"clientId": "b", "clientSecret": "b-secret", "tokenExpirationSeconds": {seconds}}}]"#);
     for (name, content, is_exact, expected) in [
@@ -57,7 +57,7 @@ async fn a_file_is_read_as_its_author_meant_it_or_fails_strict() {
 
 #[actix_web::test]
 async fn doctor_names_unsafe_settings_with_their_fix() {
-    let output = run(&Cluster::of(1).await, 0, &["doctor"]);
+    let output = run(&Cluster::single().await, 0, &["doctor"]);
     assert!(
         output.status.code() == Some(3)
             && text(&output).contains("mfaPolicy")

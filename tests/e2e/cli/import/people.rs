@@ -84,7 +84,7 @@ fn export(cluster: &Cluster) -> Value {
 
 #[actix_web::test]
 async fn journeys_scripts_users_and_groups_work_once_they_are_imported() {
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let admin = cluster.admin(0).await;
     for (file, realm) in FORMS {
         let site = Site { cluster: &cluster, realm };
@@ -157,7 +157,7 @@ async fn journeys_scripts_users_and_groups_work_once_they_are_imported() {
 
 #[actix_web::test]
 async fn what_was_exported_with_its_users_makes_another_node_alike() {
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     for (file, _) in FORMS {
         let output = run(&cluster, 0, &["import", fixture(file).to_str().expect("text")]);
         assert_eq!(output.status.code(), Some(0), "{}", text(&output));
@@ -175,7 +175,7 @@ async fn what_was_exported_with_its_users_makes_another_node_alike() {
     }
     let original = export(&cluster);
     for place in [&one, &many] {
-        let other = Cluster::of(1).await;
+        let other = Cluster::single().await;
         let copy = run(&other, 0, &["import", place.to_str().expect("text"), "--json"]);
         assert_eq!(copy.status.code(), Some(0), "{}", text(&copy));
         let told = report(&copy);

@@ -8,7 +8,7 @@ use std::fs;
 
 #[actix_web::test]
 async fn users_of_each_format_keep_password_subject_status_and_groups() {
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let admin = cluster.admin(0).await;
     for (file, realm) in
         ["people.ldif", "people.csv", "auth0.ndjson", "keycloak.json"].into_iter().zip(["a", "b", "c", "d"])
@@ -55,7 +55,7 @@ async fn users_of_each_format_keep_password_subject_status_and_groups() {
 
 #[actix_web::test]
 async fn what_is_not_imported_is_named() {
-    let (cluster, dir) = (Cluster::of(1).await, tempfile::tempdir().unwrap());
+    let (cluster, dir) = (Cluster::single().await, tempfile::tempdir().unwrap());
     let cases: [(&str, &[u8], &str); 9] = [
         ("a.csv", b"username,sn\nfirst,A\nsecond,\"B", "line 3: a quote is not closed"),
         ("a.csv", b"username,shoe size\nfirst,44", "created     adapted"),
@@ -86,7 +86,7 @@ async fn what_is_not_imported_is_named() {
 
 #[actix_web::test]
 async fn plain_passwords_and_deleted_users_need_their_options() {
-    let (cluster, dir) = (Cluster::of(1).await, tempfile::tempdir().unwrap());
+    let (cluster, dir) = (Cluster::single().await, tempfile::tempdir().unwrap());
     let (file, admin) = (dir.path().join("a.csv"), cluster.admin(0).await);
     let rows = "ann,correct horse,staff\nbob,see the old system,\ncyd,see the old system,\ndee,see the old system,\n";
     fs::write(&file, format!("username,password,groups\n{rows}")).unwrap();
@@ -109,7 +109,7 @@ async fn plain_passwords_and_deleted_users_need_their_options() {
 
 #[actix_web::test]
 async fn a_hash_in_an_am_export_is_set_once() {
-    let (cluster, dir) = (Cluster::of(1).await, tempfile::tempdir().unwrap());
+    let (cluster, dir) = (Cluster::single().await, tempfile::tempdir().unwrap());
     let (file, users) = (dir.path().join("a.json"), fs::read_to_string(fixture("users/people.csv")).unwrap());
     let hash = users.trim_end().rsplit(';').next().unwrap();
     fs::write(&file, json!({"user": {"kim": {"userpassword": hash}}}).to_string()).unwrap();
@@ -125,7 +125,7 @@ async fn a_hash_in_an_am_export_is_set_once() {
 
 #[actix_web::test]
 async fn a_keycloak_export_gives_a_working_realm() {
-    let (cluster, path) = (Cluster::of(1).await, fixture("users").join("keycloak-realm.json"));
+    let (cluster, path) = (Cluster::single().await, fixture("users").join("keycloak-realm.json"));
     let import =
         || text(&run(&cluster, 0, &["import", "--plain-passwords", "--no-token-profile", path.to_str().unwrap()]));
     let report = import();
@@ -165,7 +165,7 @@ async fn a_keycloak_export_gives_a_working_realm() {
 
 #[actix_web::test]
 async fn directories_and_auth0_are_read_as_they_are_delivered() {
-    let (cluster, dir) = (Cluster::of(1).await, tempfile::tempdir().unwrap());
+    let (cluster, dir) = (Cluster::single().await, tempfile::tempdir().unwrap());
     let hash = "$6$somesalt$/6/DOZ6XPt8TWos3ywDgUa/X8vByGWTZbxM1kg0wDOnc1co.8iO54MmmQYM15M1SFjcHgitRT279chPGc8rts0";
     let people = format!(
         "dn: uid=ann,o=x\nobjectClass: acmeStaff\nuid: ann\nuserPassword: {{CRYPT}}{hash}\n\n\

@@ -65,7 +65,7 @@ async fn only_checks_with_a_token_of_the_realm_count_as_those_of_callers() {
 async fn the_tokens_of_a_deleted_or_inactive_client_count_as_those_of_callers() {
     const CLIENT: &str = "/json/realm-config/agents/OAuth2Client/svc";
 
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let admin = cluster.admin(0).await;
     cluster.register(0, &admin, "root", "svc", json!({})).await;
     let mut tokens = Vec::new();
@@ -86,7 +86,7 @@ async fn the_tokens_of_a_deleted_or_inactive_client_count_as_those_of_callers() 
 
 #[tokio::test]
 async fn a_token_for_another_audience_counts_only_if_the_rules_name_its_client() {
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let admin = cluster.admin(0).await;
     for client in ["svc", "stray"] {
         cluster.register(0, &admin, "root", client, json!({})).await;
@@ -104,7 +104,7 @@ async fn a_token_for_another_audience_counts_only_if_the_rules_name_its_client()
 async fn logins_and_scim_requests_are_counted_in_realms_that_exist() {
     const FAILURES: &str = r#"quorate_realm_logins_total{realm="/alpha",outcome="failure"}"#;
 
-    let cluster = Cluster::of(1).await;
+    let cluster = Cluster::single().await;
     let admin = cluster.admin(0).await;
     let realm = json!({"name": "alpha", "parentPath": "/", "active": true, "aliases": []});
     cluster.administer(0, &admin, Method::POST, "/json/global-config/realms?_action=create", realm).await;

@@ -1,29 +1,18 @@
 //! A single node with its own settings, and clients that send raw bytes.
 
-use crate::harness::{ADMIN_PASSWORD, free_port, plain_command};
+use super::{Cluster, Node, Outside, PATIENCE, http_client};
 use std::{
     net::SocketAddr,
-    path::PathBuf,
-    process::{Child, Command, Stdio},
+    process::{Command, Stdio},
     time::{Duration, Instant},
 };
-use tempfile::TempDir;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpSocket, TcpStream},
     time::{sleep, timeout},
 };
 
-/// Timeout for all conditions.
-pub const PATIENCE: Duration = Duration::from_secs(60);
-
 pub const READY: &str = "GET /readyz HTTP/1.1\r\nHost: node\r\n\r\n";
-
-pub struct Node {
-    pub http: SocketAddr,
-    child: Child,
-    dir: TempDir,
-}
 
 /// HTTP response.
 #[derive(Debug, PartialEq)]
@@ -33,8 +22,15 @@ pub struct Answer {
     pub body: String,
 }
 
-fn free_address() -> SocketAddr {
-    SocketAddr::from(([127, 0, 0, 1], free_port()))
+/// Returns a command that runs `command` with a limit on open files.
+fn with_file_limit(command: &Command, files: u32) -> Command {
+    let variables = command.get_envs().filter_map(|(name, value)| Some((name, value?)));
+
+    let mut shell = Command::new("sh");
+    shell.env_clear().envs(variables).stdin(Stdio::null());
+    shell.arg("-c").arg(format!("ulimit -n {files} && exec \"$0\" \"$@\""));
+    shell.arg(command.get_program()).args(command.get_args());
+    shell
 }
 
 impl Node {
@@ -45,53 +41,33 @@ impl Node {
 
     /// Like [`with`](Self::with), with a limit on open files.
     pub async fn limited(files: Option<u32>, settings: &[(&str, &str)]) -> Self {
-        let dir = tempfile::tempdir().expect("a directory");
-        let (http, peer) = (free_address(), free_address());
-        let plain = plain_command();
-        let mut command = match files {
-            None => plain,
-            Some(files) => {
-                let mut shell = Command::new("sh");
-                shell
-                    .env_clear()
-                    .stdin(Stdio::null())
-                    .arg("-c")
-                    .arg(format!("ulimit -n {files} && exec \"$0\" \"$@\""));
-                shell.arg(plain.get_program());
-                shell
-            }
-        };
-        let log = std::fs::File::create(dir.path().join("log")).expect("a log file");
-        command
-            .args(["serve", "--dev", "--http", &http.to_string(), "--peer", &peer.to_string(), "--data-dir"])
-            .arg(dir.path().join("data"))
-            .env("QUORATE_ADMIN_PASSWORD", ADMIN_PASSWORD)
-            .envs(settings.iter().map(|(name, value)| (format!("QUORATE_{name}"), value)))
-            .stdout(log.try_clone().expect("a second handle"))
-            .stderr(log);
-        let mut node = Self { http, child: command.spawn().expect("the node starts"), dir };
+        // The first start stores the base URL, whose default depends on TLS.
+        let has_tls = settings.iter().any(|(name, _)| *name == "TLS_CERT");
+        let mut cluster = if has_tls { Cluster::prepared(1, None) } else { Cluster::from_image().await };
+        let mut node = cluster.nodes.remove(0);
+
+        let mut command = node.command();
+        command.env_remove("QUORATE_BASE_URL");
+        command.envs(settings.iter().map(|(name, value)| (format!("QUORATE_{name}"), value)));
+        if let Some(files) = files {
+            command = with_file_limit(&command, files);
+        }
+        node.spawn(&mut command);
+
         let start = Instant::now();
         // These clients do not support TLS, so use the management port if there is one.
         let management = settings.iter().find(|(name, _)| *name == "MANAGEMENT");
-        let clear = management.map_or(http, |(_, address)| address.parse().expect("an address"));
+        let clear = management.map_or(node.http, |(_, address)| address.parse().expect("an address"));
         loop {
             if let Ok(mut client) = Client::try_from("127.0.0.1", clear).await
                 && client.ask(READY).await.is_some_and(|answer| answer.status == 200)
             {
                 return node;
             }
-            assert!(node.child.try_wait().expect("a child of ours").is_none(), "the node died: {}", node.log());
-            assert!(start.elapsed() < PATIENCE, "the node does not get ready: {}", node.log());
+            assert!(node.is_running(), "the node died: {}", node.log_tail());
+            assert!(start.elapsed() < PATIENCE, "the node does not get ready: {}", node.log_tail());
             sleep(Duration::from_millis(20)).await;
         }
-    }
-
-    pub fn log(&self) -> String {
-        std::fs::read_to_string(self.log_file()).unwrap_or_default()
-    }
-
-    fn log_file(&self) -> PathBuf {
-        self.dir.path().join("log")
     }
 
     pub async fn client(&self) -> Client {
@@ -113,39 +89,8 @@ impl Node {
 
     /// Returns an SSO token of amAdmin.
     pub async fn admin(&self) -> String {
-        let login = format!(
-            "POST /am/json/realms/root/authenticate HTTP/1.1\r\nHost: node\r\nX-Requested-With: test\r\n\
-             X-OpenAM-Username: amAdmin\r\nX-OpenAM-Password: {ADMIN_PASSWORD}\r\nAccept-API-Version: resource=2.1\r\n\
-             Content-Type: application/json\r\nContent-Length: 2\r\n\r\n{{}}"
-        );
-        let answer = self.client().await.ask(&login).await.expect("an answer");
-        let body: serde_json::Value = serde_json::from_str(&answer.body).expect("JSON");
-        body["tokenId"].as_str().expect("a token").to_owned()
-    }
-
-    /// Sends SIGTERM to the node, without waiting.
-    pub fn terminate(&self) {
-        let sent = Command::new("kill").args(["-TERM", &self.child.id().to_string()]).status();
-        assert!(sent.expect("kill runs").success());
-    }
-
-    /// Waits until the process has ended.
-    pub async fn ended(&mut self) {
-        let start = Instant::now();
-        while self.child.try_wait().expect("a child of ours").is_none() {
-            assert!(start.elapsed() < PATIENCE, "the node does not stop: {}", self.log());
-            sleep(Duration::from_millis(5)).await;
-        }
-    }
-}
-
-impl Drop for Node {
-    fn drop(&mut self) {
-        drop(self.child.kill());
-        drop(self.child.wait());
-        if std::thread::panicking() {
-            eprintln!("log of the node:\n{}", self.log());
-        }
+        let outside = Outside { client: http_client(), http: vec![self.http.port()] };
+        outside.admin(0).await
     }
 }
 
