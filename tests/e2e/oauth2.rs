@@ -4,10 +4,8 @@
 //! |------------------|-------------------------------------------------------------------------|
 //! | `walk_throughs`  | API-to-API: the requests that administrators and clients send, in order |
 //! | `decisions`      | policy decisions reflect the last write, on any node                    |
-//! | `client_library` | the `openidconnect` crate, from discovery to revocation                 |
 //! | `conformance`    | the tests of the OpenID Foundation for providers                        |
 
-mod client_library;
 mod conformance;
 mod decisions;
 mod walk_throughs;

@@ -1,5 +1,9 @@
 //! The `openidconnect` crate must work with this server, from discovery to revocation.
 
+#[allow(dead_code, reason = "this test needs only a part of it")]
+#[path = "../../harness/mod.rs"]
+mod harness;
+
 use crate::harness::{Cluster, http_client};
 use openidconnect::{
     AccessTokenHash, AdditionalProviderMetadata, AuthorizationCode, ClientId, ClientSecret, ConfigurationError,
@@ -50,7 +54,7 @@ async fn send(request: HttpRequest) -> Result<HttpResponse, reqwest::Error> {
     Ok(response)
 }
 
-#[actix_web::test]
+#[tokio::test]
 async fn discovery_code_with_pkce_introspection_revocation() {
     let cluster = Cluster::of(1).await;
     let admin = cluster.admin(0).await;
