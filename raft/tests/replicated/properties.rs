@@ -15,6 +15,7 @@
 //! | a suspended journey goes on once, while its link is valid          | `a_journey_goes_on_once`                 |
 //! | documents equal a simple model; proposals are atomic               | `documents_agree_with_a_plain_map`       |
 
+use crate::simulation::seeds::cases;
 use crate::support::{
     model::{PlainDocuments, PlainGrants, PlainSessions},
     replica::Replica,
@@ -303,7 +304,7 @@ pub fn tick(at: Timestamp) -> Batch {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: cases(16, 64), failure_persistence: None, ..ProptestConfig::default() })]
 
     /// two replicas that read the same log give the same outcomes and have the same state, wherever one of them
     /// restarted from a snapshot. They also write the same snapshot, byte by byte (G9).

@@ -1,5 +1,6 @@
 //! G16: only a removal ends a permit, and the entries of an ordinary login are none.
 
+use crate::simulation::seeds::cases;
 use crate::{
     properties::{attempt_command, document_command, everything, log, session_command, tick},
     support::{replica::Replica, words},
@@ -114,7 +115,7 @@ fn commands() -> impl Strategy<Value = Command> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 128, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: cases(32, 128), failure_persistence: None, ..ProptestConfig::default() })]
 
     /// At a fixed time, a command leaves every permit unchanged that its kind of removal does not include.
     #[test]

@@ -3,6 +3,7 @@
 
 use super::{
     node::Node,
+    seeds::{Replay, seeds},
     world::{self, IDS, World},
 };
 use openraft::{ServerState, async_runtime::WatchReceiver as _};
@@ -58,7 +59,8 @@ async fn schedule(world: &Arc<World>) {
 /// G2: a leader that has a successor without knowing it confirms no read.
 #[test]
 fn a_deposed_leader_confirms_no_read() {
-    for seed in 0..5 {
+    for seed in seeds(5, 5) {
+        let _replay = Replay(seed);
         assert_eq!(world::simulate(seed, schedule).violation, None, "seed {seed}");
     }
 }

@@ -4,6 +4,7 @@
 use super::{
     deposed_leader::acknowledged_write,
     node::Node,
+    seeds::{Replay, seeds},
     world::{self, IDS, World},
 };
 use crate::support::words;
@@ -62,7 +63,8 @@ async fn schedule(world: &Arc<World>) {
 /// G6: after an outage, reads wait for the comparison of clocks, as writes do.
 #[test]
 fn a_clock_that_is_behind_hides_no_outage_from_reads() {
-    for seed in 0..5 {
+    for seed in seeds(5, 5) {
+        let _replay = Replay(seed);
         assert_eq!(world::simulate(seed, schedule).violation, None, "seed {seed}");
     }
 }
