@@ -3,7 +3,7 @@
 use crate::{
     connection::{CallError, Connection},
     membership::ADMIN_TIMEOUT,
-    tls::{Security, SecurityError, Transport},
+    tls::{Security, SecurityError, SimulatedNetwork, Transport},
     wire::{
         self, Hello, Purpose, Request,
         admin::{AdminError, AdminResponse, Operation},
@@ -12,7 +12,7 @@ use crate::{
     },
 };
 use quorate_raft::store::Peer;
-use std::{path::PathBuf, time::Duration};
+use std::{path::PathBuf, sync::Arc, time::Duration};
 
 impl From<SecurityError> for AdminError {
     fn from(error: SecurityError) -> Self {
@@ -39,6 +39,7 @@ pub struct Client {
 enum Endpoint {
     PeerPort(String, Security),
     DataDir(PathBuf),
+    Simulated(String, Arc<dyn SimulatedNetwork>),
 }
 
 impl Client {
@@ -65,11 +66,24 @@ impl Client {
         Ok(Self { connection, endpoint: Endpoint::DataDir(data_dir.into()) })
     }
 
+    /// As [`connect`](Self::connect), on a simulated network.
+    ///
+    /// # Errors
+    /// [`AdminError::Unreachable`], with the reason as text.
+    pub async fn connect_simulated(addr: &str, network: Arc<dyn SimulatedNetwork>) -> Result<Self, AdminError> {
+        let transport = Transport::Simulated(network.clone());
+        let opened = Connection::open(&transport, addr, Self::HELLO).await;
+        let (connection, _) = opened.map_err(|e| AdminError::Unreachable(e.to_string()))?;
+
+        Ok(Self { connection, endpoint: Endpoint::Simulated(addr.into(), network) })
+    }
+
     /// Opens another connection to the same node. Older builds close a connection on a request that they do not serve.
     pub(crate) async fn reconnect(&self) -> Result<Self, AdminError> {
         match &self.endpoint {
             Endpoint::PeerPort(addr, security) => Self::connect(addr, security).await,
             Endpoint::DataDir(data_dir) => Self::connect_local(data_dir).await,
+            Endpoint::Simulated(addr, network) => Self::connect_simulated(addr, network.clone()).await,
         }
     }
 

@@ -19,7 +19,6 @@ use crate::{
         volumes::Step,
     },
 };
-use quorate_raft::ActorSet;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
@@ -29,7 +28,7 @@ fn interval(time: Duration) -> Duration {
 }
 
 /// Asks for a vote whenever this node has been without one for long enough.
-pub(crate) async fn join<A: ActorSet>(shared: Arc<Shared<A>>, joining: Joining) {
+pub(crate) async fn join(shared: Arc<Shared>, joining: Joining) {
     let (id, mut since) = (shared.settings.node_id, Instant::now());
     loop {
         sleep(interval(joining.after)).await;
@@ -56,7 +55,7 @@ pub(crate) async fn join<A: ActorSet>(shared: Arc<Shared<A>>, joining: Joining) 
 /// Asks the node at `contact` for one step after the other, until this node votes.
 ///
 /// A node that is shutting down must not become a voter: it may be stopping for good, and the quorum would count it.
-async fn ask_for_vote<A: ActorSet>(shared: &Shared<A>, contact: &str) -> Result<(), AdminError> {
+async fn ask_for_vote(shared: &Shared, contact: &str) -> Result<(), AdminError> {
     let id = shared.settings.node_id;
     let client = Client::connect(contact, &shared.settings.security).await?;
     while !shared.health_state.is_leaving() {
@@ -74,7 +73,7 @@ async fn ask_for_vote<A: ActorSet>(shared: &Shared<A>, contact: &str) -> Result<
 }
 
 /// Removes members that have been silent for long enough, while this node is the leader.
-pub(crate) async fn remove<A: ActorSet>(shared: Arc<Shared<A>>, removal: Removal) {
+pub(crate) async fn remove(shared: Arc<Shared>, removal: Removal) {
     let me = shared.settings.node_id;
     let mut silent: BTreeMap<u64, Instant> = BTreeMap::new();
     loop {

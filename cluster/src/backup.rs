@@ -37,8 +37,8 @@ use openraft::{
 };
 use quorate_base::paced_file::PacedFile;
 use quorate_raft::{
-    ActorSet, ActorState, Committed, Document, DocumentKey, Documents, GrantSets, Kind, LogPosition, Precondition,
-    ProposalId, Sessions, State, Timestamp, Write,
+    ActorState, Committed, Document, DocumentKey, Documents, GrantSets, Kind, LogPosition, Precondition, ProposalId,
+    Sessions, State, Timestamp, Write,
     actors::{Task, run},
     codec,
     documents::{Change, DocumentCommand, WriteDocuments},
@@ -517,11 +517,7 @@ async fn fill(
 
 /// Applies the snapshot of another node to `machine`, and its log up to the index `up_to`. Returns the last entry, if
 /// there is one.
-async fn replay(
-    old: &mut Opened<PlainActors>,
-    machine: &mut Machine<PlainActors>,
-    up_to: u64,
-) -> io::Result<Option<LogId>> {
+async fn replay(old: &mut Opened, machine: &mut Machine, up_to: u64) -> io::Result<Option<LogId>> {
     let mut last = None;
     if let Some(Snapshot { meta, snapshot }) = old.snapshots.current() {
         machine.install_snapshot(&meta, snapshot).await?;
@@ -616,7 +612,7 @@ impl BackupStream {
     }
 }
 
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Begins a backup: takes a snapshot that contains every write that was acknowledged before this call.
     ///
     /// # Errors

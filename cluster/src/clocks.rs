@@ -22,7 +22,7 @@ use crate::{
 };
 use futures_util::future::join_all;
 use quorate_raft::{
-    ActorSet, Command, DurationMs, Timestamp,
+    Command, DurationMs, Timestamp,
     time::{Comparison, MAX_CLOCK_ERROR, MAX_STEERED, Reading, Sample},
 };
 use std::{
@@ -116,7 +116,7 @@ impl Clocks {
     }
 }
 
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Returns how far this node's clock is ahead of the time of a quorum, in milliseconds, or `None` when no
     /// quorum agrees.
     pub fn clock_error(&self) -> Option<i64> {
@@ -141,7 +141,7 @@ impl<A: ActorSet> Node<A> {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Reads both clocks of this host.
     pub fn reading(&self) -> Reading {
         Reading { wall: (self.settings.clock)(), steady: self.clocks.steady() }
@@ -255,7 +255,7 @@ impl<A: ActorSet> Shared<A> {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Corrects log time after wrong clocks have moved it into the future, if this node is the leader. A new era
     /// begins: everything with a lifetime expires, as if that time had passed. Documents stay.
     pub async fn reset_time(&self) -> Result<(), AdminError> {
@@ -288,7 +288,7 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// Compares clocks while the node runs.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     let caught_up = async {
         while shared.read_barrier().await.is_err() {
             if shared.stop.is_cancelled() {
@@ -302,7 +302,7 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
 }
 
 /// Keeps the clock estimate up to date with log time.
-async fn follow<A: ActorSet>(shared: &Shared<A>) {
+async fn follow(shared: &Shared) {
     let mut ticker = interval(POLL_INTERVAL);
     ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut was_ahead = false;
@@ -324,7 +324,7 @@ async fn follow<A: ActorSet>(shared: &Shared<A>) {
     }
 }
 
-async fn compare<A: ActorSet>(shared: &Shared<A>) {
+async fn compare(shared: &Shared) {
     let mut ticker = interval(POLL_INTERVAL);
     ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut due = Instant::now();

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use futures_util::StreamExt;
 use quorate_base::boxed;
 use std::{
-    collections::HashMap,
+    collections::BTreeMap,
     io,
     sync::{
         Arc, Mutex,
@@ -59,7 +59,8 @@ pub(crate) enum CallError {
 #[derive(Default)]
 struct State {
     /// Requests that wait for their responses.
-    waiting: Mutex<HashMap<u64, oneshot::Sender<PeerResponse>>>,
+    /// Ordered, so that a simulation wakes the callers in the same order in each run.
+    waiting: Mutex<BTreeMap<u64, oneshot::Sender<PeerResponse>>>,
     /// When the socket last accepted a full [`CHUNK`].
     progress: Mutex<Option<Instant>>,
     /// Start of the first wait that has timed out since the last response.

@@ -11,7 +11,7 @@ use crate::{
 };
 use futures_util::future::join_all;
 use quorate_raft::{
-    ActorSet, Command,
+    Command,
     store::{Digest, Digests},
 };
 use std::{
@@ -59,7 +59,7 @@ struct Compared {
 }
 
 /// While this node is the leader: writes an entry that asks for digests, once in each `interval`.
-pub(crate) async fn request<A: ActorSet>(shared: Arc<Shared<A>>, interval: Duration) {
+pub(crate) async fn request(shared: Arc<Shared>, interval: Duration) {
     loop {
         sleep(interval).await;
         if *shared.leader.borrow() == Some(shared.settings.node_id)
@@ -72,7 +72,7 @@ pub(crate) async fn request<A: ActorSet>(shared: Arc<Shared<A>>, interval: Durat
 }
 
 /// Computes this node's digests.
-pub(crate) async fn compute<A: ActorSet>(shared: Arc<Shared<A>>, digests: Digests) {
+pub(crate) async fn compute(shared: Arc<Shared>, digests: Digests) {
     loop {
         match digests.next().await {
             Ok(digest) => {
@@ -88,7 +88,7 @@ pub(crate) async fn compute<A: ActorSet>(shared: Arc<Shared<A>>, digests: Digest
 }
 
 /// Compares this node's recent digests with those of the other members.
-pub(crate) async fn compare<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn compare(shared: Arc<Shared>) {
     loop {
         sleep(RETRY).await;
         let others = shared.members().into_iter().map(|member| member.id).filter(|id| *id != shared.settings.node_id);
@@ -98,7 +98,7 @@ pub(crate) async fn compare<A: ActorSet>(shared: Arc<Shared<A>>) {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Returns the digests that this node keeps, oldest first.
     pub fn digests(&self) -> Vec<Digest> {
         lock(&self.comparisons).own.iter().map(|(digest, _)| *digest).collect()
@@ -145,7 +145,7 @@ impl<A: ActorSet> Shared<A> {
     }
 }
 
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Returns whether this node's state agreed with that of the other members when it was last compared.
     pub fn agreement(&self) -> Agreement {
         let comparisons = lock(&self.0.comparisons);

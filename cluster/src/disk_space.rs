@@ -8,7 +8,7 @@
 //! | less than a quarter of [`FLOOR`] | as follower, accepts no entries either; the leader sends them again later        |
 
 use crate::{shared::Shared, watchdog::Fault};
-use quorate_raft::{ActorSet, Command};
+use quorate_raft::Command;
 use std::{
     sync::{
         Arc,
@@ -72,7 +72,7 @@ impl DiskMonitor {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Whether there is enough space for `command`, or it must not wait for a larger disk.
     pub fn has_space_for(&self, command: &Command) -> bool {
         !self.disk_space.space().is_short() || (self.settings.is_essential)(command)
@@ -80,7 +80,7 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// Checks the disk space while the node runs.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     let mut ticker = interval(MEASURE);
     ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut before = Space { free: u64::MAX, needed: 0 };

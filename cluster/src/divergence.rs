@@ -16,14 +16,14 @@ use crate::{
     shared::Shared,
     types::{Entry, LogId, SnapshotMeta, Vote},
 };
-use quorate_raft::{ActorSet, store::Divergence};
+use quorate_raft::store::Divergence;
 use std::time::Duration;
 use tokio::time::timeout;
 
 /// How long a new leader holds a follower's request until that follower has accepted one of its entries.
 const FIRST_ENTRY: Duration = Duration::from_millis(300);
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Whether a message of the leader with `vote` agrees with this node's committed entries. If not, this node leaves
     /// the cluster. `ids` are the log ids that the message names.
     pub async fn agrees_with(&self, vote: Vote, ids: [Option<LogId>; 2], entries: &[Entry]) -> bool {

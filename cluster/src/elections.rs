@@ -20,7 +20,7 @@ use crate::{
     types::{LogId, TransferRequest, Vote},
 };
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver, raft::VoteRequest};
-use quorate_raft::{ActorSet, store::Runtime};
+use quorate_raft::store::Runtime;
 use std::{
     sync::{
         Arc, Mutex,
@@ -73,7 +73,7 @@ impl Elections {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Returns the time for which a contact between leader and follower counts as recent.
     pub fn lease(&self) -> Duration {
         self.settings.timing.election_max + self.allowance()
@@ -129,7 +129,7 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// Runs the timers while the node runs.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     let mut metrics = shared.raft.server_metrics();
     loop {
         let (vote, state) = {
@@ -156,7 +156,7 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
 
 /// Sends heartbeats until no quorum responds. A leader that went on would keep the followers that still hear it from
 /// electing another.
-async fn lead<A: ActorSet>(shared: &Shared<A>, vote: Vote) {
+async fn lead(shared: &Shared, vote: Vote) {
     let (me, timing, elected) = (shared.settings.node_id, shared.settings.timing, Instant::now());
     let mut ticker = interval(timing.heartbeat);
     ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -180,7 +180,7 @@ async fn lead<A: ActorSet>(shared: &Shared<A>, vote: Vote) {
 }
 
 /// Stands for election whenever there is no leader for an election timeout.
-async fn follow<A: ActorSet>(shared: &Shared<A>, vote: Vote) {
+async fn follow(shared: &Shared, vote: Vote) {
     let mut ticker = interval(TICK);
     ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut timeout = shared.random_election_timeout();

@@ -10,7 +10,6 @@
 //! process, a lost host, a cut cable), the normal election timeout applies.
 
 use crate::{shared::Shared, wire::health::Role};
-use quorate_raft::ActorSet;
 use std::{io, sync::Arc, time::Duration};
 use tokio::{sync::mpsc, time::sleep};
 
@@ -29,7 +28,7 @@ const BETWEEN_CALLS: Duration = Duration::from_millis(60);
 const HEAD_START: Duration = Duration::from_millis(15);
 
 /// Checks peers that have closed their connection to this node.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, mut departed: mpsc::Receiver<u64>) {
+pub(crate) async fn run(shared: Arc<Shared>, mut departed: mpsc::Receiver<u64>) {
     while let Some(peer) = departed.recv().await {
         if *shared.leader.borrow() == Some(peer) && shared.is_gone(peer).await {
             shared.succeed(peer).await;
@@ -37,7 +36,7 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, mut departed: mpsc:
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Whether the port of `peer` refuses connections. Any other result is no proof that the process has ended.
     async fn is_gone(&self, peer: u64) -> bool {
         let Some(peer) = self.peers.get(peer) else { return false };

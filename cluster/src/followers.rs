@@ -2,7 +2,6 @@
 
 use crate::{health::members, shared::Node};
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
-use quorate_raft::ActorSet;
 use std::time::Duration;
 
 /// Another member of the cluster, as seen by its leader.
@@ -16,7 +15,7 @@ pub struct Follower {
     pub silent: Option<Duration>,
 }
 
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Returns all other members if this node leads, else none.
     pub fn followers(&self) -> Vec<Follower> {
         let metrics = self.0.raft.metrics();

@@ -13,7 +13,7 @@ use crate::{
     wire::health::{Health, Member, Reason, Role},
 };
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
-use quorate_raft::{ActorSet, FormatLevel};
+use quorate_raft::FormatLevel;
 use std::{
     sync::{
         Arc, Mutex,
@@ -55,7 +55,7 @@ impl HealthState {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Returns the current health of this node.
     pub fn health(&self) -> Health {
         let metrics = self.raft.metrics();
@@ -203,7 +203,7 @@ impl HealthLog {
 }
 
 /// Publishes changes of health, and logs those that matter to operators.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, health: watch::Sender<Health>) {
+pub(crate) async fn run(shared: Arc<Shared>, health: watch::Sender<Health>) {
     let mut ticker = tokio::time::interval(POLL_INTERVAL);
     ticker.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut health_log = HealthLog::default();
@@ -223,7 +223,7 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, health: watch::Send
 
 /// Checks continually that this node can serve requests. Hearing the leader does not show that: the leader may have no
 /// quorum, a firewall may block the other direction, or this node may be far behind.
-pub(crate) async fn probe<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn probe(shared: Arc<Shared>) {
     loop {
         let has_passed = shared.can_serve().await;
         if has_passed && lock(&shared.health_state.probed).replace(Instant::now()).is_none() {

@@ -8,7 +8,6 @@ use crate::{
     wire::{Blob, Hello, PeerResponse, Purpose, Request, health::Member},
 };
 use futures_util::future::join_all;
-use quorate_raft::ActorSet;
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -31,7 +30,7 @@ impl IdleConnections {
     }
 }
 
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Sets the function that responds to other nodes. It may block. Only the first call has an effect.
     pub fn respond_with(&self, responder: impl Fn(&[u8], Space) -> Option<Vec<u8>> + Send + Sync + 'static) {
         let responder: Responder = Arc::new(responder);
@@ -57,7 +56,7 @@ impl<A: ActorSet> Node<A> {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Asks one member, on a connection that nothing else uses: older builds close it, and long responses must not
     /// delay heartbeats.
     async fn inquire_of(&self, member: &Member, question: Vec<u8>, time_limit: Duration) -> Option<Vec<u8>> {

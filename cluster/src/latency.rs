@@ -7,7 +7,6 @@ use crate::{
     wire::{Request, health::Role},
 };
 use futures_util::future::join_all;
-use quorate_raft::ActorSet;
 use std::{
     collections::{BTreeMap, VecDeque},
     sync::{Arc, Mutex},
@@ -72,14 +71,14 @@ impl Latency {
     }
 }
 
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Returns the round trip to each other member that has responded within the last seconds.
     pub fn round_trips(&self) -> BTreeMap<u64, Duration> {
         self.0.latency.round_trips()
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Returns the time that is added to timeouts for the current latencies. It has a limit, so that one stalled write
     /// does not delay a failover for long.
     pub fn allowance(&self) -> Duration {
@@ -99,7 +98,7 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// Measures round trips while the node runs.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     let (latency, mut warned) = (&shared.latency, None::<Instant>);
     loop {
         let mut members = shared.members();

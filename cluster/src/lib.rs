@@ -98,6 +98,7 @@ use quorate_raft::{
     vote_check::VoteCheck,
 };
 use std::{
+    any::Any,
     future::Future,
     io,
     net::SocketAddr,
@@ -149,46 +150,51 @@ pub enum StartError {
 ///
 /// # Errors
 /// See [`StartError`]. The peer port is bound first, so a port in use is found before anything is written.
-pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<Node<A>, StartError> {
-    settings.check()?;
-    let transport = Transport::open(&settings.security)?;
-    let addr = settings.listen;
-    let listening = |source| StartError::Listen { addr, source };
-    let listener = transport.listen(addr).await?.map_err(listening)?;
-    let peer_addr = listener.local_addr().map_err(listening)?;
+pub fn start(settings: Settings, actors: Arc<dyn ActorSet>) -> BoxFuture<'static, Result<Node, StartError>> {
+    // An `async fn` would be compiled in each crate that awaits it, together with openraft.
+    Box::pin(async move {
+        settings.check()?;
+        let transport = Transport::open(&settings.security)?;
+        let addr = settings.listen;
+        let listening = |source| StartError::Listen { addr, source };
+        let listener = transport.listen(addr).await?.map_err(listening)?;
+        let peer_addr = listener.local_addr().map_err(listening)?;
 
-    volumes::protect(&settings.data_dir).map_err(StartError::Store)?;
-    let opened = store::open_with_cache(&settings.data_dir, settings.limits.cache_bytes, actors.clone())
-        .await
-        .map_err(StartError::Store)?;
-    run(settings, actors, opened, transport, Listener::Tcp(listener), peer_addr).await
+        volumes::protect(&settings.data_dir).map_err(StartError::Store)?;
+        let opened = store::open_with_cache(&settings.data_dir, settings.limits.cache_bytes, actors.clone())
+            .await
+            .map_err(StartError::Store)?;
+        run(settings, actors, opened, transport, Listener::Tcp(listener), peer_addr).await
+    })
 }
 
 /// As [`start`], on a simulated network and simulated disks. Everything else is the code that production runs.
 ///
 /// # Errors
 /// See [`StartError`].
-pub async fn start_simulated<A: ActorSet>(
+pub fn start_simulated(
     settings: Settings,
-    actors: Arc<A>,
+    actors: Arc<dyn ActorSet>,
     network: Arc<dyn SimulatedNetwork>,
     disks: Disks,
-) -> Result<Node<A>, StartError> {
-    settings.check()?;
-    let opened = store::open_on(disks, actors.clone()).await.map_err(StartError::Store)?;
-    let (transport, peer_addr) = (Transport::Simulated(network.clone()), settings.listen);
-    run(settings, actors, opened, transport, Listener::Simulated(network), peer_addr).await
+) -> BoxFuture<'static, Result<Node, StartError>> {
+    Box::pin(async move {
+        settings.check()?;
+        let opened = store::open_on(disks, actors.clone()).await.map_err(StartError::Store)?;
+        let (transport, peer_addr) = (Transport::Simulated(network.clone()), settings.listen);
+        run(settings, actors, opened, transport, Listener::Simulated(network), peer_addr).await
+    })
 }
 
 /// Starts Raft and the background tasks on an open store.
-async fn run<A: ActorSet>(
+async fn run(
     settings: Settings,
-    actors: Arc<A>,
-    opened: Opened<A>,
+    actors: Arc<dyn ActorSet>,
+    opened: Opened,
     transport: Transport,
     listener: Listener,
     peer_addr: SocketAddr,
-) -> Result<Node<A>, StartError> {
+) -> Result<Node, StartError> {
     let id = settings.node_id;
     let Opened { mut log, machine, snapshots, identity, mut fatal, applied, growth, progress, released } = opened;
     identity.claim_node(id).await.map_err(StartError::Store)?;
@@ -222,7 +228,7 @@ async fn run<A: ActorSet>(
         saved: saved.clone(),
     };
     let config = Arc::new(config(&settings).validate().map_err(|e| StartError::Raft(e.to_string()))?);
-    let raft = Raft::<A>::new(id, config, network, log, machine).await.map_err(|e| StartError::Raft(e.to_string()))?;
+    let raft = Raft::new(id, config, network, log, machine).await.map_err(|e| StartError::Raft(e.to_string()))?;
 
     let (admission, proposed) = Admission::new(settings.limits.in_flight);
     let (write_queue, submitted) = mpsc::unbounded_channel();
@@ -414,7 +420,7 @@ fn config(settings: &Settings) -> openraft::Config {
     }
 }
 
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Returns this node's id.
     pub fn id(&self) -> u64 {
         self.0.settings.node_id
@@ -430,9 +436,10 @@ impl<A: ActorSet> Node<A> {
         self.0.settings.limits.connections - self.0.connections.available_permits()
     }
 
-    /// Returns the actors of the live state.
-    pub fn actors(&self) -> &Arc<A> {
-        &self.0.actors
+    /// Returns the actors of the live state, if they have the type `A`.
+    pub fn actors<A: ActorSet>(&self) -> Option<&A> {
+        let actors: &dyn Any = &*self.0.actors;
+        actors.downcast_ref()
     }
 
     /// Proposes `command` with a new id. Returns the outcome from the log, after this node has applied it.

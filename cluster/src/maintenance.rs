@@ -3,7 +3,7 @@
 use crate::{shared::Shared, types::LogId};
 use openraft::async_runtime::watch::WatchReceiver;
 use quorate_base::telemetry;
-use quorate_raft::{ActorSet, Command};
+use quorate_raft::Command;
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
@@ -33,7 +33,7 @@ const RECORD: Duration = Duration::from_millis(10);
 
 /// Advances log time when an item should expire and no other entry does it. One entry removes a bounded number of
 /// expired items, so further ticks follow while some remain. They take at most half of the actors' time.
-pub(crate) async fn tick<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn tick(shared: Arc<Shared>) {
     let leads = || *shared.leader.borrow() == Some(shared.settings.node_id);
     let now = || shared.clock_estimate.now(shared.reading(), shared.applied.borrow().at);
     let mut ticker = interval(TICK);
@@ -60,7 +60,7 @@ pub(crate) async fn tick<A: ActorSet>(shared: Arc<Shared<A>>) {
 
 /// Takes a snapshot when the log has grown enough or the last one is damaged, and purges the entries that it contains. openraft limits the log by
 /// the number of entries, this task by their size.
-pub(crate) async fn snapshot<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn snapshot(shared: Arc<Shared>) {
     let mut ticker = interval(MEASURE);
     ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let (mut asked, mut since) = (None, Instant::now());
@@ -93,7 +93,7 @@ pub(crate) async fn snapshot<A: ActorSet>(shared: Arc<Shared<A>>) {
 
 /// Writes the committed position soon after it changes. Otherwise it waits for the next entry, and a node that is killed
 /// before then would not know that it had applied its last entries.
-pub(crate) async fn record_committed<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn record_committed(shared: Arc<Shared>) {
     let mut applied = shared.applied.clone();
     while applied.changed().await.is_ok() {
         shared.saved.record_committed();
@@ -102,7 +102,7 @@ pub(crate) async fn record_committed<A: ActorSet>(shared: Arc<Shared<A>>) {
 }
 
 /// Verifies the current snapshot at intervals. It may lie unread for weeks, and is needed at the next start.
-pub(crate) async fn verify_snapshot<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn verify_snapshot(shared: Arc<Shared>) {
     loop {
         sleep(shared.settings.digest_interval.unwrap_or(VERIFY)).await;
         if let Some(current) = shared.snapshots().and_then(|snapshots| snapshots.current())
@@ -115,7 +115,7 @@ pub(crate) async fn verify_snapshot<A: ActorSet>(shared: Arc<Shared<A>>) {
 
 /// Publishes the current leader, and updates the addresses of the peers. An excluded node has no leader, so all its
 /// reads and proposals fail.
-pub(crate) async fn observe<A: ActorSet>(shared: Arc<Shared<A>>, leader: watch::Sender<Option<u64>>) {
+pub(crate) async fn observe(shared: Arc<Shared>, leader: watch::Sender<Option<u64>>) {
     let mut metrics = shared.raft.server_metrics();
     loop {
         {

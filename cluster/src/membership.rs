@@ -33,7 +33,6 @@ use openraft::{
     raft::Precondition,
 };
 use quorate_raft::{
-    ActorSet,
     roster::{ReleaseCause, RosterCommand},
     store::Peer,
 };
@@ -69,7 +68,7 @@ pub(crate) fn cluster_id(list: &BTreeMap<u64, String>) -> ClusterId {
 }
 
 /// Updates this node's addresses in the membership, until they are right.
-pub(crate) async fn announce<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn announce(shared: Arc<Shared>) {
     let id = shared.settings.node_id;
     let mut pause = POLL_INTERVAL;
     loop {
@@ -93,7 +92,7 @@ pub(crate) async fn announce<A: ActorSet>(shared: Arc<Shared<A>>) {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Runs `operation`, on this node or, if `pass_on` is set, on the leader.
     pub async fn admin(&self, operation: Operation, pass_on: bool) -> Result<AdminResponse> {
         let done = |()| AdminResponse::Done;
@@ -417,7 +416,7 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let addrs: Vec<_> = (0..3).map(|_| SocketAddr::from(([127, 0, 0, 1], free_port()))).collect();
         let list: BTreeMap<u64, String> = (1..).zip(addrs.iter().map(ToString::to_string)).collect();
-        let mut nodes: BTreeMap<u64, Node<PlainActors>> = BTreeMap::new();
+        let mut nodes: BTreeMap<u64, Node> = BTreeMap::new();
         for (id, addr) in (1..).zip(&addrs) {
             let me = Peer { addr: addr.to_string(), http: String::new() };
             let rng = AtomicU64::new(id << 32);
@@ -425,7 +424,7 @@ mod tests {
             let (data, clock) = (dir.path().join(id.to_string()), Arc::new(|| Timestamp(1)));
             let mut settings = Settings::new(id, data, *addr, me, Security::PlaintextLoopback, clock, random);
             settings.bootstrap = Some(list.clone());
-            nodes.insert(id, start(settings, Arc::default()).await.expect("starts"));
+            nodes.insert(id, start(settings, Arc::new(PlainActors::default())).await.expect("starts"));
         }
         until("ready", || nodes.values().all(|node| node.health().ready)).await;
 
@@ -445,7 +444,7 @@ mod tests {
             if completes == "the next leader" {
                 let _ = nodes[&leader].0.transfer(None).await; // the change may be complete already
             }
-            let voters = |node: &Node<PlainActors>| {
+            let voters = |node: &Node| {
                 let metrics = node.0.raft.metrics();
                 let metrics = metrics.borrow_watched();
                 metrics.committed_membership_config.membership().get_joint_config().clone()

@@ -10,7 +10,7 @@ use crate::{
 };
 use quorate_raft::{FormatLevel, formats::Leveled};
 use std::{
-    collections::HashMap,
+    collections::BTreeMap,
     io,
     sync::{Arc, Mutex, PoisonError, RwLock},
     time::Duration,
@@ -304,7 +304,8 @@ impl Peer {
 pub(crate) struct Peers {
     pub caller: Arc<Caller>,
     runtime: Handle,
-    known: RwLock<HashMap<u64, Arc<Peer>>>,
+    /// Ordered, so that a simulation closes the connections in the same order in each run.
+    known: RwLock<BTreeMap<u64, Arc<Peer>>>,
 }
 
 impl Peers {

@@ -7,7 +7,6 @@ use crate::{
     shared::Shared,
     wire::{admin::Operation, health::Role},
 };
-use quorate_raft::ActorSet;
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
@@ -22,7 +21,7 @@ const LONGEST_WAIT: Duration = Duration::from_secs(600);
 /// Duration of a log write from which a node does not request leadership.
 const SLOW_WRITE: Duration = Duration::from_secs(1);
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Whether the leader is not a preferred one, and this node could replace it.
     fn should_take_over(&self) -> bool {
         let (health, reached) = (self.health(), self.latency.round_trips());
@@ -38,7 +37,7 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// Requests leadership whenever this node, which is a preferred one, should take over.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     let me = shared.settings.node_id;
     // Preferred nodes take turns, so that they do not all ask at once.
     let rank = shared.settings.preferred_leaders.range(..me).count();

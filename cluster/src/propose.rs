@@ -25,8 +25,7 @@ use crate::{
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use quorate_raft::{
-    ActorSet, Command, FormatLevel, Outcome, Proposal, ProposalId, Rejection, formats::Leveled,
-    limits::MAX_PROPOSAL_BYTES,
+    Command, FormatLevel, Outcome, Proposal, ProposalId, Rejection, formats::Leveled, limits::MAX_PROPOSAL_BYTES,
 };
 use std::{
     sync::{
@@ -152,7 +151,7 @@ impl Admission {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Proposes `command` with a new id, and waits until it is applied on this node.
     pub async fn propose(&self, command: Command) -> Result<Outcome> {
         self.require_level(&command)?;
@@ -301,7 +300,7 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// Takes waiting proposals from the queue, and processes them in batches, several at a time.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, mut proposed: mpsc::UnboundedReceiver<Waiting>) {
+pub(crate) async fn run(shared: Arc<Shared>, mut proposed: mpsc::UnboundedReceiver<Waiting>) {
     let mut in_flight = FuturesUnordered::new();
     let (mut waiting, came) = (Vec::with_capacity(BATCH_PROPOSALS), &shared.admission.came);
     loop {

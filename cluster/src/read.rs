@@ -53,7 +53,7 @@ use openraft::{
     errors::{LinearizableReadError, RaftError},
     raft::linearizable_read::LinearizerOption,
 };
-use quorate_raft::{ActorSet, Command, store::LogId};
+use quorate_raft::{Command, store::LogId};
 use std::{
     sync::{Arc, Mutex},
     time::Duration,
@@ -101,7 +101,7 @@ impl Reads {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Waits until reads from this node's actors reflect everything that any node acknowledged before this call.
     pub async fn read_barrier(&self) -> Result<(), ReadError> {
         if self.stop.is_cancelled() {
@@ -240,7 +240,7 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// Runs rounds while callers wait.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     let mut rounds = FuturesUnordered::new();
     loop {
         tokio::select! {

@@ -14,7 +14,6 @@ use crate::{
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use openraft::async_runtime::watch::WatchReceiver;
-use quorate_raft::ActorSet;
 use std::{
     sync::{Arc, atomic::Ordering},
     time::Duration,
@@ -59,7 +58,7 @@ impl OwnView {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Whether this node is known to be removed or replaced.
     pub fn is_removed(&self) -> bool {
         self.removed.load(Ordering::Relaxed)
@@ -122,7 +121,7 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// Keeps [`Shared::is_removed`] current, and logs its changes.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     let node = shared.settings.node_id;
     loop {
         sleep(PAUSE).await;

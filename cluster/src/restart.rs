@@ -28,7 +28,6 @@ use crate::{
 };
 use futures_util::future::join_all;
 use openraft::{ServerState, async_runtime::watch::WatchReceiver};
-use quorate_raft::ActorSet;
 use std::{
     collections::{BTreeSet, HashMap, HashSet},
     future::pending,
@@ -135,7 +134,7 @@ impl Restart {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Whether this node takes part in the cluster, and `peer` has found nothing missing in its data directory.
     pub fn is_recognised_by(&self, peer: u64) -> bool {
         self.excluded().is_none() && self.restart.has_passed(peer)
@@ -274,7 +273,7 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// Runs the checks of a restarted node. Peers that do not respond are asked again for as long as the node runs.
-pub(crate) async fn check<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn check(shared: Arc<Shared>) {
     if shared.restart.began_empty() || shared.volumes.is_behind() {
         return;
     }
@@ -297,7 +296,7 @@ pub(crate) async fn check<A: ActorSet>(shared: Arc<Shared<A>>) {
 }
 
 /// While this node leads, reports to all other members what it has flushed.
-pub(crate) async fn report_flushes<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn report_flushes(shared: Arc<Shared>) {
     let mut metrics = shared.raft.server_metrics();
     loop {
         let followers: Vec<u64> = {

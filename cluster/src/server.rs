@@ -18,7 +18,7 @@ use crate::{
 use bytes::Bytes;
 use futures_util::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use quorate_raft::{
-    ActorSet, FormatLevel,
+    FormatLevel,
     state::Part,
     store::{Snapshot, SnapshotReceiver},
     vote_check::FollowerVote,
@@ -64,7 +64,7 @@ pub(crate) enum Listener {
 }
 
 /// Accepts connections until the node stops.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, listener: Listener) {
+pub(crate) async fn run(shared: Arc<Shared>, listener: Listener) {
     let listener = match listener {
         Listener::Tcp(listener) => listener,
         Listener::Simulated(network) => {
@@ -82,7 +82,7 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, listener: Listener)
 }
 
 /// Serves the connections that `accept` yields, each as its handshake and its origin.
-pub(crate) async fn serve<A: ActorSet, C, H, F>(shared: &Arc<Shared<A>>, accept: impl Fn() -> C)
+pub(crate) async fn serve<C, H, F>(shared: &Arc<Shared>, accept: impl Fn() -> C)
 where
     C: Future<Output = io::Result<(H, F)>>,
     H: Future<Output = io::Result<(Reader, Writer)>> + Send + 'static,
@@ -124,7 +124,7 @@ fn invalid(e: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error 
     io::Error::new(io::ErrorKind::InvalidData, e)
 }
 
-async fn connection<A: ActorSet>(shared: Arc<Shared<A>>, (reader, writer): (Reader, Writer)) -> io::Result<()> {
+async fn connection(shared: Arc<Shared>, (reader, writer): (Reader, Writer)) -> io::Result<()> {
     let mut requests = FramedRead::new(reader, Frames::<Request>::new(MAX_HELLO));
     let (id, hello) = match timeout(GREETING, requests.next()).await? {
         Some(Ok((id, Request::Hello(hello)))) => (id, hello),
@@ -177,8 +177,8 @@ impl Responses {
     }
 }
 
-async fn serve_concurrently<A: ActorSet>(
-    shared: Arc<Shared<A>>,
+async fn serve_concurrently(
+    shared: Arc<Shared>,
     from: Option<u64>,
     mut requests: Requests,
     responses: Responses,
@@ -208,8 +208,8 @@ async fn serve_concurrently<A: ActorSet>(
     }
 }
 
-async fn snapshot<A: ActorSet>(
-    shared: Arc<Shared<A>>,
+async fn snapshot(
+    shared: Arc<Shared>,
     from: Option<u64>,
     mut requests: Requests,
     responses: Responses,
@@ -249,7 +249,7 @@ async fn snapshot<A: ActorSet>(
     Ok(())
 }
 
-async fn operator<A: ActorSet>(shared: Arc<Shared<A>>, mut requests: Requests, responses: Responses) -> io::Result<()> {
+async fn operator(shared: Arc<Shared>, mut requests: Requests, responses: Responses) -> io::Result<()> {
     let mut backup: Option<(Snapshot, u64)> = None;
     // Whether the caller has requested a read barrier, and so knows whether a backup may be stale.
     let mut knows_freshness = false;
@@ -295,7 +295,7 @@ async fn operator<A: ActorSet>(shared: Arc<Shared<A>>, mut requests: Requests, r
     Ok(())
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Checks that the caller wants to reach this node and this cluster.
     fn welcome(&self, hello: &Hello) -> Result<(), PeerRejection> {
         let me = self.settings.node_id;

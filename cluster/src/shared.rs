@@ -50,11 +50,11 @@ pub enum Fatal {
 }
 
 /// State that the modules of this crate share.
-pub(crate) struct Shared<A: ActorSet> {
+pub(crate) struct Shared {
     pub(crate) settings: Settings,
     pub(crate) peer_addr: SocketAddr,
-    pub(crate) raft: Raft<A>,
-    pub(crate) actors: Arc<A>,
+    pub(crate) raft: Raft,
+    pub(crate) actors: Arc<dyn ActorSet>,
     pub(crate) peers: Arc<Peers>,
     pub(crate) applied: watch::Receiver<Applied>,
     pub(crate) growth: Arc<Growth>,
@@ -98,7 +98,7 @@ pub(crate) struct Store {
     pub(crate) identity: Identity,
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     pub(crate) fn snapshots(&self) -> Option<Snapshots> {
         lock(&self.store).as_ref().map(|store| store.snapshots.clone())
     }
@@ -114,15 +114,10 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// A running node. Cheap to clone; all clones are the same node.
-pub struct Node<A: ActorSet>(pub(crate) Arc<Shared<A>>);
+#[derive(Clone)]
+pub struct Node(pub(crate) Arc<Shared>);
 
-impl<A: ActorSet> Clone for Node<A> {
-    fn clone(&self) -> Self {
-        Self(self.0.clone())
-    }
-}
-
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Reads the certificate files of the peer port again. New connections use the new certificates, open connections
     /// continue. Files that cannot be used change nothing.
     ///

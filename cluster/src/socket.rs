@@ -6,7 +6,6 @@ use crate::{
     shared::Shared,
     tls::{Reader, Writer},
 };
-use quorate_raft::ActorSet;
 use std::{
     fs::{self, Permissions},
     io,
@@ -20,7 +19,7 @@ const DIRECTORY: &str = "operator";
 const SOCKET: &str = "socket";
 
 /// Serves operators until the node stops. A node without the socket still serves its clients.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     match listen(&shared.settings.data_dir) {
         Ok(listener) => {
             let listener = &listener;

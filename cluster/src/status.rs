@@ -11,9 +11,9 @@ use crate::{
     },
 };
 use futures_util::future::join_all;
-use quorate_raft::{ActorSet, store::Peer};
+use quorate_raft::store::Peer;
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Asks every member for its state.
     pub async fn cluster_status(&self) -> ClusterStatus {
         let (status, me) = (self.status(), self.settings.node_id);

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// Raft handle of a node.
-pub type Raft<A> = openraft::Raft<TypeConfig, Machine<A>>;
+pub type Raft = openraft::Raft<TypeConfig, Machine>;
 /// Metrics that openraft reports for a node.
 pub type Metrics = openraft::RaftMetrics<TypeConfig>;
 /// One log entry.

@@ -12,13 +12,13 @@ use crate::{
     },
 };
 use futures_util::future::join_all;
-use quorate_raft::{ActorSet, Command, FormatLevel, Outcome};
+use quorate_raft::{Command, FormatLevel, Outcome};
 use std::time::Duration;
 
 /// Timeout for a node to report its level.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Asks every member for the highest level that it supports.
     pub async fn levels(&self) -> Levels {
         let members = self.members();
@@ -79,7 +79,7 @@ impl<A: ActorSet> Shared<A> {
     }
 }
 
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Returns the level of the cluster, and asks every member for the highest one that it supports.
     pub async fn levels(&self) -> Levels {
         self.0.levels().await

@@ -49,7 +49,7 @@ use openraft::{
     async_runtime::watch::WatchReceiver,
     errors::{InitializeError, RaftError},
 };
-use quorate_raft::{ActorSet, store::Peer};
+use quorate_raft::store::Peer;
 use std::{
     collections::{BTreeMap, BTreeSet, HashSet},
     fs::{self, File},
@@ -198,7 +198,7 @@ impl ReportResult {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Returns the state of this node's data directory.
     pub async fn volume(&self) -> Volume {
         if self.volumes.is_behind() {
@@ -307,7 +307,7 @@ impl WarningTimer {
 }
 
 /// Creates a cluster of the listed nodes, unless it exists already. See the module documentation.
-pub(crate) async fn bootstrap<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn bootstrap(shared: Arc<Shared>) {
     let me = shared.settings.node_id;
     let Some(list) = &shared.settings.bootstrap else {
         if shared.volume().await == Volume::Blank {
@@ -391,7 +391,7 @@ pub(crate) async fn bootstrap<A: ActorSet>(shared: Arc<Shared<A>>) {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Writes the first entry, which is the same on every node.
     async fn initialise(&self, list: &BTreeMap<u64, String>) {
         match self.raft.initialize(first_members(list)).await {
@@ -422,7 +422,7 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// While this node leads: checks members that do not respond, and completes interrupted membership changes.
-pub(crate) async fn monitor_members<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn monitor_members(shared: Arc<Shared>) {
     let me = shared.settings.node_id;
     loop {
         sleep(MONITOR_INTERVAL).await;
@@ -448,7 +448,7 @@ pub(crate) async fn monitor_members<A: ActorSet>(shared: Arc<Shared<A>>) {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     async fn check_member(&self, member: &Member) {
         let ReportResult::Report(report) = self.request_report(member.id).await else { return };
         let id = member.id;

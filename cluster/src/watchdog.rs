@@ -15,7 +15,7 @@ use crate::{
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use openraft::async_runtime::watch::WatchReceiver;
 use quorate_base::telemetry;
-use quorate_raft::{ActorSet, store::Progress};
+use quorate_raft::store::Progress;
 use std::{
     sync::{Arc, atomic::Ordering},
     time::Duration,
@@ -56,7 +56,7 @@ impl Fault {
 }
 
 /// Monitors the log's writer.
-pub(crate) async fn watch_log<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn watch_log(shared: Arc<Shared>) {
     shared.log_writes.time_flushes(telemetry::time_log_flush);
     Fault::ALL.into_iter().for_each(|fault| telemetry::count_handovers(fault.label(), 0));
 
@@ -86,7 +86,7 @@ pub(crate) async fn watch_log<A: ActorSet>(shared: Arc<Shared<A>>) {
 }
 
 /// Monitors the actors.
-pub(crate) async fn watch_apply<A: ActorSet>(shared: Arc<Shared<A>>, progress: Progress) {
+pub(crate) async fn watch_apply(shared: Arc<Shared>, progress: Progress) {
     loop {
         let work = progress.current();
         let (started, is_unfinished) = (Instant::now(), || work.is_some() && progress.current() == work);
@@ -126,7 +126,7 @@ pub(crate) async fn watch_apply<A: ActorSet>(shared: Arc<Shared<A>>, progress: P
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Transfers leadership, if this node has it and another can take it.
     pub(crate) async fn hand_over(&self, to: Option<u64>, fault: Fault) {
         let leader = *self.leader.borrow();
@@ -155,7 +155,7 @@ impl<A: ActorSet> Shared<A> {
     }
 }
 
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Returns when the Raft core has handled a message, or has ended with a [`Fatal`](crate::Fatal) error. This needs no
     /// other node.
     pub async fn ping_core(&self) {

@@ -14,7 +14,7 @@ use crate::{
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use openraft::errors::{ClientWriteError, RaftError};
-use quorate_raft::{ActorSet, Batch, Outcome, Proposal};
+use quorate_raft::{Batch, Outcome, Proposal};
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 use tokio::{
     sync::{mpsc, oneshot},
@@ -57,7 +57,7 @@ pub(crate) struct Submission {
 /// its requests.
 pub(crate) type WriteQueue = mpsc::UnboundedSender<Submission>;
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Writes proposals with a timestamp, if this node is the leader. `bytes` is the encoded size of `proposals`. If
     /// the caller stops waiting, proposals that are not in flight yet are dropped.
     pub async fn write(&self, proposals: Vec<Proposal>, bytes: usize) -> Written {
@@ -99,7 +99,7 @@ impl<A: ActorSet> Shared<A> {
 }
 
 /// Writes submitted proposals, in entries as large as allowed.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, mut queue: mpsc::UnboundedReceiver<Submission>) {
+pub(crate) async fn run(shared: Arc<Shared>, mut queue: mpsc::UnboundedReceiver<Submission>) {
     let mut in_flight = FuturesUnordered::new();
     let mut waiting = Waiting::default();
     // Proposals in the last entry, and in the largest of the recent ones; that is less with each further entry.

@@ -11,19 +11,22 @@ use crate::{
     state::{Frozen, State},
     time::Timestamp,
 };
-use std::future::Future;
+use futures_util::future::BoxFuture;
+use std::any::Any;
 
 /// Holds the live state, and applies changes to it in log order, one call at a time.
-pub trait ActorSet: Send + Sync + 'static {
+///
+/// It is used as a trait object, so that openraft is compiled once for all implementations.
+pub trait ActorSet: Any + Send + Sync {
     /// Applies committed commands with [`apply`](crate::apply::apply).
     /// Afterwards, read views show the changes.
-    fn apply(&self, batch: Vec<Committed<Command>>) -> impl Future<Output = Effects> + Send;
+    fn apply(&self, batch: Vec<Committed<Command>>) -> BoxFuture<'_, Effects>;
 
     /// Returns the state between two calls of `apply`. This is cheap, because data are copied only on a later write.
-    fn freeze(&self) -> impl Future<Output = Frozen> + Send;
+    fn freeze(&self) -> BoxFuture<'_, Frozen>;
 
     /// Replaces the state, at the start and after a snapshot was received.
-    fn install(&self, state: State) -> impl Future<Output = ()> + Send;
+    fn install(&self, state: State) -> BoxFuture<'_, ()>;
 
     /// Returns the format level of the applied state. The cluster's may be higher, but never lower.
     fn level(&self) -> FormatLevel;

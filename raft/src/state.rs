@@ -25,7 +25,7 @@ use crate::{
     time::Timestamp,
     transactions::{Transact, Transactions},
 };
-use futures_util::FutureExt;
+use futures_util::{FutureExt, future::BoxFuture};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// State that results from applying the log.
@@ -187,16 +187,18 @@ impl Frozen {
 pub struct PlainActors(pub Mutex<State>);
 
 impl ActorSet for PlainActors {
-    async fn apply(&self, batch: Vec<Committed<Command>>) -> Effects {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).apply(batch)
+    fn apply(&self, batch: Vec<Committed<Command>>) -> BoxFuture<'_, Effects> {
+        Box::pin(async move { self.0.lock().unwrap_or_else(PoisonError::into_inner).apply(batch) })
     }
 
-    async fn freeze(&self) -> Frozen {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).freeze()
+    fn freeze(&self) -> BoxFuture<'_, Frozen> {
+        Box::pin(async move { self.0.lock().unwrap_or_else(PoisonError::into_inner).freeze() })
     }
 
-    async fn install(&self, state: State) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = state;
+    fn install(&self, state: State) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            *self.0.lock().unwrap_or_else(PoisonError::into_inner) = state;
+        })
     }
 
     fn level(&self) -> FormatLevel {

@@ -122,11 +122,11 @@ impl fmt::Display for Batch {
 }
 
 /// Open store, split into the parts that a node needs.
-pub struct Opened<A> {
+pub struct Opened {
     /// Log storage for `Raft::new`.
     pub log: LogStore,
     /// State machine for `Raft::new`. It has already loaded the current snapshot; openraft replays the log from there.
-    pub machine: Machine<A>,
+    pub machine: Machine,
     /// Receives snapshots, and returns the current one.
     pub snapshots: Snapshots,
     /// Node and cluster that the data belong to.
@@ -161,7 +161,7 @@ impl Released {
 /// # Errors
 /// `ResourceBusy` if another process uses the directory. `InvalidData` if the data are damaged or newer than this
 /// build: then the node has to join again with a new id and an empty directory.
-pub async fn open<A: ActorSet>(dir: &Path, actors: Arc<A>) -> io::Result<Opened<A>> {
+pub async fn open(dir: &Path, actors: Arc<dyn ActorSet>) -> io::Result<Opened> {
     open_with_cache(dir, DEFAULT_CACHE_BYTES, actors).await
 }
 
@@ -169,7 +169,7 @@ pub async fn open<A: ActorSet>(dir: &Path, actors: Arc<A>) -> io::Result<Opened<
 ///
 /// # Errors
 /// See [`open`].
-pub async fn open_with_cache<A: ActorSet>(dir: &Path, cache_bytes: u64, actors: Arc<A>) -> io::Result<Opened<A>> {
+pub async fn open_with_cache(dir: &Path, cache_bytes: u64, actors: Arc<dyn ActorSet>) -> io::Result<Opened> {
     let dir = dir.to_path_buf();
     let opening = move || {
         let lock = Arc::new(Lock::take(&dir)?);
@@ -192,16 +192,16 @@ pub async fn open_with_cache<A: ActorSet>(dir: &Path, cache_bytes: u64, actors: 
 ///
 /// # Errors
 /// See [`open`].
-pub async fn open_on<A: ActorSet>(disks: Disks, actors: Arc<A>) -> io::Result<Opened<A>> {
+pub async fn open_on(disks: Disks, actors: Arc<dyn ActorSet>) -> io::Result<Opened> {
     open_parts(disks, OpenStateStore::in_memory()?, None, actors).await
 }
 
-async fn open_parts<A: ActorSet>(
+async fn open_parts(
     disks: Disks,
     state: OpenStateStore,
     resident: Option<StateBuilder>,
-    actors: Arc<A>,
-) -> io::Result<Opened<A>> {
+    actors: Arc<dyn ActorSet>,
+) -> io::Result<Opened> {
     let stop = FailStop::default();
     let growth = Arc::new(Growth::default());
     let (snapshots, restored) = Snapshots::open(disks.snap, state, resident, stop.clone(), growth.clone()).await?;

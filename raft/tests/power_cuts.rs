@@ -105,7 +105,7 @@ fn cut(from: &Path, to: &Path) {
 }
 
 /// Appends large and small entries, takes snapshots and purges, until `stop` is set.
-async fn work(mut store: Opened<PlainActors>, told: Arc<AtomicU64>, stop: Arc<AtomicBool>) {
+async fn work(mut store: Opened, told: Arc<AtomicU64>, stop: Arc<AtomicBool>) {
     store.identity.claim_node(NODE).await.expect("ours");
     store.log.save_vote(&Vote::new_committed(1, NODE)).await.expect("voted");
     let mut next = 0;
@@ -135,11 +135,15 @@ async fn work(mut store: Opened<PlainActors>, told: Arc<AtomicU64>, stop: Arc<At
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_power_cut_loses_no_acknowledged_write() {
     const CUTS: u64 = 40;
+    const ENTRIES: u64 = 200;
     let dir = TempDir::new().expect("a directory");
     let (data, told, stop) = (dir.path().join("data"), Arc::<AtomicU64>::default(), Arc::<AtomicBool>::default());
-    let store = open(&data, Arc::default()).await.expect("opens");
+    let store = open(&data, Arc::new(PlainActors::default())).await.expect("opens");
     let working = tokio::spawn(work(store, told.clone(), stop.clone()));
-    for number in 0..CUTS {
+
+    // A slow machine needs more cuts, until enough entries are written.
+    let needs_entries = || told.load(Ordering::SeqCst) <= ENTRIES && !working.is_finished();
+    for number in (0..).take_while(|number| *number < CUTS || needs_entries()) {
         tokio::time::sleep(Duration::from_millis(7 + 37 * number % 101)).await;
         let left = dir.path().join("left");
         let told = {
@@ -166,5 +170,5 @@ async fn a_power_cut_loses_no_acknowledged_write() {
     }
     stop.store(true, Ordering::Relaxed);
     working.await.expect("worked");
-    assert!(told.load(Ordering::SeqCst) > 200, "too little happened: {told:?}");
+    assert!(told.load(Ordering::SeqCst) > ENTRIES, "too little happened: {told:?}");
 }

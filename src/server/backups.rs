@@ -22,7 +22,7 @@ use self::{
 };
 use super::config::Backups;
 use metrics::{counter, gauge};
-use quorate_app::{app::AppState, bootstrap, clock, state::actors::Actors};
+use quorate_app::{app::AppState, bootstrap, clock};
 use quorate_base::telemetry::{BACKUP_AGE, BACKUP_BYTES, BACKUP_INTERVAL, BACKUPS, label};
 use quorate_cluster::Node;
 use std::{io, time::Duration};
@@ -35,14 +35,14 @@ const LOOK: Duration = Duration::from_millis(250);
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(600));
 
 /// Makes backups while this node leads, and keeps their metrics, until the node stops.
-pub async fn run(app: AppState, node: Node<Actors>, settings: Backups, place: BackupTarget) {
+pub async fn run(app: AppState, node: Node, settings: Backups, place: BackupTarget) {
     let job = Job { app, node, settings, place };
     tokio::join!(job.work(), job.measure());
 }
 
 struct Job {
     app: AppState,
-    node: Node<Actors>,
+    node: Node,
     settings: Backups,
     place: BackupTarget,
 }

@@ -11,7 +11,7 @@ use quorate_app::{
     },
     audit::{Audit, trail::TrailSearch},
     clock,
-    state::{actors::Actors, views::Views},
+    state::views::Views,
 };
 use quorate_base::telemetry::rate::ISSUED_TOKENS;
 use quorate_cluster::{
@@ -71,14 +71,14 @@ pub fn respond(
 }
 
 /// Asks all other nodes. The answer of a silent node is null.
-pub async fn ask_others(node: &Node<Actors>, question: Value) -> Vec<(u64, Value)> {
+pub async fn ask_others(node: &Node, question: Value) -> Vec<(u64, Value)> {
     let answers = node.inquire(question.to_string().into_bytes()).await;
     let parsed = |answer: Option<Vec<u8>>| serde_json::from_slice::<Value>(&answer?).ok();
     answers.into_iter().map(|(id, answer)| (id, parsed(answer).unwrap_or_default())).collect()
 }
 
 /// Returns the state of all nodes.
-pub async fn cluster_status(node: &Node<Actors>) -> Value {
+pub async fn cluster_status(node: &Node) -> Value {
     let question = Value::from("facts");
     let (cluster_status, mut told) = join(node.admin(Operation::ClusterStatus), ask_others(node, question)).await;
     let Ok(AdminResponse::ClusterStatus(cluster_status)) = cluster_status else { return Value::Null };

@@ -3,10 +3,7 @@
 use super::inquiries;
 use futures_util::{FutureExt, future::BoxFuture};
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
-use quorate_app::state::{
-    actors::Actors,
-    consensus::{Consensus, Unavailable},
-};
+use quorate_app::state::consensus::{Consensus, Unavailable};
 use quorate_base::telemetry::{
     self, label,
     trace::{self, child_span},
@@ -19,7 +16,7 @@ use tracing::{Span, field::Empty};
 
 /// Node of the cluster, with metrics.
 pub struct Clustered {
-    node: Node<Actors>,
+    node: Node,
     seconds: Histogram,
     in_flight: Gauge,
     barrier_seconds: Histogram,
@@ -30,7 +27,7 @@ pub struct Clustered {
 
 impl Clustered {
     /// Creates it for the node of this process.
-    pub fn new(node: Node<Actors>) -> Self {
+    pub fn new(node: Node) -> Self {
         Self {
             node,
             seconds: histogram!(telemetry::PROPOSAL_SECONDS),

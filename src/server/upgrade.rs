@@ -1,7 +1,7 @@
 //! A node's part in an upgrade (ADR 35): it reports that the cluster is below this build's format level, raises the level
 //! after the configured time, and lets its data directory change to the layout that the level allows.
 
-use quorate_app::{app::AppState, bootstrap, state::actors::Actors};
+use quorate_app::{app::AppState, bootstrap};
 use quorate_cluster::{Node, Operation};
 use quorate_raft::{FormatLevel, store};
 use std::{path::PathBuf, time::Duration};
@@ -14,7 +14,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const MEMBERS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Runs until the cluster is at this build's level. Raises the level when all members have supported it for `after`.
-pub async fn run(app: AppState, node: Node<Actors>, data_dir: PathBuf, after: Option<Duration>) {
+pub async fn run(app: AppState, node: Node, data_dir: PathBuf, after: Option<Duration>) {
     // Until then the views may show an outdated level.
     while app.read_barrier().await.is_err() || !bootstrap::is_done(&app) {
         sleep(INTERVAL).await;
@@ -58,7 +58,7 @@ async fn reached(app: &AppState, level: FormatLevel) {
 }
 
 /// Raises the level once all members have supported it for `after` without interruption.
-async fn raise_after(node: &Node<Actors>, after: Duration) -> std::convert::Infallible {
+async fn raise_after(node: &Node, after: Duration) -> std::convert::Infallible {
     let mut since = Instant::now();
     loop {
         sleep(after.min(MEMBERS_INTERVAL)).await;

@@ -11,7 +11,7 @@ use crate::{
 };
 use quorate_base::telemetry;
 use quorate_raft::{
-    ActorSet, Command, DurationMs, FormatLevel, Outcome, Timestamp,
+    Command, DurationMs, FormatLevel, Outcome, Timestamp,
     local_read::{LocalRead, STALE_AFTER},
     roster::{ReleaseCause, RosterCommand},
 };
@@ -36,7 +36,7 @@ fn validity(duration: Duration) -> Duration {
     duration * 4 / 5
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Returns the lease, if this node has one.
     fn read_lease(&self) -> Option<LocalRead> {
         // In this order: the barrier may have applied a release.
@@ -120,7 +120,7 @@ impl<A: ActorSet> Shared<A> {
     }
 }
 
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Returns the permission for a local read, if this node has a lease. If not, the node tries to get one.
     pub fn lease(&self) -> Option<LocalRead> {
         self.0.settings.lease_duration?;
@@ -170,7 +170,7 @@ impl<A: ActorSet> Node<A> {
 }
 
 /// Keeps this node listed while it serves checks, and renews its lease.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     ReleaseCause::ALL.into_iter().for_each(|cause| telemetry::count_lease_releases(cause.label(), 0));
     let (me, heartbeat) = (shared.settings.node_id, shared.settings.timing.heartbeat);
     let own_duration = shared.settings.lease_duration.map(|it| DurationMs(it.as_millis() as u64));

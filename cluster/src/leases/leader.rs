@@ -4,10 +4,7 @@
 use crate::{shared::Shared, sync::lock, wire::Request};
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use openraft::{Instant as _, async_runtime::watch::WatchReceiver};
-use quorate_raft::{
-    ActorSet,
-    roster::{ReleaseCause, RosterCommand},
-};
+use quorate_raft::roster::{ReleaseCause, RosterCommand};
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
@@ -18,7 +15,7 @@ const UNRESPONSIVE: Duration = Duration::from_millis(500);
 const TICK: Duration = Duration::from_millis(50);
 
 /// Supervises the holders whenever this node leads.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     let mut leader = shared.leader.clone();
     loop {
         let leads = *leader.borrow_and_update() == Some(shared.settings.node_id);
@@ -31,7 +28,7 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
     }
 }
 
-async fn supervise_all<A: ActorSet>(shared: &Shared<A>) {
+async fn supervise_all(shared: &Shared) {
     let (mut supervised, mut tasks) = (BTreeSet::new(), FuturesUnordered::new());
     loop {
         let applied = shared.applied.borrow().clone();
@@ -53,7 +50,7 @@ async fn supervise_all<A: ActorSet>(shared: &Shared<A>) {
 }
 
 /// Asks a holder to confirm each removal and each change of the roster, with one request in flight.
-async fn collect_reports<A: ActorSet>(shared: &Shared<A>, id: u64) {
+async fn collect_reports(shared: &Shared, id: u64) {
     let mut reported = 0;
     loop {
         let entry = shared.next_to_confirm(|| reported).await;
@@ -65,7 +62,7 @@ async fn collect_reports<A: ActorSet>(shared: &Shared<A>, id: u64) {
 }
 
 /// Releases a holder and deletes its row when that is due. Returns when the row is gone.
-async fn manage_row<A: ActorSet>(shared: &Shared<A>, id: u64) {
+async fn manage_row(shared: &Shared, id: u64) {
     // Since when this leader could have heard the holder.
     let mut attentive_since = Instant::now();
     loop {
@@ -93,12 +90,12 @@ async fn manage_row<A: ActorSet>(shared: &Shared<A>, id: u64) {
 }
 
 /// The allowance covers only voters, but a learner may be farther away.
-fn time_limit<A: ActorSet>(shared: &Shared<A>, id: u64) -> Duration {
+fn time_limit(shared: &Shared, id: u64) -> Duration {
     let round_trip = shared.latency.round_trips().get(&id).copied().unwrap_or_default();
     UNRESPONSIVE + shared.allowance().max(round_trip * 2)
 }
 
-fn hears_quorum<A: ActorSet>(shared: &Shared<A>) -> bool {
+fn hears_quorum(shared: &Shared) -> bool {
     let limit = UNRESPONSIVE / 2 + shared.allowance();
     let metrics = shared.raft.metrics();
     let metrics = metrics.borrow_watched();
@@ -107,7 +104,7 @@ fn hears_quorum<A: ActorSet>(shared: &Shared<A>) -> bool {
 }
 
 /// Returns for how long a holder has left a heartbeat or a removal unanswered.
-fn silence<A: ActorSet>(shared: &Shared<A>, id: u64) -> Duration {
+fn silence(shared: &Shared, id: u64) -> Duration {
     let of_removal = {
         let evidence = lock(&shared.leases.evidence);
         evidence.first_removal_after(evidence.report_of(id)).map_or(Duration::ZERO, |applied| applied.elapsed())

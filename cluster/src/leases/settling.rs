@@ -11,7 +11,7 @@ use crate::{
     wire::{PeerResponse, Request},
 };
 use quorate_base::telemetry;
-use quorate_raft::{ActorSet, removal::Removal};
+use quorate_raft::removal::Removal;
 use std::{
     sync::{Arc, atomic::Ordering},
     time::Duration,
@@ -29,7 +29,7 @@ fn includes(reached: LogId, asked: LogId) -> bool {
     reached.index >= asked.index && reached.leader_id >= asked.leader_id
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     fn is_settled(&self) -> bool {
         self.leases.applying.removal() <= self.leases.awaited.load(Ordering::SeqCst)
     }
@@ -107,7 +107,7 @@ impl<A: ActorSet> Shared<A> {
     }
 }
 
-impl<A: ActorSet> Node<A> {
+impl Node {
     /// Whether [`settled`](Self::settled) has nothing to wait for. Costs two atomic loads.
     pub fn is_settled(&self) -> bool {
         self.0.is_settled()
@@ -132,7 +132,7 @@ impl<A: ActorSet> Node<A> {
 }
 
 /// Advances the settled index by reports and timers.
-pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     let (leases, mut has_timed_out) = (&shared.leases, false);
     loop {
         let applied = shared.applied.borrow().clone();
@@ -155,7 +155,7 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
 }
 
 /// Asks the leader about each removal that is not settled, with one request in flight.
-pub(crate) async fn follow<A: ActorSet>(shared: Arc<Shared<A>>) {
+pub(crate) async fn follow(shared: Arc<Shared>) {
     let (mut leader, me) = (shared.leader.clone(), shared.settings.node_id);
     loop {
         let asked = leader.borrow_and_update().filter(|leader| *leader != me);

@@ -16,10 +16,7 @@ use crate::{
     wire::{PeerResponse, Request},
 };
 use openraft::async_runtime::watch::WatchReceiver;
-use quorate_raft::{
-    ActorSet,
-    vote_check::{FollowerVote, partners},
-};
+use quorate_raft::vote_check::{FollowerVote, partners};
 use std::{collections::BTreeMap, pin::pin, time::Duration};
 use tokio::time::{Instant, timeout};
 
@@ -45,7 +42,7 @@ impl Delays {
     }
 }
 
-impl<A: ActorSet> Shared<A> {
+impl Shared {
     /// Returns this node's vote, to tell `leader`. `None` if this node would not respond to its heartbeats, either.
     pub fn vote_for(&self, leader: u64) -> Option<Vote> {
         self.vote_check.vote().filter(|_| self.is_recognised_by(leader))

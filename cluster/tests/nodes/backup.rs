@@ -1,6 +1,6 @@
 //! Backup and restore.
 
-use crate::harness::{Cluster, RawPeer, TIMEOUT, active, fill, issue, must_issue, plaintext, revoke, small_log};
+use crate::harness::{Cluster, RawPeer, TIMEOUT, active, fill, issue, must_issue, plain, plaintext, revoke, small_log};
 use quorate_cluster::{
     ClusterId, Operation, Security,
     admin::Client,
@@ -64,7 +64,7 @@ async fn a_backup_makes_a_new_cluster_without_bearer_secrets() {
     assert!(health.applied > taken.index, "the log goes on where the backup ended");
     assert!(new.node(1).log_time() >= taken.at, "and so does its time");
     {
-        let state = new.node(1).actors().0.lock().expect("whole");
+        let state = plain(new.node(1)).0.lock().expect("whole");
         assert!(state.documents.get(&alice()).is_some());
         assert!(state.documents.now() < taken.at + DurationMs::from_secs(90), "the restore has not advanced the time");
         assert_eq!(state.grants[3].revoked().get(&grant), Some(&until));
@@ -133,7 +133,7 @@ async fn a_backup_is_restored_under_any_id() {
             restore(&file, &new.data_dir(id), identity).await.expect("restores");
             new.start(id).await.expect("starts");
             new.until(id, "ready", |health| health.ready).await;
-            assert!(new.node(id).actors().0.lock().expect("whole").documents.get(&alice()).is_some());
+            assert!(plain(new.node(id)).0.lock().expect("whole").documents.get(&alice()).is_some());
         }
     }
 }
@@ -208,7 +208,7 @@ async fn a_survivor_becomes_a_new_cluster() {
     }
     new.start(1).await.expect("starts");
     new.until(1, "ready", |health| health.ready).await;
-    assert!(new.node(1).actors().0.lock().expect("whole").documents.get(&alice()).is_some());
+    assert!(plain(new.node(1)).0.lock().expect("whole").documents.get(&alice()).is_some());
     assert!((0..next).all(|n| !active(new.node(1), n)), "a token came back");
 
     // The other nodes start with their old configuration and empty directories.
@@ -255,6 +255,6 @@ async fn a_restore_leaves_out_the_entries_after_an_index() {
         assert_eq!(restored.expect("restores").index, up_to);
         new.start(1).await.expect("starts");
         new.until(1, "ready", |health| health.ready).await;
-        assert_eq!(new.node(1).actors().0.lock().expect("whole").documents.get(&alice()).is_some(), has_alice);
+        assert_eq!(plain(new.node(1)).0.lock().expect("whole").documents.get(&alice()).is_some(), has_alice);
     }
 }

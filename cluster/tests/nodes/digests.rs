@@ -1,6 +1,6 @@
 //! Comparison of the replicas' state (G9).
 
-use crate::harness::{Cluster, TIMEOUT, must_issue, plaintext, revoke, small_log};
+use crate::harness::{Cluster, TIMEOUT, must_issue, plain, plaintext, revoke, small_log};
 use quorate_cluster::{Agreement, Operation, Settings};
 use quorate_raft::{Committed, DurationMs, LogPosition, ProposalId};
 use std::time::Duration;
@@ -48,7 +48,7 @@ async fn replicas_agree_under_load_and_a_lost_token_is_noticed() {
         deadline: at + DurationMs(1),
         command: revoke(0),
     };
-    cluster.node(3).actors().0.lock().expect("not poisoned").apply(vec![stray]);
+    plain(cluster.node(3)).0.lock().expect("not poisoned").apply(vec![stray]);
     for (id, expected) in [(1, &[3][..]), (2, &[3]), (3, &[1, 2])] {
         until(&cluster, id, &mut next_token, |agreement| agreement.differing == expected).await;
     }

@@ -1,33 +1,22 @@
-//! Reads and proposals that are forwarded to the leader, from several threads and over connections that fail.
+//! Reads and proposals that are forwarded to the leader from several threads. See also `simulation::forwarding`.
 
-use crate::harness::{Cluster, TIMEOUT, active, free_addrs, must_issue, plaintext, revoke};
-use futures_util::{StreamExt, future::join_all};
-use quorate_cluster::{
-    Node, Operation,
-    wire::{self, Frames, MAX_FRAME, Request},
-};
-use quorate_raft::{Outcome, state::PlainActors};
-use std::{
-    sync::{Arc, Mutex, Weak, mpsc},
-    thread,
-    time::Duration,
-};
+use crate::harness::{Cluster, active, must_issue, revoke};
+use futures_util::future::join_all;
+use quorate_cluster::Node;
+use quorate_raft::Outcome;
+use std::{sync::mpsc, thread};
 use tokio::{
-    io::{AsyncWriteExt, copy},
-    net::{TcpListener, TcpStream},
     runtime::{Builder, Runtime},
     sync::oneshot,
     task::spawn_blocking,
-    time::{sleep, timeout},
 };
-use tokio_util::{codec::FramedRead, sync::CancellationToken};
 
 fn runtime() -> Runtime {
     Builder::new_current_thread().enable_all().build().expect("a runtime")
 }
 
 /// Issues token `n` on one node and revokes it on the next; the third must see both at once.
-async fn issue_and_revoke([issuer, revoker, reader]: &[Node<PlainActors>; 3], n: u64) {
+async fn issue_and_revoke([issuer, revoker, reader]: &[Node; 3], n: u64) {
     must_issue(issuer, n).await;
     reader.read_barrier().await.expect("a quorum");
     assert!(active(reader, n), "token {n} was issued");
@@ -36,7 +25,7 @@ async fn issue_and_revoke([issuer, revoker, reader]: &[Node<PlainActors>; 3], n:
     assert!(!active(reader, n), "token {n} was revoked");
 }
 
-fn nodes(cluster: &Cluster) -> [Node<PlainActors>; 3] {
+fn nodes(cluster: &Cluster) -> [Node; 3] {
     [1, 2, 3].map(|id| cluster.node(id).clone())
 }
 
@@ -76,91 +65,4 @@ async fn stalled_worker_does_not_block_other_workers() {
     issue_and_revoke(&nodes(&cluster), 2).await;
     drop(go_on);
     spawn_blocking(|| thread.join()).await.expect("joined").expect("no panic");
-}
-
-/// Goal: a follower's proposals and reads go to the next leader (G1).
-#[tokio::test]
-async fn forwarding_follows_the_leader() {
-    let mut cluster = Cluster::of(3).await;
-    let (leader, follower) = (cluster.leader().await, cluster.follower().await);
-    must_issue(cluster.node(follower), 1).await;
-    cluster.kill(leader);
-    must_issue(cluster.node(follower), 2).await;
-    cluster.assert_everywhere(1, true).await;
-    cluster.assert_everywhere(2, true).await;
-}
-
-/// Connections that have carried proposals. One that is cancelled stays open, but passes nothing on.
-type Carriers = Arc<Mutex<Vec<Weak<CancellationToken>>>>;
-
-/// Passes one connection on to a node, like a firewall.
-async fn relay(from: TcpStream, to: String, carriers: Carriers) -> std::io::Result<()> {
-    let ((requests, mut back), (mut responses, mut on)) =
-        (from.into_split(), TcpStream::connect(to).await?.into_split());
-    let forgotten = Arc::new(CancellationToken::new());
-    let forward = async {
-        let mut requests = FramedRead::new(requests, Frames::<Request>::new(MAX_FRAME));
-        while let Some(Ok((id, request))) = requests.next().await {
-            if matches!(request, Request::Propose(_)) {
-                carriers.lock().expect("whole").push(Arc::downgrade(&forgotten));
-            }
-            if !forgotten.is_cancelled() {
-                on.write_all(&wire::frame(id, &request).expect("a frame")).await?;
-            }
-        }
-        Ok(())
-    };
-    tokio::select! {
-        ended = forward => ended,
-        ended = copy(&mut responses, &mut back) => ended.map(drop),
-    }
-}
-
-/// Starts three nodes that reach each other through relays, and lets a follower propose. Returns that follower, too.
-async fn behind_relays() -> (Cluster, Carriers, u64) {
-    let (mut cluster, carriers) = (Cluster::empty(3, plaintext, |_| {}), Carriers::default());
-    for (id, inner) in (1..).zip(free_addrs(3)) {
-        let mut settings = cluster.settings(id);
-        let outer = TcpListener::bind(settings.listen).await.expect("the address is free");
-        settings.listen = inner.parse().expect("an address");
-        cluster.start_with(settings).await.expect("starts");
-        let carriers = carriers.clone();
-        tokio::spawn(async move {
-            while let Ok((stream, _)) = outer.accept().await {
-                tokio::spawn(relay(stream, inner.clone(), carriers.clone()));
-            }
-        });
-    }
-    for id in cluster.ids() {
-        cluster.until(id, "ready", |health| health.ready).await;
-    }
-    let follower = cluster.follower().await;
-    must_issue(cluster.node(follower), 1).await;
-    (cluster, carriers, follower)
-}
-
-fn open(carriers: &Carriers) -> Vec<Arc<CancellationToken>> {
-    carriers.lock().expect("whole").iter().filter_map(Weak::upgrade).collect()
-}
-
-/// Goal: a connection that has died without a sign costs a proposal one attempt, not its response.
-#[tokio::test]
-async fn a_proposal_is_retried_when_its_connection_stalls() {
-    let (cluster, carriers, follower) = behind_relays().await;
-    assert_eq!(open(&carriers).iter().map(|connection| connection.cancel()).count(), 1);
-    assert_eq!(cluster.node(follower).propose(revoke(1)).await, Ok(Outcome::Done));
-}
-
-/// Goal: no idle connection to a former leader waits for the day on which it leads again.
-#[tokio::test]
-async fn connections_to_a_former_leader_are_closed() {
-    let (cluster, carriers, follower) = behind_relays().await;
-    assert_eq!(open(&carriers).len(), 1);
-    cluster.node(follower).admin(Operation::TransferLeader { to: Some(follower) }).await.expect("handed over");
-    let closed = async {
-        while !open(&carriers).is_empty() {
-            sleep(Duration::from_millis(10)).await;
-        }
-    };
-    timeout(TIMEOUT, closed).await.expect("closed");
 }

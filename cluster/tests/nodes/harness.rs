@@ -1,6 +1,7 @@
 //! Real nodes in one process, over loopback TCP and on real disks. Each node has its own runtime with one worker. So a
 //! test can freeze a node (like `SIGSTOP`) or end it abruptly (like `SIGKILL`).
 
+use crate::simulation::actors::Actors;
 use futures_util::StreamExt;
 use quorate_cluster::{
     AdminError, Health, Limits, Node, Operation, Peer, ProposeError, Security, Settings, StartError,
@@ -40,7 +41,7 @@ pub const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Node and its runtime.
 struct Running {
-    node: Node<PlainActors>,
+    node: Node,
     runtime: Option<Runtime>,
 }
 
@@ -159,7 +160,7 @@ impl Cluster {
         settings
     }
 
-    pub fn node(&self, id: u64) -> &Node<PlainActors> {
+    pub fn node(&self, id: u64) -> &Node {
         &self.running[&id].node
     }
 
@@ -170,7 +171,7 @@ impl Cluster {
     }
 
     /// Runs `work` on the node's runtime.
-    pub fn on<F>(&self, id: u64, work: impl FnOnce(Node<PlainActors>) -> F) -> tokio::task::JoinHandle<F::Output>
+    pub fn on<F>(&self, id: u64, work: impl FnOnce(Node) -> F) -> tokio::task::JoinHandle<F::Output>
     where
         F: Future<Output: Send + 'static> + Send + 'static,
     {
@@ -327,25 +328,28 @@ pub fn revoke(n: u64) -> Command {
     })
 }
 
-/// Whether token `n` is active in the state of `node`.
-pub fn active(node: &Node<PlainActors>, n: u64) -> bool {
-    holds(node.actors(), n)
+/// Returns the state of a real or simulated node.
+pub fn plain(node: &Node) -> &PlainActors {
+    match node.actors::<Actors>() {
+        Some(simulated) => &simulated.plain,
+        None => node.actors().expect("plain actors"),
+    }
 }
 
-/// Whether token `n` is active in the state of `actors`.
-pub fn holds(actors: &PlainActors, n: u64) -> bool {
-    let state = actors.0.lock().expect("whole");
+/// Whether token `n` is active in the state of `node`.
+pub fn active(node: &Node, n: u64) -> bool {
+    let state = plain(node).0.lock().expect("whole");
     state.grants[usize::from(hint(n))].access().get(&hash(n)).is_some()
 }
 
 /// Issues token `n` on `node`, and panics if this fails.
-pub async fn must_issue(node: &Node<PlainActors>, n: u64) {
+pub async fn must_issue(node: &Node, n: u64) {
     let outcome = node.propose(issue(n)).await;
     assert!(matches!(outcome, Ok(Outcome::Issued { .. })), "token {n}: {outcome:?}");
 }
 
 /// Issues tokens, starting with number `first`, until `node` has applied the entry at `index`. Returns the next number.
-pub async fn fill(node: &Node<PlainActors>, first: u64, index: u64) -> u64 {
+pub async fn fill(node: &Node, first: u64, index: u64) -> u64 {
     let mut next = first;
     while node.health().applied < index {
         must_issue(node, next).await;

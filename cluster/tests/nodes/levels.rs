@@ -1,6 +1,6 @@
 //! Format levels (G10): a cluster writes nothing above its level, which rises only when every member supports it.
 
-use crate::harness::{Cluster, free_addrs};
+use crate::harness::{Cluster, free_addrs, plain};
 use futures_util::StreamExt;
 use quorate_cluster::{
     AdminError, Operation, Peer, ProposeError,
@@ -45,7 +45,7 @@ async fn the_level_waits_for_every_member() {
     let mut cluster = Cluster::of(3).await;
     cluster.stop(3).await;
     assert_rejected(&cluster, Operation::Upgrade, "node 3 does not respond").await;
-    assert_eq!(cluster.node(1).actors().level(), FormatLevel::L1);
+    assert_eq!(plain(cluster.node(1)).level(), FormatLevel::L1);
 
     cluster.restart(3).await;
     cluster.until(3, "ready", |health| health.ready).await;
@@ -54,7 +54,7 @@ async fn the_level_waits_for_every_member() {
     }
     for id in cluster.ids() {
         cluster.node(id).read_barrier().await.expect("a quorum");
-        assert_eq!(cluster.node(id).actors().level(), FormatLevel::LATEST);
+        assert_eq!(plain(cluster.node(id)).level(), FormatLevel::LATEST);
     }
 }
 
@@ -69,7 +69,7 @@ async fn an_older_member_keeps_the_level_down_and_cannot_join_after_it_rose() {
 
         cluster.node(1).admin(add()).await.expect("added at level 1");
         assert_rejected(&cluster, Operation::Upgrade, &reason).await;
-        assert_eq!(cluster.node(1).actors().level(), FormatLevel::L1);
+        assert_eq!(plain(cluster.node(1)).level(), FormatLevel::L1);
 
         cluster.node(1).admin(Operation::Remove { id: 2 }).await.expect("removed");
         cluster.node(1).admin(Operation::Upgrade).await.expect("raised");

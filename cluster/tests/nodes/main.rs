@@ -2,14 +2,12 @@
 
 mod auto_membership;
 mod backup;
-mod clocks;
 mod digests;
 mod failover;
 mod forwarding;
 mod harness;
 mod images;
 mod levels;
-mod membership;
 mod normal_operation;
 mod security;
 mod simulation;

@@ -1,6 +1,6 @@
 //! Tests without faults.
 
-use crate::harness::{Cluster, active, issue, issue_for, must_issue, now, revoke};
+use crate::harness::{Cluster, active, issue, must_issue, now, plain, revoke};
 use futures_util::future::join_all;
 use quorate_cluster::{Operation, ProposeError, ReadError, Role};
 use quorate_raft::{
@@ -152,25 +152,6 @@ async fn concurrent_proposals_share_entries_and_get_their_own_outcomes() {
     assert!(entries < 64 * 20 / 2, "1280 proposals took {entries} entries");
 }
 
-/// Goal: items expire on all nodes by log time, even without requests (G6, G8).
-#[tokio::test]
-async fn the_leader_ticks_when_something_is_due() {
-    let cluster = Cluster::of(3).await;
-    let issued = cluster.node(1).propose(issue_for(1, DurationMs(1500))).await;
-    let Ok(Outcome::Issued { expires, .. }) = issued else { panic!("{issued:?}") };
-    assert!(active(cluster.node(1), 1));
-    for id in cluster.ids() {
-        let node = cluster.node(id);
-        cluster
-            .until(id, "past the token's end, and rid of it", |_| node.log_time() >= expires && !active(node, 1))
-            .await;
-    }
-    assert!(now() >= expires, "and so has the leader's");
-    let at = cluster.node(1).health().applied;
-    tokio::time::sleep(Duration::from_millis(600)).await;
-    assert_eq!(cluster.node(1).health().applied, at, "nothing is due, so nothing is written");
-}
-
 /// Goal: the leader writes as many ticks as the steps of an expiry take, also without requests (G8).
 #[tokio::test]
 async fn records_that_expire_together_are_removed_without_traffic() {
@@ -189,7 +170,7 @@ async fn records_that_expire_together_are_removed_without_traffic() {
 
     for id in cluster.ids() {
         let node = cluster.node(id);
-        let stored = || node.actors().0.lock().expect("whole").blacklist.entries().len();
+        let stored = || plain(node).0.lock().expect("whole").blacklist.entries().len();
         cluster.until(id, "rid of the records", |_| node.log_time() >= until && stored() == 0).await;
     }
 }

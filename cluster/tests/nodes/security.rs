@@ -1,12 +1,12 @@
 //! Authentication between nodes, and harmless handling of unauthenticated callers.
 
-use crate::harness::{Cluster, must_issue, plaintext};
+use crate::harness::{Cluster, TIMEOUT, must_issue, plaintext};
 use quorate_cluster::{AdminError, Security, SecurityError, StartError, admin::Client, settings::Invalid};
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, ExtendedKeyUsagePurpose, IsCa, KeyPair, KeyUsagePurpose,
     date_time_ymd,
 };
-use std::{fs, path::Path, time::Duration};
+use std::{fs, path::Path};
 use tempfile::TempDir;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -271,7 +271,7 @@ async fn garbage_is_harmless() {
             let mut stream = TcpStream::connect(cluster.addr(id)).await.expect("connects");
             let _ = stream.write_all(bytes).await; // may be cut off while it writes
             let mut response = Vec::new();
-            let closed = timeout(Duration::from_secs(8), stream.read_to_end(&mut response)).await;
+            let closed = timeout(TIMEOUT, stream.read_to_end(&mut response)).await;
             assert!(closed.is_ok(), "node {id} keeps listening to {:?}", &bytes[..8]);
         }
     }

@@ -1,22 +1,29 @@
 //! Whole nodes with default settings on a simulated network and simulated disks, in simulated time (ADR 45).
 //!
 //! ```sh
-//! SIMULATION_SEEDS=100..200 cargo test --workspace --test nodes simulation
+//! TEST_SEED=100 TEST_SEEDS=50 cargo test --workspace --test nodes simulation
 //! ```
-//! A seed determines the faults, the clients and the election timeouts. With `RUSTFLAGS="--cfg tokio_unstable"`, it also
-//! seeds the choices of tokio's `select!`.
+//! A seed determines the faults, the clients, the election timeouts and the choices of tokio's `select!`. The last needs
+//! `--cfg tokio_unstable`, which `.cargo/config.toml` sets. `seeds` describes the variables.
 
 #![cfg(test)]
 
-mod actors;
+pub mod actors;
+mod clocks;
 mod expiry;
+mod failover;
+mod forwarding;
 mod history;
 mod leases;
+mod membership;
 mod network;
 mod random_faults;
 #[path = "../../../raft/tests/replicated/simulation/rng.rs"]
 mod rng;
+#[path = "../../../raft/tests/replicated/simulation/seeds.rs"]
+mod seeds;
 mod stalls;
+mod steps;
 mod world;
 
 use crate::harness::small_log;
@@ -25,7 +32,8 @@ use quorate_raft::{
     Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Write,
     documents::{Change, WriteDocuments},
 };
-use std::{ops::Range, time::Duration};
+use seeds::seeds;
+use std::time::Duration;
 use world::{IN_TIME, World, peer};
 
 /// The limits up to which the default settings must work.
@@ -35,14 +43,13 @@ const NARROW: usize = 10_000_000 / 8;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-fn seeds(default: Range<u64>) -> Range<u64> {
-    let Ok(range) = std::env::var("SIMULATION_SEEDS") else { return default };
-    let (first, end) = range.split_once("..").expect("FIRST..END");
-    first.parse().unwrap()..end.parse().unwrap()
+fn worlds(nodes: u64, adjust: fn(&mut Settings)) -> impl Iterator<Item = World> {
+    seeds(1, 1).map(move |seed| World::start(seed, nodes, adjust))
 }
 
-fn worlds(nodes: u64, adjust: fn(&mut Settings)) -> impl Iterator<Item = World> {
-    seeds(0..1).map(move |seed| World::start(seed, nodes, adjust))
+/// Like [`worlds`], before any node has started.
+fn empty_worlds(nodes: u64, adjust: fn(&mut Settings)) -> impl Iterator<Item = World> {
+    seeds(1, 1).map(move |seed| World::empty(seed, nodes, adjust))
 }
 
 fn defaults(_: &mut Settings) {}

@@ -62,8 +62,8 @@ impl Position {
 }
 
 /// State machine for openraft. See the module documentation.
-pub struct Machine<A> {
-    actors: Arc<A>,
+pub struct Machine {
+    actors: Arc<dyn ActorSet>,
     snapshots: Snapshots,
     position: Position,
     applied: watch::Sender<Applied>,
@@ -82,10 +82,10 @@ struct Group {
     needs_digest: bool,
 }
 
-impl<A: ActorSet> Machine<A> {
+impl Machine {
     /// Creates a state machine that continues from a snapshot.
     pub(super) async fn start(
-        actors: Arc<A>,
+        actors: Arc<dyn ActorSet>,
         snapshots: Snapshots,
         restored: Restored,
         progress: Progress,
@@ -189,7 +189,7 @@ impl<A: ActorSet> Machine<A> {
     }
 }
 
-impl<A: ActorSet> RaftStateMachine<TypeConfig> for Machine<A> {
+impl RaftStateMachine<TypeConfig> for Machine {
     type SnapshotData = SnapshotHandle;
     type SnapshotBuilder = SnapshotBuilder;
 

@@ -166,7 +166,7 @@ impl Model {
         model
     }
 
-    async fn of(opened: &mut Opened<PlainActors>) -> Self {
+    async fn of(opened: &mut Opened) -> Self {
         let mut reader = opened.log.get_log_reader().await;
         Self {
             node: opened.identity.node(),
@@ -181,7 +181,7 @@ impl Model {
 // ---- a node under test ---------------------------------------------------------------------------------------------
 
 struct Node {
-    store: Opened<PlainActors>,
+    store: Opened,
     actors: Arc<PlainActors>,
     steps: Vec<Step>,
     /// Number of steps that were reported durable.

@@ -25,7 +25,7 @@ fn entries() -> Vec<Entry> {
 }
 
 struct Node {
-    store: Opened<PlainActors>,
+    store: Opened,
     log: MemoryDisk,
     snap: MemoryDisk,
 }
@@ -33,7 +33,7 @@ struct Node {
 impl Node {
     async fn open(log: MemoryDisk, snap: MemoryDisk) -> Self {
         let disks = Disks { log: Arc::new(log.clone()), snap: Arc::new(snap.clone()) };
-        Self { store: open_on(disks, Arc::default()).await.expect("opens"), log, snap }
+        Self { store: open_on(disks, Arc::new(PlainActors::default())).await.expect("opens"), log, snap }
     }
 
     /// Returns a node that has voted in term 5, and has the entries of [`TERMS`].

@@ -30,7 +30,7 @@ use std::{
     time::Duration,
 };
 
-type Node = Raft<TypeConfig, Machine<PlainActors>>;
+type Node = Raft<TypeConfig, Machine>;
 
 /// Peers that record the node's state at the moment of each message.
 #[derive(Clone)]

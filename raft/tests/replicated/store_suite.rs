@@ -15,11 +15,11 @@ use quorate_raft::{
 use std::sync::Arc;
 use tempfile::TempDir;
 
-type Built<G> = Result<(G, LogStore, Machine<PlainActors>), StorageError<TypeConfig>>;
+type Built<G> = Result<(G, LogStore, Machine), StorageError<TypeConfig>>;
 
 struct OnFiles;
 
-impl StoreBuilder<TypeConfig, LogStore, Machine<PlainActors>, TempDir> for OnFiles {
+impl StoreBuilder<TypeConfig, LogStore, Machine, TempDir> for OnFiles {
     async fn build(&self) -> Built<TempDir> {
         let dir = TempDir::new().expect("a directory");
         let opened = open(dir.path(), Arc::new(PlainActors::default())).await.expect("opens");
@@ -29,7 +29,7 @@ impl StoreBuilder<TypeConfig, LogStore, Machine<PlainActors>, TempDir> for OnFil
 
 struct InMemory;
 
-impl StoreBuilder<TypeConfig, LogStore, Machine<PlainActors>> for InMemory {
+impl StoreBuilder<TypeConfig, LogStore, Machine> for InMemory {
     async fn build(&self) -> Built<()> {
         let faults = Faults::new();
         let disks = Disks { log: Arc::new(MemoryDisk::new(&faults)), snap: Arc::new(MemoryDisk::new(&faults)) };

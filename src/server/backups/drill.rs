@@ -71,7 +71,7 @@ pub async fn run(file: &Path, data_dir: &Path, keys: &KeyRing, raft: &Handle, pa
 }
 
 /// Creates new keys as a restored cluster does, and checks that each set of keys can sign tokens.
-async fn signs(node: &Node<Actors>, views: &Views, keys: &KeyRing) -> Result<String, Failure> {
+async fn signs(node: &Node, views: &Views, keys: &KeyRing) -> Result<String, Failure> {
     let realms = bootstrap::realms_without_keys(views);
     for realm in realms.iter().chain([&RealmPath::root()]) {
         node.propose(Command::WriteDocuments(WriteDocuments(vec![bootstrap::first_keys(keys, realm)?]))).await?;
@@ -84,7 +84,7 @@ async fn signs(node: &Node<Actors>, views: &Views, keys: &KeyRing) -> Result<Str
 
 /// Checks that a node takes a change, and has every document but the signing keys and leases, which a restore drops,
 /// and those that the restore has `written`.
-async fn serves(node: &Node<Actors>, views: &Views, file: &Path, written: &[Write]) -> Result<String, Failure> {
+async fn serves(node: &Node, views: &Views, file: &Path, written: &[Write]) -> Result<String, Failure> {
     let mut health = node.watch_health();
     let ready = timeout(PATIENCE, health.wait_for(|health| health.ready)).await;
     drop(ready.map_err(|_| "the restored node did not become ready")??);

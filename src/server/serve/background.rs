@@ -19,7 +19,6 @@ use quorate_app::{
     },
     identity::{secret_digests, sessions},
     maintenance::{renamed_users, weak_hashes},
-    state::actors::Actors,
 };
 use quorate_authn::{
     directory::account_check,
@@ -44,7 +43,7 @@ const SWEEP: Duration = Duration::from_millis(500);
 pub(super) fn start_workers(
     tasks: &mut Tasks,
     app: &AppState,
-    node: &Node<Actors>,
+    node: &Node,
     in_process: HttpClient,
     logout_options: Options,
 ) {
@@ -95,7 +94,7 @@ pub(super) fn start_maintenance(
     tasks: &mut Tasks,
     config: &Config,
     app: &AppState,
-    node: &Node<Actors>,
+    node: &Node,
     metrics: Metrics,
     connections: Connections,
     backup_target: Option<BackupTarget>,

@@ -2,7 +2,7 @@
 //! it stops. Between the two, the [watchdog](super::watchdog) gets its messages.
 
 use super::watchdog::{Parts, Watchdog};
-use quorate_app::{app::AppState, state::actors::Actors};
+use quorate_app::app::AppState;
 use quorate_cluster::{Node, Reason};
 use sd_notify::NotifyState;
 use std::time::Duration;
@@ -24,7 +24,7 @@ fn tell(state: NotifyState<'_>) {
 }
 
 /// Keeps the service manager informed. Does nothing without one.
-pub(super) async fn run(app: AppState, node: Node<Actors>, parts: Parts) {
+pub(super) async fn run(app: AppState, node: Node, parts: Parts) {
     if std::env::var_os("NOTIFY_SOCKET").is_none() {
         return std::future::pending().await;
     }
@@ -46,7 +46,7 @@ pub(super) fn stopping() {
 }
 
 /// Reports the start, and each change of readiness.
-async fn report_readiness(app: &AppState, node: &Node<Actors>, started: &Notify) {
+async fn report_readiness(app: &AppState, node: &Node, started: &Notify) {
     let (mut told, mut has_started, mut waiting_since) = (None, false, Instant::now());
     loop {
         // A new cluster cannot sign before its setup.

@@ -20,7 +20,7 @@ use crate::server::{
 };
 use actix_server::ServerHandle;
 use actix_web::{App, web};
-use quorate_app::{app::AppState, state::actors::Actors};
+use quorate_app::app::AppState;
 use quorate_base::telemetry::{self, Metrics};
 use quorate_cluster::Node;
 use quorate_scripts::http::{HttpClient, outgoing::Outgoing};
@@ -51,7 +51,7 @@ pub(super) fn connections(config: &Config, files: Option<u64>) -> Connections {
 }
 
 /// Returns the source of the health checks and of the node's metrics.
-pub(super) fn status(config: &Config, app: &AppState, node: &Node<Actors>) -> http::Status {
+pub(super) fn status(config: &Config, app: &AppState, node: &Node) -> http::Status {
     http::Status::new(app.clone(), &config.data_dir, {
         let node = node.clone();
         move || {

@@ -6,7 +6,7 @@ use quorate_app::{
     app::AppState,
     bootstrap,
     identity::base_url::{BaseUrl, ClusterSettings},
-    state::{actors::Actors, master_key},
+    state::master_key,
 };
 use quorate_base::host;
 use quorate_cluster::Node;
@@ -18,7 +18,7 @@ use std::{
 use tokio::time::sleep;
 
 /// Sets up a new cluster if this node is the leader. Returns when the setup is complete.
-pub(super) async fn run(app: AppState, node: Node<Actors>, config: Config) {
+pub(super) async fn run(app: AppState, node: Node, config: Config) {
     let settings = ClusterSettings { base_url: config.base_url(), context_path: config.site.context_path.clone() };
     let mut generated = None;
     let mut has_reported_key = false;

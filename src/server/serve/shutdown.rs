@@ -5,12 +5,9 @@ use crate::server::{
     config::Config,
     http::{self, connections::Connections},
 };
-use quorate_app::{
-    app::{
-        AppState,
-        usage::{self, Changes},
-    },
-    state::actors::Actors,
+use quorate_app::app::{
+    AppState,
+    usage::{self, Changes},
 };
 use quorate_cluster::{Fatal, Node};
 use std::{io, process, thread, time::Duration};
@@ -54,7 +51,7 @@ const LAST_STEPS: Duration = Duration::from_secs(5);
 
 /// Waits for a fatal error, transfers leadership if that still works, and returns the error. Run it apart from the threads
 /// that read the state store: they may hang, so it also ends the process if they do not.
-pub(super) async fn after_failure(node: Node<Actors>) -> String {
+pub(super) async fn after_failure(node: Node) -> String {
     let fatal = node.fatal().await;
     thread::spawn(|| {
         thread::sleep(LAST_TRANSFER + LAST_STEPS);
@@ -84,7 +81,7 @@ pub(super) async fn drain(
     config: &Config,
     raft: &Handle,
     app: &AppState,
-    node: &Node<Actors>,
+    node: &Node,
     status: &http::Status,
     servers: &Servers,
     connections: &Connections,

@@ -48,7 +48,7 @@ use tokio::runtime::Handle;
 /// This node's copy of the replicated state.
 pub(super) struct Replica {
     /// Its member of the cluster.
-    pub node: Node<Actors>,
+    pub node: Node,
     /// The threads of its actors.
     pub threads: Vec<ActorThread>,
     actors: Arc<Actors>,
@@ -82,7 +82,7 @@ impl Replica {
 }
 
 /// Returns the proxy and the trusted CAs for outgoing HTTP requests. They wait until removals are settled (G16).
-pub(super) fn egress(config: &Config, node: &Node<Actors>) -> Result<Egress, ServeError> {
+pub(super) fn egress(config: &Config, node: &Node) -> Result<Egress, ServeError> {
     config.outbound.log();
     let egress = config.outbound.egress(config.scripts.ca.as_deref());
     let node = node.clone();

@@ -3,7 +3,7 @@
 //! A node that has stored everything leaves a file with the time from which its records are complete. The next start
 //! removes the file before it serves a request, so it is missing after a crash.
 
-use quorate_app::{app::AppState, state::actors::Actors};
+use quorate_app::app::AppState;
 use quorate_base::text::file;
 use quorate_cluster::Node;
 use quorate_raft::FormatLevel;
@@ -55,7 +55,7 @@ pub(super) fn suspend(app: &AppState, data_dir: &Path) {
 }
 
 /// Notices nodes that leave the cluster.
-pub(super) async fn watch_members(app: AppState, node: Node<Actors>) {
+pub(super) async fn watch_members(app: AppState, node: Node) {
     loop {
         let peers = node.members().into_iter().map(|member| member.id).filter(|id| *id != node.id());
         app.views().apis.continuity.observe(peers.collect(), app.views().now().unix_millis());

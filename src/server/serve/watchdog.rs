@@ -5,7 +5,6 @@
 //! without a quorum is not restarted. The log's writer is monitored by the crate `cluster` (ADR 58).
 
 use super::{actor_thread::ActorThread, port_probe::PortProbe};
-use quorate_app::state::actors::Actors;
 use quorate_cluster::Node;
 use std::{
     pin::pin,
@@ -53,7 +52,7 @@ pub(super) struct Parts {
 /// The watchdog of the service manager.
 pub(super) struct Watchdog {
     timeout: Duration,
-    node: Node<Actors>,
+    node: Node,
     parts: Parts,
     /// Sends a message.
     keep_alive: fn(),
@@ -61,7 +60,7 @@ pub(super) struct Watchdog {
 
 impl Watchdog {
     /// Returns the watchdog, if `WATCHDOG_USEC` and `WATCHDOG_PID` enable it for this process.
-    pub fn of_process(node: Node<Actors>, parts: Parts, keep_alive: fn()) -> Option<Self> {
+    pub fn of_process(node: Node, parts: Parts, keep_alive: fn()) -> Option<Self> {
         let timeout = sd_notify::watchdog_enabled().filter(|timeout| !timeout.is_zero())?;
         Some(Self { timeout, node, parts, keep_alive })
     }

@@ -447,7 +447,7 @@ fn corrupt(node: &Node) {
         quorate_raft::Command::BlacklistJti(BlacklistJti { jti: TokenHash([7; 32]), until: Timestamp(at.0 * 2) });
     let stray =
         Committed { log_position: LogPosition(1), at, id: ProposalId(1), deadline: at + DurationMs(1), command };
-    running.actors().0.lock().expect("not poisoned").apply(vec![stray]);
+    running.actors::<PlainActors>().expect("plain actors").0.lock().expect("not poisoned").apply(vec![stray]);
     let backup = node.data_dir.with_extension("backup");
     let output =
         plain_command().args(["cluster", "backup", "--peer", &node.peer()]).arg(backup).output().expect("runs");

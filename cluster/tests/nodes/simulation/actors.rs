@@ -1,6 +1,7 @@
 //! Actors that can hang, as they do on a read of the state store that does not return, or take time between
 //! showing an entry and finishing it.
 
+use futures_util::future::BoxFuture;
 use quorate_raft::{
     ActorSet, Command, FormatLevel, State,
     actors::Committed,
@@ -28,20 +29,24 @@ impl Actors {
 }
 
 impl ActorSet for Actors {
-    async fn apply(&self, batch: Vec<Committed<Command>>) -> Effects {
-        self.hangs.subscribe().wait_for(|hangs| !hangs).await.unwrap();
-        let effects = self.plain.apply(batch).await;
-        self.linger().await;
-        effects
+    fn apply(&self, batch: Vec<Committed<Command>>) -> BoxFuture<'_, Effects> {
+        Box::pin(async move {
+            self.hangs.subscribe().wait_for(|hangs| !hangs).await.unwrap();
+            let effects = self.plain.apply(batch).await;
+            self.linger().await;
+            effects
+        })
     }
 
-    async fn freeze(&self) -> Frozen {
-        self.plain.freeze().await
+    fn freeze(&self) -> BoxFuture<'_, Frozen> {
+        self.plain.freeze()
     }
 
-    async fn install(&self, state: State) {
-        self.plain.install(state).await;
-        self.linger().await;
+    fn install(&self, state: State) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            self.plain.install(state).await;
+            self.linger().await;
+        })
     }
 
     fn level(&self) -> FormatLevel {

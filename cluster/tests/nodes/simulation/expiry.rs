@@ -1,9 +1,11 @@
-//! Tokens that expire while there is no leader to advance log time.
+//! Tokens that expire while no request or no leader advances log time.
 
 use super::{FAR, SECOND, defaults, history::Client, world::IN_TIME, worlds};
-use crate::harness::{holds, issue_for};
+use crate::harness::{active, issue_for};
 use futures_util::FutureExt;
+use quorate_cluster::Node;
 use quorate_raft::{DurationMs, Outcome};
+use std::time::Duration;
 use tokio::task::JoinHandle;
 
 const TOKEN: u64 = 1 << 40;
@@ -11,7 +13,7 @@ const TOKEN: u64 = 1 << 40;
 async fn first_read_shows_token(client: Client) -> bool {
     while client.node.read_barrier().await.is_err() {}
 
-    holds(&client.node.actors().plain, TOKEN)
+    active(&client.node, TOKEN)
 }
 
 /// The followers have the token's entry, but do not know that it is committed. So neither has applied it when it is elected.
@@ -38,7 +40,7 @@ fn a_new_leader_shows_no_token_that_expired_in_its_unapplied_entries() {
         assert!(matches!(issued, Ok(Outcome::Issued { .. })), "{issued:?}");
         world.kill(leader);
         for id in &followers {
-            assert!(!world.inspect(*id, |node| holds(&node.actors().plain, TOKEN)), "node {id} has applied the entry");
+            assert!(!world.is_active(*id, TOKEN), "node {id} has applied the entry");
         }
 
         let reads: Vec<_> = followers.iter().map(|id| world.spawn(*id, first_read_shows_token)).collect();
@@ -47,5 +49,26 @@ fn a_new_leader_shows_no_token_that_expired_in_its_unapplied_entries() {
         for read in reads {
             assert!(!read.now_or_never().unwrap().unwrap(), "a read shows the expired token");
         }
+    }
+}
+
+/// Goal: items expire on all nodes by log time, even without requests (G6, G8).
+#[test]
+fn the_leader_ticks_when_something_is_due() {
+    for mut world in worlds(3, defaults) {
+        let issued = world.propose(1, issue_for(TOKEN, DurationMs(1500)));
+        let Ok(Outcome::Issued { expires, .. }) = issued else { panic!("{issued:?}") };
+        assert!(world.is_active(1, TOKEN));
+
+        for id in world.ids() {
+            world.expect("the token is removed", IN_TIME, |world| {
+                world.inspect(id, Node::log_time) >= expires && !world.is_active(id, TOKEN)
+            });
+        }
+        assert!(world.true_time() >= expires, "the token expired early");
+
+        let applied = world.health(1).applied;
+        world.run(Duration::from_millis(600));
+        assert_eq!(world.health(1).applied, applied, "nothing is due, so nothing is written");
     }
 }

@@ -6,8 +6,8 @@
 //! A check by a lease gives only permits. None is for a token whose revocation was reported before the check began, or was
 //! committed a lease duration before (G16).
 
-use super::{actors::Actors, rng::Rng};
-use crate::harness::{holds, issue, revoke};
+use super::rng::Rng;
+use crate::harness::{active, issue, revoke};
 use quorate_cluster::Node;
 use quorate_raft::{
     Command, DocumentKey, DurationMs, Kind, LogPosition, Outcome, RealmPath, TokenHash,
@@ -35,7 +35,7 @@ struct Token {
     is_revoked: bool,
 }
 
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub struct History {
     tokens: Vec<Token>,
     /// Highest log index that a read has seen.
@@ -52,7 +52,7 @@ pub struct History {
 
 #[derive(Clone)]
 pub struct Client {
-    pub node: Node<Actors>,
+    pub node: Node,
     pub history: Arc<Mutex<History>>,
     /// Duration of the node's lease, by its settings.
     pub lease: Duration,
@@ -126,7 +126,7 @@ impl Client {
     }
 
     fn is_active(&self, number: usize) -> bool {
-        holds(&self.node.actors().plain, number as u64)
+        active(&self.node, number as u64)
     }
 
     /// Reads the newest `count` tokens. Returns whether there was a result.

@@ -58,7 +58,7 @@ pub fn assert_was_used(world: &World) {
 
 #[test]
 fn overlapping_faults_give_no_wrong_result_and_end_with_their_cause() {
-    for seed in seeds(0..4) {
+    for seed in seeds(2, 4) {
         let mut world = start(seed, 3 + seed % 2 * 2);
         for _ in 0..5 {
             for _ in 0..world.rng.within(1..4) {
@@ -76,7 +76,7 @@ fn overlapping_faults_give_no_wrong_result_and_end_with_their_cause() {
 /// quorum is ready, and that every ready node serves.
 #[test]
 fn a_connected_quorum_serves_and_ready_nodes_can_serve() {
-    for seed in seeds(0..3) {
+    for seed in seeds(3, 3) {
         let mut world = start(seed, 3 + seed % 3);
         let ids = world.ids();
         for _ in 0..3 {
@@ -103,7 +103,7 @@ fn a_connected_quorum_serves_and_ready_nodes_can_serve() {
 
 #[test]
 fn membership_changes_complete_despite_faults() {
-    for seed in seeds(0..2) {
+    for seed in seeds(2, 2) {
         let mut world = start(seed, 3);
         if seed % 2 == 1 {
             world.check_at_all();
@@ -130,5 +130,35 @@ fn membership_changes_complete_despite_faults() {
         }
         world.expect_service(&[2, 3, 4], IN_TIME);
         assert_was_used(&world);
+    }
+}
+
+#[cfg(tokio_unstable)]
+#[test]
+fn one_seed_is_one_history() {
+    let history_of = |seed| {
+        let mut world = start(seed, 3);
+        world.check_at_all();
+
+        let (leader, _) = world.roles();
+        world.kill(leader);
+        world.boot(leader);
+
+        for _ in 0..3 {
+            inject(&mut world);
+            wait(&mut world);
+        }
+        world.heal();
+        world.expect_service(&world.ids(), IN_TIME);
+
+        let nodes: Vec<_> = world.ids().into_iter().map(|id| world.health(id)).collect();
+        format!("{nodes:?}\n{:?}\n{:?}", world.network().carried, world.history.lock().unwrap())
+    };
+
+    for seed in seeds(1, 5) {
+        let histories = [history_of(seed), history_of(seed)];
+
+        let _replay = seeds::Replay(seed);
+        assert_eq!(histories[0], histories[1]);
     }
 }

@@ -5,6 +5,7 @@ use super::{
     history::{Client, History, LEASE},
     network::{Network, Sockets},
     rng::Rng,
+    seeds::Replay,
 };
 use futures_util::FutureExt;
 use quorate_cluster::{Health, Node, Operation, Peer, Security, Settings, start_simulated};
@@ -17,7 +18,10 @@ use quorate_raft::{
 };
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, OnceLock},
+    sync::{
+        Arc, Mutex, MutexGuard, OnceLock,
+        atomic::{AtomicI64, Ordering},
+    },
     time::Duration,
 };
 use tokio::{
@@ -31,6 +35,12 @@ const STEP: Duration = Duration::from_millis(5);
 
 /// Time within which a connected quorum must serve, and a node that cannot serve must not be ready.
 pub const IN_TIME: Duration = Duration::from_secs(6);
+
+/// Number of the first host that runs no node.
+pub const OTHER_HOST: u64 = 100;
+
+/// True time at which the simulation begins, in milliseconds since 1970.
+const BEGIN: u64 = 1_800_000_000_000;
 
 struct Process {
     runtime: Runtime,
@@ -56,7 +66,10 @@ pub struct World {
     network: Arc<Mutex<Network>>,
     faults: Faults,
     disks: BTreeMap<u64, [MemoryDisk; 2]>,
+    /// Error of each host's wall clock, in milliseconds.
+    clock_errors: BTreeMap<u64, Arc<AtomicI64>>,
     processes: BTreeMap<u64, Process>,
+    _replay: Replay,
 }
 
 pub fn peer(id: u64) -> Peer {
@@ -66,9 +79,17 @@ pub fn peer(id: u64) -> Peer {
 impl World {
     /// Starts a cluster on a LAN, and waits until it is ready.
     pub fn start(seed: u64, founders: u64, adjust: fn(&mut Settings)) -> Self {
+        let mut world = Self::empty(seed, founders, adjust);
+        (1..=founders).for_each(|id| world.boot(id));
+        world.expect_ready(&world.ids());
+        world
+    }
+
+    /// Creates a LAN on which no node runs yet.
+    pub fn empty(seed: u64, founders: u64, adjust: fn(&mut Settings)) -> Self {
         println!("seed {seed}");
         store::Runtime::seed(seed);
-        let mut world = Self {
+        let world = Self {
             rng: Rng::new(seed),
             now: Duration::ZERO,
             history: Arc::default(),
@@ -79,16 +100,21 @@ impl World {
             network: Arc::default(),
             faults: Faults::new(),
             disks: BTreeMap::new(),
+            clock_errors: BTreeMap::new(),
             processes: BTreeMap::new(),
+            _replay: Replay(seed),
         };
         world.set_flush(Duration::from_millis(1));
-        (1..=founders).for_each(|id| world.boot(id));
-        world.expect_ready(&world.ids());
         world
     }
 
     pub fn network(&self) -> MutexGuard<'_, Network> {
         self.network.lock().unwrap()
+    }
+
+    /// Opens the port of a host without a running node, so that a test can send and receive messages itself.
+    pub fn sockets(&self, host: u64) -> Arc<Sockets> {
+        Sockets::listen(&self.network, host)
     }
 
     pub fn set_flush(&self, time: Duration) {
@@ -102,16 +128,25 @@ impl World {
 
     /// Lets a node's actors hang, or continue.
     pub fn set_hanging(&self, id: u64, hangs: bool) {
-        self.node(id).actors().hangs.send_replace(hangs);
+        self.node(id).actors::<Actors>().unwrap().hangs.send_replace(hangs);
     }
 
     /// Lets a node's actors take `time` after they have shown an entry.
     pub fn set_lingering(&self, id: u64, time: Duration) {
-        self.node(id).actors().lingers.send_replace(time);
+        self.node(id).actors::<Actors>().unwrap().lingers.send_replace(time);
     }
 
     pub fn set_clock_rate(&mut self, id: u64, rate: f64) {
         self.processes.get_mut(&id).unwrap().rate = rate;
+    }
+
+    /// Sets a host's wall clock ahead of the true time, or behind it. This outlasts a restart.
+    pub fn set_clock_error(&mut self, id: u64, milliseconds: i64) {
+        self.clock_errors.entry(id).or_default().store(milliseconds, Ordering::Relaxed);
+    }
+
+    pub fn true_time(&self) -> Timestamp {
+        Timestamp(BEGIN + self.now.as_millis() as u64)
     }
 
     /// Ends all partitions, pauses and hangs.
@@ -132,6 +167,15 @@ impl World {
 
     pub fn pause(&mut self, id: u64) {
         self.processes.get_mut(&id).unwrap().is_paused = true;
+    }
+
+    /// Brings the clock of a paused process up to date, without running its tasks.
+    pub fn advance_paused_clock(&self, id: u64) {
+        let process = &self.processes[&id];
+        let _clock = process.runtime.enter();
+
+        // The first poll moves the clock.
+        advance(process.due.saturating_duration_since(Instant::now())).now_or_never();
     }
 
     pub fn suspend(&mut self, id: u64) {
@@ -180,7 +224,11 @@ impl World {
         });
         let clock = Arc::new({
             let uptime = uptime.clone();
-            move || Timestamp(1_800_000_000_000 + (booted + uptime()).as_millis() as u64)
+            let error = self.clock_errors.entry(id).or_default().clone();
+            move || {
+                let time = BEGIN + (booted + uptime()).as_millis() as u64;
+                Timestamp(time.saturating_add_signed(error.load(Ordering::Relaxed)))
+            }
         });
         let ids = Mutex::new(self.rng.fork());
         let random = Arc::new(move || ids.lock().unwrap().id());
@@ -266,7 +314,8 @@ impl World {
         F: Future<Output: Send + 'static> + Send + 'static,
     {
         let process = &self.processes[&id];
-        process.runtime.spawn(work(process.client.get().unwrap().clone()))
+        // The box keeps the runtime's code for a task from being compiled for each caller.
+        process.runtime.spawn(work(process.client.get().unwrap().clone()).boxed())
     }
 
     /// Runs `work` on a node to its end.
@@ -276,6 +325,12 @@ impl World {
         F: Future<Output: Send + 'static> + Send + 'static,
     {
         let task = self.spawn(id, work);
+        self.join(task)
+    }
+
+    /// Runs until `task` has ended, and returns its result.
+    #[track_caller]
+    pub fn join<T>(&mut self, task: JoinHandle<T>) -> T {
         self.expect("the call returns", Duration::from_secs(60), |_| task.is_finished());
         task.now_or_never().unwrap().unwrap()
     }
@@ -289,11 +344,11 @@ impl World {
         self.processes.keys().copied().collect()
     }
 
-    fn node(&self, id: u64) -> &Node<Actors> {
+    fn node(&self, id: u64) -> &Node {
         &self.processes[&id].client.get().unwrap().node
     }
 
-    pub fn inspect<T>(&self, id: u64, read: impl FnOnce(&Node<Actors>) -> T) -> T {
+    pub fn inspect<T>(&self, id: u64, read: impl FnOnce(&Node) -> T) -> T {
         let _clock = self.processes[&id].runtime.enter();
         read(self.node(id))
     }

@@ -23,7 +23,7 @@ mod transactions;
 use self::state_actor::StateActor;
 use crate::state::views::Views;
 use actix::{Actor, Addr, ArbiterHandle, Context, Handler, Message, dev::ToEnvelope};
-use futures_util::future::join_all;
+use futures_util::future::{BoxFuture, join_all};
 use quorate_base::telemetry::APPLY_SECONDS;
 use quorate_raft::{
     ActorSet, ActorState, Attempts, Blacklist, Command, Committed, DocumentKey, Documents, FormatLevel, Frozen,
@@ -307,62 +307,69 @@ impl Executor for Actors {
 }
 
 impl ActorSet for Actors {
-    async fn apply(&self, batch: Vec<Committed<Command>>) -> Effects {
-        let reached = batch.last().map(|committed| (committed.at, committed.log_position));
-        let first = batch.first().map_or(0, |committed| committed.log_position.index());
-        let (started, command) = (Instant::now(), batch.first().map(|committed| committed.command.label()));
-        let effects = APPLYING.scope(first, apply(self, batch)).await;
-        let elapsed = started.elapsed();
-        metrics::histogram!(APPLY_SECONDS).record(elapsed);
-        if elapsed >= SLOW_APPLY {
-            let (millis, commands) = (elapsed.as_millis(), effects.outcomes.len());
-            tracing::warn!(entry = first, command, commands, millis, "slow log entry; requests have waited for it");
-        }
-        if let Some((at, log_position)) = reached {
-            self.views.reach(at);
-            self.views.has_applied(log_position);
-            self.views.tell_ended(at);
-        }
-        effects
-    }
-
-    async fn freeze(&self) -> Frozen {
-        let grants = join_all(self.grants.iter().map(|actor| ask(actor, Freeze::<GrantSets>::now()))).await;
-        Frozen::new(State {
-            grants,
-            blacklist: ask(&self.blacklist, Freeze::<Blacklist>::now()).await,
-            sessions: ask(&self.sessions, Freeze::<Sessions>::now()).await,
-            attempts: ask(&self.attempts, Freeze::<Attempts>::now()).await,
-            transactions: ask(&self.transactions, Freeze::<Transactions>::now()).await,
-            journeys: ask(&self.journeys, Freeze::<Journeys>::now()).await,
-            documents: ask(&self.documents, Freeze::<Documents>::now()).await,
-            signals: ask(&self.signals, Freeze::<Signals>::now()).await,
+    fn apply(&self, batch: Vec<Committed<Command>>) -> BoxFuture<'_, Effects> {
+        Box::pin(async move {
+            let reached = batch.last().map(|committed| (committed.at, committed.log_position));
+            let first = batch.first().map_or(0, |committed| committed.log_position.index());
+            let (started, command) = (Instant::now(), batch.first().map(|committed| committed.command.label()));
+            let effects = APPLYING.scope(first, apply(self, batch)).await;
+            let elapsed = started.elapsed();
+            metrics::histogram!(APPLY_SECONDS).record(elapsed);
+            if elapsed >= SLOW_APPLY {
+                let (millis, commands) = (elapsed.as_millis(), effects.outcomes.len());
+                tracing::warn!(entry = first, command, commands, millis, "slow log entry; requests have waited for it");
+            }
+            if let Some((at, log_position)) = reached {
+                self.views.reach(at);
+                self.views.has_applied(log_position);
+                self.views.tell_ended(at);
+            }
+            effects
         })
     }
 
-    async fn install(&self, state: State) {
-        let State { grants, blacklist, sessions, attempts, transactions, journeys, documents, signals } = state;
-        let others = [blacklist.now(), sessions.now(), attempts.now(), transactions.now(), documents.now()];
-        let now = grants.iter().map(GrantSets::now).chain(others).max();
-        join_all(self.grants.iter().zip(grants).map(|(actor, shard)| ask(actor, Install(shard)))).await;
-        ask(&self.blacklist, Install(blacklist)).await;
-        ask(&self.sessions, Install(sessions)).await;
-        self.views.forget_ended();
-        ask(&self.attempts, Install(attempts)).await;
-        ask(&self.transactions, Install(transactions)).await;
-        ask(&self.journeys, Install(journeys)).await;
-        let policy: Vec<DocumentChange> = documents.resident().filter(|(key, _)| policy_sets::concerns(key)).collect();
-        let newest_policy = policy.iter().filter_map(|(_, document)| Some(document.as_ref()?.revision)).max();
-        let _publishing = self.publishing.lock().await;
-        ask(&self.documents, Install(documents)).await;
-        ask(&self.policy_sets, Install(policy)).await;
-        self.views.documents_changed();
-        // Otherwise the position would be older than the policies until the next entry.
-        self.views.has_applied(newest_policy.unwrap_or_default());
-        ask(&self.signals, Install(signals)).await;
-        if let Some(now) = now {
-            self.views.reach(now);
-        }
+    fn freeze(&self) -> BoxFuture<'_, Frozen> {
+        Box::pin(async move {
+            let grants = join_all(self.grants.iter().map(|actor| ask(actor, Freeze::<GrantSets>::now()))).await;
+            Frozen::new(State {
+                grants,
+                blacklist: ask(&self.blacklist, Freeze::<Blacklist>::now()).await,
+                sessions: ask(&self.sessions, Freeze::<Sessions>::now()).await,
+                attempts: ask(&self.attempts, Freeze::<Attempts>::now()).await,
+                transactions: ask(&self.transactions, Freeze::<Transactions>::now()).await,
+                journeys: ask(&self.journeys, Freeze::<Journeys>::now()).await,
+                documents: ask(&self.documents, Freeze::<Documents>::now()).await,
+                signals: ask(&self.signals, Freeze::<Signals>::now()).await,
+            })
+        })
+    }
+
+    fn install(&self, state: State) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let State { grants, blacklist, sessions, attempts, transactions, journeys, documents, signals } = state;
+            let others = [blacklist.now(), sessions.now(), attempts.now(), transactions.now(), documents.now()];
+            let now = grants.iter().map(GrantSets::now).chain(others).max();
+            join_all(self.grants.iter().zip(grants).map(|(actor, shard)| ask(actor, Install(shard)))).await;
+            ask(&self.blacklist, Install(blacklist)).await;
+            ask(&self.sessions, Install(sessions)).await;
+            self.views.forget_ended();
+            ask(&self.attempts, Install(attempts)).await;
+            ask(&self.transactions, Install(transactions)).await;
+            ask(&self.journeys, Install(journeys)).await;
+            let policy: Vec<DocumentChange> =
+                documents.resident().filter(|(key, _)| policy_sets::concerns(key)).collect();
+            let newest_policy = policy.iter().filter_map(|(_, document)| Some(document.as_ref()?.revision)).max();
+            let _publishing = self.publishing.lock().await;
+            ask(&self.documents, Install(documents)).await;
+            ask(&self.policy_sets, Install(policy)).await;
+            self.views.documents_changed();
+            // Otherwise the position would be older than the policies until the next entry.
+            self.views.has_applied(newest_policy.unwrap_or_default());
+            ask(&self.signals, Install(signals)).await;
+            if let Some(now) = now {
+                self.views.reach(now);
+            }
+        })
     }
 
     fn level(&self) -> FormatLevel {

@@ -5,7 +5,10 @@ use super::{
     oracle::Oracle,
     world::IDS,
 };
-use futures_util::{FutureExt, future::join_all};
+use futures_util::{
+    FutureExt,
+    future::{BoxFuture, join_all},
+};
 use openraft::{
     Config, Raft, ReadPolicy,
     async_runtime::WatchReceiver as _,
@@ -51,22 +54,24 @@ impl Watched {
 }
 
 impl ActorSet for Watched {
-    async fn apply(&self, batch: Vec<Committed<Command>>) -> Effects {
-        let known: Vec<_> =
-            batch.iter().map(|committed| (committed.log_position, committed.id, committed.at)).collect();
-        let effects = self.plain.apply(batch).await;
-        for ((log_position, id, at), outcome) in known.into_iter().zip(&effects.outcomes) {
-            self.oracle.applied(self.id, log_position, id, at, outcome);
-        }
-        effects
+    fn apply(&self, batch: Vec<Committed<Command>>) -> BoxFuture<'_, Effects> {
+        Box::pin(async move {
+            let known: Vec<_> =
+                batch.iter().map(|committed| (committed.log_position, committed.id, committed.at)).collect();
+            let effects = self.plain.apply(batch).await;
+            for ((log_position, id, at), outcome) in known.into_iter().zip(&effects.outcomes) {
+                self.oracle.applied(self.id, log_position, id, at, outcome);
+            }
+            effects
+        })
     }
 
-    async fn freeze(&self) -> Frozen {
-        self.plain.freeze().await
+    fn freeze(&self) -> BoxFuture<'_, Frozen> {
+        self.plain.freeze()
     }
 
-    async fn install(&self, state: State) {
-        self.plain.install(state).await;
+    fn install(&self, state: State) -> BoxFuture<'_, ()> {
+        self.plain.install(state)
     }
 
     fn level(&self) -> FormatLevel {
@@ -119,7 +124,7 @@ pub enum Unsettled {
 /// Simulated node. See the module documentation.
 pub struct Node {
     pub life: Life,
-    pub raft: Raft<TypeConfig, Machine<Watched>>,
+    pub raft: Raft<TypeConfig, Machine>,
     pub actors: Arc<Watched>,
     pub applied: watch::Receiver<Applied>,
     pub fatal: watch::Receiver<Option<quorate_raft::store::Fatal>>,

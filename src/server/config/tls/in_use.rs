@@ -15,7 +15,6 @@ use metrics::gauge;
 use quorate_base::telemetry::CERTIFICATE_SECONDS_LEFT;
 use quorate_cluster::{Node, SecurityError, tls::Expiration};
 use quorate_crypto::revocation::RevocationLists;
-use quorate_raft::ActorSet;
 use rustls::{
     DigitallySignedStruct, DistinguishedName, RootCertStore, ServerConfig, SignatureScheme,
     client::danger::HandshakeSignatureValid,
@@ -318,7 +317,7 @@ pub trait PeerPort {
     fn expirations(&self) -> Vec<Expiration>;
 }
 
-impl<O: ActorSet> PeerPort for Node<O> {
+impl PeerPort for Node {
     fn reload(&self) -> Result<(), SecurityError> {
         self.reload_certificates()
     }
