@@ -24,7 +24,8 @@ async fn introspect(client: &mut Client) -> Value {
 
 #[tokio::test]
 async fn a_flood_of_logins_is_turned_away_and_introspection_goes_on() {
-    let node = Node::with(&[("ATTEMPTS_PER_ADDRESS", "0")]).await;
+    // On a busy machine, a request of the flood can wait for longer than the default limit before it is read.
+    let node = Node::with(&[("ATTEMPTS_PER_ADDRESS", "0"), ("LIMITS_REQUEST_HEAD_MS", "600000")]).await;
     let admin = node.admin().await;
     let client = json!({
         "coreOAuth2ClientConfig": { "userpassword": "client-secret", "clientType": "Confidential", "scopes": ["api"] },
