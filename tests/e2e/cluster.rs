@@ -6,10 +6,7 @@
 //! | `administration` | two administrators at once; nodes lost between their writes                         |
 //! | `alerts`         | each alert fires when its reason is caused                                          |
 //! | `apis`           | withdrawal under concurrent checks while leaders die; usage of all nodes            |
-//! | `assertions`     | a signed assertion that is sent to all nodes at once                                |
-//! | `backchannel`    | a client asks for a user who is elsewhere; the leader dies meanwhile                |
 //! | `backups`        | scheduled backups while leaders die and stores fail; the restore drill              |
-//! | `consent`        | the response of a consent service, sent to all nodes at once                        |
 //! | `ending_access`  | every way to end access, with a full disk and with a full memory budget             |
 //! | `exchange`       | Alice lets Bob act for her; refusals, chains and revocation on every node           |
 //! | `faults`         | leader, follower, all nodes killed; nodes paused; quorum lost; disk full or hanging |
@@ -20,27 +17,22 @@
 //! | `master_key`     | rotation of the master key while nodes are killed; backups of both keys             |
 //! | `memory`         | quotas of users, clients and realms; budgets of the state and of anonymous callers  |
 //! | `monitoring`     | nodes serve what alerts and dashboards ask for                                      |
-//! | `pushed`         | an authorization request pushed at one node, and answered by all at once            |
-//! | `refresh`        | refresh tokens that are used at all nodes at once                                   |
 //! | `registration`   | a client that registers, changes and deletes itself at different nodes              |
 //! | `restore`        | restores with the right and the wrong master key; secrets that cannot be decrypted  |
 //! | `sessions`       | sessions, quotas and failed attempts, written on one node, read on another          |
 //! | `sick_disks`     | the state store hangs or fails; a snapshot is damaged                               |
 //! | `signals`        | revocations reach a slow receiver, although follower and leader are killed          |
+//! | `single_use`     | credentials that are sent to all nodes at once, before and during a failover        |
 //! | `traces`         | one request through nodes, scripts and other servers, as a collector sees it        |
 //! | `trials`         | a trial that is started at one node, and used through the others                    |
-//! | `uma`            | a resource is shared and withdrawn; one ticket at all nodes at once                 |
 //! | `journeys`       | steps of one journey on different nodes, replays, leader crash                      |
 //! | `chaos`          | random faults under random load; the history is checked                             |
 
 mod administration;
 mod alerts;
 mod apis;
-mod assertions;
-mod backchannel;
 mod backups;
 mod chaos;
-mod consent;
 mod ending_access;
 mod exchange;
 mod faults;
@@ -53,15 +45,13 @@ mod master_key;
 mod memory;
 mod monitoring;
 mod party;
-mod pushed;
-mod refresh;
 mod registration;
 mod restore;
 mod sessions;
 mod sick_disks;
 mod signals;
+mod single_use;
 mod stand_in;
 mod state_store;
 mod traces;
 mod trials;
-mod uma;

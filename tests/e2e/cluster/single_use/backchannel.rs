@@ -1,8 +1,9 @@
 //! Backchannel authentication on three nodes, with the requests of AM's guide.
 
+use super::{Scenario, Stage};
 use crate::{
     cluster::party::{Party, claims_of, now},
-    harness::Cluster,
+    harness::Outside,
 };
 use futures_util::future::join_all;
 use reqwest::{Method, StatusCode};
@@ -20,7 +21,7 @@ const SUCCESS: &str = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0";
 const FAILURE: &str = "e301438c-0bd0-429c-ab0c-66126501069a";
 
 /// Stores the guide's journey, for the class `push`.
-async fn push_journey(cluster: &Cluster, admin: &str) {
+async fn push_journey(cluster: &Outside, admin: &str) {
     let put =
         async |path: &str, body| cluster.administer(0, admin, Method::PUT, &format!("{CONFIG}/{path}"), body).await;
     let mut tree = json!({ "entryNodeId": "name", "nodes": {} });
@@ -36,20 +37,26 @@ async fn push_journey(cluster: &Cluster, admin: &str) {
         tree["nodes"][id] = json!({ "displayName": id, "nodeType": node_type, "connections": connections });
     }
     put("authentication/authenticationtrees/trees/Push", tree).await;
-    put("services/oauth-oidc", json!({ "advancedOIDCConfig": { "loaMapping": { "push": "Push" } } })).await;
+
+    // The rows of `assertions` use this realm too, and the defaults of a stored provider lack their algorithm.
+    let settings = json!({
+        "loaMapping": { "push": "Push" },
+        "supportedTokenEndpointAuthenticationSigningAlgorithms": ["EdDSA"],
+    });
+    put("services/oauth-oidc", json!({ "advancedOIDCConfig": settings })).await;
 }
 
-async fn send(cluster: &Cluster, n: usize, client: &str, path: &str, fields: &[(&str, &str)]) -> Value {
+async fn send(cluster: &Outside, n: usize, client: &str, path: &str, fields: &[(&str, &str)]) -> Value {
     let request = cluster.request(n % 3, Method::POST, path).basic_auth(client, Some("client-secret"));
     request.form(fields).send().await.expect("an answer").json().await.expect("JSON")
 }
 
-async fn poll(cluster: &Cluster, n: usize, client: &str, id: &str) -> Value {
+async fn poll(cluster: &Outside, n: usize, client: &str, id: &str) -> Value {
     send(cluster, n, client, "/oauth2/access_token", &[("grant_type", GRANT), ("auth_req_id", id)]).await
 }
 
 /// Opens the account page at node `n`, and allows the oldest request at the next one.
-async fn allow(cluster: &Cluster, n: usize, session: &str) {
+async fn allow(cluster: &Outside, n: usize, session: &str) {
     let cookie = format!("iPlanetDirectoryPro={session}");
     let page = cluster.request(n % 3, Method::GET, "/account").header("Cookie", &cookie).send().await;
     let page = page.expect("an answer").text().await.expect("a page");
@@ -62,11 +69,10 @@ async fn allow(cluster: &Cluster, n: usize, session: &str) {
 
 /// G1, G4: each step at another node. Then the leader dies while a journey waits: the next one ends it and pings the
 /// client, and no `auth_req_id` gives tokens twice.
-#[actix_web::test]
-async fn a_request_crosses_the_cluster_and_counts_once_although_the_leader_dies() {
-    let mut cluster = Cluster::of(3).await;
-    let (admin, party) = (cluster.admin(0).await, Party::new());
-    push_journey(&cluster, &admin).await;
+pub(super) async fn a_request_crosses_the_cluster_and_counts_once_although_the_leader_dies(scenario: &Scenario) {
+    let Scenario { cluster, admin, session, .. } = scenario;
+    let party = Party::new();
+    push_journey(cluster, admin).await;
     let inbox = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = format!("http://{}/cb", inbox.local_addr().expect("an address"));
     for (client, mode) in [("myCIBAClient", None), ("pinged", Some("ping"))] {
@@ -76,12 +82,9 @@ async fn a_request_crosses_the_cluster_and_counts_once_although_the_leader_dies(
                 "backchannel_token_delivery_mode": mode, "backchannel_client_notification_endpoint": mode.map(|_| &address) },
             "signEncOAuth2ClientConfig": { "publicKeyLocation": "jwks", "jwkSet": party.keys() },
         });
-        cluster.register(1, &admin, "root", client, settings).await;
+        cluster.register(1, admin, "root", client, settings).await;
     }
-    let body = json!({"username": "demo", "userpassword": "correct horse"});
-    cluster.administer(2, &admin, Method::POST, "/json/realms/root/users?_action=create", body).await;
-    let session = cluster.login(0, "root", "demo", "correct horse").await.expect("logs in");
-    let start = async |cluster: &Cluster, n, client: &str| {
+    let start = async |cluster: &Outside, n, client: &str| {
         let mut claims = json!({ "iss": client, "aud": cluster.url(0, "/oauth2"), "exp": now() + 1799,
             "login_hint": "demo", "scope": "openid profile", "acr_values": "push",
             "binding_message": "Allow ExampleBank to transfer £50 from 'Main' to 'Savings'? (EB-0246326)" });
@@ -93,16 +96,16 @@ async fn a_request_crosses_the_cluster_and_counts_once_although_the_leader_dies(
         answer["auth_req_id"].as_str().expect("an id").to_owned()
     };
 
-    let first = start(&cluster, 0, "myCIBAClient").await;
-    let polls = join_all([1, 2].map(|n| poll(&cluster, n, "myCIBAClient", &first))).await;
+    let first = start(cluster, 0, "myCIBAClient").await;
+    let polls = join_all([1, 2].map(|n| poll(cluster, n, "myCIBAClient", &first))).await;
     for code in ["authorization_pending", "slow_down"] {
         assert!(polls.iter().any(|answer| answer["error"] == code), "{polls:?}");
     }
-    let second = start(&cluster, 1, "pinged").await;
-    allow(&cluster, 0, &session).await;
+    let second = start(cluster, 1, "pinged").await;
+    allow(cluster, 0, session).await;
     let mut tokens = Value::Null;
     for _ in 0..300 {
-        tokens = poll(&cluster, 2, "myCIBAClient", &first).await;
+        tokens = poll(cluster, 2, "myCIBAClient", &first).await;
         if tokens["error"].is_null() {
             break;
         }
@@ -114,10 +117,10 @@ async fn a_request_crosses_the_cluster_and_counts_once_although_the_leader_dies(
     let userinfo = userinfo.bearer_auth(tokens["access_token"].as_str().expect("a token")).send().await;
     assert_eq!(userinfo.expect("an answer").status(), StatusCode::OK);
 
-    let dead = cluster.leader().await;
-    cluster.replace_leader(dead).await;
-    assert_eq!(poll(&cluster, dead + 1, "myCIBAClient", &first).await["error"], "invalid_grant");
-    allow(&cluster, dead + 1, &session).await;
+    scenario.wait_for(Stage::Replaced).await;
+    let dead = scenario.victim.get();
+    assert_eq!(poll(cluster, dead + 1, "myCIBAClient", &first).await["error"], "invalid_grant");
+    allow(cluster, dead + 1, session).await;
     let (mut stream, _) =
         timeout(Duration::from_secs(60), inbox.accept()).await.expect("a ping").expect("a connection");
     let mut ping = Vec::new();
@@ -126,7 +129,7 @@ async fn a_request_crosses_the_cluster_and_counts_once_although_the_leader_dies(
     }
     stream.write_all(b"HTTP/1.1 204 No Content\r\n\r\n").await.expect("sent");
     assert!(String::from_utf8_lossy(&ping).contains(&second));
-    let answers = join_all((0..20).map(|n| poll(&cluster, dead + 1 + n % 2, "pinged", &second))).await;
+    let answers = join_all((0..20).map(|n| poll(cluster, dead + 1 + n % 2, "pinged", &second))).await;
     assert_eq!(answers.iter().filter(|answer| answer["access_token"].is_string()).count(), 1, "{answers:?}");
     assert_eq!(answers.iter().filter(|answer| answer["error"] == "invalid_grant").count(), 19, "{answers:?}");
 }

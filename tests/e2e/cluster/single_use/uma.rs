@@ -1,7 +1,8 @@
 //! UMA on three nodes: the steps of AM's guide, each on another node, then races for one ticket and a withdrawal.
 
-use crate::harness::{Cluster, Outside};
-use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
+use super::{FAILOVER_COPIES, Scenario, Stage, race};
+use crate::harness::Outside;
+use futures_util::future::join_all;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -33,14 +34,15 @@ fn text(value: &Value) -> String {
 
 fn token_request(at: &Outside, n: usize, client: &str, fields: &[(&str, &str)]) -> RequestBuilder {
     let fields = [fields, &[("client_id", client), ("client_secret", "client-secret")]].concat();
-    at.request(n, Method::POST, "/oauth2/realms/root/access_token").form(&fields)
+    at.request(n, Method::POST, "/oauth2/realms/root/realms/sharing/access_token").form(&fields)
 }
 
 /// G2, G3, G4.
-#[actix_web::test]
-async fn a_ticket_counts_once_and_a_withdrawal_is_final_on_all_nodes() {
-    let mut cluster = Cluster::of(3).await;
-    let (at, admin) = (cluster.outside(), cluster.admin(0).await);
+pub(super) async fn a_ticket_counts_once_and_a_withdrawal_is_final_on_all_nodes(scenario: &Scenario) {
+    // This row changes the grant types of the provider, so it has its own realm.
+    let Scenario { cluster: at, admin, .. } = scenario;
+    at.create_realm(admin, "sharing").await;
+
     let grants = json!({"grantTypes": ["password", GRANT]});
     for (path, body) in [
         ("realm-config/services/oauth-oidc", json!({"advancedOAuth2Config": grants})),
@@ -48,33 +50,35 @@ async fn a_ticket_counts_once_and_a_withdrawal_is_final_on_all_nodes() {
         ("users/mira", json!({"userpassword": PASSWORD})),
         ("users/tomas", json!({"userpassword": PASSWORD})),
     ] {
-        at.administer(0, &admin, Method::PUT, &format!("/json/realms/root/{path}"), body).await;
+        at.administer(0, admin, Method::PUT, &format!("/json/realms/root/realms/sharing/{path}"), body).await;
     }
     let tokens = async |n: usize, client: &str, user: &str, scope: &str| {
         let settings = json!({"coreOAuth2ClientConfig": {"scopes": [scope]}, "advancedOAuth2ClientConfig": grants});
-        at.register(0, &admin, "root", client, settings).await;
+        at.register(0, admin, "root/realms/sharing", client, settings).await;
         let fields = [("grant_type", "password"), ("username", user), ("password", PASSWORD), ("scope", scope)];
-        expect(200, token_request(&at, n, client, &fields)).await
+        expect(200, token_request(at, n, client, &fields)).await
     };
     let pat = text(&tokens(1, "archive", "mira", "uma_protection").await["access_token"]);
     let proof = text(&tokens(2, "clinic", "tomas", "openid").await["id_token"]);
-    let mira = at.login(1, "root", "mira", PASSWORD).await.expect("logs in");
+    let mira = at.login(1, "root/realms/sharing", "mira", PASSWORD).await.expect("logs in");
     let as_server = |n: usize, path: &str| at.request(n, Method::POST, path).bearer_auth(&pat);
     let as_mira = |n: usize, method: Method, path: &str| {
-        let request = at.request(n, method, &format!("/json/realms/root/users/mira/uma/{path}"));
+        let request = at.request(n, method, &format!("/json/realms/root/realms/sharing/users/mira/uma/{path}"));
         request.header("iPlanetDirectoryPro", &mira).header("Accept-API-Version", "resource=1.0")
     };
     let redeem = |n: usize, ticket: &str| {
         let format = ("claim_token_format", "http://openid.net/specs/openid-connect-core-1_0.html#IDToken");
-        token_request(&at, n, "clinic", &[("grant_type", GRANT), ("ticket", ticket), ("claim_token", &proof), format])
+        token_request(at, n, "clinic", &[("grant_type", GRANT), ("ticket", ticket), ("claim_token", &proof), format])
     };
 
     let knee =
         json!({"name": "Knee 2026", "resource_scopes": ["read", "annotate"], "type": "imaging", "labels": ["Imaging"]});
-    let id = text(&expect(201, as_server(0, "/uma/realms/root/resource_set").json(&knee)).await["_id"]);
+    let id = text(&expect(201, as_server(0, "/uma/realms/root/realms/sharing/resource_set").json(&knee)).await["_id"]);
     let ticket = async |n: usize| {
         let wanted = json!([{"resource_id": id, "resource_scopes": ["read"]}]);
-        text(&expect(201, as_server(n, "/uma/realms/root/permission_request").json(&wanted)).await["ticket"])
+        text(
+            &expect(201, as_server(n, "/uma/realms/root/realms/sharing/permission_request").json(&wanted)).await["ticket"],
+        )
     };
     let submitted = expect(403, redeem(2, &ticket(1).await)).await;
     assert_eq!(submitted["error"], "request_submitted");
@@ -82,7 +86,8 @@ async fn a_ticket_counts_once_and_a_withdrawal_is_final_on_all_nodes() {
     let approve = format!("pendingrequests/{}?_action=approve", text(&pending["result"][0]["_id"]));
     expect(200, as_mira(1, Method::POST, &approve).json(&json!({"scopes": ["read"]}))).await;
     let rpt = text(&expect(200, redeem(2, &text(&submitted["ticket"]))).await["access_token"]);
-    let introspect = |n: usize| expect(200, as_server(n, "/oauth2/realms/root/introspect").form(&[("token", &rpt)]));
+    let introspect =
+        |n: usize| expect(200, as_server(n, "/oauth2/realms/root/realms/sharing/introspect").form(&[("token", &rpt)]));
     for told in join_all((0..3).map(introspect)).await {
         assert_eq!(told["permissions"], json!([{"resource_id": id, "resource_scopes": ["read"], "exp": told["exp"]}]));
     }
@@ -97,21 +102,21 @@ async fn a_ticket_counts_once_and_a_withdrawal_is_final_on_all_nodes() {
         assert_eq!(join_all((0..3).map(introspect)).await, vec![json!({"active": false}); 3]);
     }
 
-    let race = |ticket: &str| FuturesUnordered::from_iter((0..60).map(|n| try_send(redeem(n % 3, ticket))));
     let taken = |answers: Vec<Option<(u16, Value)>>| {
         let (taken, refused): (Vec<_>, Vec<_>) = answers.into_iter().flatten().partition(|(status, _)| *status == 200);
         assert!(refused.iter().all(|(_, body)| body["error"] == "invalid_grant"), "{refused:?}");
         taken.len()
     };
     let (first, second) = (ticket(0).await, ticket(1).await);
-    assert_eq!(taken(race(&first).collect().await), 1);
-    let leader = cluster.leader().await;
-    let mut racing = race(&second);
-    let mut answers = Vec::from_iter(racing.next().await);
-    cluster.nodes[leader].kill();
-    answers.extend(racing.collect::<Vec<_>>().await);
-    assert!(taken(answers) <= 1, "one answer may be lost with the leader");
-    for survivor in [(leader + 1) % 3, (leader + 2) % 3] {
+    let answers = race((0..60).map(|n| try_send(redeem(n % 3, &first)))).await;
+    assert_eq!(taken(answers), 1);
+
+    scenario.wait_for(Stage::BeforeKill).await;
+    let copies = (0..FAILOVER_COPIES).map(|n| try_send(redeem(n % 3, &second)));
+    assert!(taken(scenario.race_with_kill(copies).await) <= 1, "one answer may be lost with the leader");
+
+    scenario.wait_for(Stage::Replaced).await;
+    for survivor in scenario.survivors() {
         expect(400, redeem(survivor, &first)).await;
         expect(400, redeem(survivor, &second)).await;
         assert_eq!(introspect(survivor).await["active"], false);

@@ -1,6 +1,6 @@
 //! A pushed authorization request on three nodes: pushed at one, answered once, whichever nodes get copies (RFC 9126).
 
-use crate::harness::Cluster;
+use super::Scenario;
 use futures_util::future::join_all;
 use reqwest::{Method, StatusCode};
 use serde_json::json;
@@ -8,18 +8,13 @@ use serde_json::json;
 const CALLBACK: &str = "https://rp.example.com/cb";
 
 /// G1, G4: any node knows the request, and one code leaves the cluster.
-#[actix_web::test]
-async fn a_pushed_request_gets_one_code_from_all_nodes_together() {
-    let cluster = Cluster::of(3).await;
-    let admin = cluster.admin(0).await;
+pub(super) async fn a_pushed_request_gets_one_code_from_all_nodes_together(scenario: &Scenario) {
+    let Scenario { cluster, admin, session, .. } = scenario;
     let settings = json!({
         "coreOAuth2ClientConfig": { "redirectionUris": [CALLBACK], "scopes": ["read"] },
         "advancedOAuth2ClientConfig": { "grantTypes": ["authorization_code"] },
     });
-    cluster.register(0, &admin, "root", "web", settings).await;
-    let body = json!({"username": "demo", "userpassword": "correct horse"});
-    cluster.administer(0, &admin, Method::POST, "/json/realms/root/users?_action=create", body).await;
-    let session = cluster.login(0, "root", "demo", "correct horse").await.expect("logs in");
+    cluster.register(0, admin, "root", "web", settings).await;
 
     let fields = [
         ("response_type", "code"),
@@ -31,7 +26,7 @@ async fn a_pushed_request_gets_one_code_from_all_nodes_together() {
     let (status, pushed) = cluster.form(1, "/oauth2/par", &fields).await.expect("an answer");
     assert_eq!(status, StatusCode::CREATED, "{pushed}");
     let request_uri = pushed["request_uri"].as_str().expect("a reference");
-    let fields = [("client_id", "web"), ("request_uri", request_uri), ("decision", "allow"), ("csrf", &session)];
+    let fields = [("client_id", "web"), ("request_uri", request_uri), ("decision", "allow"), ("csrf", session)];
     let answers = join_all((0..60).map(|n| {
         let request = cluster.request(n % 3, Method::POST, "/oauth2/authorize");
         request.header("Cookie", format!("iPlanetDirectoryPro={session}")).form(&fields).send()

@@ -1,8 +1,8 @@
 //! Refresh tokens on three nodes: wherever they are used, and how often at once, each has one successor (RFC 9700
 //! §4.14.2).
 
-use crate::harness::{Cluster, Outside, merge};
-use futures_util::future::join_all;
+use super::{FAILOVER_COPIES, Scenario, Stage};
+use crate::harness::{Outside, merge};
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, time::Duration};
@@ -54,59 +54,46 @@ fn text<'v>(tokens: &'v Value, name: &str) -> &'v str {
 
 /// Returns the refresh tokens that came of using `token` at all nodes at once.
 async fn race(cluster: &Outside, id: &str, token: &str, count: usize) -> (usize, BTreeSet<String>) {
-    let answers = join_all((0..count).map(|n| refresh(cluster, n % 3, id, token))).await;
+    let answers = super::race((0..count).map(|n| refresh(cluster, n % 3, id, token))).await;
     let won: Vec<Value> =
         answers.into_iter().flatten().filter(|(status, _)| *status == StatusCode::OK).map(|(_, body)| body).collect();
     (won.len(), won.iter().map(|tokens| text(tokens, "refresh_token").to_owned()).collect())
 }
 
-#[actix_web::test]
-async fn a_refresh_token_has_one_successor_on_all_nodes() {
-    let cluster = Cluster::of(3).await;
-    let admin = cluster.admin(0).await;
-    register(&cluster, &admin, "strict", 0).await;
-    register(&cluster, &admin, "patient", 60).await;
-    let body = json!({"username": "demo", "userpassword": "correct horse"});
-    cluster.administer(0, &admin, Method::POST, "/json/realms/root/users?_action=create", body).await;
-    let session = cluster.login(0, "root", "demo", "correct horse").await.expect("logs in");
+pub(super) async fn a_refresh_token_has_one_successor_on_all_nodes(scenario: &Scenario) {
+    let Scenario { cluster, admin, session, .. } = scenario;
+    register(cluster, admin, "strict", 0).await;
+    register(cluster, admin, "patient", 60).await;
 
-    let first = grant(&cluster, &session, "patient").await;
-    let (won, next) = race(&cluster, "patient", text(&first, "refresh_token"), 300).await;
+    let first = grant(cluster, session, "patient").await;
+    let (won, next) = race(cluster, "patient", text(&first, "refresh_token"), 300).await;
     assert_eq!((won, next.len()), (300, 1), "everybody gets the same one");
     let next = next.first().expect("one");
-    assert_eq!(refresh(&cluster, 0, "patient", next).await.expect("decides").0, StatusCode::OK);
+    assert_eq!(refresh(cluster, 0, "patient", next).await.expect("decides").0, StatusCode::OK);
 
-    let first = grant(&cluster, &session, "strict").await;
-    let (won, next) = race(&cluster, "strict", text(&first, "refresh_token"), 300).await;
+    let first = grant(cluster, session, "strict").await;
+    let (won, next) = race(cluster, "strict", text(&first, "refresh_token"), 300).await;
     assert_eq!((won, next.len()), (1, 1), "whoever comes second has reused it");
     for n in 0..3 {
         assert_eq!(cluster.is_active(n, "strict", text(&first, "access_token")).await, Ok(false), "node {n}");
-        let (status, body) = refresh(&cluster, n, "strict", next.first().expect("one")).await.expect("decides");
+        let (status, body) = refresh(cluster, n, "strict", next.first().expect("one")).await.expect("decides");
         assert_eq!((status, &body["error"]), (StatusCode::BAD_REQUEST, &json!("invalid_grant")), "node {n}");
     }
 }
 
 /// G4: the same while the leader dies. Whoever gets no answer asks again.
-#[actix_web::test]
-async fn a_refresh_token_has_one_successor_although_the_leader_dies() {
-    let mut cluster = Cluster::of(3).await;
-    let admin = cluster.admin(0).await;
-    register(&cluster, &admin, "patient", 120).await;
-    let body = json!({"username": "demo", "userpassword": "correct horse"});
-    cluster.administer(0, &admin, Method::POST, "/json/realms/root/users?_action=create", body).await;
-    let session = cluster.login(0, "root", "demo", "correct horse").await.expect("logs in");
-    let mut token = text(&grant(&cluster, &session, "patient").await, "refresh_token").to_owned();
-    let leader = cluster.leader().await;
-    let outside = cluster.outside();
-    let racing = actix_web::rt::spawn({
-        let token = token.clone();
-        async move { race(&outside, "patient", &token, 300).await.1 }
-    });
-    cluster.nodes[leader].kill();
-    let mut successors = racing.await.expect("runs");
-    let survivor = (leader + 1) % 3;
+pub(super) async fn a_refresh_token_has_one_successor_although_the_leader_dies(scenario: &Scenario) {
+    let Scenario { cluster, admin, session, .. } = scenario;
+    register(cluster, admin, "retrying", 120).await;
+    let mut token = text(&grant(cluster, session, "retrying").await, "refresh_token").to_owned();
+
+    scenario.wait_for(Stage::Killed).await;
+    let (_, mut successors) = race(cluster, "retrying", &token, FAILOVER_COPIES).await;
+
+    scenario.wait_for(Stage::Replaced).await;
+    let [survivor, _] = scenario.survivors();
     let again = loop {
-        match refresh(&cluster, survivor, "patient", &token).await {
+        match refresh(cluster, survivor, "retrying", &token).await {
             Some((status, tokens)) => {
                 assert_eq!(status, StatusCode::OK, "{tokens}");
                 break text(&tokens, "refresh_token").to_owned();
@@ -117,5 +104,5 @@ async fn a_refresh_token_has_one_successor_although_the_leader_dies() {
     successors.insert(again);
     assert_eq!(successors.len(), 1, "before and after");
     token = successors.pop_first().expect("one");
-    assert!(refresh(&cluster, survivor, "patient", &token).await.is_some_and(|(status, _)| status == StatusCode::OK));
+    assert!(refresh(cluster, survivor, "retrying", &token).await.is_some_and(|(status, _)| status == StatusCode::OK));
 }
