@@ -14,7 +14,7 @@ ARG COMMIT=
 # beside the binary: docker build --target debug --output . .
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/build/target \
-    QUORATE_COMMIT=$COMMIT cargo build --profile dist --features jemalloc --locked --bin quorate \
+    QUORATE_COMMIT=$COMMIT RUSTFLAGS='' cargo build --profile dist --features jemalloc --locked --bin quorate \
  && objcopy --only-keep-debug target/dist/quorate /quorate.debug \
  && objcopy --strip-debug --add-gnu-debuglink=/quorate.debug target/dist/quorate /usr/local/bin/quorate \
  && python3 deploy/notices.py > /THIRD-PARTY-NOTICES

@@ -195,8 +195,9 @@ def main() -> None:
     parser.add_argument("--quorate", metavar="BINARY", help="default: a build in target/, or quorate in the PATH")
     options = parser.parse_args()
 
-    builds = [str(ROOT / "target" / profile / "quorate") for profile in ("quick", "release", "debug")]
-    quorate = find([options.quorate] if options.quorate else [*builds, "quorate"], "Run `cargo build --profile quick`.")
+    builds = [str(ROOT / "target" / profile / "quorate") for profile in ("debug", "quick", "release")]
+    candidates = [options.quorate] if options.quorate else [*builds, "quorate"]
+    quorate = find(candidates, "Run `cargo build --features testing`.")
     node = find(["node"], "Install Node.js 20.19 or newer.")
     find(["npm"], "Install it with Node.js.")
 

@@ -8,6 +8,8 @@ pub mod paced_file;
 pub mod pem;
 pub mod secret;
 pub mod telemetry;
+#[cfg(feature = "testing")]
+pub mod testing;
 pub mod text;
 
 /// Makes an `async fn` return a boxed future, so that only its own crate compiles it (ADR 21).
