@@ -56,15 +56,18 @@ fn too_long(text: &[u8], part: &str) -> bool {
 mod tests {
     use super::*;
     use proptest::prelude::*;
-    use std::time::{Duration, Instant};
+    use rustix::time::{ClockId, clock_gettime};
+    use std::time::Duration;
 
     /// The search must be linear, even for the longest strings that can be stored.
     #[test]
     fn a_search_is_linear() {
         let (text, part) = ("a".repeat(1 << 20), format!("{}b", "a".repeat(1 << 19)));
-        let started = Instant::now();
+        let processor_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap();
+
+        let started = processor_time();
         assert!(!ascii_contains(text.as_bytes(), &part) && !contains(text.as_bytes(), &part));
-        assert!(started.elapsed() < Duration::from_secs(5), "and not in steps of one by the other");
+        assert!(processor_time() - started < Duration::from_secs(5), "and not in steps of one by the other");
     }
 
     proptest! {

@@ -19,13 +19,13 @@ use std::{
         Arc, LazyLock, PoisonError, RwLock, RwLockReadGuard,
         atomic::{AtomicBool, Ordering},
     },
-    time::{Duration, Instant},
+    time::Duration,
 };
 use url::{Position, Url};
 
 use super::AppState;
 use quorate_crypto::jose::KeySet;
-use tokio::sync::Mutex;
+use tokio::{sync::Mutex, time::Instant};
 
 /// Largest document that is fetched, bytes.
 const MAX_BYTES: usize = 256 << 10;

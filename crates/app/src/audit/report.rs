@@ -17,6 +17,7 @@ use std::{
     collections::HashMap,
     sync::{Mutex, PoisonError},
 };
+use tokio::time::Instant;
 
 /// Maximum size of the events that the callers of one realm report to a node in a second, in bytes.
 const MAX_BYTES_PER_SECOND: usize = 1 << 20;
@@ -151,19 +152,19 @@ pub enum NotRecorded {
 #[derive(Debug)]
 pub(super) struct Reported {
     pub queue: Recorder<Vec<Event>>,
-    /// The current second, and the bytes that each realm has reported in it.
-    window: Mutex<(u64, HashMap<Option<RealmPath>, usize>)>,
+    /// The start of the current second, and the bytes that each realm has reported in it.
+    window: Mutex<(Instant, HashMap<Option<RealmPath>, usize>)>,
 }
 
 impl Reported {
     pub fn new(queue: Recorder<Vec<Event>>) -> Self {
-        Self { queue, window: Mutex::default() }
+        Self { queue, window: Mutex::new((Instant::now(), HashMap::new())) }
     }
 
     fn admits(&self, realm: Option<&RealmPath>, bytes: usize) -> bool {
-        let (second, mut window) = (clock::now().0 / 1000, self.window.lock().unwrap_or_else(PoisonError::into_inner));
-        if window.0 != second {
-            *window = (second, HashMap::new());
+        let mut window = self.window.lock().unwrap_or_else(PoisonError::into_inner);
+        if window.0.elapsed().as_secs() >= 1 {
+            *window = (Instant::now(), HashMap::new());
         }
         let used = window.1.entry(realm.cloned()).or_default();
         std::mem::replace(used, *used + bytes) < MAX_BYTES_PER_SECOND

@@ -5,7 +5,8 @@ use super::{
     *,
 };
 use crate::testing::{certificate, directory_settings};
-use std::time::Instant;
+use quorate_base::testing::ManualClock;
+use tokio::time::Instant;
 
 fn directory(servers: &[&MockLdapServer]) -> Directory {
     Directory {
@@ -28,6 +29,17 @@ fn asking(settings: DirectorySettings) -> Directories {
 /// Settings with which a server that does not answer costs little time.
 fn short() -> DirectorySettings {
     DirectorySettings { time: Duration::from_millis(500), pause: Duration::from_millis(800), ..directory_settings() }
+}
+
+/// Lets the time limit of [`short`] pass once the server has received this many searches.
+async fn time_out(clock: &ManualClock, server: &MockLdapServer, searches: usize) {
+    let started = std::time::Instant::now();
+    while server.seen("search").len() < searches {
+        assert!(started.elapsed() < Duration::from_secs(60), "no search arrives");
+        tokio::task::yield_now().await;
+    }
+
+    clock.advance(short().time + Duration::from_millis(1)).await;
 }
 
 async fn names(client: &Directories, directory: &Arc<Directory>, name: &str) -> Vec<String> {
@@ -135,6 +147,7 @@ async fn connections_are_encrypted_as_configured() {
 
 #[actix_web::test]
 async fn a_server_that_misbehaves_ends_no_more_than_a_login() {
+    let clock = ManualClock::stop();
     for fault in [
         InjectedFault::Disconnect,
         InjectedFault::NoResponse,
@@ -150,8 +163,14 @@ async fn a_server_that_misbehaves_ends_no_more_than_a_login() {
         let server = MockLdapServer::with(TlsMode::Plain, &[Entry::new("ada")], &[("search", fault)]).await;
         let (client, directory) = (asking(short()), Arc::new(directory(&[&server])));
         let start = Instant::now();
-        assert_eq!(client.find(&directory, "ada").await, Err(Failure::Away), "{fault:?}");
-        assert!(start.elapsed() < Duration::from_secs(5), "{fault:?}");
+        let timeout = async {
+            if matches!(fault, InjectedFault::NoResponse) {
+                time_out(&clock, &server, 1).await;
+            }
+        };
+        let (found, ()) = tokio::join!(client.find(&directory, "ada"), timeout);
+        assert_eq!(found, Err(Failure::Away), "{fault:?}");
+        assert!(start.elapsed() < Duration::from_secs(1), "{fault:?}");
     }
 }
 
@@ -170,6 +189,7 @@ async fn an_unused_connection_that_was_closed_costs_nothing() {
 
 #[actix_web::test]
 async fn the_next_server_answers_while_one_is_away() {
+    let clock = ManualClock::stop();
     let (first, second) =
         (MockLdapServer::start(&[Entry::new("ada")]).await, MockLdapServer::start(&[Entry::new("ada")]).await);
     let (client, both) = (asking(short()), Arc::new(directory(&[&first, &second])));
@@ -178,13 +198,14 @@ async fn the_next_server_answers_while_one_is_away() {
     assert_eq!(answered(), (1, 0));
     // It hangs: one login notices it, the others do not wait.
     first.inject("search", InjectedFault::NoResponse);
-    assert_eq!(names(&client, &both, "ada").await, ["ada"]);
+    let (found, ()) = tokio::join!(names(&client, &both, "ada"), time_out(&clock, &first, 2));
+    assert_eq!(found, ["ada"]);
     assert_eq!(answered(), (2, 1));
     for _ in 0..5 {
         assert_eq!(names(&client, &both, "ada").await, ["ada"]);
     }
     assert_eq!(answered(), (2, 6));
-    tokio::time::sleep(short().pause).await;
+    clock.advance(short().pause).await;
     assert_eq!(names(&client, &both, "ada").await, ["ada"]);
     assert_eq!(answered(), (3, 6));
     // Nobody is left: that is said at once, and the first who comes back is used.
@@ -193,9 +214,9 @@ async fn the_next_server_answers_while_one_is_away() {
     assert_eq!(client.find(&both, "ada").await, Err(Failure::Away));
     let start = Instant::now();
     assert_eq!(client.find(&both, "ada").await, Err(Failure::Away));
-    assert!(start.elapsed() < Duration::from_millis(300));
+    assert_eq!(start.elapsed(), Duration::ZERO);
     second.restart().await;
-    tokio::time::sleep(short().pause).await;
+    clock.advance(short().pause).await;
     assert_eq!(names(&client, &both, "ada").await, ["ada"]);
 }
 

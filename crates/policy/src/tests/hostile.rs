@@ -127,6 +127,7 @@ fn quick<T>(what: &str, run: impl FnOnce() -> T) -> T {
     let start = used();
     let done = run();
     let took = used() - start;
+    println!("{what} took {took:?}");
     assert!(took < Duration::from_secs(5), "{what} took {took:?}");
     done
 }

@@ -7,8 +7,8 @@ use std::{
     collections::{BTreeMap, HashMap, hash_map::Entry},
     net::IpAddr,
     sync::{Mutex, PoisonError},
-    time::Instant,
 };
+use tokio::time::Instant;
 
 /// Number of records up to which an address may exceed the budget of all, by at most that budget again. So a flood
 /// from a few addresses does not lock out other users.

@@ -6,8 +6,9 @@
 use std::{
     collections::HashMap,
     sync::{Mutex, PoisonError},
-    time::{Duration, Instant},
+    time::Duration,
 };
+use tokio::time::Instant;
 
 /// Period in which the whole allowance is restored.
 const PERIOD: Duration = Duration::from_secs(60);
