@@ -52,7 +52,7 @@ async fn client(server: &TestServer, id: &str) {
 }
 
 /// A client has five guesses, whatever notation its proxy uses for the address, and whatever headers the client adds.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn one_client_is_limited_in_every_notation() {
     let server = trusting(&["10.0.0.0/8"]).await;
     type Headers = fn(u16) -> Vec<(&'static str, String)>;
@@ -79,7 +79,7 @@ async fn one_client_is_limited_in_every_notation() {
 }
 
 /// A hundred wrong secrets for clients that do not exist, behind an unconfigured load balancer.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn wrong_secrets_of_invented_clients_keep_nobody_out() {
     let server = trusting(&[]).await;
     client(&server, "web").await;
@@ -94,7 +94,7 @@ async fn wrong_secrets_of_invented_clients_keep_nobody_out() {
 }
 
 /// Sessions and policies see the client's address, not the proxy's.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policies_and_sessions_see_the_clients_address() {
     let server = trusting(&[PROXY]).await;
     let near = json!({"type": "IPv4", "startIp": "203.0.113.0", "endIp": "203.0.113.255"});

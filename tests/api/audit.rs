@@ -27,7 +27,7 @@ fn names(events: &[Value]) -> Vec<&str> {
 const ADMIN: &str = "id=amadmin,ou=user,ou=am-config";
 
 /// Members of `access`, and one transaction id for all events of a request.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn requests_are_recorded_before_and_after() {
     let server = TestServer::capturing_audit(everything()).await;
     let Response { status, .. } =
@@ -73,7 +73,7 @@ async fn requests_are_recorded_before_and_after() {
     assert_eq!((&outcome["component"], &outcome["request"]["detail"]), (&json!("OAuth"), &expected));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn health_checks_are_not_recorded() {
     let server = TestServer::capturing_audit(everything()).await;
 
@@ -96,7 +96,7 @@ async fn health_checks_are_not_recorded() {
 }
 
 /// Members of `config` and `activity`. Only changes that happened are recorded, with the state before and after.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn changes_are_recorded_once_they_are_acknowledged() {
     let server = TestServer::capturing_audit(TopicSettings::default()).await;
     let client = "/json/realms/root/realm-config/agents/OAuth2Client/web";
@@ -161,7 +161,7 @@ async fn changes_are_recorded_once_they_are_acknowledged() {
 }
 
 /// Logins and sessions.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn logins_and_sessions_are_recorded() {
     let server = TestServer::capturing_audit(TopicSettings::default()).await;
     let login = |password: &str| {
@@ -203,7 +203,7 @@ async fn logins_and_sessions_are_recorded() {
 }
 
 /// Operators learn that a code was stolen or that a client used a wrong secret, and from which address.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn abuse_that_is_refused_is_recorded_with_its_cause() {
     let server = TestServer::capturing_audit(TopicSettings::default()).await;
     let client = json!({"coreOAuth2ClientConfig": {"userpassword": "planted secret", "scopes": ["api"],
@@ -242,7 +242,7 @@ async fn abuse_that_is_refused_is_recorded_with_its_cause() {
 }
 
 /// Sessions end by idle timeout, by maximum lifetime, or by a request.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn sessions_that_time_out_are_told_apart_from_those_that_are_ended() {
     let server = TestServer::capturing_audit(TopicSettings::default()).await;
     let audit = server.app.audit().clone();
@@ -266,7 +266,7 @@ async fn sessions_that_time_out_are_told_apart_from_those_that_are_ended() {
 }
 
 /// Agents and administrators may report events; users and unauthenticated callers may not, nor agents for other realms.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn agents_report_events() {
     let server = TestServer::capturing_audit(everything()).await;
     server.create_realm("alpha").await;
@@ -327,7 +327,7 @@ async fn agents_report_events() {
 }
 
 /// No line contains a secret, wherever the request contained it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_secret_is_recorded() {
     let mut settings = everything();
     settings.whitelist = ["/access/http/request/headers/x-trace-id", "/access/http/request/queryParameters/goto"]
@@ -395,7 +395,7 @@ async fn no_secret_is_recorded() {
 }
 
 /// All events of a request have one transaction id, which untrusted callers cannot choose.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_events_of_a_request_carry_its_transaction() {
     let server = TestServer::capturing_audit(everything()).await;
     let mut told = Vec::new();
@@ -412,7 +412,7 @@ async fn the_events_of_a_request_carry_its_transaction() {
 }
 
 /// Disabled topics record nothing, and a share of requests is respected.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn topics_and_shares_are_obeyed() {
     let only = |topic| TopicSettings { topics: [topic].into(), ..TopicSettings::default() };
     let server = TestServer::capturing_audit(only(Topic::Authentication)).await;
@@ -431,7 +431,7 @@ async fn topics_and_shares_are_obeyed() {
 }
 
 /// If events must not be lost, actions that cannot be recorded are rejected.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_cannot_be_recorded_is_refused_if_that_is_wanted() {
     let settings = TopicSettings { queue: 64, when_full: quorate_app::audit::WhenFull::Refuse, ..everything() };
     let server = TestServer::capturing_audit(settings).await;

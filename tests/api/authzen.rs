@@ -63,7 +63,7 @@ fn alice() -> Value {
 }
 
 /// A denial holds for every JSON form of the value that it is about.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn properties_of_every_type_reach_policies() {
     let server = setup().await;
     let claim = |name: &str| json!({"type": "JwtClaim", "claimName": name, "claimValue": "7"});
@@ -113,7 +113,7 @@ fn question(id: &str, action: &str) -> Value {
     json!({"subject": alice(), "action": {"name": action}, "resource": {"type": "docs", "id": id}})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn one_evaluation() {
     let server = setup().await;
     let answer = ask(&server, "evaluation", question("1", "can_read")).await;
@@ -163,7 +163,7 @@ async fn one_evaluation() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn several_evaluations() {
     let server = setup().await;
     let resource = |id: &str| json!({"resource": {"type": "docs", "id": id}});
@@ -213,7 +213,7 @@ async fn several_evaluations() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn who_may_ask() {
     let server = setup().await;
     let path = "/am/realms/root/realms/alpha/access/v1/evaluation";
@@ -267,7 +267,7 @@ async fn who_may_ask() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn transport() {
     let server = setup().await;
     let admin = ("iPlanetDirectoryPro", server.admin.as_str());
@@ -306,7 +306,7 @@ async fn transport() {
     assert_eq!((cut_off.status, header(&cut_off, "Retry-After").as_deref()), (503, Some("1")));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn metadata_names_its_endpoints() {
     let server = setup().await;
     for (path, pdp) in [
@@ -330,7 +330,7 @@ async fn metadata_names_its_endpoints() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_policy_set_can_match_ids_exactly() {
     let server = setup().await;
     let set = json!({"applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": ["D"],

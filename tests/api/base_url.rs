@@ -40,7 +40,7 @@ async fn store(app: &AppState, key: DocumentKey, body: &Value) -> Vec<LogPositio
 }
 
 /// One row per case: headers, sender, expected base URL.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_base_url_comes_from_a_request_only_as_far_as_it_is_ours() {
     let app = app().await;
     let alpha = RealmPath::from("/alpha");
@@ -109,7 +109,7 @@ async fn a_base_url_comes_from_a_request_only_as_far_as_it_is_ours() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_fixed_value_may_have_a_path() {
     let app = app().await;
     let alpha = RealmPath::from("/alpha");
@@ -140,7 +140,7 @@ async fn a_fixed_value_may_have_a_path() {
 }
 
 /// A fixed value changes what the realm calls itself and nothing else, whatever the request says.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_fixed_value_is_the_realms_own_name() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;
@@ -183,7 +183,7 @@ async fn a_fixed_value_is_the_realms_own_name() {
 }
 
 /// With the setting off, requests have no influence, whatever the realm configures.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn without_leave_no_request_is_looked_at() {
     let (app, _consensus) = testing::app().await;
     let root = RealmPath::root();
@@ -198,7 +198,7 @@ async fn without_leave_no_request_is_looked_at() {
 }
 
 /// One row per case: URL, path on this server.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_url_leads_here_by_each_known_name_and_below_the_context_path() {
     let app = app().await;
     let alpha = RealmPath::from("/alpha");

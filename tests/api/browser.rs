@@ -39,7 +39,7 @@ async fn page_tree(server: &TestServer) {
     server.tree("Page", &plan).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn signing_out_is_asked_for_and_final() {
     let server = TestServer::for_journeys().await;
     let browser = Browser::new(&server);
@@ -64,7 +64,7 @@ async fn signing_out_is_asked_for_and_final() {
     assert_eq!(browser.fill(&page, &[]).await.leads_to(), "");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn old_bookmarks_lead_on() {
     let server = TestServer::for_journeys().await;
     let browser = Browser::new(&server);
@@ -77,7 +77,7 @@ async fn old_bookmarks_lead_on() {
     assert_eq!(browser.open("/am/console").await.leads_to(), "/am/account");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn pages_protect_themselves() {
     let server = TestServer::for_journeys().await;
     let browser = Browser::new(&server);
@@ -97,7 +97,7 @@ async fn pages_protect_themselves() {
     assert!(browser.send(request.form(fields)).await.asks("first"), "no answer was used");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn pages_speak_the_language_of_their_reader() {
     let server = TestServer::for_journeys().await;
     let browser = Browser::new(&server);
@@ -111,7 +111,7 @@ async fn pages_speak_the_language_of_their_reader() {
     browser.open(LOGIN).await.assert_says("Nom d’utilisateur");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn without_quorum_the_page_comes_back_by_itself() {
     let server = TestServer::for_journeys().await;
     let browser = Browser::new(&server);
@@ -123,7 +123,7 @@ async fn without_quorum_the_page_comes_back_by_itself() {
 }
 
 /// Pages for a person contain no address of this server that only scripts could use.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn realms_are_named_by_the_address() {
     let server = TestServer::for_journeys().await;
     let alpha = RealmPath::from("/alpha");
@@ -139,7 +139,7 @@ async fn realms_are_named_by_the_address() {
     assert!(names.contains("page") && names.contains("iPlanetDirectoryPro"), "{names:?}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_realm_has_its_own_look() {
     let server = TestServer::for_journeys().await;
     let service = "/realm-config/services/pages";
@@ -160,7 +160,7 @@ async fn a_realm_has_its_own_look() {
     assert!(logo.header("content-security-policy").expect("a header").contains("sandbox"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_administrators_see_the_draft_of_a_look() {
     let server = TestServer::for_journeys().await;
     let draft = json!({"name": "New Name", "logo": "data:image/svg+xml;base64,PHN2Zy8+", "texts": ["sign-in|Come in"],

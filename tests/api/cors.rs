@@ -72,7 +72,7 @@ fn app_with_credentials() -> Value {
 }
 
 /// CORS is off until it is configured, and after it is disabled again.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nothing_is_granted_unasked() {
     let server = TestServer::new().await;
     for path in [JSON, TOKEN] {
@@ -92,7 +92,7 @@ async fn nothing_is_granted_unasked() {
 }
 
 /// Requests from different origins, without preflight.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_origin_matches_exactly_or_not_at_all() {
     let server = TestServer::new().await;
     configure(&server, "one", app_with_credentials()).await;
@@ -131,7 +131,7 @@ async fn an_origin_matches_exactly_or_not_at_all() {
 }
 
 /// Preflight requests (Fetch §3.3.3).
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_preflight_is_granted_as_a_whole() {
     let server = TestServer::new().await;
     configure(&server, "one", app_with_credentials()).await;
@@ -172,7 +172,7 @@ async fn a_preflight_is_granted_as_a_whole() {
 }
 
 /// All origins can be allowed, but never with credentials.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn all_origins_never_come_with_credentials() {
     let server = TestServer::new().await;
     let both = json!({"enabled": true, "acceptedOrigins": ["*"], "allowCredentials": true});
@@ -205,7 +205,7 @@ async fn all_origins_never_come_with_credentials() {
 }
 
 /// Discovery documents and keys are public and set the header themselves.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn metadata_may_be_read_by_anybody() {
     let server = TestServer::new().await;
     configure(&server, "one", app_with_credentials()).await;
@@ -219,7 +219,7 @@ async fn metadata_may_be_read_by_anybody() {
 
 /// Origins in `javascriptOrigins` of active clients are allowed in the client's realm, at the endpoints that clients
 /// call directly.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_clients_own_origins_reach_its_realms_endpoints() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;

@@ -55,7 +55,7 @@ async fn outcome_of(server: &TestServer, node_type: &str, config: Value, good: &
     server.submit(&step, &[json!("demo")]).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn names_and_passwords_are_collected() {
     let server = TestServer::for_journeys().await;
     let step = server.start_journey("Example").await;
@@ -80,7 +80,7 @@ async fn names_and_passwords_are_collected() {
     assert_eq!(server.submit(&step, &[json!("demo")]).await.error(), (401, "Login failure"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn platform_nodes_collect_on_a_page() {
     let server = TestServer::for_journeys().await;
     let (page, decide) = (
@@ -108,7 +108,7 @@ async fn platform_nodes_collect_on_a_page() {
 
 /// Without validation, these nodes send the same callbacks as collectors, so clients without a registration form can
 /// answer.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn platform_nodes_without_validation_ask_for_name_and_password() {
     let server = TestServer::for_journeys().await;
     let (password, decide) = (next("password"), next("decide"));
@@ -134,7 +134,7 @@ fn prompt(step: &Response) -> &str {
     step.json["callbacks"][0]["output"][0]["value"].as_str().unwrap_or_default()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn headers_answer_for_name_and_password() {
     let server = TestServer::for_journeys().await;
     server.tree("Steps", &credentials(ENDS)).await;
@@ -165,7 +165,7 @@ async fn headers_answer_for_name_and_password() {
     assert_eq!(types(&headers.json(&body).send().await), ["PasswordCallback"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn headers_answer_once() {
     let server = TestServer::for_journeys().await;
     let retry = [("true", "SUCCESS"), ("false", "again")];
@@ -182,7 +182,7 @@ async fn headers_answer_once() {
 }
 
 /// If a tree has a Zero Page Login node, headers are only accepted through that node.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn headers_keep_to_the_node_that_judges_them() {
     let server = TestServer::for_journeys().await;
     let by_node = [("true", "decide"), ("false", "name")];
@@ -194,7 +194,7 @@ async fn headers_keep_to_the_node_that_judges_them() {
     assert!(reply.json["tokenId"].is_null(), "{}", reply.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_page_comes_to_what_its_last_node_comes_to() {
     let server = TestServer::for_journeys().await;
     let child = |id: &str, node_type: &str| json!({"_id": id, "nodeType": node_type, "displayName": id});
@@ -221,7 +221,7 @@ async fn a_page_comes_to_what_its_last_node_comes_to() {
 }
 
 /// A password is kept, encrypted, while other callbacks are answered, but only if a later node needs it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_password_waits_for_who_asks_for_it() {
     let server = TestServer::for_journeys().await;
     let (password, choose) = (next("password"), next("choose"));
@@ -249,7 +249,7 @@ async fn a_password_waits_for_who_asks_for_it() {
     assert_eq!(server.submit(&step, &[json!(1)]).await.status, 400, "there is no such choice");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn choices_and_messages_branch() {
     let server = TestServer::for_journeys().await;
     let config = json!({"choices": ["left", "right"], "defaultChoice": "right", "prompt": "Where?"});
@@ -272,7 +272,7 @@ async fn choices_and_messages_branch() {
     assert!(!token(&server.submit(&step, &[]).await).is_empty());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn inner_trees_come_back_with_their_end() {
     let server = TestServer::for_journeys().await;
     server.tree_with(&RealmPath::root(), "Inner", &credentials(ENDS), json!({"innerTreeOnly": true})).await;
@@ -293,7 +293,7 @@ async fn inner_trees_come_back_with_their_end() {
 }
 
 /// Loops without callbacks, and trees that contain themselves, end.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nothing_runs_for_ever() {
     let server = TestServer::for_journeys().await;
     let round = next("again");
@@ -309,7 +309,7 @@ async fn nothing_runs_for_ever() {
 }
 
 /// Three times Retry, then Reject. The count is stored with the user, across journeys, until a login succeeds.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn retries_are_limited() {
     let server = TestServer::for_journeys().await;
     let mut plan = credentials(&[("true", "SUCCESS"), ("false", "retry")]);
@@ -370,7 +370,7 @@ async fn retries_are_limited() {
     assert_eq!(server.profile("amadmin")["inetUserStatus"], json!(["Active"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn failures_lock_the_account_and_warn_before() {
     let server = TestServer::for_journeys().await;
     server
@@ -394,7 +394,7 @@ async fn failures_lock_the_account_and_warn_before() {
     assert_eq!(server.login_with_headers(&example, "nobody", "wrong").await.error(), (401, "Login failure"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn accounts_and_levels_decide() {
     let server = TestServer::for_journeys().await;
     assert!(!token(&outcome_of(&server, "AccountActiveDecisionNode", json!({}), "true", "false").await).is_empty());
@@ -449,7 +449,7 @@ async fn accounts_and_levels_decide() {
 }
 
 /// A verified identity stays, even if another name is collected later.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_name_without_proof_changes_nothing() {
     let server = TestServer::for_journeys().await;
     let mut plan = credentials(&[("true", "claim"), ("false", "FAILURE")]);
@@ -459,7 +459,7 @@ async fn a_name_without_proof_changes_nothing() {
     assert_eq!(lookup_session(&server.app, &token(&reply)).expect("a session").name(), "demo");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn data_moves_as_configured() {
     let server = TestServer::for_journeys().await;
     let to: Vec<Vec<(&str, &str)>> =
@@ -520,7 +520,7 @@ async fn data_moves_as_configured() {
     assert_eq!(server.start_journey("Cookie").await.status, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn ends_are_told_as_configured() {
     let server = TestServer::for_journeys().await;
     let (fail, success) = (next("FAILURE"), next("SUCCESS"));
@@ -551,7 +551,7 @@ async fn ends_are_told_as_configured() {
     assert_eq!((reply.status, reply.json.get("tokenId")), (200, None));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn waiting_takes_its_time() {
     let server = TestServer::for_journeys().await;
     let config = json!({"secondsToWait": 5, "spamDetectionEnabled": true, "spamDetectionTolerance": 2,
@@ -581,7 +581,7 @@ async fn waiting_takes_its_time() {
     assert!(!token(&server.submit(&step, &[]).await).is_empty());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_journey_may_get_more_time_or_less() {
     let server = TestServer::for_journeys().await;
     let name = next("name");
@@ -606,7 +606,7 @@ async fn a_journey_may_get_more_time_or_less() {
 }
 
 /// A one-time password is valid once, and only until it expires.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn one_time_passwords_are_used_once() {
     let server = TestServer::for_journeys().await;
     let (make, collect, decide) = (next("make"), next("show"), next("collect"));
@@ -629,13 +629,13 @@ async fn one_time_passwords_are_used_once() {
 
 /// Registers a device and logs in with it. Passwords and recovery codes work once, and the secret is never visible
 /// (G5).
-#[actix_web::test]
+#[apply(async_test!)]
 async fn devices_are_registered_and_used() {
     register_and_use_a_device(TestServer::for_journeys().await).await;
 }
 
 /// G8.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn codes_sign_in_although_the_realm_takes_no_further_documents() {
     let server = TestServer::for_journeys_on(TestServer::small().await).await;
     server.fill_documents("/").await;
@@ -700,7 +700,7 @@ async fn register_and_use_a_device(server: TestServer) {
 
 /// A correct password does not reset the failures of the second factor, so the second factor cannot be guessed without
 /// limit.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn second_factors_are_guessed_a_few_times() {
     let server = TestServer::for_journeys().await;
     let mut plan = credentials(&[("true", "register"), ("false", "FAILURE")]);
@@ -735,7 +735,7 @@ async fn second_factors_are_guessed_a_few_times() {
 }
 
 /// Tests the order of modules in a chain, and the effect of their criteria.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn chains_decide_by_their_criteria() {
     let server = TestServer::for_journeys().await;
     let link = |criteria: &str| json!({"module": "DataStore", "criteria": criteria, "options": {}});

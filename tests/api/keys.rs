@@ -92,7 +92,7 @@ fn assert_refused(app: &AppState, ring: &Ring, token: &str, case: &str) {
 }
 
 /// RFC 8725 §3.10: headers of a token cannot add a key.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn keys_in_headers_are_not_used() {
     let (app, _) = testing::app().await;
     let ring = app.ring().expect("keys");
@@ -119,7 +119,7 @@ async fn keys_in_headers_are_not_used() {
 }
 
 /// RFC 8725 §2.1 and §3.1: the algorithm belongs to the key, so a public key cannot be used as HMAC secret.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn public_keys_are_no_hmac_secrets() {
     let (app, _) = testing::app().await;
     let ring = app.ring().expect("keys");
@@ -166,7 +166,7 @@ async fn public_keys_are_no_hmac_secrets() {
 }
 
 /// `kid` is only compared with the ids of keys. It is not used as path, query or wildcard.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn key_ids_are_only_compared() {
     let (app, _) = testing::app().await;
     let ring = app.ring().expect("keys");
@@ -194,7 +194,7 @@ async fn key_ids_are_only_compared() {
 }
 
 /// A key ring of another master key makes the node unready until a usable key ring is stored.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_ring_of_another_master_key_is_told_until_it_is_replaced() {
     let (app, _) = testing::app().await;
     let replace = async |master: u8| {
@@ -222,7 +222,7 @@ fn a_foreign_master_key_adds_nothing() {
     assert!(ours.remap(&stored, label, vec!["new".into(), label.alias.into()], &[]).is_ok());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn compressed_claims_are_unpacked_up_to_a_limit() {
     let (app, _) = testing::app().await;
     let ring = app.ring().expect("keys");

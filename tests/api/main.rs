@@ -1,5 +1,11 @@
 //! Tests that send requests to the server in process, on a cluster of one node. There is one folder per URL family.
 
+#[macro_use(apply)]
+extern crate macro_rules_attribute;
+
+#[macro_use]
+mod support;
+
 mod attempts;
 mod audit;
 mod authzen;
@@ -18,4 +24,3 @@ mod rest;
 mod routes;
 mod scim;
 mod script_requests;
-mod support;

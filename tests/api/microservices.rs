@@ -63,7 +63,7 @@ fn claims(token: &Value) -> Value {
     serde_json::from_slice(&URL_SAFE_NO_PAD.decode(payload).expect("base64")).expect("JSON")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_gets_the_token_that_it_always_got() {
     let server = setup(json!({"issuer": "https://old.example.com", "audience": ["https://api.example.com"],
         "additionalClaims": ["costCentre"]}))
@@ -107,7 +107,7 @@ async fn a_client_gets_the_token_that_it_always_got() {
     assert_eq!(post_with_token(&server, "/service/introspect", "x", &[("token", token)]).await.0, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_realm_without_the_service_has_no_such_paths() {
     let server = TestServer::new().await;
     let request = server.post("/service/access_token?grant_type=client_credentials");
@@ -118,7 +118,7 @@ async fn a_realm_without_the_service_has_no_such_paths() {
 }
 
 /// The same exchange by each back end that needs no other server.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policies_of_all_kinds_exchange_tokens_alike() {
     let rules = json!({"resources": [{"patterns": ["https://invoices.example.com/*"], "audience": "invoices",
         "scopes": ["read", "write"], "expirationSeconds": 600, "allowedActors": ["orders", "bob"]}]});
@@ -183,7 +183,7 @@ async fn policies_of_all_kinds_exchange_tokens_alike() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_a_module_without_a_match_lets_the_next_back_end_decide() {
     let server = setup(json!({})).await;
     let own = own_token(&server).await["access_token"].as_str().expect("a token").to_owned();
@@ -206,7 +206,7 @@ async fn only_a_module_without_a_match_lets_the_next_back_end_decide() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn advice_does_not_hide_a_policy_that_forbids() {
     let server = setup(json!({"policySet": "iPlanetAMWebAgentService"})).await;
     let own = own_token(&server).await["access_token"].as_str().expect("a token").to_owned();
@@ -225,7 +225,7 @@ async fn advice_does_not_hide_a_policy_that_forbids() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_policy_that_cannot_be_evaluated_lets_nothing_be_exchanged() {
     let server = setup(json!({"policySet": "iPlanetAMWebAgentService"})).await;
     let own = own_token(&server).await["access_token"].as_str().expect("a token").to_owned();
@@ -243,7 +243,7 @@ async fn a_policy_that_cannot_be_evaluated_lets_nothing_be_exchanged() {
 }
 
 /// Also in a realm whose other tokens are macaroons.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_comes_again_with_its_claims_and_no_more_scope() {
     let server = setup(json!({"additionalClaims": ["costCentre"], "exchangeIssuer": "https://sts.example.com"})).await;
     server.write("/", Kind::Service, "oauth-oidc", json!({"coreOAuth2Config": {"macaroonTokensEnabled": true}})).await;
@@ -266,7 +266,7 @@ async fn a_token_comes_again_with_its_claims_and_no_more_scope() {
 }
 
 /// G3
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_ends_with_the_session_of_its_actor() {
     let rules = json!({"resources": [{"audience": "invoices", "allowedActors": ["(usr!bob)", "orders"]}]});
     let server = setup(json!({"exchangePolicies": ["rules"], "rules": rules.to_string()})).await;
@@ -299,7 +299,7 @@ async fn a_token_ends_with_the_session_of_its_actor() {
 }
 
 /// Alice lets Bob act for her: her token says so, and the policy, too.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_actor_must_be_named_by_token_and_policy() {
     let rules = |actors: Value| {
         json!({"exchangePolicies": ["rules"], "rules": json!({"resources": [{"patterns": ["delegate"],

@@ -111,7 +111,7 @@ const INVALID_TOKEN: &str = "The access token provided is expired, revoked, malf
 const MALFORMED: &str =
     "The request is missing a required parameter, includes an invalid parameter value, or is otherwise malformed.";
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_realm_form_reaches_the_same_realm() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -133,7 +133,7 @@ async fn every_realm_form_reaches_the_same_realm() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn unknown_realms_and_paths_are_told_apart() {
     let server = TestServer::for_oauth2().await;
     for (uri, named) in [
@@ -161,7 +161,7 @@ async fn switch(server: &TestServer, active: bool) {
     testing::write(&server.app, vec![put(key, Precondition::Any, &body, Vec::new(), true)]).await.expect("writes");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_inactive_realm_does_nothing_and_what_it_issued_stays_dead() {
     let server = TestServer::for_oauth2().await;
     switch(&server, true).await;
@@ -186,7 +186,7 @@ async fn an_inactive_realm_does_nothing_and_what_it_issued_stays_dead() {
     assert_eq!(server.redeem("c", &code, &[]).await.oauth2_error(), error(400, "invalid_grant", INVALID_GRANT));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_realm_without_provider_does_nothing_and_what_it_issued_stays_dead() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -208,7 +208,7 @@ async fn a_realm_without_provider_does_nothing_and_what_it_issued_stays_dead() {
 }
 
 /// Realm names are case-insensitive. The host name selects a realm only if the path does not.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_realm_is_found_by_case_and_by_host() {
     let server = TestServer::for_oauth2().await;
     let body = json!({"name": "Gamma", "parentPath": "/", "active": true, "aliases": ["gamma.example.com"]});
@@ -241,7 +241,7 @@ async fn a_realm_is_found_by_case_and_by_host() {
     assert_eq!(issuer("gamma.example.com", "/nosuch").await, "400");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn other_methods_are_refused() {
     let server = TestServer::for_oauth2().await;
     let send = |method: Method, endpoint: &str| server.request(method, &format!("{ALPHA}/{endpoint}")).send();
@@ -264,7 +264,7 @@ async fn other_methods_are_refused() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_a_form_of_bounded_size_is_read_and_never_the_query() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -287,7 +287,7 @@ async fn only_a_form_of_bounded_size_is_read_and_never_the_query() {
     assert_eq!(reply.status, 200, "{}", reply.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn parameters_appear_once_at_every_endpoint() {
     let server = TestServer::for_oauth2().await;
     for endpoint in ["access_token", "introspect", "token/revoke", "userinfo"] {
@@ -301,7 +301,7 @@ async fn parameters_appear_once_at_every_endpoint() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nothing_may_be_kept() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -322,7 +322,7 @@ async fn nothing_may_be_kept() {
     assert_eq!(reply.header_text("content-type"), "application/json;charset=UTF-8");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn g7_without_quorum_nothing_is_answered_but_metadata() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;

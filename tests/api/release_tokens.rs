@@ -49,7 +49,7 @@ fn part(jwt: &str, index: usize) -> Value {
     serde_json::from_slice(&bytes).expect("JSON")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_same_keys_are_derived_and_published() {
     let (app, _) = testing::app().await;
     let (samples, ring) = (install_samples(&app).await, app.ring().expect("keys"));
@@ -57,7 +57,7 @@ async fn the_same_keys_are_derived_and_published() {
     assert_eq!(json!({ "keys": published }), samples["jwks"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn signed_tokens_verify_and_new_ones_have_the_same_header() {
     let (app, _) = testing::app().await;
     let (samples, ring) = (install_samples(&app).await, app.ring().expect("keys"));
@@ -74,7 +74,7 @@ async fn signed_tokens_verify_and_new_ones_have_the_same_header() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_id_token_signed_with_a_client_secret_verifies() {
     let (app, _) = testing::app().await;
     let (samples, ring) = (install_samples(&app).await, app.ring().expect("keys"));
@@ -85,7 +85,7 @@ async fn an_id_token_signed_with_a_client_secret_verifies() {
     assert_eq!(aead::decrypt(&ring, "mark of signed claims", text(&mark["sig"])), Some(digest.to_vec()));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn compressed_and_encrypted_access_tokens_are_read() {
     let (app, _) = testing::app().await;
     let (samples, ring) = (install_samples(&app).await, app.ring().expect("keys"));
@@ -99,7 +99,7 @@ async fn compressed_and_encrypted_access_tokens_are_read() {
     assert_eq!(part(&client_based::encrypt(&ring, &new).expect("encrypts"), 0), part(encrypted, 0));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_session_and_an_auth_id_are_read() {
     let (app, _) = testing::app().await;
     let samples = install_samples(&app).await;

@@ -45,7 +45,7 @@ fn user(name: &str) -> Value {
 }
 
 /// The first failing check determines the error.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn checks_come_in_the_order_of_the_reference() {
     let server = TestServer::new().await;
     server.admin_send("POST", "/realms/root/users?_action=create", user("demo")).await;
@@ -78,7 +78,7 @@ async fn checks_come_in_the_order_of_the_reference() {
 }
 
 /// Every resource refuses unauthenticated callers and normal users by default.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn strangers_and_users_administer_nothing() {
     let server = TestServer::new().await;
     server.admin_send("POST", "/realms/root/users?_action=create", user("demo")).await;
@@ -119,7 +119,7 @@ async fn strangers_and_users_administer_nothing() {
 }
 
 /// A request with only the session cookie cannot change anything (CSRF).
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_cookie_alone_changes_nothing() {
     let server = TestServer::new().await;
     let cookie = format!("iPlanetDirectoryPro={}", server.admin);
@@ -137,7 +137,7 @@ async fn a_cookie_alone_changes_nothing() {
     assert_eq!(meant.header("X-Requested-With", "curl").json(user("demo")).send().await.status, 201);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn hostile_bodies_change_nothing() {
     let server = TestServer::new().await;
     let path = "/realms/root/users?_action=create";
@@ -163,7 +163,7 @@ fn tag(reply: &Response) -> String {
 }
 
 /// Preconditions of PUT, PATCH and DELETE.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn preconditions_decide_as_in_the_table() {
     let server = TestServer::new().await;
     let path = "/realms/root/users/demo";
@@ -215,7 +215,7 @@ async fn preconditions_decide_as_in_the_table() {
 }
 
 /// G7: without quorum, requests are neither allowed nor refused based on outdated data.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn without_quorum_there_is_no_answer_but_503() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;
@@ -240,7 +240,7 @@ async fn without_quorum_there_is_no_answer_but_503() {
     assert_eq!(server.admin_get("/realms/root/users/demo").await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn answers_look_as_they_should() {
     let server = TestServer::new().await;
     let pretty = server.admin_get("/realms/root/users/nosuch?_prettyPrint=TRUE").await;
@@ -262,7 +262,7 @@ async fn answers_look_as_they_should() {
 }
 
 /// RFC 9110 §9.3.2: HEAD gets the status and the headers of GET, and has its permissions.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn head_is_answered_like_get() {
     let server = TestServer::new().await;
     for (path, status) in [
@@ -283,7 +283,7 @@ async fn head_is_answered_like_get() {
 }
 
 /// All forms of addressing a realm, and their precedence.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_realm_is_found_in_every_form() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;
@@ -321,7 +321,7 @@ async fn a_realm_is_found_in_every_form() {
 }
 
 /// Plain handlers in the same table: with and without the CSRF check, in existing realms.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn plain_handlers_share_the_table() {
     fn extra_routes(routes: Routes) -> Routes {
         let echo = |call: quorate_rest::PlainCall| async move {

@@ -95,7 +95,7 @@ impl Walk {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_route_rejects_requests_without_credentials_unless_it_is_listed() {
     let server = setup().await;
     let mut walk = Walk::new(Exceptions::read("anonymous.txt"));
@@ -105,7 +105,7 @@ async fn every_route_rejects_requests_without_credentials_unless_it_is_listed() 
     walk.finish();
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_rest_route_rejects_a_user_without_privileges_unless_it_is_listed() {
     let server = setup().await;
     server.create_user("", "nobody").await;
@@ -125,7 +125,7 @@ async fn every_rest_route_rejects_a_user_without_privileges_unless_it_is_listed(
     walk.finish();
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_route_treats_a_session_without_the_required_factor_as_none_unless_it_is_listed() {
     let server = setup().await;
     server.create_user("", "operator").await;
@@ -142,7 +142,7 @@ async fn every_route_treats_a_session_without_the_required_factor_as_none_unless
     walk.finish();
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_response_waits_until_removals_are_settled_unless_it_is_listed() {
     let server = setup().await;
     let (probes, mut exceptions) = (inventory::probes(&server).await, Exceptions::read("unsettled.txt"));
@@ -158,7 +158,7 @@ async fn every_response_waits_until_removals_are_settled_unless_it_is_listed() {
     assert!(failures.is_empty(), "see tests/api/routes/unsettled.txt:\n{}", failures.join("\n"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_described_action_has_a_right_that_a_realm_administrator_can_have() {
     let server = setup().await;
     server.create_user("", "operator").await;
@@ -179,7 +179,7 @@ async fn every_described_action_has_a_right_that_a_realm_administrator_can_have(
 }
 
 /// The management port has no route of its own, so the walk covers it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_management_port_serves_only_walked_routes() {
     let management = init_service(App::new().configure(http::management)).await;
     let response = call_service(&management, TestRequest::default().to_request()).await;

@@ -1,4 +1,4 @@
-//! SCIM, with the requests that Entra ID and Okta document. `tests/directory/scim.py` runs a conformance suite.
+//! SCIM, with the requests that Entra ID and Okta document. `tests/directory/test_scim.py` runs a conformance suite.
 
 mod accounts;
 mod stories;
@@ -90,7 +90,7 @@ fn error(response: &Response) -> (u16, &str) {
     (response.status, response.json["scimType"].as_str().unwrap_or_default())
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_of_scim_has_only_that_right_and_only_in_its_realm() {
     let it = Provider::new().await;
     it.server.create_realm("beta").await;
@@ -105,7 +105,7 @@ async fn a_token_of_scim_has_only_that_right_and_only_in_its_realm() {
     assert_eq!(it.request("GET", "Users").send().await.status, 401, "the client has lost the scope");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn administrators_and_their_groups_need_the_privileged_scope() {
     let mut it = Provider::new().await;
     let (boss, ann) =
@@ -128,7 +128,7 @@ async fn administrators_and_their_groups_need_the_privileged_scope() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_requests_of_entra_id_keep_a_user_up_to_date() {
     let it = Provider::new().await;
     it.allow_passwords(&["entra"]).await;
@@ -179,7 +179,7 @@ async fn the_requests_of_entra_id_keep_a_user_up_to_date() {
     token(&sign_in().await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn bad_input_gets_its_error_and_changes_nothing() {
     let it = Provider::new().await;
     it.allow_passwords(&["entra"]).await;
@@ -213,7 +213,7 @@ async fn bad_input_gets_its_error_and_changes_nothing() {
     assert_eq!(it.request("DELETE", &user).header("If-Match", version).send().await.status, 204);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn members_come_and_go_in_every_dialect_and_size() {
     let it = Provider::new().await;
     let items: Vec<_> = (0..250)
@@ -254,7 +254,7 @@ async fn members_come_and_go_in_every_dialect_and_size() {
     assert_eq!(it.members(&group).await, [""; 0]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_deactivation_or_removal_ends_access_at_the_gateway() {
     for ending in ["deactivate", "leave", "unnest", "delete the subgroup", "delete the user"] {
         let it = Provider::new().await;

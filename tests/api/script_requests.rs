@@ -232,7 +232,7 @@ const BY_POLICY: &str = r#"
     accessToken.addExtraData("granted", rows[0].actions.GRANT);
 "#;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_is_issued_after_its_script_asked_this_server() {
     let script_client = |app: &AppState| client(only(&[]), RootCertStore::empty(), own_application(app));
     let server = TestServer::with(Options { script_client: Some(script_client), ..Options::default() }).await;
@@ -257,7 +257,7 @@ async fn a_token_is_issued_after_its_script_asked_this_server() {
     assert!(answer["access_token"].is_string() && answer["granted"] == json!(true), "{answer}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn requests_to_this_server_are_authenticated_limited_and_recorded_as_the_clients() {
     let settings = TopicSettings { topics: Topic::ALL.into(), ..TopicSettings::default() };
     let (audit, events) = Audit::recording(settings);
@@ -318,7 +318,7 @@ async fn requests_to_this_server_are_authenticated_limited_and_recorded_as_the_c
 }
 
 /// The script sends a request to this server that runs the same script, and so on. All use the thread of this test.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scripts_wait_for_each_other_to_the_third_level_and_never_for_a_free_thread() {
     const AGAIN: &str = r#"
         function validate() {
@@ -359,7 +359,7 @@ async fn scripts_wait_for_each_other_to_the_third_level_and_never_for_a_free_thr
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_decides_about_the_request_but_not_about_the_connection() {
     let server = TestServer::new().await;
     let remote = Remote::start(OK, None).await;
@@ -407,7 +407,7 @@ async fn a_script_decides_about_the_request_but_not_about_the_connection() {
     assert_eq!(remote.heard().len(), 2, "nothing was sent");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn answers_come_as_they_are_within_time_and_size() {
     let server = TestServer::new().await;
     let redirect = "HTTP/1.1 302 Found\r\nLocation: /b\r\nContent-Length: 0\r\n\r\n";
@@ -435,7 +435,7 @@ async fn answers_come_as_they_are_within_time_and_size() {
     assert_eq!(cause(&late), Failure::Late.to_string());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn servers_of_this_machine_are_called_only_if_the_configuration_names_them() {
     let server = TestServer::new().await;
     let (remote, other) = (Remote::start(OK, None).await, Remote::start(OK, None).await);
@@ -456,7 +456,7 @@ async fn servers_of_this_machine_are_called_only_if_the_configuration_names_them
     assert_eq!(["127.0.0.1", "127.0.0.5"].map(|address| is_own(address.parse().expect("an address"))), [true, false]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_server_proves_who_it_is() {
     let server = TestServer::new().await;
     let (ca_key, key) = (KeyPair::generate().expect("a key"), KeyPair::generate().expect("a key"));
@@ -484,7 +484,7 @@ async fn a_server_proves_who_it_is() {
     assert_eq!(remote.heard().len(), 1);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_short_way_home_can_be_turned_off() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;

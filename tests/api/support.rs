@@ -10,6 +10,8 @@ pub(crate) mod provider;
 mod request;
 mod response;
 mod rest;
+#[macro_use]
+pub(crate) mod runtime;
 mod server;
 
 pub(crate) use request::Request;

@@ -25,7 +25,7 @@ async fn confirm(browser: &Browser<'_>, name: &str, id: &str, effect: &str, valu
     change(browser, &question, &question.fields["change"], values).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn people_see_and_change_their_profile() {
     let server = TestServer::for_journeys().await;
     let browser = Browser::new(&server);
@@ -49,7 +49,7 @@ async fn people_see_and_change_their_profile() {
     assert_eq!(server.profile("demo")["cn"][0], "Zoë <b>");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_administrator_has_an_account_too() {
     let server = TestServer::for_journeys().await;
     let browser = Browser::new(&server);
@@ -59,7 +59,7 @@ async fn the_administrator_has_an_account_too() {
     page.assert_says("this browser");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_new_password_ends_all_sessions() {
     let server = TestServer::for_journeys().await;
     let (browser, other) = (Browser::new(&server), Browser::new(&server));
@@ -79,7 +79,7 @@ async fn a_new_password_ends_all_sessions() {
     assert!(browser.user().is_some());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn people_end_their_other_sessions() {
     let server = TestServer::for_journeys().await;
     let browsers = [(); 4].map(|()| Browser::new(&server));
@@ -104,7 +104,7 @@ async fn people_end_their_other_sessions() {
     assert_eq!((signed_in(), browsers[0].user().is_some(), stranger.user().is_some()), (1, true, true));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn devices_go_and_get_new_codes_with_the_password_only() {
     let server = TestServer::for_journeys().await;
     let algorithm = json!({"basis": "TOTP", "digest": "HMAC_SHA1", "length": "SIX_DIGITS", "interval": 30, "offset": -1, "checksum": false});
@@ -130,7 +130,7 @@ async fn devices_go_and_get_new_codes_with_the_password_only() {
     assert_eq!(server.profile("demo").get(WEBAUTHN_DEVICES), None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn people_withdraw_the_access_of_applications() {
     let server = TestServer::for_journeys().await;
     server.put(Kind::Service, "oauth-oidc", &json!({})).await;
@@ -155,7 +155,7 @@ async fn people_withdraw_the_access_of_applications() {
     page.assert_says("No application has access");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn people_end_their_other_client_based_sessions() {
     let server = TestServer::for_journeys().await;
     server

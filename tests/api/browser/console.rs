@@ -4,7 +4,7 @@ use super::{Browser, attribute};
 use crate::support::TestServer;
 use quorate_app::{app::site::SiteSettings, testing::site_settings};
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn administrators_get_the_console_and_others_their_account() {
     let server = TestServer::for_journeys().await;
     // Without a session, the console asks for a login by itself, and comes back to its address.
@@ -28,7 +28,7 @@ async fn administrators_get_the_console_and_others_their_account() {
     assert_eq!(user.open("/am/console").await.leads_to(), "/am/account");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_a_login_for_the_console_offers_other_realms() {
     const OFFER: &str = "Sign in to the top-level realm instead";
 
@@ -50,7 +50,7 @@ async fn only_a_login_for_the_console_offers_other_realms() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_console_can_be_switched_off() {
     let server = TestServer::with_site(SiteSettings { console: false, ..site_settings() }).await;
     let browser = Browser::new(&server);

@@ -18,7 +18,7 @@ async fn setup() -> (TestServer, MockSmtpServer) {
     (server, smtp)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_invitation_sets_the_password_once_and_starts_no_session() {
     let (server, smtp) = setup().await;
     let (browser, link) = (Browser::new(&server), link_in(&smtp.message(1).await));
@@ -32,7 +32,7 @@ async fn an_invitation_sets_the_password_once_and_starts_no_session() {
     assert_eq!(server.login_with_headers("", "nora", NEW_PASSWORD).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_invitation_ends_with_the_address_the_account_and_its_lifetime() {
     for change in [Some(json!({"mail": "other@example.com"})), Some(json!({"inetUserStatus": ["Inactive"]})), None] {
         let (server, smtp) = setup().await;
@@ -46,7 +46,7 @@ async fn an_invitation_ends_with_the_address_the_account_and_its_lifetime() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_invitation_stays_ended_when_its_address_returns() {
     let (server, smtp) = setup().await;
     let link = link_in(&smtp.message(1).await);
@@ -59,7 +59,7 @@ async fn an_invitation_stays_ended_when_its_address_returns() {
     assert!(Browser::new(&server).open(&link_in(&smtp.message(2).await)).await.asks("IDToken1"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_test_message_reports_whether_the_mail_server_took_it() {
     let (server, smtp) = (TestServer::for_journeys().await, MockSmtpServer::start().await);
     server.use_smtp(&smtp).await;
@@ -70,7 +70,7 @@ async fn a_test_message_reports_whether_the_mail_server_took_it() {
     assert!(smtp.message(1).await.text.contains("can send email"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_login_page_links_to_the_journeys_that_are_switched_on() {
     let server = TestServer::for_journeys().await;
     server.registration().await;

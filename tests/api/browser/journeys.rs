@@ -14,7 +14,7 @@ use quorate_raft::RealmPath;
 use quorate_web::login::page::Step;
 use serde_json::{Value, json};
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn name_and_password_lead_to_where_people_wanted_to_go() {
     let server = TestServer::for_journeys().await;
     page_tree(&server).await;
@@ -40,7 +40,7 @@ async fn name_and_password_lead_to_where_people_wanted_to_go() {
     assert_eq!((done.leads_to(), other.user().as_deref()), ("/am/console", Some("demo")));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nobody_learns_which_names_exist() {
     let server = TestServer::for_journeys().await;
     page_tree(&server).await;
@@ -60,7 +60,7 @@ async fn nobody_learns_which_names_exist() {
     assert_eq!(lengths[0], lengths[1]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn after_too_many_attempts_the_page_says_when_to_come_back() {
     let server = TestServer::for_journeys().await;
     page_tree(&server).await;
@@ -78,7 +78,7 @@ async fn after_too_many_attempts_the_page_says_when_to_come_back() {
     assert!(page.headers.contains_key("retry-after"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn one_time_passwords_are_registered_and_asked_for() {
     let server = TestServer::for_journeys().await;
     let registration = json!({"issuer": "Example", "accountName": "USERNAME", "generateRecoveryCodes": true});
@@ -130,7 +130,7 @@ async fn one_time_passwords_are_registered_and_asked_for() {
 }
 
 /// The script asks for a passkey. Without it, the form says that the browser cannot.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn passkeys_are_asked_for_by_a_script() {
     let server = TestServer::for_journeys().await;
     for as_script in [true, false] {
@@ -160,7 +160,7 @@ async fn passkeys_are_asked_for_by_a_script() {
 }
 
 /// Without script, the browser asks again by itself.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn waiting_ends_by_itself() {
     let server = TestServer::for_journeys().await;
     let plan = [
@@ -240,7 +240,7 @@ fn callbacks() -> Vec<Callback> {
 }
 
 /// A form says what an SDK would say: each field that a page shows is read by the engine.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_callback_has_a_control_that_answers_it() {
     let server = TestServer::for_journeys().await;
     let request = TestRequest::get().uri(LOGIN).to_http_request();
@@ -270,7 +270,7 @@ async fn every_callback_has_a_control_that_answers_it() {
 }
 
 /// The same journey through both doors gives the same result.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn forms_and_sdks_get_the_same_answers() {
     let server = TestServer::for_journeys().await;
     let choices = json!({"choices": ["in", "out"], "prompt": "Where?"});
@@ -303,7 +303,7 @@ async fn forms_and_sdks_get_the_same_answers() {
 }
 
 /// Registration as a person without script does it: a page, a mistake, an account.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn people_register_on_a_page() {
     let server = TestServer::for_journeys().await;
     server.registration().await;
@@ -336,7 +336,7 @@ async fn people_register_on_a_page() {
     refused.assert_says("This user name is taken.");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn links_in_mails_lead_on_but_only_by_their_button() {
     let (server, smtp) = (TestServer::for_journeys().await, MockSmtpServer::start().await);
     server.use_smtp(&smtp).await;

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 const PAGE: &str = "/am/UI/Login?service=Page&goto=/am/there";
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_step_that_is_sent_again_starts_anew() {
     let server = TestServer::for_journeys().await;
     page_tree(&server).await;
@@ -23,7 +23,7 @@ async fn a_step_that_is_sent_again_starts_anew() {
     assert_eq!(browser.fill(&again, &[("IDToken2", PASSWORD)]).await.leads_to(), "/am/there");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_page_that_was_open_for_an_hour_just_works() {
     let server = TestServer::for_journeys().await;
     page_tree(&server).await;
@@ -36,7 +36,7 @@ async fn a_page_that_was_open_for_an_hour_just_works() {
     assert_eq!((done.leads_to(), browser.user().as_deref()), ("/am/there", Some("demo")));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn two_tabs_both_arrive() {
     let server = TestServer::for_journeys().await;
     page_tree(&server).await;
@@ -47,7 +47,7 @@ async fn two_tabs_both_arrive() {
     assert_eq!(browser.fill(&two, &right).await.leads_to(), "/am/two");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_lost_cookie_shows_the_form_again() {
     let server = TestServer::for_journeys().await;
     page_tree(&server).await;
@@ -62,7 +62,7 @@ async fn a_lost_cookie_shows_the_form_again() {
 }
 
 /// The old form holds name and password of whoever used the browser before.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_old_form_lets_nobody_in_after_signing_out() {
     let server = TestServer::for_journeys().await;
     page_tree(&server).await;
@@ -77,7 +77,7 @@ async fn an_old_form_lets_nobody_in_after_signing_out() {
     assert_eq!((again.fields["IDToken2"].as_str(), browser.user()), ("", None));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn somebody_else_signs_in_and_the_former_session_ends() {
     let server = TestServer::for_journeys().await;
     page_tree(&server).await;
@@ -122,7 +122,7 @@ fn request(scope: &str, more: &str) -> String {
 }
 
 /// An application sends somebody here, and gets its code: with a long request, a new login, and by giving up.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn applications_get_people_back() {
     let server = TestServer::for_journeys().await;
     page_tree(&server).await;
@@ -149,7 +149,7 @@ async fn applications_get_people_back() {
 }
 
 /// Login and consent know what an application has pushed, although the address does not show it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn applications_can_push_their_requests() {
     let server = TestServer::for_journeys().await;
     page_tree(&server).await;
@@ -173,7 +173,7 @@ async fn applications_can_push_their_requests() {
     assert!(back.leads_to().starts_with("https://shop.example/cb?code="), "{}", back.leads_to());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_changes_its_own_pages_only() {
     let server = TestServer::for_journeys().await;
     shop(&server, json!({})).await;
@@ -192,7 +192,7 @@ async fn a_client_changes_its_own_pages_only() {
     browser.open(&request("read", "")).await.assert_says("--brand: #7a1f5c");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn saved_consent_is_not_asked_for_again() {
     let server = TestServer::for_journeys().await;
     let browser = Browser::new(&server);

@@ -39,7 +39,7 @@ async fn followed<'a>(server: &'a TestServer, smtp: &MockSmtpServer, n: usize) -
     (browser, page)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_account_begins_with_a_proved_address() {
     let (server, smtp) = setup().await;
     let register = async |name: &str| {
@@ -66,7 +66,7 @@ async fn an_account_begins_with_a_proved_address() {
     assert_eq!(again.status, 200, "the password that was typed before the mail");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn who_owns_the_mailbox_gets_back_in() {
     let (server, smtp) = setup().await;
     server.store_user("demo", json!({"mail": ["demo@example.com"]})).await;

@@ -41,7 +41,7 @@ async fn follow(browser: &Browser<'_>, address: &str) -> Page {
     page
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_login_for_the_console_shows_the_other_realms_before_it_leaves() {
     let server = setup().await;
     server.create_realm("acme").await;
@@ -59,7 +59,7 @@ async fn a_login_for_the_console_shows_the_other_realms_before_it_leaves() {
     assert_eq!(done.leads_to(), "/am/console?realm=/acme");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_browser_comes_back_to_the_login_it_has_left() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -97,7 +97,7 @@ async fn a_browser_comes_back_to_the_login_it_has_left() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_provider_that_lets_nobody_in_is_not_asked_again() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -113,7 +113,7 @@ async fn a_provider_that_lets_nobody_in_is_not_asked_again() {
 }
 
 /// Apple posts its answers.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_provider_can_post_its_answer() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;

@@ -12,7 +12,7 @@ impl Company {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_way_to_create_a_group_reuses_an_identity() {
     let it = Company::new().await;
     let first = it.group("Ops", &[]).await;
@@ -37,7 +37,7 @@ async fn no_way_to_create_a_group_reuses_an_identity() {
     assert_eq!(it.found("_queryFilter", "_id eq \"ops\"").await, "Ops");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_rename_shows_everywhere_and_frees_the_name() {
     let it = Company::new().await;
     let former = it.group("payroll", &[&it.ann]).await;
@@ -75,7 +75,7 @@ async fn a_rename_shows_everywhere_and_frees_the_name() {
     assert_eq!([it.by_rest("former").await.status, it.by_rest("payroll").await.status], [404, 200]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_one_of_concurrent_requests_gets_a_name() {
     let it = Company::new().await;
     let one = it.group("one", &[]).await;
@@ -97,7 +97,7 @@ async fn only_one_of_concurrent_requests_gets_a_name() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn groups_that_release_0_4_renamed_keep_their_names_until_the_next_rename() {
     let it = Company::new().await;
     it.group_of_0_4("sales", "sales", &["ann"]).await;
@@ -121,7 +121,7 @@ async fn groups_that_release_0_4_renamed_keep_their_names_until_the_next_rename(
     assert_eq!(it.claim("cyd"), "Nordics");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn renames_take_effect_once_no_node_of_release_0_4_is_left() {
     let it = Company::new().await;
     it.set_format_level(5).await;
@@ -139,7 +139,7 @@ async fn renames_take_effect_once_no_node_of_release_0_4_is_left() {
     assert_eq!(it.claim("ann"), "Sales");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_display_name_is_any_text() {
     let it = Company::new().await;
     for (display_name, name) in [
@@ -159,7 +159,7 @@ async fn a_display_name_is_any_text() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn members_are_shown_and_accepted_by_their_present_names() {
     let it = Company::new().await;
     it.group("staff", &[&it.ann]).await;
@@ -180,7 +180,7 @@ async fn members_are_shown_and_accepted_by_their_present_names() {
     assert_eq!(by_former_name.error(), (400, "Identity ann of type user not found."));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_incremental_read_finds_a_changed_group() {
     let it = Company::new().await;
     it.group_of_0_4("old", "old", &[]).await;

@@ -2,7 +2,7 @@
 
 use super::*;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_removal_takes_effect_beside_any_invalid_operation() {
     let it = Company::new().await;
     let staff = it.group("staff", &[]).await;
@@ -28,7 +28,7 @@ async fn a_removal_takes_effect_beside_any_invalid_operation() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_replacement_removes_although_it_names_a_deleted_user_and_a_taken_name() {
     let it = Company::new().await;
     it.group("taken", &[]).await;
@@ -44,7 +44,7 @@ async fn a_replacement_removes_although_it_names_a_deleted_user_and_a_taken_name
     assert_eq!(it.scim("PUT", &format!("Groups/{staff}"), replacement).await.status, 409);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_stale_version_prevents_a_removal() {
     let it = Company::new().await;
     let staff = it.group("staff", &[&it.ann]).await;
@@ -60,7 +60,7 @@ async fn a_stale_version_prevents_a_removal() {
     assert_eq!(it.member_names("staff").await, json!(["bob"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_ordinary_scope_only_withdraws_its_own_members_from_a_privileged_group() {
     let it = Company::new().await;
     let desk = it.group("desk", &[&it.ann]).await;

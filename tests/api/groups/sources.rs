@@ -19,7 +19,7 @@ impl Company {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_source_ends_only_its_own_membership() {
     let it = Company::new().await;
     let staff = it.group("staff", &[]).await;
@@ -37,7 +37,7 @@ async fn each_source_ends_only_its_own_membership() {
     assert_eq!(it.memberships("ann").await, json!([]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scim_leaves_what_an_administrator_has_given() {
     let it = Company::new().await;
     it.administer("PUT", "groups/team", json!({})).await;
@@ -59,7 +59,7 @@ async fn scim_leaves_what_an_administrator_has_given() {
     assert_eq!(it.by_rest("staff").await.json["subgroups"], json!(["team"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_list_that_is_written_back_changes_no_source() {
     let it = Company::new().await;
     let staff = it.group("staff", &[&it.ann]).await;
@@ -78,7 +78,7 @@ async fn a_list_that_is_written_back_changes_no_source() {
     assert_eq!(it.sources("cyd").await, json!([DIRECTORY, "scim"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_administrator_keeps_or_ends_any_membership() {
     let it = Company::new().await;
     let staff = it.group("staff", &[&it.ann, &it.bob]).await;
@@ -95,7 +95,7 @@ async fn an_administrator_keeps_or_ends_any_membership() {
     assert_eq!(it.sources("bob").await, json!(["scim"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_import_withdraws_only_its_own_membership() {
     let it = Company::new().await;
     it.group("staff", &[&it.ann]).await;
@@ -109,7 +109,7 @@ async fn an_import_withdraws_only_its_own_membership() {
     assert_eq!(it.sources("ann").await, json!(["scim"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn memberships_of_release_0_4_end_as_they_did() {
     let it = Company::new().await;
     it.group_of_0_4("staff", "staff", &["ann", "bob"]).await;
@@ -131,7 +131,7 @@ async fn memberships_of_release_0_4_end_as_they_did() {
     assert_eq!(it.sources("bob").await, json!(["scim"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn sources_move_with_their_members_into_segments() {
     let it = Company::new().await;
     let names: Vec<String> = (0..200).map(|number| format!("{number:0200}")).collect();
@@ -150,7 +150,7 @@ async fn sources_move_with_their_members_into_segments() {
     assert_eq!(it.member_names("all").await, json!(local));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_api_file_leaves_the_memberships_of_other_systems_also_from_release_0_4() {
     let it = Company::new().await;
     let nobody = json!({"uniqueMember": []});

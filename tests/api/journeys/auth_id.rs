@@ -21,7 +21,7 @@ fn claims(auth_id: &str) -> Value {
 }
 
 /// Tests the format of an `authId`.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_auth_id_looks_as_in_am() {
     let server = TestServer::for_journeys().await;
     let first = auth_id(&server.start_journey("Example").await);
@@ -43,7 +43,7 @@ async fn an_auth_id_looks_as_in_am() {
 }
 
 /// The state is encrypted, and cannot be changed or moved to another `authId`.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_state_is_nobodys_to_read_or_to_change() {
     let server = TestServer::for_journeys().await;
     let step = server.start_journey("Example").await;
@@ -91,7 +91,7 @@ async fn the_state_is_nobodys_to_read_or_to_change() {
 }
 
 /// A step can be submitted once, whatever the result. So there is one guess per step.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_step_is_submitted_once() {
     let server = TestServer::for_journeys().await;
     let step = server.start_journey("Example").await;
@@ -117,7 +117,7 @@ async fn a_step_is_submitted_once() {
 }
 
 /// A journey expires in log time, independent of a node's clock.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_journey_ends_with_its_time() {
     let server = TestServer::for_journeys().await;
     let step = server.start_journey("Example").await;
@@ -130,7 +130,7 @@ async fn a_journey_ends_with_its_time() {
 }
 
 /// A step is valid only for its realm and tree.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_step_goes_on_where_it_began() {
     let server = TestServer::for_journeys().await;
     server.create_realm("alpha").await;
@@ -148,7 +148,7 @@ async fn a_step_goes_on_where_it_began() {
     assert_eq!(server.submit(&step, &[json!(PASSWORD)]).await.error(), (401, "Login failure"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_state_that_grows_too_large_ends_the_journey() {
     let server = TestServer::for_journeys().await;
     let large = json!({"attributes": {"large": "x".repeat(MAX_STATE_BYTES)}});
@@ -170,7 +170,7 @@ async fn a_state_that_grows_too_large_ends_the_journey() {
 }
 
 /// Keys belong to the cluster, so steps of another cluster are rejected.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_step_of_another_cluster_is_refused() {
     let server = TestServer::for_journeys().await;
     let (stranger, _) = testing::app().await;

@@ -124,7 +124,7 @@ fn unreadable(reply: &Response) {
 }
 
 /// The whole flow: denial, confirmation, and one permitted request.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_confirmed_is_allowed_once() {
     let server = TestServer::with_policies().await;
     server.policy("pay", approved()).await;
@@ -161,7 +161,7 @@ async fn what_is_confirmed_is_allowed_once() {
 
 /// AuthZEN requires confirmation as well: the response has the transaction in `context`, and a confirmation is valid
 /// once.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_question_of_authzen_asks_for_confirmation_too() {
     let server = TestServer::with_policies().await;
     server.policy("pay", approved()).await;
@@ -189,7 +189,7 @@ async fn a_question_of_authzen_asks_for_confirmation_too() {
 }
 
 /// All callers who cannot confirm a transaction get the same error.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_the_session_that_was_asked_confirms() {
     let server = TestServer::with_policies().await;
     server.policy("pay", approved()).await;
@@ -218,7 +218,7 @@ async fn only_the_session_that_was_asked_confirms() {
 }
 
 /// A failed journey returns 200, and the transaction cannot be used.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_failed_journey_confirms_nothing() {
     let server = TestServer::with_policies().await;
     server.policy("pay", approved()).await;
@@ -261,7 +261,7 @@ async fn a_failed_journey_confirms_nothing() {
 
 /// Tests strategies by their stored names and by the labels in the UI. In composite advice, other advice has precedence
 /// over a transaction.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn strategies_say_how() {
     let server = TestServer::with_policies().await;
     server.put(Kind::AuthenticationModule, "datastore/strong", &json!({"authenticationLevel": 7})).await;
@@ -320,7 +320,7 @@ async fn strategies_say_how() {
 
 /// A confirmation is used once (G4), here on one node; `tests/e2e/cluster` has the test for several nodes. Also tests
 /// several policies, resources and logical conditions.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn of_many_who_use_it_one_does() {
     let server = TestServer::with_policies().await;
     server.policy("pay", approved()).await;
@@ -367,7 +367,7 @@ async fn of_many_who_use_it_one_does() {
 }
 
 /// Test evaluations and token requests create no transactions. `evaluateTree` and AuthZEN behave like `evaluate`.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn whoever_asks_for_real_asks_for_it() {
     let server = TestServer::with_policies().await;
     server.policy("pay", approved()).await;
@@ -402,7 +402,7 @@ async fn whoever_asks_for_real_asks_for_it() {
 }
 
 /// `authIndexType=resource` uses the advice of the default policy set.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_resource_is_authenticated_for_as_its_policies_advise() {
     let server = TestServer::with_policies().await;
     let url = "76656a38-5f8e-401b-83aa-4ccb74ce88d2";
@@ -441,7 +441,7 @@ async fn a_resource_is_authenticated_for_as_its_policies_advise() {
 }
 
 /// Limits for transactions (G8): many resources, many requests, long advice, and expiry.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn confirmations_are_bounded_and_end() {
     let server = TestServer::with_policies().await;
     server.policy("*", approved()).await;
@@ -468,7 +468,7 @@ async fn confirmations_are_bounded_and_end() {
 }
 
 /// The idle deadline of an application moves with each decision, and later decisions use it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn idle_deadlines_move() {
     let server = TestServer::with_policies().await;
     let scheme =

@@ -20,7 +20,7 @@ async fn settings(server: &TestServer, more: Value) {
     server.put(Kind::Service, "managedUsers", &body).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn terms_are_accepted_once_a_version() {
     let server = TestServer::for_journeys().await;
     let terms = "TermsAndConditionsDecisionNode";
@@ -62,7 +62,7 @@ fn asked(step: &Response) -> &str {
     step.json["callbacks"][0]["output"][0]["value"].as_str().unwrap_or_default()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn security_questions_are_defined_and_asked() {
     let server = TestServer::for_journeys().await;
     settings(&server, json!({"answerAttempts": 3})).await;
@@ -125,7 +125,7 @@ async fn security_questions_are_defined_and_asked() {
 }
 
 /// Whoever answers the questions of one user is that user, and not the one whose name was typed before.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn answers_prove_whose_questions_they_are() {
     let server = TestServer::for_journeys().await;
     settings(&server, json!({})).await;

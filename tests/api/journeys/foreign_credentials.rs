@@ -46,7 +46,7 @@ fn letters(text: &str) -> String {
     text.chars().filter(char::is_ascii_alphanumeric).collect()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn foreign_session_tokens_are_withheld_wherever_the_request_has_them() {
     let (server, alpha) = (TestServer::for_journeys().await, RealmPath::from("/alpha"));
     let app = &server.app;
@@ -83,7 +83,7 @@ async fn foreign_session_tokens_are_withheld_wherever_the_request_has_them() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_session_of_the_realm_and_other_credentials_stay_visible() {
     let server = TestServer::for_journeys().await;
     look(&server, "2.0").await;
@@ -95,7 +95,7 @@ async fn a_session_of_the_realm_and_other_credentials_stay_visible() {
     assert!(both.contains(&own) && !both.contains(&server.admin), "{both}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn cookies_that_continue_a_login_are_withheld() {
     let (server, alpha) = (TestServer::for_journeys().await, RealmPath::from("/alpha"));
     server.create_realm("alpha").await;

@@ -31,7 +31,7 @@ fn draft(values: Value) -> ObjectChanges {
     ObjectChanges { values: values.as_object().cloned().expect("an object"), ..ObjectChanges::default() }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn users_are_found_and_read() {
     let server = TestServer::for_journeys().await;
     let more = json!({"mail": ["Ann@example.com", "ann@work.example"], "sn": ["Smith"], "inetUserStatus": ["Inactive"],
@@ -80,7 +80,7 @@ async fn users_are_found_and_read() {
 }
 
 /// Whatever a caller typed, it gives no rights.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn journeys_write_what_users_may_write_themselves() {
     let server = TestServer::for_journeys().await;
     server
@@ -143,7 +143,7 @@ async fn journeys_write_what_users_may_write_themselves() {
     .await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn new_users_have_a_name_of_their_own() {
     let server = TestServer::for_journeys().await;
     server.put(Kind::OAuth2Client, "shop", &json!({})).await;

@@ -15,7 +15,7 @@ fn answers(name: &str, mail: &str, password: &str) -> Vec<Value> {
     texts.into_iter().flat_map(|text| [text, json!(false)]).collect()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn people_register_themselves() {
     let server = TestServer::for_journeys().await;
     server.registration().await;
@@ -77,7 +77,7 @@ async fn people_register_themselves() {
 }
 
 /// The collector sends back what was typed, and never a profile whose owner has proved nothing.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn attributes_are_collected_by_type() {
     let server = TestServer::for_journeys().await;
     server.store_user("demo", json!({"mail": ["demo@example.com"], "sn": ["Secret"]})).await;
@@ -148,7 +148,7 @@ async fn comes_to(server: &TestServer, mail: &str, node_type: &str, config: &Val
 }
 
 /// Each decision, for somebody who exists.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn profiles_decide() {
     let server = TestServer::for_journeys().await;
     let more = json!({"mail": ["ann@example.com"], "sn": ["Lie"], "_loginCount": 50, "description": ["a", "b"],
@@ -208,7 +208,7 @@ async fn profiles_decide() {
 
 /// A journey that finds a user proves nothing. As in AM, it is for the author of the tree to ask for a proof: without any,
 /// even a typed name is enough. But what was proved for one user never opens the account of another.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn identified_is_not_authenticated() {
     let server = TestServer::for_journeys().await;
     server.store_user("victim", json!({"mail": ["victim@example.com"]})).await;
@@ -265,7 +265,7 @@ async fn identified_is_not_authenticated() {
 }
 
 /// A new password ends all sessions, also the one with which the journey began. The user gets a new one.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn profiles_are_changed() {
     let server = TestServer::for_journeys().await;
     let session = server.login().await;
@@ -307,7 +307,7 @@ async fn profiles_are_changed() {
     assert_eq!(server.submit(&step, &[json!("a new password")]).await.status, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn logins_are_counted_when_they_succeed() {
     let server = TestServer::for_journeys().await;
     let often = next("often");
@@ -333,7 +333,7 @@ async fn logins_are_counted_when_they_succeed() {
     assert_eq!(server.profile("demo")["_loginCount"], 3);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn small_nodes_do_as_they_are_told() {
     let server = TestServer::for_journeys().await;
     for (node_type, config, good, bad, status) in [
@@ -381,7 +381,7 @@ async fn small_nodes_do_as_they_are_told() {
 }
 
 /// What another provider has said about a user becomes an account without its rights there.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn accounts_come_from_other_providers() {
     let server = TestServer::for_journeys().await;
     let provision = next("provision");

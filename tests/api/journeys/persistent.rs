@@ -60,7 +60,7 @@ fn is_known(reply: &Response) -> bool {
     known
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn whoever_has_a_cookie_is_known() {
     let server = TestServer::for_journeys().await;
     // The maximum age is the idle timeout, unless the final expiry is earlier.
@@ -105,7 +105,7 @@ async fn whoever_has_a_cookie_is_known() {
 }
 
 /// Forged, foreign and revoked cookies are ignored.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn any_other_cookie_is_none() {
     let server = remembering().await;
     let good = cookie(&server).await;
@@ -159,7 +159,7 @@ async fn any_other_cookie_is_none() {
 }
 
 /// Tests `enforceClientIp`: the cookie is valid only for its original address.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_cookie_may_be_bound_to_an_address() {
     let server = remembering().await;
     plant(&server, &RealmPath::root(), json!({"enforceClientIp": true}), json!({})).await;
@@ -180,7 +180,7 @@ async fn a_cookie_may_be_bound_to_an_address() {
 }
 
 /// The cookie expires if it is not used, and finally even if it is.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_cookie_ends() {
     let server = remembering().await;
     plant(&server, &RealmPath::root(), json!({"idleTimeout": 2}), json!({"idleTimeout": 2, "maxLife": 3})).await;
@@ -206,7 +206,7 @@ async fn a_cookie_ends() {
 }
 
 /// G10: a cookie of release 0.3.0 and a new one have the same keys and claims.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn cookies_have_the_format_of_earlier_releases() {
     let server = remembering().await;
     let samples = install_samples(&server.app).await;

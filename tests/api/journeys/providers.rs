@@ -15,7 +15,7 @@ async fn asked(server: &TestServer, provider: &Provider) -> (Request, String) {
         .expect("a request")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_provider_gets_each_parameter_once_and_only_those_that_it_knows() {
     let server = setup().await;
     for (vendor, scope, expected) in [
@@ -42,7 +42,7 @@ fn answer(address: &str) -> ProviderResponse {
 }
 
 /// OpenID Connect Core §3.1.3.7 and §5.3.2: each row changes one claim.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_what_the_provider_says_about_this_request_counts() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -91,7 +91,7 @@ async fn only_what_the_provider_says_about_this_request_counts() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_answer_counts_for_its_request() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -130,7 +130,7 @@ async fn an_answer_counts_for_its_request() {
     assert_eq!(ask(&third, &good).await, Ok("7".to_owned()));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_provider_that_is_away_or_not_secure_is_named() {
     let server = setup().await;
     let closed = TcpListener::bind("127.0.0.1:0").expect("a port").local_addr().expect("an address");
@@ -150,7 +150,7 @@ async fn a_provider_that_is_away_or_not_secure_is_named() {
 }
 
 /// Each row behaves as the provider's documentation says. Only that provider's type accepts it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn deviations_are_accepted_from_their_provider_only() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;

@@ -60,7 +60,7 @@ fn assert_over(reply: &Response) {
     assert_eq!((reply.status, &reply.json["detail"]["errorCode"]), (401, &json!("110")), "{}", reply.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_journey_goes_on_from_its_link_once() {
     let (server, smtp) = setup(json!({})).await;
     let waiting = ask(&server, "demo").await;
@@ -81,7 +81,7 @@ async fn a_journey_goes_on_from_its_link_once() {
     token(&server.submit(step, &[PASSWORD.into()]).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nobody_learns_who_has_an_account() {
     let (server, smtp) = setup(json!({})).await;
     server.store_user("silent", json!({})).await;
@@ -98,7 +98,7 @@ async fn nobody_learns_who_has_an_account() {
     assert_eq!(smtp.messages().len(), Kind::Link.hourly_limit() as usize);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn links_expire() {
     for (config, minutes) in [(json!({}), 7), (json!({"suspendDuration": 90}), 90)] {
         let (server, smtp) = setup(config).await;
@@ -123,7 +123,7 @@ async fn links_expire() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_the_link_leads_to_the_state() {
     let (server, smtp) = setup(json!({})).await;
     server.create_realm("alpha").await;
@@ -141,7 +141,7 @@ async fn only_the_link_leads_to_the_state() {
 }
 
 /// The link may be opened by somebody else than who has started the journey.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_session_that_started_a_journey_stays_behind() {
     let (server, smtp) = setup(json!({})).await;
     server.store_user("other", json!({})).await;
@@ -153,7 +153,7 @@ async fn the_session_that_started_a_journey_stays_behind() {
     assert!(lookup_session(&server.app, &token(&other)).is_some(), "it goes on");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn without_a_mail_server_it_fails_for_everybody() {
     let (server, _) = setup(json!({})).await;
     server.put(quorate_raft::Kind::Service, "email", &json!({"from": "us@example.com"})).await;
@@ -163,7 +163,7 @@ async fn without_a_mail_server_it_fails_for_everybody() {
 }
 
 /// Registration: the address is what somebody typed, and no account has it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn collected_addresses_get_links_too() {
     let (server, smtp) = setup(json!({})).await;
     let typed = json!({"mail": "new@example.com", "givenName": "Buy <b>now</b>"});
@@ -184,7 +184,7 @@ async fn collected_addresses_get_links_too() {
 }
 
 /// AM's journey for forgotten passwords. The link proves who owns one mailbox, so it leads to this user's password only.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn forgotten_passwords_are_replaced() {
     let (server, smtp) = setup(json!({})).await;
     server.store_user("victim", json!({"mail": ["victim@example.com"]})).await;

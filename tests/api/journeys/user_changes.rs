@@ -50,7 +50,7 @@ async fn scripted(server: &TestServer, name: &str, source: &str) -> Value {
     json!({"script": name, "outcomes": ["true"]})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_code_goes_to_the_user_who_was_named_last() {
     let (server, smtp, sender) = deployment().await;
     let source = r#"
@@ -77,7 +77,7 @@ async fn a_code_goes_to_the_user_who_was_named_last() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_code_counts_only_for_the_user_who_received_it() {
     let (server, smtp, sender) = deployment().await;
     // The second name is typed before the code is checked, or after it was accepted.
@@ -101,7 +101,7 @@ async fn a_code_counts_only_for_the_user_who_received_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_address_that_was_typed_for_one_user_is_not_used_for_the_next() {
     let (server, smtp, sender) = deployment().await;
     let plan: [Plan<'_>; 6] = [
@@ -127,7 +127,7 @@ fn mail_collector() -> Value {
     json!({"attributesToCollect": ["mail"]})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_address_that_was_typed_before_the_name_gets_no_code_of_that_user() {
     let (server, smtp, sender) = deployment().await;
     let store = async |after_mail: &str, after_name: &str, after_sending: &str| {
@@ -154,7 +154,7 @@ async fn an_address_that_was_typed_before_the_name_gets_no_code_of_that_user() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_corrected_address_gets_the_next_code_unless_the_user_is_unverified() {
     let (server, smtp, sender) = deployment().await;
     let login = ("InnerTreeEvaluatorNode", json!({"tree": "Example"}));
@@ -180,7 +180,7 @@ async fn a_corrected_address_gets_the_next_code_unless_the_user_is_unverified() 
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_registration_keeps_its_attributes_while_names_are_taken() {
     let (server, ..) = deployment().await;
     let plan: [Plan<'_>; 4] = [
@@ -196,7 +196,7 @@ async fn a_registration_keeps_its_attributes_while_names_are_taken() {
     assert_eq!(server.profile("newcomer")["mail"], json!(["new@example.com"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_verified_password_does_not_count_for_another_user() {
     let (server, ..) = deployment().await;
     let script = scripted(&server, "Switch", r#"action.goTo("true").withIdentifiedUser("erin");"#).await;
@@ -217,7 +217,7 @@ async fn a_verified_password_does_not_count_for_another_user() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_after_a_login_does_not_get_a_name_that_was_only_typed() {
     let (server, ..) = deployment().await;
     let source = r#"action.goTo("true").putSessionProperty("seen", nodeState.get("username"));"#;
@@ -236,7 +236,7 @@ async fn a_script_after_a_login_does_not_get_a_name_that_was_only_typed() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_result_of_a_second_factor_does_not_count_for_another_user() {
     let (server, ..) = deployment().await;
     let plan: [Plan<'_>; 3] = [
@@ -254,7 +254,7 @@ async fn the_result_of_a_second_factor_does_not_count_for_another_user() {
     token(&answer(&server, server.start_journey("Factor").await, &["erin", "erin", PASSWORD]).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_journey_that_starts_over_leaves_level_and_properties_behind() {
     let (server, ..) = deployment().await;
     let source = r#"
@@ -279,7 +279,7 @@ async fn a_journey_that_starts_over_leaves_level_and_properties_behind() {
     assert!(data.properties.contains_key("seen-erin") && !data.properties.contains_key("seen-mallory"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_link_counts_only_for_the_user_who_received_it() {
     let (server, smtp, _) = deployment().await;
     server.use_smtp(&smtp).await;

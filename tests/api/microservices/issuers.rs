@@ -12,7 +12,7 @@ async fn status(server: &TestServer, settings: Value) -> u16 {
     request.header("Authorization", basic).send().await.status
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_issuer_is_checked_when_a_token_is_signed() {
     let server = setup(json!({})).await;
     assert_eq!(status(&server, json!({"issuer": ALPHA})).await, 200, "it belongs to no realm yet");
@@ -28,7 +28,7 @@ async fn the_issuer_is_checked_when_a_token_is_signed() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_issuer_of_another_realm_cannot_be_saved() {
     let server = TestServer::new().await;
     let path = |realm: &str| format!("/realms/root/realms/{realm}/realm-config/services/microservices");
@@ -54,7 +54,7 @@ async fn the_issuer_of_another_realm_cannot_be_saved() {
     assert_eq!(save(custom).await, 200, "it is unchanged");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_that_is_revoked_under_another_issuer_stays_revoked() {
     let first = json!({"issuer": "https://first.example.com"});
     let server = setup(first.clone()).await;

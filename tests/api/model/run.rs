@@ -9,57 +9,25 @@ use super::{
 };
 use actix_web::rt::System;
 use futures_util::FutureExt;
-use std::{
-    fmt::Write,
-    io,
-    panic::AssertUnwindSafe,
-    time::{Duration, Instant},
-};
-
-/// Real time of one step from which a timeout of the server could explain a failure.
-const SLOW_STEP: Duration = Duration::from_secs(1);
+use std::{fmt::Write, panic::AssertUnwindSafe};
 
 pub struct Failure {
     pub violation: Violation,
     /// The operations up to the one that failed.
     pub ops: Vec<Op>,
     story: Vec<String>,
-    slowest_step: Duration,
 }
 
 /// Runs a case, and adds what it did to `tally`.
-///
-/// The server's clock and its timeouts run in real time. So a failure of service after a slow step counts only if the case
-/// fails again. A timeout cannot explain the violation of another invariant.
 pub fn run(ops: &[Op], tolerance: &Tolerance, tally: &mut Tally) -> Option<Failure> {
-    let first = run_once(ops, tolerance, tally)?;
-    if first.slowest_step < SLOW_STEP || first.violation.rule.invariant != Invariant::Service {
-        return Some(first);
-    }
-
-    let second = run_once(ops, tolerance, &mut Tally::default());
-    if second.is_none() {
-        let time = first.slowest_step;
-        let finding = first.violation.finding;
-        let notice = format!("A case failed with a step of {time:.1?}, and passed when repeated: {finding}\n");
-
-        // The test harness hides what a passing test prints with the macros.
-        io::Write::write_all(&mut io::stderr(), notice.as_bytes()).expect("standard error");
-    }
-    second
-}
-
-fn run_once(ops: &[Op], tolerance: &Tolerance, tally: &mut Tally) -> Option<Failure> {
     // The tasks of the server end with their system.
     System::new().block_on(async {
         let mut driver = Driver::start(tolerance.clone()).await;
         let mut done = Vec::new();
-        let mut times = vec![Instant::now()];
         let steps = Box::pin(async {
             for op in ops {
                 done.push(*op);
                 driver.step(*op).await?;
-                times.push(Instant::now());
             }
             driver.close().await
         });
@@ -70,13 +38,11 @@ fn run_once(ops: &[Op], tolerance: &Tolerance, tally: &mut Tally) -> Option<Fail
             let finding = panic.downcast_ref::<String>().cloned().or(literal).unwrap_or_default();
             Err(Stop::Violation(Violation { rule, finding }))
         });
-        times.push(Instant::now());
 
         tally.add(Tally { cases: 1, lost_cases: matches!(outcome, Err(Stop::LostTrack)).into(), ..driver.tally });
         let Err(Stop::Violation(violation)) = outcome else { return None };
 
-        let slowest_step = times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default();
-        Some(Failure { violation, ops: done, story: driver.story, slowest_step })
+        Some(Failure { violation, ops: done, story: driver.story })
     })
 }
 
@@ -108,7 +74,7 @@ impl Shrinker {
         let Some(budget) = self.budget.checked_sub(1) else { return false };
         self.budget = budget;
 
-        let same = run_once(ops, &self.tolerance, &mut Tally::default())
+        let same = run(ops, &self.tolerance, &mut Tally::default())
             .filter(|it| it.violation.rule == self.failure.violation.rule);
         same.map(|failure| self.failure = failure).is_some()
     }

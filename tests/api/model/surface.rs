@@ -169,7 +169,7 @@ fn each_action_on_users_and_sessions_is_driven_or_exempt() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_route_is_driven_or_exempt() {
     let listed = entries(include_str!("routes.txt"));
 

@@ -45,7 +45,7 @@ async fn exchange(realm: &Realm, own: &str, user: &str) -> Value {
     exchange_request(&realm.0, &realm.0.alpha_session(user).await).bearer(own).send().await.json()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scope_policies_apply_to_the_microservices() {
     let realm = realm(&by_scope_policy()).await;
     for scope in ["read", "write", "exchange"] {
@@ -62,7 +62,7 @@ async fn scope_policies_apply_to_the_microservices() {
     assert_eq!((scope_of(&tokens), &claims["scp"]), ("read exchange", &json!(["read", "exchange"])));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn audience_policies_apply_to_the_microservices() {
     let realm = realm(&by_policy()).await;
     realm.policy("p", ("api://stock/read", true), everyone(), Value::Null).await;
@@ -73,7 +73,7 @@ async fn audience_policies_apply_to_the_microservices() {
     assert_eq!(scope_of(&token_request(&realm.0, Some("api://stock/write")).send().await.json()), "");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_scope_script_applies_to_the_microservices() {
     let realm = realm(&json!({ "overrideOAuth2ClientConfig": { "providerOverridesEnabled": true,
         "validateScopePluginType": "SCRIPTED", "validateScopeScript": "s" } }))
@@ -85,7 +85,7 @@ async fn the_scope_script_applies_to_the_microservices() {
     assert_eq!(scope_of(&exchange(&realm, &realm.0.token("app", "exchange").await, "ada").await), "read");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_providers_grant_types_apply_to_the_microservices() {
     let realm = realm(&json!({})).await;
     let own = realm.0.token("app", "exchange").await;
@@ -95,7 +95,7 @@ async fn the_providers_grant_types_apply_to_the_microservices() {
     assert_eq!(exchange(&realm, &own, "ada").await["error"], "unsupported_grant_type");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_that_must_bind_its_tokens_gets_no_bearer_token() {
     let realm = realm(&json!({})).await;
     let own = realm.0.token("app", "exchange").await;
@@ -122,7 +122,7 @@ async fn a_client_that_must_bind_its_tokens_gets_no_bearer_token() {
     assert_eq!(exchanged["token_type"], "DPoP", "{exchanged}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn exchange_policies_of_the_microservices_see_the_user_of_a_token() {
     let realm = realm(&json!({})).await;
     realm.0.write("/alpha", Kind::Service, "microservices", json!({ "policySet": "Scopes" })).await;

@@ -66,7 +66,7 @@ async fn delete(server: &TestServer, path: &str) {
     assert_eq!(response.status, 200, "{}", response.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn issued_scopes_and_named_denials_are_reported() {
     let server = setup().await;
     assert_eq!(request(&server, "orders", None).await, 200);
@@ -93,7 +93,7 @@ async fn issued_scopes_and_named_denials_are_reported() {
     assert_eq!(server.admin_get("/realms/root/realms/beta/apis/stock/usage").await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn consent_and_refresh_record_denials_but_introspection_does_not() {
     let server = setup().await;
     let session = server.alpha_session("ada").await;
@@ -115,7 +115,7 @@ async fn consent_and_refresh_record_denials_but_introspection_does_not() {
     assert_eq!(lines(&server, "grants").await, ["web read"], "a change of the API keeps its usage");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn usage_is_stored_rarely_and_without_audit_events() {
     let server = TestServer::capturing_audit(TopicSettings::default()).await;
     server.write("/", Kind::Realm, "/alpha", json!({"name": "alpha"})).await;
@@ -141,7 +141,7 @@ async fn usage_is_stored_rarely_and_without_audit_events() {
     assert_eq!(report.apis["stock"].denials[0].count, 3, "stored denials are not counted twice");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn recreated_clients_and_apis_inherit_no_usage() {
     for is_saved in [false, true] {
         let server = setup().await;

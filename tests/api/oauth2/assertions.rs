@@ -42,7 +42,7 @@ pub(super) async fn ask(server: &TestServer, assertion: &str, more: &[(&str, &st
 }
 
 /// G4: the log decides who uses an assertion first.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_assertion_authenticates_its_client_once() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", with_keys(&[jwk(&server, Algorithm::ES256), jwk(&server, Algorithm::RS256)])).await;
@@ -65,7 +65,7 @@ async fn an_assertion_authenticates_its_client_once() {
     assert_eq!([ask(&server, &assertion, &[]).await.status, ask(&server, &assertion, &[]).await.status], [200, 400]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_wrong_with_an_assertion_is_told() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", with_keys(&[jwk(&server, Algorithm::ES256)])).await;
@@ -92,7 +92,7 @@ async fn what_is_wrong_with_an_assertion_is_told() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_the_client_itself_can_sign_for_it() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", with_keys(&[jwk(&server, Algorithm::ES256)])).await;
@@ -146,7 +146,7 @@ pub(super) async fn publish(sets: Vec<String>) -> (String, Arc<AtomicUsize>) {
     (url, asked)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn published_keys_are_fetched_when_a_key_is_unknown() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
     let server = TestServer::for_oauth2_with(Options {
@@ -192,7 +192,7 @@ pub(super) async fn trust(server: &TestServer, more: Value) {
     server.write("/alpha", Kind::Agent, &reserved, json!({ "agent": "idp" })).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_trusted_issuer_speaks_for_users() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "grantTypes": [BEARER] } })).await;
@@ -230,7 +230,7 @@ async fn a_trusted_issuer_speaks_for_users() {
     refused(about("6"), Algorithm::ES384, not_allowed).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_says_which_issuers_are_trusted() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
     let server = TestServer::for_oauth2_with(Options {
@@ -278,7 +278,7 @@ async fn a_script_says_which_issuers_are_trusted() {
     assert_eq!(fetches.load(Ordering::Relaxed), 1);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_long_path_of_the_top_level_realm_is_its_audience_only() {
     let server = TestServer::for_oauth2().await;
     let audience = json!({"aud": "https://am.example.com:8443/am/oauth2/realms/root/access_token"});
@@ -296,7 +296,7 @@ async fn the_long_path_of_the_top_level_realm_is_its_audience_only() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_key_may_lack_the_leading_zero_of_a_coordinate() {
     use aws_lc_rs::{
         rand::SystemRandom,

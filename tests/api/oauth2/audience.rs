@@ -35,7 +35,7 @@ async fn send(server: &TestServer, client: &str, endpoint: &str, pairs: &[(&str,
     server.post_endpoint(endpoint, &[pairs, &[("client_id", client), ("client_secret", SECRET)]].concat()).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_audience_and_the_requesting_client_introspect_a_token_and_no_other_client() {
     for (format, macaroons) in
         [(json!({}), false), (standard(), false), (encrypted(), false), (json!({}), true), (standard(), true)]
@@ -66,7 +66,7 @@ async fn the_audience_and_the_requesting_client_introspect_a_token_and_no_other_
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_of_several_audiences_introspects_a_token() {
     for format in [json!({}), standard()] {
         let server = setup(&format, false).await;
@@ -83,7 +83,7 @@ async fn each_of_several_audiences_introspects_a_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_caveat_removes_an_audience() {
     for format in [json!({}), standard()] {
         let server = setup(&format, true).await;
@@ -98,7 +98,7 @@ async fn a_caveat_removes_an_audience() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_standard_token_without_another_audience_names_its_client_in_aud() {
     let server = setup(&standard(), false).await;
     let token = server.token("orders", "read").await;
@@ -107,7 +107,7 @@ async fn a_standard_token_without_another_audience_names_its_client_in_aud() {
     assert!(!server.is_active("stock", &token).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_audience_cannot_revoke_an_opaque_token() {
     let server = setup(&json!({}), false).await;
     let token = server.token("orders", "api://stock/read").await;

@@ -25,7 +25,7 @@ async fn setup(by_policy: bool) -> (TestServer, String) {
     (server, session)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_user_sees_the_payment_and_the_token_is_for_it() {
     let (server, session) = setup(false).await;
     let details = json!([payment("<b>123.50</b>"), payment("7")]);
@@ -60,7 +60,7 @@ async fn the_user_sees_the_payment_and_the_token_is_for_it() {
     assert_eq!(ask(&json!([payment("7")])).await.json()[NAME], json!([payment("7")]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_a_client_may_not_ask_for_is_refused() {
     let (server, session) = setup(false).await;
     let many = Value::from(vec![payment("1"); 17]).to_string();
@@ -74,7 +74,7 @@ async fn what_a_client_may_not_ask_for_is_refused() {
 }
 
 /// The type is the resource. The policy is about `payment` only, so it denies nothing else.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policies_decide_on_details() {
     let (server, _) = setup(true).await;
     let ask = async || {

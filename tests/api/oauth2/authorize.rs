@@ -49,7 +49,7 @@ fn assert_sent(reply: &Response, code: &str, says: &str) {
     assert_eq!((get("state"), get("iss"), get("code")), ("s t&1", ISSUER, ""));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nothing_is_redirected_before_client_and_uri_are_known_good() {
     let (server, session) = setup().await;
     let two = json!({ "coreOAuth2ClientConfig": { "redirectionUris": [CALLBACK, "https://rp.example.com/2"] } });
@@ -83,7 +83,7 @@ async fn nothing_is_redirected_before_client_and_uri_are_known_good() {
     assert_page(&both.send().await, 400, "invalid_request", says);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_the_client_did_wrong_is_told_to_the_client() {
     let (server, session) = setup().await;
     let only_code = json!({ "advancedOAuth2ClientConfig": { "responseTypes": ["code"] } });
@@ -124,7 +124,7 @@ async fn what_the_client_did_wrong_is_told_to_the_client() {
     assert_sent(&get(&server, &session, &[("prompt", "create")]).await, "invalid_request", says);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_headless_form_gives_a_code() {
     let (server, session) = setup().await;
     let reply = server.allow(&session, "c", "read", &[("state", "é &=\"<x>")]).await;
@@ -155,7 +155,7 @@ async fn the_headless_form_gives_a_code() {
     assert!(answer.contains_key("code"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_decision_needs_proof_of_the_session() {
     let (server, session) = setup().await;
     server.alpha_user("eve").await;
@@ -192,7 +192,7 @@ async fn a_decision_needs_proof_of_the_session() {
     assert!(decide(session.clone(), session, "allow").await.redirected(CALLBACK).contains_key("code"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn without_a_session_of_this_realm_people_log_in() {
     let (server, session) = setup().await;
     let login = "https://am.example.com:8443/am/UI/Login";
@@ -227,7 +227,7 @@ async fn without_a_session_of_this_realm_people_log_in() {
     assert!(!goto.contains("csrf") && !goto.contains(&session) && !goto.contains("decision"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn consent_is_asked_for_unless_client_and_provider_imply_it() {
     let (server, session) = setup().await;
     let implied = json!({ "advancedOAuth2ClientConfig": { "isConsentImplied": true } });
@@ -258,7 +258,7 @@ pub(super) fn inputs(page: &str) -> Vec<(String, String)> {
     inputs
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_consent_page_is_safe_and_posts_back() {
     let (server, session) = setup().await;
     let named = json!({ "advancedOAuth2ClientConfig": { "name": ["en|<img src=x>"] } });
@@ -301,7 +301,7 @@ async fn the_consent_page_is_safe_and_posts_back() {
     asks_again(send(inputs, session, "allow").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_consent_page_says_what_scopes_mean() {
     let (server, session) = setup().await;
     let scopes = ["read|en|Read things", "read|de|Dinge lesen", "write|", "profile", "email|Mail address"];
@@ -317,7 +317,7 @@ async fn the_consent_page_says_what_scopes_mean() {
     assert!(page.contains("<li>Dinge lesen</li>") && page.contains("Darf \u{2068}Laden\u{2069} das sehen?"), "{page}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_post_that_decides_nothing_is_a_request() {
     let (server, session) = setup().await;
     let pairs = [("scope", "read"), ("response_type", "code"), ("client_id", "c"), ("redirect_uri", CALLBACK)];
@@ -326,7 +326,7 @@ async fn a_post_that_decides_nothing_is_a_request() {
     assert!(page.text.contains("<form"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_fresh_login_is_demanded_and_noticed() {
     let (server, session) = setup().await;
     server.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "isConsentImplied": true } })).await;
@@ -355,7 +355,7 @@ async fn a_fresh_login_is_demanded_and_noticed() {
     assert!(get(&server, &session, &[]).await.redirected(login).contains_key("goto"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_only_registered_uri_need_not_be_named() {
     let (server, session) = setup().await;
     let pairs =
@@ -365,7 +365,7 @@ async fn the_only_registered_uri_need_not_be_named() {
     assert_eq!(server.redeem("c", &code, &[]).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_security_review_names_public_clients_with_optional_pkce() {
     let server = TestServer::for_oauth2().await;
     let with_pkce = |value: &str| json!({"advancedOAuth2ClientConfig": {"pkce": value}});

@@ -188,7 +188,7 @@ async fn journey(server: &TestServer, plan: &[Plan<'_>]) {
 }
 
 /// G4: one decision, and one set of tokens.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_polls_until_the_user_allows_and_gets_tokens_once() {
     let (server, session) = setup().await;
     let reply = ask(&server, json!({ "binding_message": "Pay <b>£50" })).await;
@@ -223,7 +223,7 @@ async fn a_client_polls_until_the_user_allows_and_gets_tokens_once() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn faulty_requests_are_refused() {
     let (server, _) = setup().await;
     let far = server.app.views().now().unix_secs() + 2400;
@@ -262,7 +262,7 @@ async fn faulty_requests_are_refused() {
     assert_eq!(send(&server, "till", "bc-authorize", &plain).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tokens_name_the_user_too_and_the_provider_has_its_say() {
     let (server, session) = setup().await;
     let types = json!({ "authorization_details_types": ["payment"] });
@@ -293,7 +293,7 @@ async fn tokens_name_the_user_too_and_the_provider_has_its_say() {
 }
 
 /// G8
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_client_floods_a_user_or_learns_who_exists() {
     let (server, _) = setup().await;
     client(&server, "other", json!({})).await;
@@ -311,7 +311,7 @@ async fn no_client_floods_a_user_or_learns_who_exists() {
 }
 
 /// G3
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_account_is_checked_again_when_tokens_are_issued() {
     let (server, _) = setup().await;
     let key = DocumentKey::new(&"/alpha".into(), Kind::User, "demo");
@@ -329,7 +329,7 @@ async fn the_account_is_checked_again_when_tokens_are_issued() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn push_nodes_wait_for_the_account_page_and_a_new_leader_goes_on() {
     let (server, session) = setup().await;
     let results = [("TRUE", SUCCESS), ("FALSE", FAILURE), ("EXPIRED", FAILURE), ("WAITING", "wait")];
@@ -357,7 +357,7 @@ async fn push_nodes_wait_for_the_account_page_and_a_new_leader_goes_on() {
     assert_eq!((&said["sub"], &said["acr"]), (&json!("demo"), &json!("phone")));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_decides_for_the_named_user_only() {
     let (server, _) = setup().await;
     server.alpha_user("eve").await;
@@ -375,7 +375,7 @@ async fn a_script_decides_for_the_named_user_only() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_journey_with_questions_needs_a_new_login_with_it() {
     let (server, _) = setup().await;
     journey(&server, &[("ask", "MessageNode", json!({}), &[("true", SUCCESS), ("false", SUCCESS)])]).await;
@@ -395,7 +395,7 @@ async fn a_journey_with_questions_needs_a_new_login_with_it() {
     assert_eq!(server.id_token_of(&poll(&server, &id).await.json())["acr"], "phone");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tokens_and_errors_are_pushed() {
     let ((server, session), inbox) = (setup().await, Inbox::new().await);
     client(&server, "till", inbox.settings("push")).await;
@@ -427,7 +427,7 @@ async fn tokens_and_errors_are_pushed() {
     assert_eq!(ask(&server, json!({})).await.oauth2_error().1, "unauthorized_client");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn clients_register_their_mode() {
     let server = TestServer::for_oauth2().await;
     let token = registrar(&server).await;

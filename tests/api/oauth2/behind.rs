@@ -21,7 +21,7 @@ fn harmless(name: &str) -> Value {
     json!({"coreOAuth2ClientConfig": {"clientName": [name]}})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_secret_that_no_longer_counts_gets_no_answer() {
     let server = TestServer::for_oauth2().await;
     for endpoint in ["access_token", "token/revoke"] {
@@ -37,7 +37,7 @@ async fn a_secret_that_no_longer_counts_gets_no_answer() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_assertion_counts_once_although_its_request_is_handled_twice() {
     let server = TestServer::for_oauth2().await;
     let keys = with_keys(&[jwk(&server, Algorithm::ES256)]);

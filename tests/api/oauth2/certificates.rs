@@ -109,7 +109,7 @@ fn text(value: &Value) -> &str {
     value.as_str().expect("text")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_stolen_token_is_useless_without_the_certificate() {
     let (server, _) = setup().await;
     let (own, other) = (self_signed("a"), self_signed("a"));
@@ -172,7 +172,7 @@ async fn a_stolen_token_is_useless_without_the_certificate() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_certificate_tells_who_a_client_is() {
     let (server, authority) = setup().await;
     let registered = |method: &str, signing: Value| {
@@ -252,7 +252,7 @@ async fn a_certificate_tells_who_a_client_is() {
     assert_eq!(server.post_with_certificate(Some(&app), &both).await.oauth2_error().1, "invalid_client");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_realm_can_insist_that_certificates_are_known_not_to_be_revoked() {
     let (server, authority) = setup().await;
     let method = json!({"tokenEndpointAuthMethod": "tls_client_auth"});

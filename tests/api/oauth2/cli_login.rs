@@ -107,7 +107,7 @@ async fn open_with_login(server: &TestServer, browser: &Browser<'_>, address: &s
     browser.open(&path(&done)).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_signed_in_user_signs_in_again_and_is_always_asked() {
     let server = new_realm().await;
     add_tool(&server).await;
@@ -138,7 +138,7 @@ async fn a_signed_in_user_signs_in_again_and_is_always_asked() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_device_needs_a_new_login_and_no_policy_hides_the_scope() {
     let server = new_realm().await;
     add_tool(&server).await;
@@ -164,7 +164,7 @@ async fn a_device_needs_a_new_login_and_no_policy_hides_the_scope() {
     assert_ended(&server, "tool", &tokens).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_security_review_names_administrative_clients_with_the_device_grant() {
     let server = new_realm().await;
     let is_reported = async || server.admin_get("/global-config/security-review").await.text.contains("a device code");
@@ -174,7 +174,7 @@ async fn the_security_review_names_administrative_clients_with_the_device_grant(
     assert!(is_reported().await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_program_with_the_session_token_needs_a_recent_login() {
     let server = new_realm().await;
     add_tool(&server).await;
@@ -191,7 +191,7 @@ async fn a_program_with_the_session_token_needs_a_recent_login() {
     assert!(by_device.send().await.header_text("location").contains("/UI/Login"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_password_grant_keeps_no_administrative_scope_for_a_refresh() {
     let server = new_realm().await;
     add_tool(&server).await;
@@ -209,7 +209,7 @@ async fn a_password_grant_keeps_no_administrative_scope_for_a_refresh() {
     assert_eq!(request("list quorate:write").await.json["error"], "invalid_scope");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn refreshes_do_not_extend_a_grant() {
     for (client, max_grant_lifetime, hours) in [(CLI, 0, 8), ("tool", 0, 8), (CLI, 2 * HOUR, 2)] {
         let server = new_realm().await;
@@ -231,7 +231,7 @@ async fn refreshes_do_not_extend_a_grant() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_end_of_all_sessions_ends_earlier_grants_for_the_rest_api() {
     for is_jwt in [false, true] {
         let server = new_realm().await;
@@ -266,7 +266,7 @@ async fn grant_without_end(server: &TestServer) -> Response {
     succeeds(redeem(server, "tool", &minted.reveal()).await)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_grant_of_an_earlier_release_gets_no_tokens_after_the_end_of_all_sessions() {
     let server = new_realm().await;
     add_tool(&server).await;
@@ -277,7 +277,7 @@ async fn a_grant_of_an_earlier_release_gets_no_tokens_after_the_end_of_all_sessi
     assert_eq!(refresh(&server, "tool", &tokens).await.json["error"], "invalid_grant");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_built_in_client_gets_only_the_rest_api_on_loopback_with_pkce() {
     let server = new_realm().await;
     succeeds(
@@ -299,7 +299,7 @@ async fn the_built_in_client_gets_only_the_rest_api_on_loopback_with_pkce() {
     assert_eq!(device.json["error"], "unauthorized_client");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_built_in_client_is_not_listed_and_ends_with_its_realm() {
     let server = new_realm().await;
     let tokens = log_in(&server, CLI).await;
@@ -311,7 +311,7 @@ async fn the_built_in_client_is_not_listed_and_ends_with_its_realm() {
     assert_eq!(request.send().await.status, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_built_in_client_waits_for_format_level_6() {
     let server = TestServer::for_oauth2().await;
     let level = put(formats::key().clone(), Precondition::Any, &json!({"level": 5}), Vec::new(), false);
@@ -322,7 +322,7 @@ async fn the_built_in_client_waits_for_format_level_6() {
     assert!(response.text.contains("invalid_client"), "{}", response.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_user_withdraws_the_built_in_client() {
     let server = new_realm().await;
     let tokens = log_in(&server, CLI).await;
@@ -334,7 +334,7 @@ async fn a_user_withdraws_the_built_in_client() {
     succeeds(caller(&server, &log_in(&server, CLI).await).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_an_administrator_replaces_the_built_in_client() {
     let server = new_realm().await;
     let tokens = log_in(&server, CLI).await;

@@ -41,7 +41,7 @@ pub(super) fn clients_to_tell(server: &TestServer, token: &str) -> Vec<String> {
     LogoutNotification::of(&ended).map(|notice| notice.client().to_owned()).collect()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_end_reaches_tokens_and_clients() {
     let server = TestServer::for_oauth2().await;
     let app = &server.app;

@@ -86,7 +86,7 @@ async fn is_advertised(realm: &Realm) -> Value {
     metadata.json()["client_id_metadata_document_supported"].clone()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_signs_in_with_the_url_of_its_metadata() {
     let (realm, host) = setup().await;
     assert_eq!(is_advertised(&realm).await, true);
@@ -108,7 +108,7 @@ async fn a_client_signs_in_with_the_url_of_its_metadata() {
     assert_eq!(registration.status, 401, "registration stays closed");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn anonymous_requests_write_nothing_and_are_rate_limited() {
     let (realm, host) = setup().await;
     let position = realm.server.app.views().applied();
@@ -132,7 +132,7 @@ async fn anonymous_requests_write_nothing_and_are_rate_limited() {
     assert_eq!(realm.redeem(&id, &code, &[]).await.field("scope"), "read");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_user_adds_a_limited_number_of_clients_apart_from_registrations() {
     let (realm, host) = setup().await;
     let open = json!({ "clientDynamicRegistrationConfig": { "allowDynamicRegistration": true } });
@@ -144,7 +144,7 @@ async fn a_user_adds_a_limited_number_of_clients_apart_from_registrations() {
     assert_eq!(register::register(&realm.server, "", json!({ "redirect_uris": [CALLBACK] })).await.status, 201);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_document_is_fetched_again_after_its_cache_time() {
     let (realm, host) = setup().await;
     let id = host.publish("/client", json!({}));
@@ -164,7 +164,7 @@ async fn a_document_is_fetched_again_after_its_cache_time() {
     assert!(realm.server.is_active("notes", &token).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn invalid_documents_are_rejected_and_not_cached() {
     let (realm, host) = setup().await;
     let rejects = async |id: &str, cause: &str| {
@@ -210,7 +210,7 @@ async fn invalid_documents_are_rejected_and_not_cached() {
     assert_eq!(host.fetches.get(), fetches);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nothing_is_fetched_by_default_or_from_loopback() {
     let host = Host::start().await;
     let id = host.publish("/client", json!({}));
@@ -222,7 +222,7 @@ async fn nothing_is_fetched_by_default_or_from_loopback() {
     assert_eq!(host.fetches.get(), 0);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_authenticates_with_its_published_keys() {
     let (realm, host) = setup().await;
     let mut key = jwk(&realm.server, Algorithm::ES256);
@@ -235,7 +235,7 @@ async fn a_client_authenticates_with_its_published_keys() {
     assert_eq!(realm.redeem(&id, &code, &[ASSERTION, ("client_assertion", &assertion)]).await.field("scope"), "read");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_administrator_stops_one_client_or_all() {
     let (realm, host) = setup().await;
     let (server, id) = (&realm.server, host.publish("/a/client", json!({})));
@@ -268,7 +268,7 @@ async fn an_administrator_stops_one_client_or_all() {
     assert_eq!((realm.authorize(&unused, &[]).await.status, host.fetches.get()), (400, 1));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn lists_of_hosts_apply_to_every_document_and_its_tokens() {
     let (realm, host) = setup().await;
     let (id, with_query) = (host.publish("/client", json!({})), host.publish("/client?x=1", json!({})));

@@ -30,7 +30,7 @@ async fn ask(server: &TestServer, assertion: &str) -> Response {
     server.post_endpoint("access_token", &[&pairs[..], &[("client_assertion", assertion)]].concat()).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_secret_that_cannot_be_decrypted_does_not_block_its_client() {
     let server = TestServer::for_oauth2().await;
     let of_another_place = server.app.keys().encrypt("another label", LONG.as_bytes()).expect("encrypts");
@@ -45,7 +45,7 @@ async fn a_secret_that_cannot_be_decrypted_does_not_block_its_client() {
     assert!(review.contains("clients sign or encrypt: 1 (c in realm /alpha)"), "{review}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn setting_the_same_secret_again_repairs_one_that_cannot_be_decrypted() {
     let server = TestServer::for_oauth2().await;
     let of_another_place = server.app.keys().encrypt("another label", LONG.as_bytes()).expect("encrypts");
@@ -66,7 +66,7 @@ async fn setting_the_same_secret_again_repairs_one_that_cannot_be_decrypted() {
     assert_eq!(server.admin_send("PUT", path, settings).await.json["_rev"], repaired.json["_rev"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_signs_with_its_secret() {
     let server = TestServer::for_oauth2().await;
     client(&server, "c", json!({})).await;
@@ -104,7 +104,7 @@ async fn a_client_signs_with_its_secret() {
 }
 
 /// Secrets that sign can be guessed, so wrong ones count as with a password.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn guesses_of_a_secret_that_signs_are_stopped() {
     let server = TestServer::for_oauth2().await;
     client(&server, "c", json!({})).await;
@@ -121,7 +121,7 @@ async fn guesses_of_a_secret_that_signs_are_stopped() {
 }
 
 /// The client knows the key, so only the mark of the cluster shows what the cluster has signed.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn id_tokens_signed_with_a_secret_come_back_only_from_here() {
     let server = TestServer::for_oauth2().await;
     let over = json!({ "advancedOAuth2ClientConfig": { "tokenEndpointAuthMethod": "client_secret_post" },
@@ -149,7 +149,7 @@ async fn id_tokens_signed_with_a_secret_come_back_only_from_here() {
     assert_eq!(ask(&by_secret(Mac::HS256, LONG, &said)).await, None, "it is the same token");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_signs_its_requests_with_its_secret() {
     let server = TestServer::for_oauth2().await;
     client(&server, "c", json!({})).await;
@@ -166,7 +166,7 @@ async fn a_client_signs_its_requests_with_its_secret() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_former_secret_counts_until_its_time() {
     let server = TestServer::for_oauth2().await;
     let former = server.app.passwords().hash("former").await.expect("hashes");
@@ -184,7 +184,7 @@ async fn a_former_secret_counts_until_its_time() {
     assert_eq!([ask(SECRET).await, ask("former").await], [200, 400]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_encrypts_its_requests_with_its_secret() {
     let server = TestServer::for_oauth2().await;
     client(&server, "c", json!({})).await;

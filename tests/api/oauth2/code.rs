@@ -10,7 +10,7 @@ async fn setup() -> (TestServer, String) {
     (server, session)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_checks_come_in_their_order() {
     let (server, session) = setup().await;
     let code = server.code(&session, "c", "read", &[]).await;
@@ -34,7 +34,7 @@ async fn the_checks_come_in_their_order() {
 }
 
 /// Published example: the API for which a user's client-based token was issued introspects it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_second_walk_through_gives_its_answer() {
     let server = TestServer::for_oauth2().await;
     let consumer = merged(
@@ -69,7 +69,7 @@ async fn the_second_walk_through_gives_its_answer() {
     assert_eq!(server.introspect("scopeDrivenAPI1Client", &token).await, json!({ "active": false }));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_replay_fails_and_takes_the_token_with_it() {
     let (server, session) = setup().await;
     for mode in [json!({}), stateless()] {
@@ -84,7 +84,7 @@ async fn a_replay_fails_and_takes_the_token_with_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn of_many_at_once_one_succeeds_and_the_rest_cost_it_its_token() {
     let (server, session) = setup().await;
     let code = server.code(&session, "c", "read", &[]).await;
@@ -95,7 +95,7 @@ async fn of_many_at_once_one_succeeds_and_the_rest_cost_it_its_token() {
     assert!(!server.is_active("c", won[0].json()["access_token"].as_str().expect("a token")).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_neighbour_of_a_code_is_a_code() {
     let (server, session) = setup().await;
     let code = server.code(&session, "c", "read", &[]).await;
@@ -109,7 +109,7 @@ async fn no_neighbour_of_a_code_is_a_code() {
     assert_eq!(server.redeem("c", &code, &[]).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn another_client_neither_redeems_nor_spends_nor_revokes() {
     let (server, session) = setup().await;
     server.client("/alpha", "thief", json!({})).await;
@@ -121,7 +121,7 @@ async fn another_client_neither_redeems_nor_spends_nor_revokes() {
     assert!(server.is_active("c", &token).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn another_redirect_uri_spends_the_code() {
     let (server, session) = setup().await;
     let both = json!({ "coreOAuth2ClientConfig": { "redirectionUris": [CALLBACK, "https://rp.example.com/other"] } });
@@ -132,7 +132,7 @@ async fn another_redirect_uri_spends_the_code() {
     assert_eq!(server.redeem("c", &code, &[]).await.oauth2_error(), error(400, "invalid_grant", INVALID_GRANT));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_verifier_fits_the_challenge_and_only_that() {
     let (server, session) = setup().await;
     server
@@ -166,7 +166,7 @@ async fn the_verifier_fits_the_challenge_and_only_that() {
     assert_eq!(server.redeem("c", &code, &[("code_verifier", VERIFIER)]).await.oauth2_error(), refused);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_public_client_redeems_by_name_and_verifier() {
     let (server, session) = setup().await;
     server.client("/alpha", "app", public()).await;
@@ -180,7 +180,7 @@ async fn a_public_client_redeems_by_name_and_verifier() {
     assert_eq!(reply.status, 200, "{}", reply.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_code_dies_in_log_time() {
     let (server, session) = setup().await;
     let code = server.code(&session, "c", "read", &[]).await;
@@ -196,7 +196,7 @@ async fn a_code_dies_in_log_time() {
     assert_eq!(server.redeem("c", &code, &[]).await.oauth2_error(), error(400, "invalid_grant", INVALID_GRANT));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn owner_and_client_are_checked_when_the_code_is_redeemed() {
     let (server, session) = setup().await;
     let refused = error(400, "invalid_grant", INVALID_GRANT);
@@ -228,7 +228,7 @@ async fn owner_and_client_are_checked_when_the_code_is_redeemed() {
     assert_eq!(server.redeem("c", &code, &[]).await.oauth2_error(), refused);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_code_of_another_realm_is_no_code() {
     let (server, session) = setup().await;
     server.client("/beta", "c", json!({})).await;
@@ -245,7 +245,7 @@ async fn a_code_of_another_realm_is_no_code() {
     assert_eq!(server.redeem("c", &code, &[]).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn introspection_tells_the_level_behind_an_opaque_token() {
     let (server, session) = setup().await;
     server.client("/alpha", "c", json!({})).await;

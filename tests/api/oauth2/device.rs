@@ -46,7 +46,7 @@ async fn press(server: &TestServer, session: &str, device: &Value, page: &Respon
     server.form_request(&format!("{ALPHA}/device/user"), &pairs).session_cookie(session).send().await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_device_gets_its_tokens_when_the_person_allows_it() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;
@@ -73,7 +73,7 @@ async fn a_device_gets_its_tokens_when_the_person_allows_it() {
     assert!(server.is_active("tv", tokens["access_token"].as_str().expect("a token")).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_device_waits_between_polls_and_learns_of_the_end() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;
@@ -99,7 +99,7 @@ async fn a_device_waits_between_polls_and_learns_of_the_end() {
 }
 
 /// RFC 8628 §5.4, RFC 6749 §10.12: neither a link nor a foreign form connects a device.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_the_person_at_the_page_decides() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;
@@ -125,7 +125,7 @@ async fn only_the_person_at_the_page_decides() {
 }
 
 /// RFC 7636: whoever sees the device code cannot use it without the verifier.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_challenge_binds_the_device_code() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;
@@ -137,7 +137,7 @@ async fn a_challenge_binds_the_device_code() {
 }
 
 /// RFC 8628 §5.1.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn guessing_codes_ends_in_a_pause() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;
@@ -154,7 +154,7 @@ async fn guessing_codes_ends_in_a_pause() {
     assert_eq!(statuses.last(), Some(&429), "{statuses:?}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_device_that_was_allowed_learns_of_the_logout() {
     let server = setup().await;
     let tv = json!({ "coreOAuth2ClientConfig": { "scopes": ["read", "openid"] },
@@ -169,7 +169,7 @@ async fn a_device_that_was_allowed_learns_of_the_logout() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_program_reads_the_result_of_its_decision() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;

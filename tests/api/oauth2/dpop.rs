@@ -49,7 +49,7 @@ async fn ask(server: &TestServer, client: &str, proof: &str) -> Response {
 }
 
 /// G4: a proof counts once.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_proof_is_checked_and_counts_once() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -87,7 +87,7 @@ async fn each_proof_is_checked_and_counts_once() {
     assert_eq!(twice.send().await.oauth2_error().1, "invalid_dpop_proof");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_bound_token_needs_its_key() {
     let server = TestServer::for_oauth2().await;
     server.alpha_user("demo").await;
@@ -147,7 +147,7 @@ async fn a_bound_token_needs_its_key() {
     assert_eq!(token_request(&holder, &pairs).await.json()["token_type"], "DPoP");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_may_have_to_prove_its_key_with_a_nonce() {
     let server = TestServer::for_oauth2().await;
     let strict = json!({ "dpop_bound_access_tokens": "true", "dpop_nonce_required": "true" });

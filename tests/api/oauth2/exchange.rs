@@ -65,7 +65,7 @@ fn refused() -> (u16, String, String) {
     error(400, "invalid_request", "Invalid token exchange.")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_service_gets_a_token_for_whom_it_serves() {
     for form in [json!({}), stateless()] {
         let server = services(form).await;
@@ -90,7 +90,7 @@ async fn a_service_gets_a_token_for_whom_it_serves() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_nobody_allowed_is_refused() {
     let server = services(json!({})).await;
     let (alice, id) = server.signed_in("alice", "portal", "openid read").await;
@@ -120,7 +120,7 @@ async fn what_nobody_allowed_is_refused() {
     assert_eq!(server.post_endpoint("access_token", &of_page).await.oauth2_error().1, "unauthorized_client");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_actor_is_named_after_those_who_acted_before() {
     let server = services(json!({})).await;
     let helpers = json!({"advancedOAuth2ClientConfig": {"mayActSubjects": ["bob", "(age!orders)", "(age!stock)"]}});
@@ -158,7 +158,7 @@ async fn an_actor_is_named_after_those_who_acted_before() {
 }
 
 /// G3: the end of a token ends what came of it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_came_of_a_token_ends_with_it() {
     for form in [json!({}), stateless()] {
         let server = services(form).await;
@@ -214,7 +214,7 @@ async fn what_came_of_a_token_ends_with_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn id_tokens_are_exchanged_both_ways() {
     let server = services(json!({})).await;
     let (alice, id) = server.signed_in("alice", "portal", "openid read").await;
@@ -240,7 +240,7 @@ async fn id_tokens_are_exchanged_both_ways() {
     assert_eq!(ended.oauth2_error(), refused());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_names_only_the_audiences_that_it_may() {
     let server = services(json!({})).await;
     let (alice, _) = server.signed_in("alice", "portal", "openid read").await;
@@ -271,7 +271,7 @@ async fn a_client_names_only_the_audiences_that_it_may() {
 }
 
 /// A policy decides at the moment of the exchange who may act.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policies_say_who_may_act() {
     let server = services(json!({"advancedOAuth2ClientConfig": {"mayActClients": []}})).await;
     let (alice, _) = server.signed_in("alice", "portal", "openid read").await;
@@ -307,7 +307,7 @@ async fn policies_say_who_may_act() {
 }
 
 /// Switches allow what AM always allows.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn switches_allow_more() {
     let server = services(json!({})).await;
     let (alice, _) = server.signed_in("alice", "portal", "openid read").await;
@@ -329,7 +329,7 @@ async fn switches_allow_more() {
     assert!(server.is_active("orders", answer["access_token"].as_str().expect("a token")).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_exchange_is_at_most_one_log_entry() {
     let outliving = json!({"advancedOAuth2ClientConfig": {"tokenExchangeOutlivesSubject": "true"}});
     for (form, entries) in [(json!({}), 1), (outliving, 1), (stateless(), 0)] {
@@ -350,7 +350,7 @@ async fn an_exchange_is_at_most_one_log_entry() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn response_attributes_become_the_claim_may_act() {
     let server = services(json!({"advancedOAuth2ClientConfig": {"mayActPolicySet": "oauth2Scopes"}})).await;
     let scopes = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b";
@@ -382,13 +382,13 @@ async fn response_attributes_become_the_claim_may_act() {
 }
 
 /// G3: ID tokens live longer than access tokens here, and than the log's own memory of a replay.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_id_token_of_an_ended_grant_never_counts_again() {
     // One entry detects a replay and revokes the grant for long enough, so a node that fails after it leaves no gap.
     id_tokens_end_with_their_grant(None, 1).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn below_format_level_3_a_second_entry_extends_the_revocation() {
     let level_2 = Write { when: Precondition::Any, ..formats::raise_to_level_2() };
     id_tokens_end_with_their_grant(Some(level_2), 2).await;
@@ -441,7 +441,7 @@ async fn id_tokens_end_with_their_grant(level: Option<Write>, entries_of_a_repla
 }
 
 /// Names of users ignore letter case, and those of clients do not.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_user_does_not_pass_for_a_client_of_the_same_name() {
     let server = services(json!({})).await;
     server.client("/alpha", "myApp", json!({"advancedOAuth2ClientConfig": {"mayActClients": ["orders"]}})).await;
@@ -459,7 +459,7 @@ async fn a_user_does_not_pass_for_a_client_of_the_same_name() {
 }
 
 /// Alice's token lets `orders` act, but a policy may still forbid it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn neither_a_pairwise_subject_nor_a_broken_script_gets_past_a_policy() {
     let server = services(json!({})).await;
     let provider =
@@ -492,7 +492,7 @@ async fn neither_a_pairwise_subject_nor_a_broken_script_gets_past_a_policy() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_opaque_subject_token_expires_while_the_log_is_idle() {
     let server = services(json!({"coreOAuth2ClientConfig": {"accessTokenLifetime": 60}})).await;
     let (alice, _) = server.signed_in("alice", "portal", "read").await;

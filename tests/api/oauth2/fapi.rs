@@ -33,7 +33,7 @@ macro_rules! variant {
     ($name:ident, $authenticates:ident, $binds:ident: $($test:ident)*) => {
         mod $name {
             use super::{Bank, By};
-            $(#[actix_web::test]
+            $(#[apply(async_test!)]
             async fn $test() {
                 super::$test(Bank::new(By::$authenticates, By::$binds).await).await;
             })*
@@ -270,7 +270,7 @@ async fn request_objects_are_accepted_and_refused_as_published(bank: Bank) {
     assert_eq!(bank.server.get(&format!("{ALPHA}/par")).send().await.status, 405, "par-attempt-invalid-http-method");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn assertions_are_accepted_and_refused_as_published() {
     let bank = Bank::new(By::Key, By::Key).await;
     let object = bank.object(&json!({}));

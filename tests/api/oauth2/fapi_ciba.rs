@@ -120,7 +120,7 @@ fn refused(test: &str, reply: &Response, status: u16, code: &str) {
 }
 
 /// discovery-end-point-verification
-#[actix_web::test]
+#[apply(async_test!)]
 async fn metadata_names_endpoint_modes_and_algorithms() {
     let (server, _) = certificates::setup().await;
     let metadata = server.get(&format!("{ALPHA}/.well-known/openid-configuration")).send().await.json();
@@ -138,7 +138,7 @@ async fn metadata_names_endpoint_modes_and_algorithms() {
 }
 
 /// `fapi-ciba-id1` itself, and those named below
-#[actix_web::test]
+#[apply(async_test!)]
 async fn two_clients_get_tokens_that_are_bound_to_their_certificates() {
     for method in [BY_KEY, BY_CERTIFICATE] {
         let bank = Bank::new(method, json!({})).await;
@@ -166,7 +166,7 @@ async fn two_clients_get_tokens_that_are_bound_to_their_certificates() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn requests_end_as_published() {
     let bank = Bank::new(BY_KEY, json!({})).await;
     for (test, over) in [
@@ -185,7 +185,7 @@ async fn requests_end_as_published() {
     refused("ensure-authorization-request-with-potentially-bad-binding-message", &long, 400, "invalid_binding_message");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn request_objects_are_refused_as_published() {
     let bank = Bank::new(BY_KEY, json!({})).await;
     let (now, first) = (bank.now(), &bank.first);
@@ -223,7 +223,7 @@ async fn request_objects_are_refused_as_published() {
     assert_eq!(bank.send(first, "bc-authorize", &[("request", &good)]).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn clients_authenticate_as_published() {
     let bank = Bank::new(BY_KEY, json!({})).await;
     let id = bank.answered(&json!({}), "allow").await;
@@ -258,7 +258,7 @@ async fn clients_authenticate_as_published() {
     refused("ensure-wrong-client-id-in-token-endpoint-request", &bank.poll(&wrong, &id).await, 400, "invalid_client");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_ping_is_sent_once_whatever_the_client_answers() {
     let inbox = Inbox::new().await;
     let bank = Bank::new(BY_CERTIFICATE, inbox.settings("ping")).await;

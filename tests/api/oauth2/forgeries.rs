@@ -32,7 +32,7 @@ async fn send(server: &TestServer, endpoint: &str, pairs: &[(&str, &str)]) -> Re
 }
 
 /// G4: with (r, s), (r, n - s) is a valid ECDSA signature, too.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_assertion_without_id_is_the_same_under_another_signature() {
     const ORDER: [u128; 2] = [0xffff_ffff_0000_0000_ffff_ffff_ffff_ffff, 0xbce6_faad_a717_9e84_f3b9_cac2_fc63_2551];
     let server = TestServer::for_oauth2().await;
@@ -50,7 +50,7 @@ async fn an_assertion_without_id_is_the_same_under_another_signature() {
     assert_eq!(ask(&server, &assertion, &[]).await.status, 400);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_confidential_client_gets_nothing_for_its_name_alone() {
     let server = setup().await;
     let code = server.code(&server.alpha_session("demo").await, "c", "read", &[]).await;
@@ -71,7 +71,7 @@ async fn a_confidential_client_gets_nothing_for_its_name_alone() {
     both_ways("device/code", &[("scope", "read")]).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nothing_that_the_server_hands_out_passes_for_another_kind() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;
@@ -112,7 +112,7 @@ async fn introspected(server: &TestServer, token: &str) -> Response {
 }
 
 /// RFC 9701 §5, §8.1: it has a type of its own, and neither `sub` nor `exp`.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_signed_introspection_response_does_not_look_like_a_token() {
     let server = setup().await;
     let keys =
@@ -129,7 +129,7 @@ async fn a_signed_introspection_response_does_not_look_like_a_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_jwt_without_its_signature_counts_nowhere() {
     let server = setup().await;
     server.client("/alpha", "signer", with_keys(&[jwk(&server, Algorithm::ES256)])).await;
@@ -161,7 +161,7 @@ async fn a_jwt_without_its_signature_counts_nowhere() {
 }
 
 /// RFC 9700 §4.15.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_with_the_name_of_a_user_is_not_that_user() {
     let server = setup().await;
     for form in [json!({}), stateless()] {
@@ -175,7 +175,7 @@ async fn a_client_with_the_name_of_a_user_is_not_that_user() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_issuer_vouches_for_an_inactive_user() {
     let server = setup().await;
     trust(&server, json!({})).await;
@@ -192,7 +192,7 @@ async fn with_keys_at(server: &TestServer, url: &str) -> u16 {
     ask(server, &signed(server, Algorithm::ES256, &claims("c", url)), &[]).await.status
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn published_keys_count_only_in_a_set_of_bounded_size() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
     let server = TestServer::for_oauth2_with(Options {
@@ -212,7 +212,7 @@ async fn published_keys_count_only_in_a_set_of_bounded_size() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn keys_are_not_fetched_from_this_machine_however_it_is_spelled() {
     let server = TestServer::for_oauth2().await;
     let (url, asked) = publish(vec![json!({ "keys": [jwk(&server, Algorithm::ES256)] }).to_string()]).await;

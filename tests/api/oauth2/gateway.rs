@@ -110,7 +110,7 @@ fn identity(response: &Response) -> [&str; 3] {
     ["x-auth-subject", "x-auth-client", "x-auth-scope"].map(|name| response.header_text(name))
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_passes_until_it_is_revoked_or_its_access_is_withdrawn() {
     for format in FORMATS {
         let server = TestServer::for_oauth2().await;
@@ -135,7 +135,7 @@ async fn a_token_passes_until_it_is_revoked_or_its_access_is_withdrawn() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_subject_of_a_user_is_percent_encoded() {
     let server = TestServer::for_oauth2().await;
     let access =
@@ -147,7 +147,7 @@ async fn the_subject_of_a_user_is_percent_encoded() {
     assert_eq!(identity(&check(&server, &token, "GET", "/items/7").await), ["zo%C3%AB 1%25", "orders", "read"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_one_token_in_the_authorization_header_counts() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, without_routes()).await;
@@ -173,7 +173,7 @@ async fn only_one_token_in_the_authorization_header_counts() {
     assert_eq!(valid.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tokens_of_other_apis_and_realms_do_not_pass() {
     let server = TestServer::for_oauth2().await;
     // By default, the audience of a token is the id of its client.
@@ -196,7 +196,7 @@ async fn tokens_of_other_apis_and_realms_do_not_pass() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_form_of_the_issuer_works_for_any_host() {
     let site = SiteSettings { valid_hosts: vec!["am.example.com".into()], ..testing::site_settings() };
     let server = TestServer::for_oauth2_with(Options { site, ..Options::default() }).await;
@@ -224,7 +224,7 @@ async fn every_form_of_the_issuer_works_for_any_host() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_first_matching_route_decides_and_cannot_be_skipped() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, stock()).await;
@@ -273,7 +273,7 @@ async fn the_first_matching_route_decides_and_cannot_be_skipped() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn ambiguous_paths_are_rejected() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, stock()).await;
@@ -291,7 +291,7 @@ async fn ambiguous_paths_are_rejected() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_endpoint_has_one_source_for_the_original_request() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, stock()).await;
@@ -318,7 +318,7 @@ async fn each_endpoint_has_one_source_for_the_original_request() {
     assert_eq!(forward_auth(&[], &[]).await, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_path_reaches_another_route_or_cors() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, without_routes()).await;
@@ -347,7 +347,7 @@ async fn no_path_reaches_another_route_or_cors() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_dpop_proof_is_for_the_original_request_and_counts_once() {
     let server = TestServer::for_oauth2().await;
     let bearer = setup(&server, stock()).await;
@@ -386,7 +386,7 @@ async fn a_dpop_proof_is_for_the_original_request_and_counts_once() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_certificate_counts_only_from_a_trusted_proxy() {
     let (server, _) = certificates::setup().await;
     setup(&server, stock()).await;
@@ -402,7 +402,7 @@ async fn a_certificate_counts_only_from_a_trusted_proxy() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn without_a_quorum_nothing_passes() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, stock()).await;
@@ -411,7 +411,7 @@ async fn without_a_quorum_nothing_passes() {
     assert_eq!((response.status, response.header("retry-after").is_some()), (503, true));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_access_log_has_the_client_and_no_secrets() {
     let server =
         TestServer::capturing_audit(TopicSettings { topics: Topic::ALL.into(), ..TopicSettings::default() }).await;

@@ -48,7 +48,7 @@ impl TestServer {
 }
 
 /// G2, G3: a change of the group applies to its clients at once, for all kinds of token.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_group_gives_and_takes_scopes_and_status() {
     let server = TestServer::for_oauth2().await;
     server
@@ -88,7 +88,7 @@ async fn a_group_gives_and_takes_scopes_and_status() {
 }
 
 /// Key rotation: new tokens use the new key. Old tokens stay valid until the old alias is removed.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn client_based_tokens_follow_the_mapping_of_their_label() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", stateless()).await;

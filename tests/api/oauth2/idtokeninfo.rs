@@ -2,7 +2,7 @@
 
 use super::*;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_can_ask_what_its_id_token_says() {
     let server = TestServer::for_oauth2().await;
     for client in ["c", "other"] {
@@ -39,7 +39,7 @@ async fn a_client_can_ask_what_its_id_token_says() {
     assert_eq!(reply.oauth2_error(), bad("id_token has expired"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn webfinger_leads_to_the_issuer_when_it_is_on() {
     let server = TestServer::for_oauth2().await;
     let ask = async |query: &str| {

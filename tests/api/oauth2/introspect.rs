@@ -2,7 +2,7 @@
 
 use super::*;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn who_does_not_authenticate_learns_nothing() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -19,7 +19,7 @@ async fn who_does_not_authenticate_learns_nothing() {
     assert_eq!(reply.oauth2_error(), error(400, "invalid_request", "Missing parameter: token"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn inactive_is_one_answer_whatever_the_reason() {
     let server = TestServer::for_oauth2().await;
     for client in ["c", "other"] {
@@ -59,7 +59,7 @@ async fn inactive_is_one_answer_whatever_the_reason() {
     assert_eq!(reply.json(), json!({ "active": false }));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn privileged_clients_introspect_what_is_not_theirs() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -81,7 +81,7 @@ async fn privileged_clients_introspect_what_is_not_theirs() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_based_token_belongs_to_its_audience() {
     let server = TestServer::for_oauth2().await;
     let more = json!({ "overrideOAuth2ClientConfig": { "statelessTokensEnabled": true } });
@@ -103,7 +103,7 @@ async fn a_client_based_token_belongs_to_its_audience() {
     assert!(!server.is_active("svc", &token).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_dies_with_its_client_and_its_owner() {
     let server = TestServer::for_oauth2().await;
     for mode in [json!({}), stateless()] {
@@ -147,7 +147,7 @@ async fn a_token_dies_with_its_client_and_its_owner() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_ends_in_log_time() {
     let server = TestServer::for_oauth2().await;
     let short = json!({ "coreOAuth2ClientConfig": { "accessTokenLifetime": 60 } });
@@ -163,7 +163,7 @@ async fn a_token_ends_in_log_time() {
 
 /// The clock was a year ahead, and a new era has corrected it. Tokens of the earlier era are invalid, revoked or not.
 /// New tokens have the correct time, can be revoked, and expire.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_tokens_of_a_former_era_are_dead() {
     const YEAR: u64 = 365 * 24 * 3600;
     let server = TestServer::for_oauth2().await;
@@ -188,7 +188,7 @@ async fn the_tokens_of_a_former_era_are_dead() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_other_jwt_of_ours_is_an_access_token() {
     let server = TestServer::for_oauth2().await;
     let openid = json!({ "coreOAuth2ClientConfig": { "scopes": ["openid"] } });

@@ -29,7 +29,7 @@ fn opened(server: &TestServer, answer: &BTreeMap<String, String>) -> (String, Va
     (header["alg"].as_str().expect("alg").to_owned(), claims)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_client_gets_its_response_as_a_jwt() {
     let (server, session) = setup().await;
     for mode in ["jwt", "query.jwt"] {
@@ -48,7 +48,7 @@ async fn the_client_gets_its_response_as_a_jwt() {
     assert!(opened(&server, &inputs).1["code"].is_string());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tokens_and_errors_are_signed_too() {
     let (server, session) = setup().await;
     let token = [("response_type", "token"), ("response_mode", "jwt")];
@@ -66,7 +66,7 @@ async fn tokens_and_errors_are_signed_too() {
     assert_eq!((&claims["error"], &claims["aud"]), (&json!("invalid_scope"), &json!("c")));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_cannot_be_signed_as_configured_is_not_sent() {
     let (server, session) = setup().await;
     for settings in [signed_with("HS256", ""), signed_with("RS256", "RSA-OAEP-256")] {

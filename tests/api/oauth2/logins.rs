@@ -38,7 +38,7 @@ impl TestServer {
 }
 
 /// OpenID Connect Core §5.5.1.1, with AM's `loaMapping`.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn requested_classes_choose_the_journey_and_the_token_names_the_class() {
     let mapping = json!({ "claimsParameterSupported": true, "loaMapping": { "gold": "Strong", "bronze": "Simple" },
         "amrMappings": { "pwd": "Simple", "mfa": "Strong", "otp": "Strong" } });
@@ -73,7 +73,7 @@ async fn requested_classes_choose_the_journey_and_the_token_names_the_class() {
     assert_eq!(refused["error"], "unmet_authentication_requirements");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_provider_can_have_its_own_login_page() {
     let template = "https://login.example/in?goto=${goto}<#if locale??>&lang=${locale}</#if>";
     let server = setup(json!({ "advancedOAuth2Config": { "customLoginUrlTemplate": template } }), json!({})).await;
@@ -88,7 +88,7 @@ async fn a_provider_can_have_its_own_login_page() {
 }
 
 /// RFC 6749 §10.2: saved consent covers what was shown, for this client.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn consent_is_saved_if_the_user_wants_it() {
     let saves = json!({ "consent": { "savedConsentAttribute": "oauth2Consent", "clientsCanSkipConsent": false } });
     let server = setup(saves, json!({})).await;
@@ -118,7 +118,7 @@ async fn consent_is_saved_if_the_user_wants_it() {
 }
 
 /// OpenID Connect Core §5.5: single claims, with and without a value.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn single_claims_come_with_consent_and_only_with_accepted_values() {
     let supported = json!({ "advancedOIDCConfig": { "claimsParameterSupported": true },
         "consent": { "clientsCanSkipConsent": false } });
@@ -152,7 +152,7 @@ async fn single_claims_come_with_consent_and_only_with_accepted_values() {
 }
 
 /// OpenID Connect Core §8.1: clients of different sectors cannot tell that they have the same user.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn pairwise_subjects_hide_the_user_from_the_client() {
     let salted = json!({ "advancedOAuth2Config": { "hashSalt": "s3cr3t-salt" } });
     let pairwise = json!({ "advancedOAuth2ClientConfig": { "subjectType": "pairwise" } });
@@ -177,7 +177,7 @@ async fn pairwise_subjects_hide_the_user_from_the_client() {
     assert_eq!((refused["error"].as_str(), refused.get("code")), ("server_error", None));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_token_names_the_methods_of_the_nodes_that_were_passed() {
     let methods = json!({ "pwd": "DataStoreDecisionNode", "otp": "OathTokenVerifierNode" });
     let server = setup(json!({ "advancedOIDCConfig": { "amrMappings": methods } }), json!({})).await;

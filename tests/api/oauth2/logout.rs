@@ -34,7 +34,7 @@ impl TestServer {
 }
 
 /// `oidcc-rp-initiated-logout`, `oidcc-rp-initiated-logout-no-state`
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_client_of_the_session_ends_it_and_gets_the_browser_back() {
     let server = setup().await;
     for (state, more) in [("", ""), ("a b", "&state=a%20b")] {
@@ -51,7 +51,7 @@ async fn the_client_of_the_session_ends_it_and_gets_the_browser_back() {
 }
 
 /// An ID token may have expired, but only this realm can have issued it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_without_browser_ends_the_session_of_its_token() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;
@@ -68,7 +68,7 @@ async fn a_client_without_browser_ends_the_session_of_its_token() {
 /// `oidcc-rp-initiated-logout-bad-post-logout-redirect-uri`,
 /// `oidcc-rp-initiated-logout-query-added-to-post-logout-redirect-uri`,
 /// `oidcc-rp-initiated-logout-bad-id-token-hint`, `oidcc-rp-initiated-logout-modified-id-token-hint`
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nothing_ends_before_the_request_is_known_good() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;
@@ -95,7 +95,7 @@ async fn nothing_ends_before_the_request_is_known_good() {
 
 /// `oidcc-rp-initiated-logout-no-id-token-hint`, `oidcc-rp-initiated-logout-no-params`,
 /// `oidcc-rp-initiated-logout-only-state`
-#[actix_web::test]
+#[apply(async_test!)]
 async fn without_a_hint_at_this_session_the_user_is_asked() {
     let server = setup().await;
     let elsewhere = server.alpha_session("demo").await;
@@ -127,7 +127,7 @@ async fn without_a_hint_at_this_session_the_user_is_asked() {
 }
 
 /// OpenID Connect Session Management §2, §3: the state changes with the session.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn clients_that_name_an_origin_can_observe_the_session() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;

@@ -49,7 +49,7 @@ fn bound(letter: &str) -> Value {
     json!({"cnf": {"x5t#S256": letter.repeat(43)}})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn caveats_narrow_a_token_wherever_it_is_accepted() {
     for over in [json!({}), stateless()] {
         let (server, [token, _]) = issued(over).await;
@@ -96,7 +96,7 @@ async fn caveats_narrow_a_token_wherever_it_is_accepted() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tokens_inherit_the_caveats_of_their_refresh_token() {
     for over in [json!({}), stateless()] {
         let (server, [_, whole]) = issued(over).await;
@@ -127,7 +127,7 @@ async fn tokens_inherit_the_caveats_of_their_refresh_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn third_party_caveats_need_their_discharges() {
     let (server, _) = issued(json!({})).await;
     enable(&server, true, "V1").await;

@@ -2,7 +2,7 @@
 
 use super::*;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn metadata_is_the_same_whatever_the_request_says() {
     let server = TestServer::for_oauth2().await;
     let mut bodies = Vec::new();
@@ -60,7 +60,7 @@ async fn metadata_is_the_same_whatever_the_request_says() {
 
 /// RFC 8414 §3.3: clients reject metadata whose issuer differs from the requested URL. So a request with the short form
 /// of a realm's path gets this form in all URLs.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_issuer_is_named_as_the_path_names_the_realm() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({ "coreOAuth2ClientConfig": { "scopes": ["openid"] } })).await;
@@ -100,7 +100,7 @@ async fn the_issuer_is_named_as_the_path_names_the_realm() {
     assert!(server.is_active("jwt", token).await, "either form asks about it");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn keys_are_public_ones_and_can_be_cached() {
     let server = TestServer::for_oauth2().await;
     let reply = server.get(&format!("{ALPHA}/connect/jwk_uri")).send().await;

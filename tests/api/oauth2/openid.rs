@@ -30,7 +30,7 @@ async fn flow(server: &TestServer, over: Value, more: &[(&str, &str)]) -> (Value
     (reply.json(), code)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_id_token_is_bound_to_nonce_code_and_access_token() {
     let server = TestServer::for_oauth2().await;
     let (reply, code) = flow(&server, json!({}), &[("nonce", "n-0S6_WzA2Mj é")]).await;
@@ -57,7 +57,7 @@ async fn an_id_token_is_bound_to_nonce_code_and_access_token() {
     assert!(claims.get("name").is_none() && claims.get("acr").is_none());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_vectors_of_the_reference_hold() {
     assert_eq!(
         quorate_crypto::keys::Algorithm::RS256.half_hash("sbQZuveFumUDV5R1vVBl6QAGNB8"),
@@ -69,7 +69,7 @@ async fn the_vectors_of_the_reference_hold() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn client_and_provider_shape_the_id_token() {
     let server = TestServer::for_oauth2().await;
     let provider = json!({ "advancedOIDCConfig": { "alwaysAddClaimsToToken": true },
@@ -85,7 +85,7 @@ async fn client_and_provider_shape_the_id_token() {
 }
 
 /// OpenID Connect Core §3.1.2.1: a client that expects a certain user must not get another one.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_hint_at_another_user_asks_for_a_login() {
     let server = TestServer::for_oauth2().await;
     let (reply, _) = flow(&server, json!({}), &[]).await;
@@ -110,7 +110,7 @@ async fn a_hint_at_another_user_asks_for_a_login() {
     assert!(ask(&late, hint, &[]).await.contains_key("code"), "an expired token still says who is meant");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_based_access_token_verifies_with_the_published_keys() {
     let server = TestServer::for_oauth2().await;
     let (reply, _) = flow(&server, stateless(), &[]).await;
@@ -119,7 +119,7 @@ async fn a_client_based_access_token_verifies_with_the_published_keys() {
     assert_eq!(claims["scope"], json!(["openid", "profile"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_algorithm_that_is_not_served_fails_before_a_code_exists() {
     let server = TestServer::for_oauth2().await;
     for algorithm in ["HS256", "HS512", "none"] {
@@ -135,7 +135,7 @@ async fn an_algorithm_that_is_not_served_fails_before_a_code_exists() {
 }
 
 /// One RSA key serves six algorithms; the keys for the others are derived.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_algorithm_verifies_with_the_published_keys() {
     let server = TestServer::for_oauth2().await;
     for (name, algorithm) in [
@@ -163,7 +163,7 @@ async fn each_algorithm_verifies_with_the_published_keys() {
 }
 
 /// RFC 9068: resource servers see by the type that it is an access token, and read scopes as words.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn client_based_tokens_have_the_standard_form_if_wanted() {
     let server = TestServer::for_oauth2().await;
     let over = merged(stateless(), &json!({ "advancedOAuth2ClientConfig": { "accessTokenProfile": "rfc9068" } }));

@@ -39,7 +39,7 @@ async fn gets_jwts(server: &TestServer) -> bool {
     server.token("c", "read").await.starts_with("eyJ")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn enabling_overrides_keeps_token_format_and_resource_indicators() {
     let server = setup(json!({"providerOverridesEnabled": true})).await;
     assert!(gets_jwts(&server).await);
@@ -50,7 +50,7 @@ async fn enabling_overrides_keeps_token_format_and_resource_indicators() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_round_trip_freezes_nothing_and_a_written_value_wins() {
     let server = setup(json!({})).await;
     let enabled = change(&server, json!({"providerOverridesEnabled": true})).await;
@@ -69,7 +69,7 @@ async fn a_round_trip_freezes_nothing_and_a_written_value_wins() {
     assert_eq!(template[OVERRIDES].get("statelessTokensEnabled"), Some(&Value::Null));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn values_of_earlier_releases_and_of_am_apply_with_a_warning() {
     let mut exported = json!({OVERRIDES: {}});
     set_am_defaults(exported.as_object_mut().expect("an object"));
@@ -80,7 +80,7 @@ async fn values_of_earlier_releases_and_of_am_apply_with_a_warning() {
     assert!(!gets_jwts(&server).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_unset_script_is_shown_as_the_providers_and_stays_unset() {
     const SCRIPT: &str = "accessTokenMayActScript";
     let server = setup(json!({"providerOverridesEnabled": true})).await;

@@ -67,7 +67,7 @@ fn assert_refused(reply: &Response) {
     assert!(reply.text.contains("message: \"invalid_request_uri\""), "{}", reply.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_pushed_request_survives_login_and_consent_and_gets_one_response() {
     let (server, session) = setup().await;
     let reply = push(&server, &[]).await;
@@ -92,7 +92,7 @@ async fn a_pushed_request_survives_login_and_consent_and_gets_one_response() {
     assert_refused(&decide(&server, &session, &visit(&server, &session, &back).await, "allow").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn errors_use_up_a_pushed_request_too() {
     let (server, session) = setup().await;
     let uri = pushed(&server, &[("prompt", "none")]).await;
@@ -101,7 +101,7 @@ async fn errors_use_up_a_pushed_request_too() {
     assert_refused(&open(&server, &session, &asked).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_what_was_pushed_counts() {
     let (server, session) = setup().await;
     let uri = pushed(&server, &[]).await;
@@ -121,7 +121,7 @@ async fn only_what_was_pushed_counts() {
     assert_eq!((&*answer["error"], &*answer["state"]), ("access_denied", "s t&1"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_pushed_request_belongs_to_its_client_and_realm() {
     let (server, session) = setup().await;
     server.client("/alpha", "other", json!({})).await;
@@ -141,7 +141,7 @@ async fn a_pushed_request_belongs_to_its_client_and_realm() {
     assert!(nobody.status == 400 && nobody.text.contains("Missing parameter, client_id"), "{}", nobody.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_pushed_request_is_checked_when_it_is_pushed() {
     let (server, _) = setup().await;
     let long = "s".repeat(4096);
@@ -169,7 +169,7 @@ async fn a_pushed_request_is_checked_when_it_is_pushed() {
     assert_eq!(reply.status, 201, "the header names the client: {}", reply.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn provider_or_client_insist_on_pushed_requests() {
     let (server, session) = setup().await;
     let direct = [("response_type", "code"), ("client_id", "c"), ("redirect_uri", CALLBACK), ("scope", "read")];
@@ -194,7 +194,7 @@ async fn provider_or_client_insist_on_pushed_requests() {
     assert_eq!(metadata["require_pushed_authorization_requests"], true);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_pushed_request_can_demand_a_fresh_login() {
     let (server, old) = setup().await;
     let uri = pushed(&server, &[("prompt", "login")]).await;

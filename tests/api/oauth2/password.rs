@@ -22,7 +22,7 @@ async fn login(server: &TestServer, user: &str, password: &str) -> Response {
     server.form_request("/am/oauth2/access_token", &[&pairs[..], &client[..]].concat()).send().await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_password_gives_a_token_and_no_session() {
     let server = setup().await;
     let sessions_before = server.app.views().sessions.len();
@@ -37,7 +37,7 @@ async fn a_password_gives_a_token_and_no_session() {
     assert_eq!(server.app.views().sessions.len(), sessions_before);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_wrong_password_and_an_unknown_user_look_the_same() {
     let server = setup().await;
     let wrong = login(&server, "zoë", "x").await;
@@ -48,14 +48,14 @@ async fn a_wrong_password_and_an_unknown_user_look_the_same() {
 }
 
 /// RFC 9700 §2.4: nobody gets this grant without asking for it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn it_is_off_by_default() {
     let server = setup().await;
     server.write("/", Kind::Service, provider::PROVIDER, json!({})).await;
     assert_eq!(login(&server, "zoë", "Ch4ng31t!").await.oauth2_error().1, "unsupported_grant_type");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn another_chain_than_the_usual_one_needs_a_switch() {
     let by = async |server: &TestServer, chain: &str| {
         let user = [("grant_type", "password"), ("username", "zoë"), ("password", "Ch4ng31t!"), ("scope", "read")];

@@ -39,7 +39,7 @@ fn claims_by(script: &str) -> Value {
     json!({ "oidcClaimsPluginType": "SCRIPTED", "oidcClaimsScript": script })
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_computes_claims_but_not_who_they_are_about() {
     let server = TestServer::for_oauth2().await;
     server.alpha_user("demo").await;
@@ -67,7 +67,7 @@ async fn a_script_computes_claims_but_not_who_they_are_about() {
     assert_eq!((&id_token["tier"], id_token.get("asked")), (&json!(["User"]), None), "only what is asked for");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_shipped_script_does_what_the_server_does() {
     let server = TestServer::for_oauth2().await;
     let provider = json!({ "advancedOIDCConfig": { "claimsParameterSupported": true }, "advancedOAuth2Config": {
@@ -95,7 +95,7 @@ async fn the_shipped_script_does_what_the_server_does() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_claims_script_that_refuses_or_fails_ends_the_request() {
     let server = TestServer::for_oauth2().await;
     server.alpha_user("demo").await;
@@ -122,7 +122,7 @@ async fn a_claims_script_that_refuses_or_fails_ends_the_request() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_tells_more_about_a_token_and_replaces_nothing() {
     let server = TestServer::for_oauth2().await;
     server.alpha_user("demo").await;
@@ -145,7 +145,7 @@ async fn a_script_tells_more_about_a_token_and_replaces_nothing() {
     assert_eq!(server.token_details("tokeninfo", &reply).await.status, 500);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_adds_parameters_to_a_response_and_knows_the_session() {
     let server = TestServer::for_oauth2().await;
     server.alpha_user("demo").await;
@@ -178,7 +178,7 @@ async fn a_script_adds_parameters_to_a_response_and_knows_the_session() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_says_who_may_act() {
     let server = TestServer::for_oauth2().await;
     server.alpha_user("demo").await;

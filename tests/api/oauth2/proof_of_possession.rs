@@ -26,7 +26,7 @@ fn text(value: &Value) -> &str {
     value.as_str().expect("text")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_keeps_the_key_that_its_client_names() {
     let server = TestServer::for_oauth2().await;
     server.alpha_user("demo").await;

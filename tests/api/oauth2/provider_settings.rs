@@ -33,7 +33,7 @@ fn text(value: &Value) -> &str {
     value.as_str().expect("text")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_list_of_algorithms_is_published_and_enforced() {
     let (plain, _) = setup(json!({})).await;
     let (alg, enc) = ("ECDH-ES", "A128CBC-HS256");
@@ -87,7 +87,7 @@ async fn each_list_of_algorithms_is_published_and_enforced() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_replaces_only_the_claims_that_are_listed() {
     let listed = json!(["acr", "azp", "sub", "exp"]);
     let own =
@@ -108,7 +108,7 @@ async fn a_script_replaces_only_the_claims_that_are_listed() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn persistent_claims_outlast_refreshes_and_cannot_be_forged() {
     for form in [stateless(), json!({})] {
         let (server, session) = setup(form.clone()).await;
@@ -142,7 +142,7 @@ async fn persistent_claims_outlast_refreshes_and_cannot_be_forged() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn metadata_and_consent_page_show_what_is_configured() {
     let client = json!({"coreOpenIDClientConfig": {"claims": ["name|Full <name>"]}, "advancedOAuth2ClientConfig": {
         "descriptions": ["A <shop>"], "policyUri": ["https://rp.example.com/privacy|en"], "tosURI": ["javascript:run()"]}});
@@ -165,7 +165,7 @@ async fn metadata_and_consent_page_show_what_is_configured() {
     assert!(!page.contains("javascript:"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_form_for_a_device_may_come_before_the_login() {
     let server = TestServer::for_oauth2().await;
     let is_page = async |query: &str| server.get(&format!("{ALPHA}/device/user{query}")).send().await.status == 200;
@@ -178,7 +178,7 @@ async fn the_form_for_a_device_may_come_before_the_login() {
     assert!(!is_page("").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_certificate_header_format_can_be_configured() {
     let server = TestServer::new().await;
     for (format, accepted) in

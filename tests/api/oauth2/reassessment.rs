@@ -14,7 +14,7 @@ async fn deny(realm: &Realm, scope: &str) {
     realm.policy("deny", (scope, false), json!({ "type": "AuthenticatedUsers" }), Value::Null).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_refresh_drops_the_scope_that_a_policy_denies_now() {
     let grace = json!({ "advancedOAuth2ClientConfig": { "refreshTokenGracePeriod": 60 } });
     for format in [json!({}), stateless()] {
@@ -37,7 +37,7 @@ async fn a_refresh_drops_the_scope_that_a_policy_denies_now() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_refresh_drops_the_scope_that_the_client_no_longer_has() {
     let realm = Realm::new(&json!({})).await;
     let first = realm.tokens(AuthorizationCode, "ada", "read write").await;
@@ -50,7 +50,7 @@ async fn a_refresh_drops_the_scope_that_the_client_no_longer_has() {
     assert_eq!(scope_of(&realm.refresh(&second, &[]).await), "read write", "the rejection did not use the token up");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_audience_scope_ends_with_the_plugin_that_decides_on_it() {
     let realm = Realm::new(&by_policy()).await;
     let first = realm.tokens(AuthorizationCode, "ada", "read api://stock/write").await;
@@ -58,7 +58,7 @@ async fn an_audience_scope_ends_with_the_plugin_that_decides_on_it() {
     assert_eq!(scope_of(&realm.refresh(&first, &[]).await), "read");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scope_from_a_script_stays_until_a_policy_denies_it() {
     let source = "function validateAuthorizationScope() { return requestedScopes; }
         function validateRefreshTokenScope() { return requestedScopes; }";
@@ -75,7 +75,7 @@ async fn scope_from_a_script_stays_until_a_policy_denies_it() {
     assert_eq!(scope_of(&realm.refresh(&second, &[]).await), "read");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_changes_between_approval_and_token_request_applies() {
     for grant in [AuthorizationCode, Device, Backchannel] {
         let realm = Realm::new(&by_scope_policy()).await;
@@ -86,7 +86,7 @@ async fn what_changes_between_approval_and_token_request_applies() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scope_without_consent_needs_its_policy_at_each_refresh() {
     for (grant, subject) in [(Password, identity(PLATFORM)), (GrantType::TokenExchange, claim("actor", "app"))] {
         let realm = Realm::new(&by_scope_policy()).await;
@@ -100,7 +100,7 @@ async fn scope_without_consent_needs_its_policy_at_each_refresh() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn conditions_that_held_at_the_login_do_not_cost_the_scope() {
     let realm = Realm::new(&by_scope_policy()).await;
     let properties = [("Host", "198.51.100.7"), ("tier", "gold")];
@@ -120,7 +120,7 @@ async fn conditions_that_held_at_the_login_do_not_cost_the_scope() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_denial_that_needs_the_session_holds_unless_it_was_evaluated_at_consent() {
     let unless_gold =
         json!({ "type": "NOT", "condition": { "type": "SessionProperty", "properties": { "tier": ["gold"] } } });
@@ -140,7 +140,7 @@ async fn a_denial_that_needs_the_session_holds_unless_it_was_evaluated_at_consen
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn id_tokens_and_userinfo_lose_the_claims_of_a_denied_scope() {
     let realm = Realm::new(&by_scope_policy()).await;
     let (server, by_name) =
@@ -160,7 +160,7 @@ async fn id_tokens_and_userinfo_lose_the_claims_of_a_denied_scope() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_refresh_drops_authorization_details_that_are_no_longer_allowed() {
     const NAME: &str = "authorization_details";
     let realm = Realm::new(&by_scope_policy()).await;

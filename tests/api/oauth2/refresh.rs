@@ -38,7 +38,7 @@ fn text(value: &Value) -> &str {
     value.as_str().expect("text")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_refresh_token_gives_the_next_pair_and_an_old_one_ends_all() {
     let server = setup().await;
     let first = first(&server, "web", "read write").await;
@@ -57,7 +57,7 @@ async fn a_refresh_token_gives_the_next_pair_and_an_old_one_ends_all() {
     assert_eq!(refresh(&server, "web", &third["refresh_token"], &[]).await.status, 400);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_decides_on_the_scope_of_each_refresh() {
     const SCRIPT: &str = "6a1f2b3c-0000-4000-8000-000000000002";
     let server = setup().await;
@@ -73,7 +73,7 @@ async fn a_script_decides_on_the_scope_of_each_refresh() {
     assert_eq!(second["scope"], "read", "less, and nothing that nobody authorized");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_clients_that_may_use_it_get_one() {
     let server = setup().await;
     server.client("/alpha", "plain", json!({})).await;
@@ -95,7 +95,7 @@ async fn only_clients_that_may_use_it_get_one() {
     assert_eq!(refresh(&server, "web", token, &[]).await.status, 200, "nobody else can end it");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scope_shrinks_for_one_access_token_and_never_grows() {
     let server = setup().await;
     let first = first(&server, "web", "read write").await;
@@ -108,7 +108,7 @@ async fn scope_shrinks_for_one_access_token_and_never_grows() {
 }
 
 /// Everybody who lost the response may ask again within the grace period, and gets the same next token.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn in_the_grace_period_all_get_the_same_token() {
     let server = setup().await;
     let grace = json!({ "advancedOAuth2ClientConfig": { "refreshTokenGracePeriod": 10 } });
@@ -126,7 +126,7 @@ async fn in_the_grace_period_all_get_the_same_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_realm_may_keep_the_token() {
     let server = setup().await;
     let keeps =
@@ -145,7 +145,7 @@ async fn a_realm_may_keep_the_token() {
 }
 
 /// RFC 7009 §2.1: whichever token of the grant is revoked.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn revoking_the_refresh_token_ends_its_grant() {
     let server = setup().await;
     client(&server, "jwt", stateless()).await;
@@ -173,7 +173,7 @@ async fn revoking_the_refresh_token_ends_its_grant() {
 }
 
 /// OpenID Connect Core §12.2, and G3: whoever changes the user or the client ends it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn id_tokens_are_renewed_until_the_user_is_gone() {
     let server = setup().await;
     let first = first(&server, "web", "openid read").await;
@@ -202,7 +202,7 @@ async fn id_tokens_are_renewed_until_the_user_is_gone() {
 }
 
 /// A realm may let tokens end with the session, except those for offline use.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn signing_out_ends_tokens_where_the_realm_says_so() {
     let server = setup().await;
     client(

@@ -37,7 +37,7 @@ fn texts<const N: usize>(registration: &Value, names: [&str; N]) -> [String; N] 
     names.map(|name| registration[name].as_str().unwrap_or_else(|| panic!("{name}: {registration}")).to_owned())
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_manages_its_own_registration() {
     let server = TestServer::for_oauth2().await;
     let token = registrar(&server).await;
@@ -102,7 +102,7 @@ async fn a_client_manages_its_own_registration() {
     assert_eq!(request(&server, Method::GET, &id, &manages).send().await.status, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn registration_needs_the_scope_unless_the_realm_is_open() {
     let server = TestServer::for_oauth2().await;
     let metadata = || json!({ "redirect_uris": [CALLBACK], "token_endpoint_auth_method": "none" });
@@ -123,7 +123,7 @@ async fn registration_needs_the_scope_unless_the_realm_is_open() {
 }
 
 /// Whoever registers chooses the metadata, but gets nothing that the realm does not give to everybody.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn metadata_give_no_privileges() {
     let server = TestServer::for_oauth2().await;
     open(&server).await;
@@ -171,7 +171,7 @@ async fn metadata_give_no_privileges() {
     assert_eq!(client.json()["advancedOAuth2ClientConfig"]["isConsentImplied"], false);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_consent_page_warns_of_clients_that_nobody_knows() {
     let server = TestServer::for_oauth2().await;
     open(&server).await;
@@ -197,7 +197,7 @@ async fn the_consent_page_warns_of_clients_that_nobody_knows() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_address_registers_only_so_many_clients() {
     let server = TestServer::for_oauth2().await;
     open(&server).await;
@@ -221,7 +221,7 @@ async fn an_address_registers_only_so_many_clients() {
     assert_eq!((from("203.0.113.7").await.status, from("203.0.113.7").await.status), (201, 429));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_software_statement_goes_before_the_request() {
     const PUBLISHER: &str = "https://directory.example.org";
     let server = TestServer::for_oauth2().await;
@@ -266,7 +266,7 @@ async fn a_software_statement_goes_before_the_request() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_amends_or_refuses_registrations() {
     let server = TestServer::for_oauth2().await;
     let provider = json!({"coreOIDCConfig": {"supportedIDTokenSigningAlgorithms": ["RS256"]},
@@ -303,7 +303,7 @@ async fn a_script_amends_or_refuses_registrations() {
     assert_eq!(request(&server, Method::DELETE, &id, &token).send().await.status, 204, "although the script fails");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_registration_token_does_not_delete_a_client_that_became_administrative() {
     let server = TestServer::for_oauth2().await;
     let token = registrar(&server).await;

@@ -92,7 +92,7 @@ impl Company {
 }
 
 /// G4: neither a copy nor another decision follows the first response.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_service_learns_what_a_self_registered_client_requests_of_an_api() {
     let company = Company::new().await;
     let registered = json!({ "advancedOAuth2ClientConfig": { "dynamicRegistration": "authorized" } });
@@ -108,7 +108,7 @@ async fn the_service_learns_what_a_self_registered_client_requests_of_an_api() {
     assert_eq!(shown, json!([false, CALLBACK, false]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_service_is_asked_and_its_response_counts_once() {
     let company = Company::new().await;
     let asked = company.asked("read write", &[]).await;
@@ -135,7 +135,7 @@ async fn the_service_is_asked_and_its_response_counts_once() {
     assert_eq!(company.tokens(&asked, json!({})).await["scope"], "read");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_what_the_user_has_chosen_is_granted_and_saved() {
     let company = Company::new().await;
     let payments = json!([{ "type": "pay", "amount": 1 }, { "type": "pay", "amount": 2 }]);
@@ -152,7 +152,7 @@ async fn only_what_the_user_has_chosen_is_granted_and_saved() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_response_is_the_services_own_for_this_session_and_request() {
     let company = Company::new().await;
     let (asked, session) = (company.asked("read", &[]).await, &company.session);
@@ -186,7 +186,7 @@ async fn a_response_is_the_services_own_for_this_session_and_request() {
     assert!(company.post(session, &asked, &good).await.redirected(CALLBACK).contains_key("code"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn provider_and_client_choose_the_service_and_no_page_stands_in_for_it() {
     let company = Company::new().await;
     for over in

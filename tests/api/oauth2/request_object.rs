@@ -53,7 +53,7 @@ async fn allow(server: &TestServer, session: &str, page: &Response) -> BTreeMap<
     server.form_request(&format!("{ALPHA}/authorize"), &pairs).session_cookie(session).send().await.redirected(CALLBACK)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_the_client_has_signed_wins_over_the_address() {
     let beside = [("response_type", "code"), ("scope", "read write"), ("state", "outside"), ("nonce", "outside")];
     for mode in ["OIDC", "JAR"] {
@@ -71,7 +71,7 @@ async fn what_the_client_has_signed_wins_over_the_address() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_scope_may_be_a_list() {
     let (server, session) = setup(json!({ "requestObjectProcessing": "JAR" })).await;
     let object = signed(&server, Algorithm::ES256, &merged(claims(), &json!({ "scope": ["read", "write"] })));
@@ -79,7 +79,7 @@ async fn the_scope_may_be_a_list() {
     assert_eq!(server.redeem("c", &answer["code"], &[]).await.json()["scope"], "read write");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_signed_request_can_demand_a_fresh_login() {
     let (server, old) = setup(json!({ "requestObjectProcessing": "JAR" })).await;
     let mut said = claims();
@@ -95,7 +95,7 @@ async fn a_signed_request_can_demand_a_fresh_login() {
     assert!(allow(&server, &fresh, &page).await.contains_key("code"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_wrong_with_a_request_object_is_told_to_the_client() {
     let (server, session) = setup(json!({ "expClaimRequiredInRequestObject": true,
         "maxDifferenceBetweenRequestObjectNbfAndExp": 60, "maxAgeOfRequestObjectNbfClaim": 60 }))
@@ -139,7 +139,7 @@ async fn what_is_wrong_with_a_request_object_is_told_to_the_client() {
     refused(good, "the client may not sign with this algorithm").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn signed_requests_can_be_pushed() {
     let (server, session) = setup(json!({ "requestObjectProcessing": "JAR" })).await;
     server
@@ -176,7 +176,7 @@ async fn signed_requests_can_be_pushed() {
     assert_eq!(server.post_endpoint("par", &pairs).await.oauth2_error().1, "invalid_scope");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_signed_request_can_be_encrypted_for_this_server() {
     let (server, session) = setup(json!({ "requestObjectProcessing": "JAR" })).await;
     let set = server.get(&format!("{ALPHA}/connect/jwk_uri")).send().await.text;
@@ -197,7 +197,7 @@ async fn a_signed_request_can_be_encrypted_for_this_server() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_signed_request_is_fetched_from_where_the_client_has_registered_it() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
     let server = TestServer::for_oauth2_with(Options {

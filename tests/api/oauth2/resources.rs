@@ -31,7 +31,7 @@ impl TestServer {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_says_where_it_uses_its_token() {
     let server = setup().await;
     let ask = async |resources: &[&str]| {
@@ -50,7 +50,7 @@ async fn a_client_says_where_it_uses_its_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tokens_of_a_grant_are_for_the_services_that_were_authorized_or_some_of_them() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;
@@ -69,7 +69,7 @@ async fn tokens_of_a_grant_are_for_the_services_that_were_authorized_or_some_of_
     assert_eq!(server.audience(&server.refresh(&third, &[]).await).await, Value::Null, "no longer allowed");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_authorization_endpoint_refuses_foreign_services() {
     let server = setup().await;
     let session = server.alpha_session("demo").await;

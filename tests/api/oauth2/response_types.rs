@@ -20,7 +20,7 @@ fn claims(server: &TestServer, id_token: &str) -> Value {
     quorate_crypto::keys::verify(&server.app.ring().expect("keys"), id_token).expect("verifies")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_id_token_names_the_hashes_of_what_comes_with_it() {
     let (server, session) = setup(json!({})).await;
     let hash = |text: &str| json!(Algorithm::RS256.half_hash(text));
@@ -45,7 +45,7 @@ async fn an_id_token_names_the_hashes_of_what_comes_with_it() {
 }
 
 /// RFC 6749 §4.1.2, for all formats of access tokens.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_replayed_code_revokes_the_token_that_came_with_it() {
     for format in [json!({}), stateless()] {
         let (server, session) = setup(format).await;
@@ -61,7 +61,7 @@ async fn a_replayed_code_revokes_the_token_that_came_with_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn openid_and_other_clients_have_their_own_types() {
     let (server, session) = setup(json!({})).await;
     let plain = json!({ "advancedOAuth2ClientConfig": { "grantTypes": ["authorization_code", "implicit"] } });
@@ -86,7 +86,7 @@ async fn openid_and_other_clients_have_their_own_types() {
 }
 
 /// `none` tells whether the user is signed in, and nothing else.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn none_issues_nothing() {
     let none = json!({ "advancedOAuth2ClientConfig": { "responseTypes": ["none", "code"], "isConsentImplied": true } });
     let (server, session) = setup(none).await;
@@ -97,7 +97,7 @@ async fn none_issues_nothing() {
 }
 
 /// OAuth 2.0 Form Post Response Mode §2.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_browser_can_post_the_response() {
     let (server, session) = setup(json!({})).await;
     let hostile = "\"><script>alert(1)</script>";

@@ -6,7 +6,7 @@ async fn revoke(server: &TestServer, client: &str, token: &str) -> Response {
     server.post_endpoint("token/revoke", &[("token", token), ("client_id", client), ("client_secret", SECRET)]).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_revoked_token_stays_revoked_and_an_unknown_one_is_no_error() {
     let server = TestServer::for_oauth2().await;
     for mode in [json!({}), stateless()] {
@@ -27,7 +27,7 @@ async fn a_revoked_token_stays_revoked_and_an_unknown_one_is_no_error() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn another_clients_token_is_left_alone() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "other", json!({})).await;
@@ -43,7 +43,7 @@ async fn another_clients_token_is_left_alone() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn issued_to_and_audience_may_both_end_a_client_based_token() {
     let server = TestServer::for_oauth2().await;
     let more = json!({ "overrideOAuth2ClientConfig": { "statelessTokensEnabled": true } });
@@ -60,7 +60,7 @@ async fn issued_to_and_audience_may_both_end_a_client_based_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_no_access_token_is_refused() {
     let server = TestServer::for_oauth2().await;
     let openid = json!({ "coreOAuth2ClientConfig": { "scopes": ["openid"] } });

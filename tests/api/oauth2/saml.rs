@@ -47,7 +47,7 @@ async fn refusal(server: &TestServer, xml: &str) -> String {
 }
 
 /// G4: however it is spelled the next time.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_saml_assertion_gives_one_token() {
     let server = setup().await;
     assert_eq!(granted(&server, &URL_SAFE_NO_PAD.encode(BY_RSA)).await, ["demo", "read write"]);
@@ -58,7 +58,7 @@ async fn a_saml_assertion_gives_one_token() {
     assert_eq!(refusal(&server, BY_RSA).await, "Assertion expired");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_issuers_settings_name_keys_user_and_consent() {
     let server = setup().await;
     for certificates in [&CERTIFICATES[1..], &[]] {
@@ -73,7 +73,7 @@ async fn the_issuers_settings_name_keys_user_and_consent() {
     assert_eq!(granted(&server, &STANDARD.encode(BY_ECDSA)).await, ["babs", "read"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_what_the_issuer_has_signed_is_read() {
     let server = setup().await;
     let element = |name: &str| {

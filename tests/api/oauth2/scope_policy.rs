@@ -45,7 +45,7 @@ async fn granted(server: &TestServer, client: &str, scope: &str) -> Option<Strin
     reply.json()["scope"].as_str().map(str::to_owned)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn clients_get_what_policy_grants() {
     let (server, _) = setup().await;
     for (client, scope, expected) in [
@@ -76,7 +76,7 @@ async fn clients_get_what_policy_grants() {
     assert_eq!(server.post_endpoint("access_token", &asked).await.oauth2_error().1, "server_error");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn owners_are_asked_about_what_policy_leaves_open() {
     let (server, session) = setup().await;
     let get = |scope: &str| {
@@ -106,7 +106,7 @@ async fn owners_are_asked_about_what_policy_leaves_open() {
 }
 
 /// A claim that is requested by name gets the same decision as its scope.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policies_also_decide_on_single_claims() {
     let (server, session) = setup().await;
     let provider = json!({ "coreOAuth2Config": { "usePolicyEngineForScope": true, "scopesPolicySet": "Scopes" },

@@ -30,7 +30,7 @@ fn modified_by(script: &str) -> Value {
         "accessTokenModificationPluginType": "SCRIPTED", "accessTokenModificationScript": script } })
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_changes_the_token_and_not_whose_it_is() {
     let server = TestServer::for_oauth2().await;
     let source = "
@@ -63,7 +63,7 @@ async fn a_script_changes_the_token_and_not_whose_it_is() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_that_fails_issues_nothing() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", modified_by(SCRIPT)).await;
@@ -78,7 +78,7 @@ async fn a_script_that_fails_issues_nothing() {
     assert!(server.app.views().access.is_empty());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_decides_on_scope() {
     let server = TestServer::for_oauth2().await;
     let source = "
@@ -100,7 +100,7 @@ async fn a_script_decides_on_scope() {
     assert_eq!(server.issue("read").await.oauth2_error(), failed, "no function");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn request_properties_have_no_session_token_of_another_realm() {
     let server = TestServer::for_oauth2().await;
     let source = "accessToken.addExtraData('seen', String(requestProperties.requestParams));";

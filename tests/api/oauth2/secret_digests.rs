@@ -15,7 +15,7 @@ fn stored(server: &TestServer) -> (String, u64) {
     (client.json()["_verifier"].as_str().expect("a hash").to_owned(), client.document.revision.0)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_existing_secret_gets_its_digest_at_the_first_use() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -30,7 +30,7 @@ async fn an_existing_secret_gets_its_digest_at_the_first_use() {
 }
 
 /// The hash here matches nothing, so only the digest can have accepted the secret.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_digest_replaces_the_slow_hash() {
     let (server, verifier) = (TestServer::for_oauth2().await, "$argon2id$salt$invalid");
     server.client("/alpha", "c", json!({"_verifier": verifier})).await;
@@ -46,7 +46,7 @@ async fn a_digest_replaces_the_slow_hash() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn digests_follow_the_rotation_of_a_secret() {
     let server = TestServer::for_oauth2().await;
     for (secret, former_lifetime, valid) in

@@ -33,7 +33,7 @@ const ASKED: [(&str, &str); 5] = [
     ("code_challenge_method", "S256"),
 ];
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_profile_works_from_end_to_end() {
     let server = TestServer::for_oauth2().await;
     client(&server, json!({})).await;
@@ -65,7 +65,7 @@ async fn the_profile_works_from_end_to_end() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_the_profile_forbids_is_refused_with_the_rule() {
     let server = TestServer::for_oauth2().await;
     client(&server, json!({})).await;

@@ -130,7 +130,7 @@ fn registered(advanced: Value) -> Value {
         "advancedOAuth2ClientConfig": merged(json!({ "dynamicRegistration": "authorized" }), &advanced) })
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_tool_registers_signs_in_and_refreshes() {
     let realm = Realm::open(json!({})).await;
     let scope = "read write offline_access";
@@ -153,7 +153,7 @@ async fn a_tool_registers_signs_in_and_refreshes() {
     assert!(realm.server.account_page(&realm.session).await.contains(DESCRIBED));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn registered_scopes_of_an_api_grant_nothing() {
     let realm = Realm::open(json!({})).await;
     let id = realm.register(json!({ "scope": "write api://notes/write offline_access" })).await.field("client_id");
@@ -169,7 +169,7 @@ async fn registered_scopes_of_an_api_grant_nothing() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_tools_send_is_accepted() {
     let realm = Realm::open(json!({})).await;
     let editor = realm.register(json!({ "grant_types": ["authorization_code", "refresh_token", DEVICE, "x"] })).await;
@@ -198,7 +198,7 @@ async fn what_tools_send_is_accepted() {
     assert!(code == "invalid_redirect_uri" && description.contains("must contain a dot"), "{description}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_the_port_of_a_loopback_uri_may_differ() {
     let realm = Realm::open(json!({})).await;
     let uris = ["http://localhost/callback", "http://127.0.0.1:1/", "http://[::1]:1/", "https://tool.example:1/"];
@@ -221,7 +221,7 @@ async fn only_the_port_of_a_loopback_uri_may_differ() {
     assert_eq!(realm.server.redeem(&id, &code, &other_port).await.oauth2_error().1, "invalid_grant");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_registration_without_an_algorithm_allows_all() {
     let realm = Realm::open(json!({})).await;
     let (server, token) = (&realm.server, registrar(&realm.server).await);
@@ -253,7 +253,7 @@ async fn a_registration_without_an_algorithm_allows_all() {
 pub(super) const ASSERTION: (&str, &str) =
     ("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer");
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_stays_self_registered() {
     let realm =
         Realm::open(json!({ "clientDynamicRegistrationConfig": { "dynamicClientRegistrationScript": "s" } })).await;
@@ -274,7 +274,7 @@ async fn a_client_stays_self_registered() {
     assert!(realm.client(&id).is_some_and(|client| client.is_self_registered));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nothing_skips_the_consent_page() {
     let consent = json!({ "savedConsentAttribute": "description", "clientsCanSkipConsent": true });
     let realm = Realm::open(json!({ "consent": consent })).await;
@@ -305,7 +305,7 @@ async fn nothing_skips_the_consent_page() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn grants_without_a_consent_page_give_no_scopes_of_an_api() {
     let realm =
         Realm::open(json!({ "advancedOAuth2Config": { "grantTypes": ["password", "client_credentials", BEARER] } }))
@@ -330,7 +330,7 @@ async fn grants_without_a_consent_page_give_no_scopes_of_an_api() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn device_and_backchannel_pages_describe_the_scopes_of_an_api() {
     let realm = Realm::open(json!({})).await;
     let server = &realm.server;
@@ -352,7 +352,7 @@ async fn device_and_backchannel_pages_describe_the_scopes_of_an_api() {
     assert_eq!(send("access_token", &poll).await.field("scope"), "openid read");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_scopes_of_an_api_need_oauth_2_1() {
     let provider = json!({"advancedOAuth2Config": {"grantTypes": ["authorization_code", "refresh_token", "implicit"],
         "responseTypeClasses": ["code|a", "token|b"]}});
@@ -373,7 +373,7 @@ async fn the_scopes_of_an_api_need_oauth_2_1() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_list_offers_a_privileged_scope_for_registration() {
     let scopes = ["openid", "introspect", "trade", "uma_protection", "am-introspect-all-tokens", "ssf.manage"];
     let realm = Realm::open(json!({"advancedOAuth2Config": {"supportedScopes": scopes}})).await;

@@ -124,7 +124,7 @@ fn demo() -> Value {
     json!({ "format": "iss_sub", "iss": ISSUER, "sub": "Demo" })
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn metadata_is_where_the_issuer_says() {
     let server = setup().await;
     let inserted = server.get(&format!("/.well-known/ssf-configuration{ALPHA}")).send().await.json();
@@ -135,7 +135,7 @@ async fn metadata_is_where_the_issuer_says() {
     assert_eq!(appended.send().await.json(), inserted);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_receiver_manages_its_own_streams_only() {
     let server = setup().await;
     let delivery = json!({ "method": PUSH, "endpoint_url": "https://api.example.com/events" });
@@ -176,7 +176,7 @@ async fn a_receiver_manages_its_own_streams_only() {
     assert_eq!(api.ask("GET", "stream", json!({})).await.json(), json!([]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn strangers_and_bad_settings_are_refused() {
     let server = setup().await;
     let api = Listener::of(&server, "api", json!({})).await;
@@ -216,7 +216,7 @@ async fn strangers_and_bad_settings_are_refused() {
     assert_eq!(api.list("").await.status, 503, "G7");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_way_to_revoke_a_token_is_told_to_those_who_may_know() {
     let server = setup().await;
     server.client("/alpha", "jwt", stateless()).await;
@@ -262,7 +262,7 @@ async fn every_way_to_revoke_a_token_is_told_to_those_who_may_know() {
     assert_eq!(api.kinds().await, [""; 0], "another realm");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn agents_learn_of_sessions_passwords_and_policies() {
     let server = setup().await;
     server.write("/alpha", Kind::IdentityGateway, "gate", json!({})).await;
@@ -303,7 +303,7 @@ async fn agents_learn_of_sessions_passwords_and_policies() {
     assert_eq!(shop.kinds().await, [""; 0]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn polls_acknowledge_in_any_order_and_status_and_verification_work() {
     let server = setup().await;
     let api = Listener::of(&server, "api", json!({})).await;
@@ -332,7 +332,7 @@ async fn polls_acknowledge_in_any_order_and_status_and_verification_work() {
     assert_eq!(other.kinds().await, [""; 0]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_cursor_can_be_read_again_and_who_fell_behind_is_told() {
     let server = setup().await;
     let api = Listener::of(&server, "api", json!({})).await;
@@ -359,7 +359,7 @@ async fn a_cursor_can_be_read_again_and_who_fell_behind_is_told() {
     assert_eq!((&*events[0].0, &events[0].2["events_lost"], events.len()), ("stream-updated", &json!(true), 2));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_push_is_repeated_until_it_is_taken_and_holds_up_only_its_subject() {
     let mut front = testing::site_settings();
     front.compat.backchannel_to_loopback = true;
@@ -415,7 +415,7 @@ async fn a_push_is_repeated_until_it_is_taken_and_holds_up_only_its_subject() {
     assert_eq!(parts(&next().await.1).2["events_lost"], true);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_clients_of_an_api_learn_of_withdrawals() {
     const REALM: &str = "/realms/root/realms/alpha";
     let server = setup().await;

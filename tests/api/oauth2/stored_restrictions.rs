@@ -16,7 +16,7 @@ async fn request_token(server: &TestServer, more: &[(&str, &str)]) -> Response {
     server.post_endpoint("access_token", &[&CLIENT[..], &grant, more].concat()).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_field_of_the_wrong_type_fails_the_request_in_both_formats() {
     let server = TestServer::for_oauth2().await;
     let scripted = json!({"overrideOAuth2ClientConfig": {"providerOverridesEnabled": true,
@@ -33,7 +33,7 @@ async fn a_field_of_the_wrong_type_fails_the_request_in_both_formats() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn authorization_details_are_rejected_or_read_back() {
     let server = TestServer::for_oauth2().await;
     let types = json!({"authorization_details_types": ["pay"]});
@@ -54,7 +54,7 @@ async fn authorization_details_are_rejected_or_read_back() {
 }
 
 /// Release 0.3 has stored such tokens.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_stored_token_whose_fields_cannot_be_read_is_inactive() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -77,7 +77,7 @@ async fn a_stored_token_whose_fields_cannot_be_read_is_inactive() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_code_whose_details_cannot_be_read_yields_no_token() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;

@@ -86,7 +86,7 @@ pub(super) fn fails(response: &Response, status: u16, text: &str) {
     assert!(response.status == status && response.text.contains(text), "{} {}", response.status, response.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_owns_what_it_creates_and_sees_nothing_else() {
     let company = Company::new().await;
     let sam = &company.sam;
@@ -115,7 +115,7 @@ async fn a_team_owns_what_it_creates_and_sees_nothing_else() {
     assert_eq!(elsewhere.send().await.status, 403);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn names_hosts_and_resources_stay_within_the_team() {
     let company = Company::new().await;
     let put =
@@ -149,7 +149,7 @@ async fn names_hosts_and_resources_stay_within_the_team() {
     fails(&namesake, 403, "you do not own the API");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn owners_are_changed_only_within_the_team() {
     let company = Company::new().await;
     let set = async |session: &str, owners: Value| {
@@ -169,7 +169,7 @@ async fn owners_are_changed_only_within_the_team() {
     assert_eq!(updated.json["owners"], json!([shop, hr]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_way_to_remove_an_owner_takes_effect_at_once() {
     let without_members = json!({"prefix": "shop-", "members": []});
     for (method, path, body) in [
@@ -186,7 +186,7 @@ async fn each_way_to_remove_an_owner_takes_effect_at_once() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_new_team_or_group_does_not_inherit_from_a_deleted_one() {
     let company = Company::new().await;
     let admin = &company.server.admin;
@@ -198,7 +198,7 @@ async fn a_new_team_or_group_does_not_inherit_from_a_deleted_one() {
     assert_eq!(company.get(&company.hana, "apis/shop-api").await.status, 403);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn teams_do_not_overlap_and_only_administrators_write_them() {
     let company = Company::new().await;
     for (team, field) in [
@@ -212,7 +212,7 @@ async fn teams_do_not_overlap_and_only_administrators_write_them() {
     assert_eq!(company.send(&company.sam, "PUT", "teams/shop", wider).await.status, 403);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_records_only_its_own_objects_as_applied() {
     let company = Company::new().await;
     let record = async |session: &str, source: &str, apis: Value| {
@@ -228,7 +228,7 @@ async fn an_owner_records_only_its_own_objects_as_applied() {
     assert_eq!(all.json["last"]["sources"], json!({"hr": {"apis": ["hr-api"]}, "shop": {"apis": ["shop-api"]}}));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_trial_gives_an_owner_no_further_rights() {
     let company = Company::new().await;
     let send = async |method: &str, path: &str, body: Value| {

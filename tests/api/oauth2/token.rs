@@ -2,7 +2,7 @@
 
 use super::*;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn grant_types_are_checked_before_clients() {
     let server = TestServer::for_oauth2().await;
     for (grant, expected) in [
@@ -20,7 +20,7 @@ async fn grant_types_are_checked_before_clients() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn one_answer_for_every_failed_authentication() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -57,7 +57,7 @@ async fn one_answer_for_every_failed_authentication() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn two_methods_at_once_are_refused() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -76,7 +76,7 @@ async fn two_methods_at_once_are_refused() {
     assert_eq!(ask(&assertion).await.oauth2_error(), error(401, "invalid_client", "Client authentication failed"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_registered_method_counts() {
     let server = TestServer::for_oauth2().await;
     let with = |method: &str, scopes: Value| {
@@ -110,7 +110,7 @@ async fn the_registered_method_counts() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_provider_or_client_lack_is_refused() {
     let server = TestServer::for_oauth2().await;
     server
@@ -137,7 +137,7 @@ async fn what_provider_or_client_lack_is_refused() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn client_credentials_give_a_token_for_what_the_profile_allows() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -167,7 +167,7 @@ async fn client_credentials_give_a_token_for_what_the_profile_allows() {
 }
 
 /// Published example: a client gets a token and introspects it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_first_walk_through_gives_its_answer() {
     let server = TestServer::for_oauth2().await;
     let bare = merged(
@@ -207,7 +207,7 @@ async fn the_first_walk_through_gives_its_answer() {
     assert_eq!(reply.text, expected);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_denial_by_policy_is_a_token_without_scope() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", by_policy()).await;
@@ -228,7 +228,7 @@ async fn a_denial_by_policy_is_a_token_without_scope() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_configured_but_not_served_fails_and_issues_nothing() {
     let server = TestServer::for_oauth2().await;
     for (over, says) in [
@@ -250,7 +250,7 @@ async fn what_is_configured_but_not_served_fails_and_issues_nothing() {
     assert!(server.app.views().access.is_empty());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_encrypted_token_works_as_every_other() {
     let server = TestServer::for_oauth2().await;
     let encrypted = json!({ "overrideOAuth2ClientConfig": { "tokenEncryptionEnabled": true } });
@@ -268,7 +268,7 @@ async fn an_encrypted_token_works_as_every_other() {
     assert!(!server.is_active("c", &token).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn compressed_tokens_are_shorter_and_work_as_all_others() {
     let server = TestServer::for_oauth2().await;
     server.alpha_user("demo").await;
@@ -310,7 +310,7 @@ fn jose_header(jwt: &str) -> Value {
     serde_json::from_slice(&header).expect("JSON")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_configured_signature_is_one_that_we_can_make() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -334,7 +334,7 @@ async fn every_configured_signature_is_one_that_we_can_make() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_based_token_is_not_stored_and_says_what_am_says() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", stateless()).await;
@@ -355,7 +355,7 @@ async fn a_client_based_token_is_not_stored_and_says_what_am_says() {
 
 /// Too many wrong secrets from one address block that address, also for the correct secret and for clients that do not
 /// exist. The client can still authenticate from other addresses.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn wrong_secrets_from_one_place_bring_a_pause_there() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;

@@ -24,7 +24,7 @@ fn token_request(server: &TestServer, method: &str, session: &str, rest: &str) -
     server.request(method, &format!("{TOKENS}/{rest}")).header("iplanetDirectoryPro", session)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tokens_are_read_and_listed_without_being_revealed() {
     let (server, demo, admin) = setup().await;
     let [access, refresh] = grant(&server, &demo).await;
@@ -53,7 +53,7 @@ async fn tokens_are_read_and_listed_without_being_revealed() {
     assert_eq!(get(&admin, &access).await.json()["message"], "Token Not Found");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_revocation_ends_what_it_should() {
     let (server, demo, admin) = setup().await;
     for (method, client, which, action, status, left) in [
@@ -82,7 +82,7 @@ async fn each_revocation_ends_what_it_should() {
     assert_eq!(token_request(&server, "GET", &admin, &own).send().await.status, 503);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tokens_are_closed_to_everybody_else() {
     let (server, demo, _) = setup().await;
     let [access, _] = grant(&server, &demo).await;

@@ -6,7 +6,7 @@ async fn info(server: &TestServer, token: &str) -> Response {
     server.get("/am/oauth2/tokeninfo").bearer(token).send().await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_opaque_token_says_what_it_is_and_its_scopes_show_attributes() {
     let server = TestServer::for_oauth2().await;
     let scopes = json!({ "coreOAuth2ClientConfig": { "scopes": ["mail", "cn", "userpassword", "inetUserStatus", "realm", "x"] } });
@@ -36,7 +36,7 @@ async fn an_opaque_token_says_what_it_is_and_its_scopes_show_attributes() {
     assert!((3590..=3600).contains(&body["expires_in"].as_u64().expect("seconds")));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_based_token_shows_its_claims() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", stateless()).await;
@@ -50,7 +50,7 @@ async fn a_client_based_token_shows_its_claims() {
     assert!((3490..=3500).contains(&left), "{left}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_not_presented_properly_is_invalid() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "c", json!({})).await;
@@ -76,7 +76,7 @@ async fn what_is_not_presented_properly_is_invalid() {
     assert_eq!(info(&server, &token).await.oauth2_error(), invalid);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_switch_allows_the_token_in_the_query() {
     let mut front = testing::site_settings();
     front.compat.tokeninfo_query_token = true;

@@ -193,7 +193,7 @@ pub(super) const GRANTS: [GrantType; 7] = [
     GrantType::TokenExchange,
 ];
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_policy_for_a_group_grants_its_members_an_audience_scope_in_every_grant() {
     let realm = Realm::new(&by_policy()).await;
     realm.policy("p", ("api://stock/read", true), identity(PLATFORM), Value::Null).await;
@@ -209,7 +209,7 @@ async fn a_policy_for_a_group_grants_its_members_an_audience_scope_in_every_gran
     assert_eq!(scope_of(&realm.refresh(&second, &[]).await), "");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scope_policies_see_groups_and_claims_in_every_grant() {
     let realm = Realm::new(&by_scope_policy()).await;
     realm.policy("read", ("read", true), everyone(), Value::Null).await;
@@ -225,7 +225,7 @@ async fn scope_policies_see_groups_and_claims_in_every_grant() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_with_the_name_of_a_user_is_not_that_user() {
     let realm = Realm::new(&by_policy()).await;
     realm.client("ada", &by_policy()).await;
@@ -255,7 +255,7 @@ async fn a_client_with_the_name_of_a_user_is_not_that_user() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn conditions_see_the_login_behind_the_grant() {
     let realm = Realm::new(&by_policy()).await;
     let session = realm.0.session_with("/alpha", Kind::User, "ada", &[("Service", "Strong"), ("tier", "gold")]).await;

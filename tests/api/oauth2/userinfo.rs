@@ -15,7 +15,7 @@ async fn userinfo(server: &TestServer, token: &str) -> Response {
     server.get(&format!("{ALPHA}/userinfo")).bearer(token).send().await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scopes_show_claims() {
     let server = TestServer::for_oauth2().await;
     for mode in [json!({}), stateless()] {
@@ -41,7 +41,7 @@ async fn scopes_show_claims() {
     assert_eq!(shown["updated_at"], 1_609_459_199);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_not_a_users_openid_token_is_refused() {
     let server = TestServer::for_oauth2().await;
     let plain = token(&server, json!({}), "read").await;
@@ -74,7 +74,7 @@ async fn what_is_not_a_users_openid_token_is_refused() {
     assert_eq!(userinfo(&server, &good).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_signed_answer_names_issuer_and_audience() {
     let server = TestServer::for_oauth2().await;
     let signed = json!({ "signEncOAuth2ClientConfig": { "userinfoResponseFormat": "SIGNED_JWT" } });

@@ -98,7 +98,7 @@ fn rejected() -> Result<String, String> {
     Err("Client authentication failed".to_owned())
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_without_a_secret_reuses_its_token_until_it_expires() {
     let server = TestServer::for_oauth2().await;
     let body = json!({"coreOAuth2ClientConfig": {"scopes": ["read"]},
@@ -123,7 +123,7 @@ async fn a_client_without_a_secret_reuses_its_token_until_it_expires() {
     assert!(client_of(&server, &token, &[]).await.is_err_and(|text| text.contains("expired")));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn audience_and_times_are_checked() {
     let server = setup().await;
     let (key, now) = (cluster(&server).await, server.app.views().now().unix_secs());
@@ -156,7 +156,7 @@ async fn audience_and_times_are_checked() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_the_platforms_signature_counts() {
     let server = setup().await;
     let key = Key::new("one");
@@ -175,7 +175,7 @@ async fn only_the_platforms_signature_counts() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn clusters_with_the_same_issuer_keep_their_own_bindings() {
     let server = setup().await;
     let (east, west) = (cluster(&server).await, Key::new("one"));
@@ -197,7 +197,7 @@ async fn clusters_with_the_same_issuer_keep_their_own_bindings() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_jwt_svid_belongs_to_the_trust_domain_of_its_subject() {
     let server = setup().await;
     let (key, ca_key) = (Key::new("jwt"), Key::new("x509"));
@@ -221,7 +221,7 @@ async fn a_jwt_svid_belongs_to_the_trust_domain_of_its_subject() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn it_works_at_every_endpoint_and_with_every_registered_method() {
     let server = setup().await;
     server.alpha_user("demo").await;
@@ -268,7 +268,7 @@ async fn it_works_at_every_endpoint_and_with_every_registered_method() {
 }
 
 /// G2, also for a request that skips the read barrier (ADR 8) on a node that has missed the change.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn removing_a_binding_takes_effect_at_once() {
     let server = setup().await;
     let key = cluster(&server).await;
@@ -281,7 +281,7 @@ async fn removing_a_binding_takes_effect_at_once() {
     assert_eq!(client_of(&server, &token, &[]).await, rejected());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_that_is_created_again_has_no_binding() {
     let server = setup().await;
     let token = cluster(&server).await.sign(&pod(&server, CLUSTER, &json!({})));
@@ -295,7 +295,7 @@ async fn a_client_that_is_created_again_has_no_binding() {
     assert_eq!(client_of(&server, &token, &[]).await, rejected());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn inactive_clients_fapi_clients_and_other_realms_are_rejected() {
     let server = setup().await;
     let key = cluster(&server).await;
@@ -313,7 +313,7 @@ async fn inactive_clients_fapi_clients_and_other_realms_are_rejected() {
     assert_eq!(response.oauth2_error(), error(400, "invalid_client", "Client authentication failed"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn failed_attempts_do_not_lock_out_a_workload() {
     let server = setup().await;
     let claims = pod(&server, CLUSTER, &json!({}));
@@ -332,7 +332,7 @@ async fn failed_attempts_do_not_lock_out_a_workload() {
     assert_eq!(send(&[("client_assertion_type", TYPE), ("client_assertion", &token)]).await, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_audit_has_causes_and_changes_but_no_tokens() {
     let (audit, events) = Audit::recording(TopicSettings::default());
     let server = TestServer::for_oauth2_with(Options { audit: Some(audit), ..Options::default() }).await;
@@ -349,7 +349,7 @@ async fn the_audit_has_causes_and_changes_but_no_tokens() {
     assert!(events.iter().map(Value::to_string).all(|event| !event.contains("planted") && !event.contains(&token)));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_issuer_can_have_a_fixed_audience_and_longer_tokens() {
     let server = setup().await;
     let key = cluster(&server).await;
@@ -369,7 +369,7 @@ async fn an_issuer_can_have_a_fixed_audience_and_longer_tokens() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_binding_that_cannot_match_gets_a_warning() {
     let server = setup().await;
     for (claims, warning) in [
@@ -384,7 +384,7 @@ async fn a_binding_that_cannot_match_gets_a_warning() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_administrative_token_names_its_workload_and_ends_with_the_binding() {
     let server = TestServer::capturing_audit(TopicSettings::default()).await;
     server.create_realm("alpha").await;
@@ -416,7 +416,7 @@ async fn an_administrative_token_names_its_workload_and_ends_with_the_binding() 
     assert_eq!(declare().await.status, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn conditions_take_a_workload_for_its_client_and_never_for_a_user() {
     let server = setup().await;
     server.alpha_user("orders").await;

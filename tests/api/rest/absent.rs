@@ -2,7 +2,7 @@ use crate::support::TestServer;
 use serde_json::json;
 
 /// Tools that export everything get empty results in the versions that they request.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_not_here_is_empty() {
     let server = TestServer::new().await;
     let root = "/realms/root/realm-config";
@@ -42,7 +42,7 @@ async fn what_is_not_here_is_empty() {
 }
 
 /// An empty object can be sent back unchanged; nothing else can be written.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_has_no_content_takes_none() {
     let server = TestServer::new().await;
     for path in [

@@ -22,7 +22,7 @@ async fn results(server: &TestServer, path: &str, body: Value) -> Vec<Value> {
     reply.json["result"].as_array().expect("a list").clone()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn edits_are_kept_from_one_apply_to_the_next() {
     const APPLIED: &str = "/realm-config/applied";
     let server = TestServer::new().await;
@@ -57,7 +57,7 @@ async fn edits_are_kept_from_one_apply_to_the_next() {
     assert_eq!(edited().await, []);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn going_back_revives_nothing() {
     let server = TestServer::new().await;
     let key = DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, "shop");
@@ -82,7 +82,7 @@ async fn going_back_revives_nothing() {
     assert_eq!(after.document.generation, before.document.generation);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn reverting_a_service_unsets_an_attribute_that_was_set_later() {
     let server = TestServer::for_oauth2().await;
     let section = |template: Value| json!({"advancedOAuth2Config": {"customLoginUrlTemplate": template}});
@@ -103,7 +103,7 @@ async fn reverting_a_service_unsets_an_attribute_that_was_set_later() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn history_is_bounded_and_ends_with_its_object() {
     let server = TestServer::new().await;
     let path = format!("{SHOP}?_action=history");
@@ -118,7 +118,7 @@ async fn history_is_bounded_and_ends_with_its_object() {
     assert!(results(&server, &path, json!({})).await.is_empty());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_trail_is_searched_across_rotated_files_within_one_realm() {
     let folder = tempfile::tempdir().expect("a directory");
     let directory = Directory { path: folder.path().into(), max_file_bytes: 4096, max_files: 100, fsync: false };
@@ -154,7 +154,7 @@ async fn the_trail_is_searched_across_rotated_files_within_one_realm() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn saved_questions_show_what_a_change_turns() {
     let server = TestServer::new().await;
     let path = "/applications/stock/questions";
@@ -179,7 +179,7 @@ async fn saved_questions_show_what_a_change_turns() {
     assert_eq!(server.admin_get(path).await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_needs_its_privilege() {
     let server = TestServer::new().await;
     server.create_user("", "ann").await;
@@ -206,7 +206,7 @@ async fn each_needs_its_privilege() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn schemas_have_every_help_text_and_tell_what_has_no_effect() {
     let server = TestServer::new().await;
     let mut all = String::new();
@@ -226,7 +226,7 @@ async fn schemas_have_every_help_text_and_tell_what_has_no_effect() {
     assert!(all.contains(r#""noEffect":"the server loads no Java classes""#));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn schemas_of_groups_of_agents_offer_nothing_that_is_refused() {
     let server = TestServer::new().await;
     for of_type in ["OAuth2Client", "IdentityGatewayAgent"] {

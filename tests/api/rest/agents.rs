@@ -56,7 +56,7 @@ async fn put(server: &TestServer, id: &str, body: Value) -> Response {
     server.admin_send("PUT", &format!("{CLIENTS}/{id}"), body).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_lives_and_dies() {
     let server = setup().await;
     let created = put(&server, "api1", consumer()).await;
@@ -101,7 +101,7 @@ async fn a_client_lives_and_dies() {
 }
 
 /// The stored form, which the OAuth 2.0 endpoints read.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_stored_is_plain_and_whole() {
     let server = setup().await;
     put(&server, "api1", consumer()).await;
@@ -117,7 +117,7 @@ async fn what_is_stored_is_plain_and_whole() {
 }
 
 /// Lists have plain values: nothing is wrapped, unset values are null.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn lists_show_plain_values() {
     let server = setup().await;
     for id in ["a", "b", "c"] {
@@ -175,7 +175,7 @@ async fn lists_show_plain_values() {
 }
 
 /// G5: secrets are accepted but never returned.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_secret_is_never_shown() {
     let server = setup().await;
     let body = json!({"userpassword": set(json!("gateway-secret"))});
@@ -209,7 +209,7 @@ async fn a_secret_is_never_shown() {
 }
 
 /// G3: advancing the generation invalidates what was issued before. Changes of other attributes do not move it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_generation_moves_with_status_and_secret_only() {
     let server = setup().await;
     put(&server, "api1", consumer()).await;
@@ -244,7 +244,7 @@ async fn the_generation_moves_with_status_and_secret_only() {
     assert!(generation() > renewed, "a namesake is another client");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_a_client_cannot_be_is_refused() {
     let server = setup().await;
     let core = |name: &str, value: Value| json!({"coreOAuth2ClientConfig": {name: value}});
@@ -292,7 +292,7 @@ async fn what_a_client_cannot_be_is_refused() {
 }
 
 /// Responses warn of settings without effect.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn writes_warn_of_what_has_no_effect() {
     let server = setup().await;
     let warnings = |reply: &Response| -> Vec<String> {
@@ -340,7 +340,7 @@ async fn writes_warn_of_what_has_no_effect() {
 }
 
 /// AM's exports contain these default values.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn clients_come_with_the_defaults_of_am() {
     let server = setup().await;
     let signing = json!({"tokenEndpointAuthSigningAlgorithm": "HS256", "idTokenEncryptionAlgorithm": "RSA1_5"});
@@ -350,7 +350,7 @@ async fn clients_come_with_the_defaults_of_am() {
 }
 
 /// A value next to `inherited: true` is ignored.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn placeholders_beside_inherited_are_not_read() {
     let server = setup().await;
     let body = json!({"coreOAuth2ClientConfig": {"status": {"inherited": true, "value": "string"}}});
@@ -362,7 +362,7 @@ async fn placeholders_beside_inherited_are_not_read() {
 }
 
 /// Redirect URIs that an authorization request would refuse are refused when the client is written.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn redirects_that_could_not_be_used_are_refused() {
     let core = |name: &str, value: Value| json!({"coreOAuth2ClientConfig": {name: value}});
     let advanced = |name: &str, value: Value| json!({"advancedOAuth2ClientConfig": {name: value}});
@@ -393,7 +393,7 @@ async fn redirects_that_could_not_be_used_are_refused() {
 }
 
 /// Names are unique among clients, agents and users, because tokens do not distinguish them.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn names_are_shared_with_other_agents_and_users() {
     let server = setup().await;
     let users = "/realms/root/realms/alpha/users";
@@ -430,7 +430,7 @@ async fn names_are_shared_with_other_agents_and_users() {
 }
 
 /// Of two administrators who update the same revision, one succeeds.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn of_two_updates_of_one_revision_one_wins() {
     let server = setup().await;
     let tag = put(&server, "api1", consumer()).await.header("ETag").expect("a tag").to_owned();
@@ -456,7 +456,7 @@ async fn of_two_updates_of_one_revision_one_wins() {
     assert_eq!([a.status, b.status], [200, 200], "who names no revision is not bothered");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_gateway_agent_lives_and_dies() {
     let server = setup().await;
     let created = server.admin_send("PUT", &format!("{GATEWAYS}/ig"), json!({"userpassword": "gateway-secret"})).await;
@@ -489,7 +489,7 @@ async fn a_gateway_agent_lives_and_dies() {
     assert_eq!(server.admin_get(&format!("{GATEWAYS}/ig")).await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn templates_and_schemas_help_to_create() {
     let server = setup().await;
     let act = |action: &'static str| {
@@ -508,7 +508,7 @@ async fn templates_and_schemas_help_to_create() {
 }
 
 /// A name is unique, even if neither of two administrators could see the other's write.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn of_a_user_and_a_client_with_one_name_one_is_made() {
     let server = setup().await;
     for (n, name) in ["bob", "Ann"].into_iter().enumerate() {
@@ -522,7 +522,7 @@ async fn of_a_user_and_a_client_with_one_name_one_is_made() {
 }
 
 /// A planned change: both secrets count for some time, and tokens live on. Otherwise a new secret ends them (G3).
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_former_secret_can_go_on_counting() {
     let server = setup().await;
     let with = |secret: &str, lifetime: Value| json!({"coreOAuth2ClientConfig": {"userpassword": secret}, "advancedOAuth2ClientConfig": {"formerSecretLifetime": lifetime}});
@@ -547,7 +547,7 @@ async fn a_former_secret_can_go_on_counting() {
 }
 
 /// G5: the secret itself is stored only for clients that use it as a key, and encrypted.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_a_secret_that_is_a_key_is_stored_encrypted() {
     let server = setup().await;
     let with = |method: &str, secret: Value| json!({"coreOAuth2ClientConfig": {"userpassword": secret}, "advancedOAuth2ClientConfig": {"tokenEndpointAuthMethod": method}});

@@ -95,7 +95,7 @@ fn assert_invalid(response: &Response, field: &str) {
     assert!(status == 400 && message.starts_with(&format!("Invalid {field}: ")), "{field}: {status} {message}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_api_is_created_read_updated_patched_and_deleted() {
     let server = setup().await;
     let created = send(&server, "PUT", "apis/stock", stock()).await;
@@ -141,7 +141,7 @@ async fn an_api_is_created_read_updated_patched_and_deleted() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn apis_are_posted_and_queried() {
     let server = setup().await;
     for (name, lifetime) in [("stock", 30), ("Billing", 20), ("hr", 10)] {
@@ -168,7 +168,7 @@ async fn apis_are_posted_and_queried() {
     assert_eq!(created.status, 201, "{}", created.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn another_spelling_neither_finds_nor_overwrites_an_api() {
     let server = setup().await;
     let created = expect(&server, 201, "PUT", "apis/Stock", stock()).await;
@@ -180,7 +180,7 @@ async fn another_spelling_neither_finds_nor_overwrites_an_api() {
     assert_eq!(get(&server, "apis/Stock").await, created);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn invalid_declarations_name_the_field_and_change_nothing() {
     let server = setup().await;
     let provider = json!({"clientDynamicRegistrationConfig": {"dynamicClientRegistrationScope": "enrol"}});
@@ -217,7 +217,7 @@ async fn invalid_declarations_name_the_field_and_change_nothing() {
     expect(&server, 200, "PUT", "apis/old", json!({"scopes": ["exchange", "read"]})).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_resource_identifies_one_api_of_a_realm() {
     let server = setup().await;
     let with = |resources: &[&str]| minimal(json!({"resources": resources}));
@@ -241,7 +241,7 @@ async fn a_resource_identifies_one_api_of_a_realm() {
     expect(&server, 201, "PUT", "apis/three", with(&[first, second])).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn concurrent_writers_get_one_resource_and_lose_no_rule() {
     let server = setup().await;
     let paths: Vec<String> = (0..8).map(|n| format!("apis/api{n}")).collect();
@@ -257,7 +257,7 @@ async fn concurrent_writers_get_one_resource_and_lose_no_rule() {
     assert_eq!(get(&server, &path).await["access"].as_array().map(Vec::len), Some(3));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn recreated_identities_inherit_nothing() {
     let server = setup().await;
     let created = expect(&server, 201, "PUT", "apis/stock", stock()).await;
@@ -293,7 +293,7 @@ async fn recreated_identities_inherit_nothing() {
     assert_eq!(allowed(&server, json!({"client": "orders"})).await, json!(["read", "write"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn apis_and_their_administrators_stay_in_their_realm() {
     let server = setup().await;
     server.create_group(ALPHA, "admins", &["bob"], &["PolicyAdmin"]).await;
@@ -308,7 +308,7 @@ async fn apis_and_their_administrators_stay_in_their_realm() {
     assert_invalid(&server.admin_send("PUT", "/realms/root/apis/stock", stock()).await, "access[0].client");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn writes_need_the_upgrade_to_be_finalized() {
     let server = setup().await;
     let level_2 = Write { when: Precondition::Any, ..formats::raise_to_level_2() };
@@ -319,7 +319,7 @@ async fn writes_need_the_upgrade_to_be_finalized() {
     assert_eq!(get(&server, "apis?_queryFilter=true").await["resultCount"], 0);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_trial_moves_a_resource_to_another_api() {
     let server = setup().await;
     expect(&server, 201, "PUT", "apis/stock", stock()).await;
@@ -337,7 +337,7 @@ async fn a_trial_moves_a_resource_to_another_api() {
     assert_invalid(&send(&server, "PUT", "apis/stock", stock()).await, "resources[0]");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn changes_are_audited() {
     let server = populated(TestServer::capturing_audit(TopicSettings::default()).await).await;
     expect(&server, 201, "PUT", "apis/stock", stock()).await;
@@ -352,7 +352,7 @@ async fn changes_are_audited() {
 }
 
 /// Earlier releases allowed the name of the collection for a realm.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_existing_realm_named_apis_can_be_administered() {
     let server = TestServer::new().await;
     let realm = json!({"name": "apis", "parentPath": "/", "active": true, "aliases": []});

@@ -1,12 +1,13 @@
 //! Permissions and formats for reported events. `audit::tests` tests what is written to the log.
 
 use crate::support::TestServer;
-use quorate_app::audit::{Audit, AuditSettings, Topic, TopicSettings, files::Directory, report::Report};
-use quorate_raft::RealmPath;
+use quorate_app::audit::{Audit, AuditSettings, TopicSettings, files::Directory};
+use quorate_base::testing::ManualClock;
 use serde_json::json;
+use std::time::Duration;
 
 /// For every topic of the service and of a realm: permitted callers can create events, and nothing else is possible.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn events_are_reported_and_never_read() {
     let server = TestServer::new().await;
     let event = json!({"eventName": "AM-ACCESS-OUTCOME", "transactionId": "t-1"});
@@ -31,7 +32,7 @@ async fn events_are_reported_and_never_read() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn reported_events_cannot_displace_the_servers() {
     let directory = tempfile::tempdir().unwrap();
     let files = Directory { path: directory.path().into(), max_file_bytes: 128 << 10, max_files: 1, fsync: false };
@@ -43,22 +44,19 @@ async fn reported_events_cannot_displace_the_servers() {
     let forged =
         json!({"eventName": "AM-CONFIG-CHANGE", "transactionId": "t", "after": {"text": vec!["x".repeat(200); 300]}});
     let send = async || server.admin_send("POST", "/realm-audit/config?_action=create", forged.clone()).await.status;
-    let checked = || Report::check(Topic::Config, forged.as_object().unwrap()).unwrap();
 
-    let mut statuses = std::collections::BTreeSet::from([send().await]);
-    for _ in 0..50 {
-        // A busy machine handles too few requests in a second to reach the limit, so these are checked in advance.
-        for report in std::iter::repeat_with(checked).take(20).collect::<Vec<_>>() {
-            _ = server.app.audit().topics().unwrap().report(Topic::Config, Some(&RealmPath::root()), report);
-        }
-
-        statuses.insert(send().await);
-        if statuses.contains(&429) {
-            break;
-        }
+    // The eighteenth event exceeds the mebibyte of this second.
+    let clock = ManualClock::stop();
+    clock.advance(Duration::from_secs(1)).await;
+    for _ in 0..18 {
+        assert_eq!(send().await, 201);
     }
-    assert_eq!(statuses, [201, 429].into());
-    assert!(server.app.audit().settle(std::time::Duration::from_secs(10)));
+    assert_eq!(send().await, 429);
+
+    clock.advance(Duration::from_secs(1)).await;
+    assert_eq!(send().await, 201);
+
+    assert!(server.app.audit().settle(Duration::from_secs(10)));
     let read = |file| std::fs::read_to_string(directory.path().join(file)).unwrap();
     let (own, reported) = (read("config.audit.json"), read("reported/config.audit.json"));
     assert!(own.contains("alpha") && !own.contains("reported"), "{own}");

@@ -13,7 +13,7 @@ fn failed(reply: &Response) -> (u16, &str) {
     reply.error()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_endpoint_answers_as_in_am() {
     let server = TestServer::for_journeys().await;
     for method in ["GET", "PUT", "DELETE", "PATCH"] {
@@ -55,7 +55,7 @@ async fn the_endpoint_answers_as_in_am() {
 }
 
 /// Meaning of request bodies.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn bodies_are_read_as_in_am() {
     let server = TestServer::for_journeys().await;
     let example = named("Example");
@@ -110,7 +110,7 @@ async fn bodies_are_read_as_in_am() {
     assert!(!token(&server.submit(&step, &[json!(PASSWORD)]).await).is_empty());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn advice_names_a_realm_with_or_without_its_slash() {
     let server = TestServer::for_journeys().await;
     server.create_realm("alpha").await;
@@ -125,7 +125,7 @@ async fn advice_names_a_realm_with_or_without_its_slash() {
 }
 
 /// Parameters, and the index types.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn parameters_choose_the_journey() {
     let server = TestServer::for_journeys().await;
     let none = (400, "No Configuration found");
@@ -194,7 +194,7 @@ async fn parameters_choose_the_journey() {
 }
 
 /// Format of a step, for a chain and for a tree.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn steps_look_as_in_am() {
     let server = TestServer::for_journeys().await;
     let chain = server.authenticate("").send().await;
@@ -219,7 +219,7 @@ async fn steps_look_as_in_am() {
     assert_eq!(tree.json["callbacks"][0]["input"][0]["name"], "IDToken1");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn success_looks_as_in_am() {
     let server = TestServer::for_journeys().await;
     let example = named("Example");
@@ -272,7 +272,7 @@ async fn success_looks_as_in_am() {
     assert_eq!(failure("&gotoOnFail=%2Foops", "Urls").await, "/tree-failed");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn failures_look_as_in_am() {
     let server = TestServer::for_journeys().await;
     let body = json!({"code": 401, "reason": "Unauthorized", "message": "Login failure"});
@@ -324,7 +324,7 @@ async fn failures_look_as_in_am() {
     assert_eq!(server.start_journey("Example").await.status, 503, "G7");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn headers_log_in() {
     let server = TestServer::for_journeys().await;
     server.store_user("Zo\u{eb}", json!({})).await;
@@ -362,7 +362,7 @@ async fn headers_log_in() {
 }
 
 /// Requests with an existing session.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn existing_sessions_count() {
     let server = TestServer::for_journeys().await;
     let app = &server.app;

@@ -50,7 +50,7 @@ pub fn without(mut value: Value, names: &[&str]) -> Value {
 }
 
 /// All endpoints of the authentication configuration refuse unauthenticated callers and normal users.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn strangers_and_users_configure_nothing() {
     let server = setup().await;
     let user = json!({"username": "demo", "userpassword": "correct horse"});
@@ -84,7 +84,7 @@ async fn strangers_and_users_configure_nothing() {
 }
 
 /// G7: without quorum, nothing is returned or changed.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn without_quorum_there_is_503() {
     let server = setup().await;
     let tree = server.admin_get(&format!("{TREES}/Example")).await.json;

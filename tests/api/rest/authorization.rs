@@ -129,7 +129,7 @@ pub(super) fn with(mut body: Value, member: &str, value: Value) -> Value {
 }
 
 /// Every realm, including the top-level one, has its own copies of the built-in objects.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn built_in_objects_as_in_am() {
     let service = PolicyRealm::new().await;
     for realm in ["/realms/root", ALPHA] {
@@ -171,7 +171,7 @@ async fn built_in_objects_as_in_am() {
 }
 
 /// Forms of paths, versions, protocol, revisions.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn rules_shared_as_in_am() {
     let service = PolicyRealm::with_w().await;
     // All forms of a path; a trailing slash; percent-encoded ids.
@@ -264,7 +264,7 @@ async fn rules_shared_as_in_am() {
 }
 
 /// Extension: the response to a write contains its position in the log; that to a read does not.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn writes_tell_their_revision() {
     let service = PolicyRealm::with_w().await;
     let told =
@@ -279,7 +279,7 @@ async fn writes_tell_their_revision() {
 }
 
 /// Format, paging, sorting and `_fields` of queries.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn queries_as_in_am() {
     let service = PolicyRealm::with_w().await;
     for name in ["p1", "p2", "p3"] {
@@ -310,7 +310,7 @@ async fn queries_as_in_am() {
 }
 
 /// Operations and errors of resource types.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn resource_types_as_in_am() {
     let service = PolicyRealm::new().await;
     let body = json!({
@@ -418,7 +418,7 @@ async fn resource_types_as_in_am() {
 }
 
 /// Operations, version 1.0 and errors of policy sets.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policy_sets_as_in_am() {
     let service = PolicyRealm::with_w().await;
     let create = "applications/?_action=create";
@@ -517,7 +517,7 @@ async fn policy_sets_as_in_am() {
     assert_eq!(service.send("DELETE", "applications/warehouse", &none).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policy_sets_of_version_1_as_in_am() {
     let service = PolicyRealm::with_w().await;
     let v1 = "resource=1.0";
@@ -568,7 +568,7 @@ async fn policy_sets_of_version_1_as_in_am() {
 }
 
 /// Format, dates, rename, query and deletion of policies.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policies_as_in_am() {
     let service = PolicyRealm::with_w().await;
     let create = "policies?_action=create";
@@ -654,7 +654,7 @@ async fn policies_as_in_am() {
 }
 
 /// Errors of policies.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policy_errors_as_in_am() {
     let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
@@ -773,7 +773,7 @@ async fn policy_errors_as_in_am() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policies_of_version_1_as_in_am() {
     let service = PolicyRealm::with_w().await;
     let v1 = "resource=1.0";
@@ -802,7 +802,7 @@ async fn policies_of_version_1_as_in_am() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn copy_and_move_as_in_am() {
     let service = PolicyRealm::with_w().await;
     service.server.create_realm("emea").await;
@@ -877,7 +877,7 @@ async fn copy_and_move_as_in_am() {
     assert_eq!(old.status, 501);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn catalogues_as_in_am() {
     let service = PolicyRealm::new().await;
     let titles = |path: &'static str, member: &'static str| {
@@ -965,7 +965,7 @@ async fn catalogues_as_in_am() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn subject_attributes_as_in_am() {
     let service = PolicyRealm::new().await;
     let reply = service.get("subjectattributes?_queryFilter=true").await;
@@ -1000,7 +1000,7 @@ async fn subject_attributes_as_in_am() {
 }
 
 /// Every permission must be listed here; all other requests are refused.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn privileges_as_in_am() {
     let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;

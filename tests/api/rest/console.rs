@@ -55,7 +55,7 @@ impl Company {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_listed_rights_are_those_that_are_enforced() {
     let company = Company::new().await;
     let areas = [
@@ -90,7 +90,7 @@ async fn the_listed_rights_are_those_that_are_enforced() {
     assert_eq!(of_member["owns"], json!({"apis": ["hr-Data"], "clients": ["hr-web"]}));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_sees_the_checks_of_only_its_apis() {
     let company = Company::new().await;
     for api in ["hr-Data", "hr-Data", "shop-Data"] {
@@ -111,7 +111,7 @@ async fn an_owner_sees_the_checks_of_only_its_apis() {
     assert_eq!(company.get("hana", "realm-audit/checks?period=year").await.status, 400);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_reach_of_a_user_follows_subgroups_and_expiry() {
     let company = Company::new().await;
     let access = json!([
@@ -135,7 +135,7 @@ async fn the_reach_of_a_user_follows_subgroups_and_expiry() {
     assert_eq!(company.admin_post("apis?_action=reachable", json!({"user": "nobody"})).await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_group_lists_its_members_with_their_sources() {
     let company = Company::new().await;
     company.put("groups/sales", json!({"members": {"uniqueMember": ["sam", "ada", "hana"]}})).await;
@@ -172,7 +172,7 @@ async fn a_group_lists_its_members_with_their_sources() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_help_desk_is_told_whom_it_cannot_help() {
     let company = Company::new().await;
     for (user, is_protected) in [("ada", false), ("hana", true), ("desk", true)] {
@@ -186,7 +186,7 @@ async fn the_help_desk_is_told_whom_it_cannot_help() {
     assert_eq!(company.get("desk", "realm-audit/failed-logins/nobody").await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_approval_can_shorten_a_request_but_not_extend_it() {
     let company = Company::new().await;
     let request =
@@ -204,7 +204,7 @@ async fn an_approval_can_shorten_a_request_but_not_extend_it() {
     assert_eq!(company.get("hana", "apis/hr-Data").await.json["access"], json!([approved.json["rule"]]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_test_of_a_provider_rejects_what_a_login_would_not_use() {
     let company = Company::new().await;
     let plain = json!({"wellKnownEndpoint": "http://127.0.0.1:1/.well-known/openid-configuration"});

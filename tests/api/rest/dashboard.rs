@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 const INSTANCES: &str = "/global-config/services/dashboard/instances";
 
 /// Defines an application, then adds it to each of the three lists.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_dashboard_shows_what_is_defined_available_and_assigned() {
     let server = TestServer::new().await;
     server.create_user("/realms/root", "demo").await;
@@ -49,7 +49,7 @@ async fn a_dashboard_shows_what_is_defined_available_and_assigned() {
 
 /// Instances of a service: names and links are checked, instances are listed and described, and only administrators
 /// have access.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn instances_are_configuration() {
     let server = TestServer::new().await;
     server.create_user("/realms/root", "demo").await;

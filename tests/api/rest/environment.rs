@@ -31,7 +31,7 @@ fn without_dates(mut value: Value) -> Value {
     value
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tools_of_the_hosted_service_set_variables() {
     let server = TestServer::new().await;
     let ask = async |method: &str, path: &str, body: Value| hosted(&server, &server.admin, method, path, body).await;
@@ -67,7 +67,7 @@ async fn tools_of_the_hosted_service_set_variables() {
     assert_eq!(error(ask("DELETE", fqdn, Value::Null).await), absent);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tools_of_the_hosted_service_set_secrets_and_read_no_value() {
     let server = TestServer::new().await;
     let answers = std::cell::RefCell::new(String::new());
@@ -116,7 +116,7 @@ async fn tools_of_the_hosted_service_set_secrets_and_read_no_value() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn administrators_of_a_realm_set_its_own_values() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;
@@ -150,7 +150,7 @@ async fn administrators_of_a_realm_set_its_own_values() {
     assert_eq!(versions.json["result"][0]["status"], "ENABLED", "{}", versions.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn bad_input_is_refused_without_repeating_it() {
     let server = TestServer::new().await;
     let base = "/realms/root/realm-config/environment";

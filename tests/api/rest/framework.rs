@@ -141,7 +141,7 @@ fn tag(reply: &Response) -> String {
 const STALE: &str = "The resource with ID 'n' could not be updated because it does not have the required version";
 
 /// PATCH and DELETE with a revision.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn patch_and_delete_with_a_revision() {
     let notes = Notebook::new().await;
     let patch = json!([{"operation": "add", "field": "/n", "value": 1}]);
@@ -170,7 +170,7 @@ async fn patch_and_delete_with_a_revision() {
 }
 
 /// A PATCH returns the whole resource. If one operation fails, nothing changes. `_fields` applies.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_patch_changes_all_or_nothing() {
     let notes = Notebook::new().await;
     let first = notes.put("n", json!({"text": "a", "tags": ["x"]})).await;
@@ -212,7 +212,7 @@ async fn a_patch_changes_all_or_nothing() {
 }
 
 /// Error texts of the framework.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn errors_are_those_of_the_catalogue() {
     let notes = Notebook::new().await;
     notes.put("n", json!({})).await;
@@ -254,7 +254,7 @@ async fn errors_are_those_of_the_catalogue() {
 }
 
 /// A creation returns 201 and the location; an empty result is 204; the body of an action is optional.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn creation_and_actions() {
     let notes = Notebook::new().await;
     for (n, path) in ["/notes?_action=create", "/notes?_action=CREATE", "/notes"].into_iter().enumerate() {
@@ -278,7 +278,7 @@ async fn creation_and_actions() {
 }
 
 /// A single field is returned unchanged, in its own media type, but never as a type that browsers execute.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_field_in_its_own_media_type() {
     let notes = Notebook::new().await;
     notes.put("n", json!({"text": "<b>\n", "image": "AQI_-w"})).await;
@@ -299,7 +299,7 @@ async fn a_field_in_its_own_media_type() {
 }
 
 /// Paging by cookie during concurrent writes, and invalid cookies.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn pages_are_continued_by_cookie() {
     let notes = Notebook::new().await;
     for id in ["a", "b", "c", "d", "e", "f"] {
@@ -338,7 +338,7 @@ async fn pages_are_continued_by_cookie() {
 }
 
 /// Headers of every response.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_answer_has_its_headers() {
     let notes = Notebook::new().await;
     for path in ["/notes?_queryFilter=true", "/nosuch", "/notes/absent", "/serverinfo/*"] {

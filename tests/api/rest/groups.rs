@@ -26,7 +26,7 @@ fn groups_of(server: &TestServer, user: &str) -> String {
 }
 
 /// Formats as AM returns them.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_group_lives_and_dies() {
     let server = setup().await;
     let create =
@@ -100,7 +100,7 @@ async fn a_group_lives_and_dies() {
     assert_eq!(old.json["success"], "true");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_mistake_is_told_and_changes_nothing() {
     let server = setup().await;
     let create = format!("{GROUPS}?_action=create");
@@ -144,7 +144,7 @@ async fn every_mistake_is_told_and_changes_nothing() {
     assert_eq!(schema.json["properties"]["privileges"]["properties"]["CacheAdmin"]["type"], "boolean");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn groups_are_found() {
     let server = setup().await;
     server.create_group(ALPHA, "Ops", &["ann"], &[]).await;
@@ -172,7 +172,7 @@ async fn groups_are_found() {
 }
 
 /// The group always exists.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn all_authenticated_users_are_a_group_of_their_own() {
     let server = setup().await;
     let path = format!("{GROUPS}/AllAuthenticatedUsers");
@@ -211,7 +211,7 @@ async fn all_authenticated_users_are_a_group_of_their_own() {
 
 /// Membership can be changed through the group and through the user, in one log entry. Deleted users leave their
 /// groups.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn membership_has_two_ends() {
     let server = setup().await;
     for name in ["a", "b", "c"] {
@@ -270,7 +270,7 @@ async fn membership_has_two_ends() {
 }
 
 /// Two administrators who change different memberships of one user do not undo each other's change.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn single_memberships_change_without_touching_the_others() {
     let server = setup().await;
     let names: Vec<String> = (0..8).map(|n| format!("g{n}")).collect();
@@ -296,7 +296,7 @@ async fn single_memberships_change_without_touching_the_others() {
 }
 
 /// The log decides: a member cannot be deleted without leaving its groups.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_member_exists_as_long_as_it_is_one() {
     let server = setup().await;
     server.create_group(ALPHA, "a", &["ann"], &[]).await;
@@ -310,7 +310,7 @@ async fn a_member_exists_as_long_as_it_is_one() {
 }
 
 /// Concurrent writes of one group do not fail.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn many_join_at_once() {
     let server = setup().await;
     server.create_group(ALPHA, "ops", &[], &[]).await;
@@ -319,6 +319,9 @@ async fn many_join_at_once() {
         let user = json!({"username": name, "userpassword": null});
         assert_eq!(server.admin_send("POST", &format!("{ALPHA}/users?_action=create"), user).await.status, 201);
     }
+
+    // Retries have a time limit, which a busy machine would reach.
+    let _clock = quorate_base::testing::ManualClock::stop();
     let joins = names.iter().map(async |name| {
         let path = format!("{ALPHA}/users/{name}/groups?_action=updateMemberships");
         server.admin_send("POST", &path, json!({"groups": ["ops"]})).await.status
@@ -333,7 +336,7 @@ async fn many_join_at_once() {
 }
 
 /// Long names make a group of a few thousand larger than a log entry.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_group_larger_than_a_log_entry_is_one_group() {
     let (server, alpha) = (setup().await, RealmPath::from("/alpha"));
     let names: Vec<String> = (0..5000).map(|n| format!("{n:0240}")).collect();

@@ -5,7 +5,7 @@ use quorate_base::text::percent;
 use quorate_raft::Kind;
 use serde_json::{Value, json};
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_help_desk_helps_only_users_without_duties() {
     let server = TestServer::new().await;
     for user in ["desk", "colleague", "ada", "operator", "owner"] {
@@ -35,7 +35,7 @@ async fn the_help_desk_helps_only_users_without_duties() {
     assert_eq!(status("DELETE", "/users/ada", json!({})).await, 403);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_help_desk_signs_out_only_users_without_duties() {
     let server = TestServer::new().await;
     for user in ["desk", "colleague", "ada", "auditor", "member", "owner"] {
@@ -69,7 +69,7 @@ async fn the_help_desk_signs_out_only_users_without_duties() {
     assert_eq!(act("logoutByUser", json!({"username": "unknown"})).await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_help_desk_does_not_end_the_session_of_an_agent() {
     let server = TestServer::new().await;
     server.create_user("", "desk").await;
@@ -90,7 +90,7 @@ async fn the_help_desk_does_not_end_the_session_of_an_agent() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_group_shows_these_privileges_only_if_it_has_them() {
     let server = TestServer::new().await;
     server.create_group("", "desk", &[], &["HelpDesk"]).await;

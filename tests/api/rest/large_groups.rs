@@ -73,7 +73,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_full_queue_rejects_exactly_the_reads_of_all_members() {
     let realm = Realm::new("crowded").await;
     let by_scim_id = format!("Groups/{SCIM_ID}");
@@ -114,7 +114,7 @@ async fn a_full_queue_rejects_exactly_the_reads_of_all_members() {
     assert_eq!(statuses, [200; 9]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_write_waits_for_its_turn() {
     let realm = Realm::new("queued").await;
     let path = format!("{}/groups/all", realm.url);

@@ -41,7 +41,7 @@ async fn who(server: &TestServer, typed: &str) -> String {
     name
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_address_signs_in_its_only_owner() {
     let server = setup().await;
     assert_eq!(who(&server, "z@example.com").await, "", "off by default");
@@ -74,7 +74,7 @@ async fn an_address_signs_in_its_only_owner() {
     assert_eq!(who(&server, "new@example.com").await, "");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn failures_count_for_the_account_under_all_its_names() {
     let server = setup().await;
     allow(&server, &["mail"]).await;

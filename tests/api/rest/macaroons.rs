@@ -6,7 +6,7 @@ const PLAIN: &str = "AgIXcTdUbjByX2RlbW8taGFuZGxlLTAwMDEAAAYgOBqNX7o7MquyhDoN67D
 const NARROWED: &str =
     "AgIXcTdUbjByX2RlbW8taGFuZGxlLTAwMDEAAhB7InNjb3BlIjoidmlldyJ9AAAGIBt0KEsQY6iCYcFFmOehX4EJdAiNnRcRz6_krlD84b_f";
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn anybody_inspects_and_restricts() {
     let server = TestServer::new().await;
     let act = async |action: &str, macaroon: Value, caveat: &Value| {

@@ -48,7 +48,7 @@ async fn create(server: &TestServer, name: &str) -> [u16; 3] {
     ]
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn new_identities_cannot_have_misleading_names() {
     let server = TestServer::for_journeys().await;
     server.create_realm("alpha").await;
@@ -69,7 +69,7 @@ async fn new_identities_cannot_have_misleading_names() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_existing_user_with_a_misleading_name_is_not_taken_for_the_other() {
     let server = TestServer::for_journeys().await;
     let (name, canonical) = ("uid=erin,ou=people,x", "id=erin,ou=user,ou=am-config");
@@ -110,7 +110,7 @@ async fn an_existing_user_with_a_misleading_name_is_not_taken_for_the_other() {
     assert_eq!(server.admin_get("/users/erin").await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_does_not_verify_the_address_of_another_user() {
     let server = TestServer::for_journeys().await;
     server.store_user("owner", json!({"mail": ["taken@example.com"]})).await;

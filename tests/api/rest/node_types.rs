@@ -11,7 +11,7 @@ fn node_type(service: &str) -> Value {
         "properties": {"operator": {"type": "STRING", "required": true}}, "later": {"added": 1}})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn node_types_are_kept_as_they_are() {
     let server = TestServer::new().await;
     let created = server.admin_send("PUT", &format!("{PATH}/alu-1"), node_type("alu")).await;

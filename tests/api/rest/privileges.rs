@@ -48,7 +48,7 @@ async fn status(server: &TestServer, session: &str, method: &str, path: &str) ->
 type Tried<'t> = (&'t str, &'t str, Right);
 
 /// Tries every privilege at every endpoint with every method: allowed exactly as in the table.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_privilege_opens_its_endpoints_over_http() {
     let server = setup().await;
     let session = ann(&server).await;
@@ -115,7 +115,7 @@ async fn every_privilege_opens_its_endpoints_over_http() {
 }
 
 /// Privileges apply in the realm of the login and below it, and come only from groups of that realm.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn privileges_reach_down_and_not_aside_or_up() {
     let server = setup().await;
     server.create_user(ROOT, "ann").await;
@@ -154,7 +154,7 @@ async fn privileges_reach_down_and_not_aside_or_up() {
 }
 
 /// G2: a privilege ends with the write that removes it; the session stays valid.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_taken_away_is_gone_at_once() {
     let server = setup().await;
     let session = ann(&server).await;
@@ -185,7 +185,7 @@ async fn what_is_taken_away_is_gone_at_once() {
 }
 
 /// A delegated administrator cannot gain further privileges.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nobody_climbs() {
     let server = setup().await;
     server.create_user(ROOT, "root-admin").await;
@@ -263,7 +263,7 @@ async fn nobody_climbs() {
 }
 
 /// Agents may evaluate policies in any realm, and nothing else.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn agents_evaluate_and_do_nothing_else() {
     let server = setup().await;
     let agent = server
@@ -295,7 +295,7 @@ async fn agents_evaluate_and_do_nothing_else() {
 }
 
 /// A policy for a group applies to users as long as they are members.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policies_for_a_group_speak_to_its_members() {
     let server = setup().await;
     server.create_user(ALPHA, "bob").await;

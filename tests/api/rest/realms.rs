@@ -15,7 +15,7 @@ async fn create(server: &TestServer, body: Value) -> (u16, String) {
     (reply.status, reply.json["message"].as_str().unwrap_or_default().to_owned())
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_realm_lives_and_dies() {
     let server = TestServer::new().await;
     let body = json!({"name": "alpha", "parentPath": "/", "active": true, "aliases": ["alpha.example.com"]});
@@ -55,7 +55,7 @@ async fn a_realm_lives_and_dies() {
 }
 
 /// G3: a new realm with the name of a deleted one inherits nothing from it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn everything_in_a_realm_goes_with_it() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;
@@ -70,7 +70,7 @@ async fn everything_in_a_realm_goes_with_it() {
     assert_eq!(server.admin_get("/realms/root/realms/alpha/users/demo").await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_top_level_realm_is_always_there() {
     let server = TestServer::new().await;
     let root = server.admin_get(&format!("{REALMS}/Lw")).await.json;
@@ -102,7 +102,7 @@ async fn the_top_level_realm_is_always_there() {
 }
 
 /// Validation errors.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_mistake_is_told_in_the_words_of_the_reference() {
     let server = TestServer::new().await;
     let without = |name: &str| {
@@ -170,7 +170,7 @@ async fn every_mistake_is_told_in_the_words_of_the_reference() {
     assert_eq!(stale.status, 412);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_alias_names_one_realm() {
     let server = TestServer::new().await;
     let aliased = |name: &str| json!({"name": name, "parentPath": "/", "active": true, "aliases": ["am.example.org"]});
@@ -183,7 +183,7 @@ async fn an_alias_names_one_realm() {
     assert_eq!(again.status, 200, "its own alias");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn templates_and_schemas_help_to_create() {
     let server = TestServer::new().await;
     let template = server.admin_send("POST", &format!("{REALMS}?_action=template"), json!({})).await;
@@ -195,7 +195,7 @@ async fn templates_and_schemas_help_to_create() {
 }
 
 /// An alias is unique. Of two realms that request it at the same time, the log decides which one gets it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_alias_names_one_realm_whoever_asks_when() {
     let server = TestServer::new().await;
     let create = |name: &str, aliases: Value| {
@@ -230,7 +230,7 @@ async fn an_alias_names_one_realm_whoever_asks_when() {
 
 /// Access to realms below the caller's own, but not to that realm itself, nor to aliases, which apply to the whole
 /// cluster.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn delegated_administrators_have_what_is_below() {
     let server = TestServer::new().await;
     for name in ["alpha", "gamma"] {
@@ -282,7 +282,7 @@ async fn delegated_administrators_have_what_is_below() {
     assert_eq!(send(&boss, "DELETE", &sub, json!({})).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_put_without_a_condition_creates_the_realm_that_it_describes() {
     let (server, path) = (TestServer::new().await, "/global-config/realms/L2FscGhh");
     let realm = |name: &str| json!({"_id": "L2FscGhh", "name": name, "parentPath": "/", "active": true, "aliases": []});
@@ -292,7 +292,7 @@ async fn a_put_without_a_condition_creates_the_realm_that_it_describes() {
     assert_eq!(server.admin_get(path).await.json["name"], "alpha");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_large_realm_is_removed_in_steps_and_its_successor_inherits_nothing() {
     let server = TestServer::new().await;
     server.create_realm("large").await;

@@ -40,7 +40,7 @@ fn names(reply: &Response) -> Vec<String> {
 }
 
 /// All requests.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_lives_and_dies() {
     let server = setup().await;
     let path = format!("{BASE}/{ID}");
@@ -92,7 +92,7 @@ async fn a_script_lives_and_dies() {
 }
 
 /// All errors.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_errors_of_the_table() {
     let server = setup().await;
     let with = |name: &str, value: Value| {
@@ -145,7 +145,7 @@ async fn the_errors_of_the_table() {
 }
 
 /// A script in use cannot be deleted.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_in_use_stays() {
     let server = setup().await;
     assert_eq!(put(&server, ID, script("Used", "1")).await.status, 201);
@@ -171,7 +171,7 @@ async fn a_script_in_use_stays() {
 }
 
 /// Filters and paging.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn filters_and_pages() {
     let server = setup().await;
     assert_eq!(put(&server, ID, script("Beta", "alpha < beta")).await.status, 201);
@@ -235,7 +235,7 @@ async fn filters_and_pages() {
 }
 
 /// Of two concurrent changes of a script one succeeds; an outdated revision fails.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn two_editors_do_not_both_win() {
     let server = setup().await;
     let created = put(&server, ID, script("Beta", "1")).await;
@@ -252,7 +252,7 @@ async fn two_editors_do_not_both_win() {
 }
 
 /// Names are unique: the log decides, regardless of a node's state. Deleting a script releases its name.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn of_two_scripts_with_one_name_one_is_made() {
     let server = setup().await;
     let (one, other) = (ID, "5d0c6a0e-3f1b-4a55-9c3e-2b7d1f0a9e12");
@@ -289,7 +289,7 @@ async fn of_two_scripts_with_one_name_one_is_made() {
 }
 
 /// Every realm has the shipped scripts and can change them.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn shipped_scripts_are_everywhere() {
     let server = setup().await;
     for shipped in SCRIPTS {
@@ -325,7 +325,7 @@ async fn shipped_scripts_are_everywhere() {
     assert_eq!(all.json["resultCount"], SCRIPTS.len());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn validate_compiles_and_runs_nothing() {
     let server = setup().await;
     let body =
@@ -351,7 +351,7 @@ async fn validate_compiles_and_runs_nothing() {
 }
 
 /// A test run has no effects, and needs the right to change scripts.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scripts_can_be_tested() {
     let server = setup().await;
     let mut stored = script("Office", "authorized = environment.get('place').contains('office')");
@@ -378,7 +378,7 @@ async fn scripts_can_be_tested() {
 }
 
 /// Libraries show their exports; the evaluator version depends on the context.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn libraries_and_evaluator_versions() {
     let server = setup().await;
     let mut library = script("Tools", "exports.plus = function (a, b) { return a + b }; exports.one = 1;");
@@ -420,7 +420,7 @@ async fn libraries_and_evaluator_versions() {
 }
 
 /// Contexts and engines.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn contexts_and_their_engines() {
     let server = setup().await;
     let scripting = "/global-config/services/scripting";
@@ -522,7 +522,7 @@ async fn contexts_and_their_engines() {
     assert_eq!(server.admin_get("/realms/root/realms/alpha/contexts/KITCHEN").await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_shipped_script_whose_id_is_no_uuid_can_be_changed() {
     let server = TestServer::new().await;
     let path = "/realms/root/scripts/58c824ae-84ed-4724-82cd-db128fc3f6c";

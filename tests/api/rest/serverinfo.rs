@@ -1,7 +1,7 @@
 use crate::support::TestServer;
 use serde_json::json;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn anybody_may_ask_what_the_server_is() {
     let server = TestServer::new().await;
     let info = server.rest_unversioned("GET", "/serverinfo/*").send().await;
@@ -23,7 +23,7 @@ async fn anybody_may_ask_what_the_server_is() {
 }
 
 /// Cookie domains of the service `platform` apply in every realm.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn cookie_domains_come_from_the_platform() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;
@@ -40,7 +40,7 @@ async fn cookie_domains_come_from_the_platform() {
     assert_eq!(server.rest("GET", "/serverinfo/*").send().await.json["domains"], json!([null]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_version_is_for_those_who_signed_in() {
     let server = TestServer::new().await;
     assert_eq!(server.rest("GET", "/serverinfo/version").send().await.error(), (401, "Access Denied"));

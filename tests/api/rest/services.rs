@@ -14,7 +14,7 @@ async fn setup() -> TestServer {
     server
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_provider_lives_and_dies() {
     let server = setup().await;
     assert_eq!(server.admin_get(PROVIDER).await.error(), (404, "Not Found"));
@@ -64,7 +64,7 @@ async fn a_provider_lives_and_dies() {
 }
 
 /// Each installation has its own salt, so that subjects of different installations cannot be linked.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_salt_is_ones_own() {
     let server = setup().await;
     server.admin_send("PUT", PROVIDER, json!({})).await;
@@ -85,7 +85,7 @@ async fn the_salt_is_ones_own() {
     assert_eq!(salt("/alpha"), before);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_a_provider_cannot_be_is_refused() {
     let server = setup().await;
     for (section, name, value, label) in [
@@ -107,7 +107,7 @@ async fn what_a_provider_cannot_be_is_refused() {
     assert_eq!(newer.json["aiAgentsConfig"], json!({"x": [1]}), "what newer releases have is kept");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn services_are_listed() {
     let server = setup().await;
     let act = |parent: &'static str, action: &'static str| {
@@ -165,7 +165,7 @@ async fn services_are_listed() {
 }
 
 /// For every service: it can be written back as it was read, and its schema lists all members.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_service_round_trips() {
     let server = setup().await;
     for service in quorate_rest::services::TABLE {
@@ -206,7 +206,7 @@ async fn every_service_round_trips() {
 }
 
 /// The cluster's defaults apply until a realm creates the service; then they are copied.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn realms_take_the_defaults_of_the_cluster_at_creation() {
     let server = setup().await;
     let global = format!("{GLOBAL}/oauth-oidc");
@@ -244,7 +244,7 @@ async fn realms_take_the_defaults_of_the_cluster_at_creation() {
 }
 
 /// The default values that the API shows are the ones that apply: setting them explicitly changes nothing.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_default_that_is_said_is_the_one_that_held_before() {
     let server = setup().await;
     let alpha = RealmPath::from("/alpha");
@@ -265,7 +265,7 @@ async fn a_default_that_is_said_is_the_one_that_held_before() {
 }
 
 /// AM's defaults, overridden by the cluster's values, overridden by the realm's.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_holds_in_a_realm_is_its_own_then_the_clusters_then_the_default() {
     let server = setup().await;
     let alpha = RealmPath::from("/alpha");
@@ -315,7 +315,7 @@ async fn what_holds_in_a_realm_is_its_own_then_the_clusters_then_the_default() {
 }
 
 /// Two administrators write the same revision, also before the first write.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn of_two_first_writers_of_a_global_service_one_wins() {
     let server = setup().await;
     let path = format!("{GLOBAL}/platform");
@@ -334,7 +334,7 @@ async fn of_two_first_writers_of_a_global_service_one_wins() {
 }
 
 /// Only administrators have access to services, agents, groups and keys.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nobody_else_configures_anything() {
     let server = setup().await;
     let user = json!({"username": "demo", "userpassword": "correct horse"});
@@ -408,7 +408,7 @@ async fn nobody_else_configures_anything() {
 }
 
 /// Configuration in the format of AM's tools. [`quorate_oauth2::cors`] tests its effect.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn cors_is_configured_as_elsewhere() {
     let server = setup().await;
     let service = server.admin_get(&format!("{GLOBAL}/CorsService")).await.json;
@@ -432,7 +432,7 @@ async fn cors_is_configured_as_elsewhere() {
 }
 
 /// The password of a mail server is stored encrypted and never shown. `null` keeps it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn realms_have_mail_servers_and_templates() {
     let server = setup().await;
     let (alpha, service) = (RealmPath::from("/alpha"), format!("{SERVICES}/email"));
@@ -481,7 +481,7 @@ async fn realms_have_mail_servers_and_templates() {
 }
 
 /// The requests of frodo and of AM's console.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn realms_have_other_providers() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;
@@ -527,7 +527,7 @@ async fn realms_have_other_providers() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scripted_issuers_are_kept_below_the_provider() {
     let server = setup().await;
     let path = format!("{PROVIDER}/scriptedJwtIssuers/things");

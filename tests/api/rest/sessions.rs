@@ -75,7 +75,7 @@ async fn later(server: &TestServer, seconds: u64) {
     server.app.tick().await.expect("ticks");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_collection_has_versions_actions_and_queries_and_nothing_else() {
     let server = setup().await;
     let token = login(&server, "demo").await;
@@ -102,7 +102,7 @@ async fn the_collection_has_versions_actions_and_queries_and_nothing_else() {
 }
 
 /// Browsers can send a cookie of the host and one of its domain, the older one first.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_old_cookie_beside_the_new_one_does_no_harm() {
     let server = setup().await;
     let (former, token) = (login(&server, "other").await, login(&server, "demo").await);
@@ -117,7 +117,7 @@ async fn an_old_cookie_beside_the_new_one_does_no_harm() {
 }
 
 /// All results of `validate`, and the four ways to send a token.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn validate_tells_anyone_who_has_a_token_that_it_lives() {
     let server = setup().await;
     let token = login(&server, "demo").await;
@@ -150,7 +150,7 @@ async fn validate_tells_anyone_who_has_a_token_that_it_lives() {
     assert_eq!(wrong.error(), (400, "tokenId must be a string"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn get_session_info_has_the_recorded_layout() {
     let server = setup().await;
     let token = login(&server, "demo").await;
@@ -192,7 +192,7 @@ async fn get_session_info_has_the_recorded_layout() {
 }
 
 /// Permissions for `refresh`, and how often the use of a session is recorded.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn uses_are_noted_at_most_once_a_minute_and_refresh_is_for_owners() {
     let server = setup().await;
     let (token, other) = (login(&server, "demo").await, login(&server, "other").await);
@@ -233,7 +233,7 @@ async fn uses_are_noted_at_most_once_a_minute_and_refresh_is_for_owners() {
 }
 
 /// A logout is final, and removes the browser's cookie.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn logout_is_final_and_takes_the_cookie_back() {
     let server = setup().await;
     let token = login(&server, "demo").await;
@@ -260,7 +260,7 @@ async fn logout_is_final_and_takes_the_cookie_back() {
 }
 
 /// A handle can end a session but is not a token.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_handle_ends_a_session_and_is_no_token() {
     let server = setup().await;
     let (token, other) = (login(&server, "demo").await, login(&server, "other").await);
@@ -289,7 +289,7 @@ async fn a_handle_ends_a_session_and_is_no_token() {
     assert_eq!(many.status, 400);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn logout_by_user_ends_all_sessions_of_that_user() {
     let server = setup().await;
     let tokens = [login(&server, "demo").await, login(&server, "demo").await];
@@ -310,7 +310,7 @@ async fn logout_by_user_ends_all_sessions_of_that_user() {
 }
 
 /// Properties must be allowed by the realm and not be protected; owners and administrators may change them.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn properties_are_those_that_the_realm_allows() {
     let server = setup().await;
     let (token, other) = (login(&server, "demo").await, login(&server, "other").await);
@@ -345,7 +345,7 @@ async fn properties_are_those_that_the_realm_allows() {
 }
 
 /// All actions of version 1, with the token in query, path, cookie and header.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn version_1_asks_one_question_at_a_time() {
     let server = setup().await;
     let token = login(&server, "demo").await;
@@ -401,7 +401,7 @@ async fn version_1_asks_one_question_at_a_time() {
     assert_eq!(ask("validate").await.json, json!({"valid": false}));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn version_1_lists_by_query_id() {
     let server = setup().await;
     let token = login(&server, "demo").await;
@@ -421,7 +421,7 @@ async fn version_1_lists_by_query_id() {
 }
 
 /// Rules for queries.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_query_names_a_realm_and_finds_only_what_it_may() {
     let server = setup().await;
     let first = login(&server, "demo").await;
@@ -506,7 +506,7 @@ async fn a_query_names_a_realm_and_finds_only_what_it_may() {
 }
 
 /// A query only reads matching sessions, through indexes.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_owner_finds_sessions_of_one_user_by_themselves() {
     let server = setup().await;
     for _ in 0..3 {
@@ -524,7 +524,7 @@ async fn the_owner_finds_sessions_of_one_user_by_themselves() {
 }
 
 /// G7: without quorum, all requests fail.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn without_quorum_no_session_is_known_or_ended() {
     let server = setup().await;
     let token = login(&server, "demo").await;
@@ -539,7 +539,7 @@ async fn without_quorum_no_session_is_known_or_ended() {
 
 /// `SessionPropertyModifyAccess` only allows access to properties; administrators of a realm may do everything in it.
 /// Users with more privileges than the caller are protected.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn privileges_reach_as_far_as_they_say() {
     let server = setup().await;
     let group = async |name: &str, member: &str, privilege: &str| {
@@ -582,7 +582,7 @@ async fn privileges_reach_as_far_as_they_say() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_search_in_pieces_finds_each_session_once_and_none_of_others() {
     const PIECE: usize = 3;
     let server = setup().await;

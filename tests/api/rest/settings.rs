@@ -14,7 +14,7 @@ async fn set(server: &TestServer, settings: Value) -> Response {
 }
 
 /// The service on a new installation, and its valid values.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_service_is_always_there() {
     let server = TestServer::new().await;
     let fresh = server.admin_get(PATH).await;
@@ -48,7 +48,7 @@ async fn the_service_is_always_there() {
     assert_eq!(schema.json["properties"]["descriptionsState"]["enum"], json!(["STATIC", "DYNAMIC", "DISABLED"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn who_names_no_version_gets_the_configured_one() {
     let server = TestServer::new().await;
     let version = |header: Option<&'static str>| {
@@ -76,7 +76,7 @@ async fn who_names_no_version_gets_the_configured_one() {
 }
 
 /// The warning for requests without a version, and the agent that it names.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn callers_without_a_version_are_warned_when_that_is_wanted() {
     let server = TestServer::new().await;
     set(&server, json!({"warningHeader": true})).await;
@@ -89,7 +89,7 @@ async fn callers_without_a_version_are_warned_when_that_is_wanted() {
 }
 
 /// The CSRF check can be disabled. Enabling it takes effect at once.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_check_of_origin_can_be_switched_off() {
     let server = TestServer::new().await;
     let forged = || server.rest_unversioned("POST", "/users?_action=idFromSession").session(&server.admin).send();
@@ -105,7 +105,7 @@ async fn the_check_of_origin_can_be_switched_off() {
 }
 
 /// API descriptors require a session, and can be disabled.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn descriptors_are_about_what_is_registered() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;
@@ -166,7 +166,7 @@ async fn realm_at(server: &TestServer, host: &str, path: &str) -> String {
 }
 
 /// Requests below the realm of the host, and the precedence of the forms.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_host_is_a_realm() {
     let server = TestServer::new().await;
     realm_with_alias(&server, "Alpha", "/", "alpha.example.com").await;
@@ -224,7 +224,7 @@ async fn a_host_is_a_realm() {
 }
 
 /// The check of hosts is disabled by default. If enabled, a host must be our own, configured, or an alias.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn hosts_that_are_not_ours_are_refused_where_that_is_configured() {
     let front = SiteSettings { valid_hosts: vec!["am.internal".into()], ..testing::site_settings() };
     let server = TestServer::with_site(front).await;
@@ -247,7 +247,7 @@ async fn realm_with_alias_at(server: &TestServer, host: &str, name: &str, alias:
 }
 
 /// Transaction ids of callers are only used where they are trusted.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn transaction_ids_of_callers_count_where_they_are_trusted() {
     let front = SiteSettings { trust_transaction_ids: true, ..testing::site_settings() };
     let server = TestServer::with_site(front).await;
@@ -263,7 +263,7 @@ async fn transaction_ids_of_callers_count_where_they_are_trusted() {
 }
 
 /// Plain endpoints also use the configured default version.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn plain_endpoints_have_the_configured_version() {
     let server = TestServer::new().await;
     let authenticate = async |header: Option<&str>| {
@@ -290,7 +290,7 @@ async fn plain_endpoints_have_the_configured_version() {
 }
 
 /// The service appears in the list of services.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_service_is_among_the_services() {
     let server = TestServer::new().await;
     let services = "/global-config/services";

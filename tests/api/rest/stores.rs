@@ -32,7 +32,7 @@ fn published(server: &TestServer) -> Vec<Value> {
     server.app.ring().expect("keys").published().map(|key| key["kid"].clone()).collect()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_store_and_its_mappings_are_those_of_the_reference() {
     let server = TestServer::new().await;
     let store = server.admin_get(STORE).await;
@@ -85,7 +85,7 @@ async fn the_store_and_its_mappings_are_those_of_the_reference() {
 }
 
 /// Key rotation: the new key signs; signatures of the old one are valid until it is removed.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_label_is_rotated() {
     let server = TestServer::new().await;
     let (tokens, es256) = (Purpose::ClientBasedTokens, Algorithm::ES256);
@@ -137,7 +137,7 @@ async fn a_label_is_rotated() {
 
 /// Rotation of the internal key: the active key signs; data signed by the old one is readable until that key is
 /// deleted.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_internal_key_is_rotated() {
     let server = TestServer::new().await;
     let sign = || {
@@ -157,7 +157,7 @@ async fn the_internal_key_is_rotated() {
     assert_eq!(refused.status, 409);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_cannot_be_mapped_is_refused() {
     let server = TestServer::new().await;
     let before = server.admin_get(STORE).await.json;
@@ -202,7 +202,7 @@ async fn what_cannot_be_mapped_is_refused() {
 }
 
 /// G5: private keys are never returned.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_key_is_shown() {
     let server = TestServer::new().await;
     let ring =
@@ -226,7 +226,7 @@ async fn no_key_is_shown() {
 }
 
 /// Nobody may get a signature of a key that he cannot know yet.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_planned_rotation_publishes_waits_signs_and_retires() {
     let server = TestServer::new().await;
     let (tokens, es256) = (Purpose::ClientBasedTokens, Algorithm::ES256);
@@ -263,7 +263,7 @@ async fn a_planned_rotation_publishes_waits_signs_and_retires() {
 }
 
 /// G10: release 0.1 made no such key.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_key_that_decrypts_is_added_to_an_old_ring_is_rotated_and_never_signs() {
     use quorate_crypto::{
         jose::{KeySet, PublicKey, jwe::Encryption},

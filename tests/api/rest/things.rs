@@ -62,7 +62,7 @@ fn signed(key: &DeviceKey, query: &str, nonce: impl Into<Value>, session: &str, 
     key.sign(json!({"aud": url, "nonce": nonce.into(), "typ": "JWT"}), &body)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_thing_signs_its_requests() {
     let thing = Thing::new().await;
     let (session, key) = (thing.session(true).await, &thing.key);
@@ -97,7 +97,7 @@ async fn a_thing_signs_its_requests() {
     assert_eq!(send("POST", GET_TOKEN, ask(key, GET_TOKEN, json!(2), &session)).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_thing_ends_its_session() {
     let thing = Thing::new().await;
     let (session, other) = (thing.session(true).await, thing.session(true).await);
@@ -118,7 +118,7 @@ async fn a_thing_ends_its_session() {
     assert_eq!(send("validate", 0, &other, &thing.key).await.0, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_thing_gets_tokens_of_its_client() {
     let thing = Thing::new().await;
     let session = thing.session(false).await;
@@ -144,7 +144,7 @@ async fn a_thing_gets_tokens_of_its_client() {
     assert_ne!(ask("get_access_token", json!({})).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_things_call_it() {
     let thing = Thing::new().await;
     let demo = thing.server.login().await;

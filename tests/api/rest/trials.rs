@@ -9,7 +9,7 @@ async fn begin(server: &TestServer) -> String {
     format!("/global-config/trials/{}", begun.json["_id"].as_str().expect("an id"))
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_trial_decides_as_in_earnest_and_changes_nothing() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;
@@ -54,7 +54,7 @@ async fn begin_for(server: &TestServer, purpose: &str) -> String {
     format!("{PATH}/{}", begun.json["_id"].as_str().expect("an id"))
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_commit_makes_all_changes_or_none() {
     let server = TestServer::new().await;
     server.create_user("/realms/root", "ann").await;
@@ -85,7 +85,7 @@ async fn a_commit_makes_all_changes_or_none() {
     assert_eq!(commit("apply", None).await, (200, 200, json!("files@example.com")));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn trials_are_few_and_their_owners_own() {
     let server = TestServer::new().await;
     server.create_user("/realms/root", "ann").await;

@@ -29,7 +29,7 @@ fn demo() -> Value {
     json!({"username": "Demo", "userpassword": "correct horse", "mail": "demo@example.com", "givenName": ["Demo"]})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_hash_never_becomes_a_password() {
     let server = setup().await;
     assert_eq!(create(&server, json!({"username": "demo", "userpassword": "{my}pa$$word$1"})).await.0, 201);
@@ -58,7 +58,7 @@ async fn a_hash_never_becomes_a_password() {
     assert_eq!(server.admin_get(&format!("{USERS}/new")).await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_user_lives_and_dies() {
     let server = setup().await;
     let created = server.admin_send("POST", &format!("{USERS}?_action=create"), demo()).await;
@@ -98,7 +98,7 @@ async fn a_user_lives_and_dies() {
     assert_eq!(old.json["success"], "true");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn users_are_found() {
     let server = setup().await;
     for (name, mail) in [("alice", "a@x.org"), ("albert", "b@y.org"), ("bob", "al@z.org")] {
@@ -130,7 +130,7 @@ async fn users_are_found() {
 }
 
 /// AM's error texts.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_mistake_is_told_in_the_words_of_the_reference() {
     let server = setup().await;
     let secret = json!("correct horse");
@@ -195,7 +195,7 @@ async fn every_mistake_is_told_in_the_words_of_the_reference() {
 }
 
 /// G5: neither the password nor its hash is returned, and the password is not written to the log.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_password_is_never_shown() {
     let server = setup().await;
     create(&server, demo()).await;
@@ -218,7 +218,7 @@ async fn a_password_is_never_shown() {
 }
 
 /// A change of password or status ends all sessions for good.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn sessions_die_with_the_password_and_with_the_status() {
     let server = setup().await;
     create(&server, demo()).await;
@@ -245,7 +245,7 @@ async fn sessions_die_with_the_password_and_with_the_status() {
     assert_eq!(own(session).await, 401, "nor with a namesake");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn users_see_themselves_and_nobody_else() {
     let server = setup().await;
     create(&server, demo()).await;
@@ -263,7 +263,7 @@ async fn users_see_themselves_and_nobody_else() {
     assert_eq!(server.rest("POST", &format!("{USERS}?_action=idFromSession")).send().await.status, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_user_changes_the_own_password() {
     let server = setup().await;
     create(&server, demo()).await;
@@ -292,7 +292,7 @@ async fn a_user_changes_the_own_password() {
 }
 
 /// The built-in administrator cannot be deleted or disabled.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_administrator_is_neither_deleted_nor_disabled() {
     let server = TestServer::new().await;
     let path = "/realms/root/users/amAdmin";
@@ -304,7 +304,7 @@ async fn the_administrator_is_neither_deleted_nor_disabled() {
 }
 
 /// By an action that needs the old password, by a PATCH, or by a PUT.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_administrator_changes_the_own_password() {
     let mut server = TestServer::new().await;
     let path = "/realms/root/users/amAdmin";
@@ -334,7 +334,7 @@ async fn the_administrator_changes_the_own_password() {
 }
 
 /// An accented letter can be one or two characters, depending on the keyboard.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn names_are_the_same_however_they_are_typed() {
     let server = setup().await;
     let (one, two) = ("ren\u{e9}", "rene\u{301}");
@@ -354,7 +354,7 @@ async fn names_are_the_same_however_they_are_typed() {
 }
 
 /// Permissions for each attribute, and the attributes that need the current password.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn users_write_what_is_theirs() {
     let server = setup().await;
     create(&server, demo()).await;
@@ -405,7 +405,7 @@ async fn users_write_what_is_theirs() {
 }
 
 /// Differences between versions.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn versions_differ_as_told() {
     let server = setup().await;
     create(&server, demo()).await;
@@ -440,7 +440,7 @@ async fn versions_differ_as_told() {
 }
 
 /// Self-service is disabled, also for unauthenticated callers, with AM's error text.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nobody_serves_himself() {
     let server = setup().await;
     let ask = |action: &str, body: Value| {
@@ -473,7 +473,7 @@ async fn nobody_serves_himself() {
 }
 
 /// G3: revoked applications stay revoked.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn applications_of_a_user_are_listed_and_revoked_for_good() {
     use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id};
     use quorate_raft::{
@@ -599,7 +599,7 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
 }
 
 /// Administrators can only replace the password and the security questions by PATCH.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn patching_is_for_administrators_and_two_members() {
     let server = setup().await;
     create(&server, demo()).await;
@@ -652,7 +652,7 @@ async fn patching_is_for_administrators_and_two_members() {
 }
 
 /// A user without a password cannot sign in until one is set.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_password_may_come_later() {
     let server = setup().await;
     let user = json!({"username": "later", "userpassword": null});
@@ -668,7 +668,7 @@ async fn a_password_may_come_later() {
 }
 
 /// A long list, searched on another thread and sent in chunks, has the same content as a short one.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_long_list_is_whole() {
     let server = setup().await;
     let count = 2500;

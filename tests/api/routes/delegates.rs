@@ -49,7 +49,7 @@ async fn walk_as_delegate(server: &TestServer, lists: &[&str], is_skipped: impl 
     walk.finish();
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_rest_route_rejects_the_member_of_another_team_unless_it_is_listed() {
     let server = setup_for_delegates(&[]).await;
     let team = json!({"prefix": "shop-", "members": [{"group": "walkers"}]});
@@ -57,7 +57,7 @@ async fn every_rest_route_rejects_the_member_of_another_team_unless_it_is_listed
     walk_as_delegate(&server, &["team-member.txt"], |_| false).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_rest_route_rejects_an_owner_unless_it_is_listed() {
     let server = setup_for_delegates(&[]).await;
     let owned = json!({"scopes": ["read"], "owners": [{"group": "walkers"}]});
@@ -73,14 +73,14 @@ async fn every_rest_route_rejects_an_owner_unless_it_is_listed() {
     walk_as_delegate(&server, &["owner.txt", "team-member.txt"], is_own).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_rest_route_rejects_the_help_desk_unless_it_is_listed() {
     let server = setup_for_delegates(&["HelpDesk"]).await;
     walk_as_delegate(&server, &["help-desk.txt"], |probe| probe.target.contains("/users") && is_description(probe))
         .await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_read_only_administrator_reads_everything_and_changes_nothing() {
     let server = setup_for_delegates(&["ReadOnlyAdmin"]).await;
     let session = server.session_of("/", Kind::User, "nobody").await;
@@ -91,7 +91,7 @@ async fn a_read_only_administrator_reads_everything_and_changes_nothing() {
     walk_as_delegate(&server, &["read-only.txt"], is_read).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_for_reading_changes_nothing_even_for_an_administrator() {
     let server = setup_for_delegates(&["RealmAdmin"]).await;
     let core = json!({"scopes": ["quorate:read"]});

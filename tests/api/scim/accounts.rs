@@ -20,7 +20,7 @@ impl Provider {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_listed_clients_set_passwords() {
     let it = Provider::new().await;
     let ann = it.create("Users", json!({"userName": "ann", "password": PASSWORD})).await;
@@ -40,7 +40,7 @@ async fn only_listed_clients_set_passwords() {
     assert_eq!(it.finding("security.scimPasswordClients").await, None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn clients_in_a_realm_of_an_earlier_release_set_passwords_and_are_reported() {
     let it = Provider::new().await;
     it.server.write("/alpha", Kind::Service, "authentication", json!({})).await;
@@ -50,7 +50,7 @@ async fn clients_in_a_realm_of_an_earlier_release_set_passwords_and_are_reported
     assert!(it.finding("security.scimPasswordClients").await.expect("a finding").contains("entra"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_adopts_the_account_that_an_administrator_has_created() {
     let it = Provider::new().await;
     it.server.create_user("/alpha", "ann").await;
@@ -62,7 +62,7 @@ async fn a_client_adopts_the_account_that_an_administrator_has_created() {
     assert_eq!(it.login_status("ann").await, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_unverified_address_matches_no_filter() {
     let it = Provider::new().await;
     let typed = json!({"userpassword": PASSWORD, "mail": "new@example.com", "unverifiedMail": "new@example.com"});
@@ -83,7 +83,7 @@ async fn an_unverified_address_matches_no_filter() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_leaver_gets_another_external_id_only_if_an_administrator_allows_it() {
     let it = Provider::new().await;
     let ann = it.create("Users", json!({"userName": "ann", "externalId": "nickname"})).await;
@@ -102,7 +102,7 @@ async fn a_leaver_gets_another_external_id_only_if_an_administrator_allows_it() 
     assert!(it.server.admin_get("/alpha/users/ann").await.json["scimAdoption"].is_null());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_blocked_user_gets_no_other_external_id_even_if_it_had_none() {
     let it = Provider::new().await;
     let set_active = |active: bool| json!([{"op": "replace", "path": "active", "value": active}]);
@@ -136,7 +136,7 @@ async fn a_blocked_user_gets_no_other_external_id_even_if_it_had_none() {
     assert_eq!(reuse(&path, "earlier").await, 200, "the activation has not used up the permission");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn another_external_id_ends_the_sessions() {
     let it = Provider::new().await;
     let ann = it.create("Users", json!({"userName": "ann", "externalId": "1"})).await;
@@ -149,7 +149,7 @@ async fn another_external_id_ends_the_sessions() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn users_share_an_external_id_if_no_provider_signs_them_in_by_it() {
     let it = Provider::new().await;
     for name in ["john@example.com", "john@example.net"] {
@@ -157,7 +157,7 @@ async fn users_share_an_external_id_if_no_provider_signs_them_in_by_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_person_returns_under_a_new_name_if_an_administrator_allows_it() {
     let it = Provider::with_login().await;
     let ann = it.create("Users", json!({"userName": "ann", "externalId": "1", "active": false})).await;
@@ -170,7 +170,7 @@ async fn a_person_returns_under_a_new_name_if_an_administrator_allows_it() {
     assert_eq!(it.server.admin_get("/alpha/users/ann.married").await.json["inetUserStatus"], json!(["Active"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_deactivation_ends_an_unused_permission_to_adopt() {
     let it = Provider::new().await;
     let ann = it.create("Users", json!({"userName": "ann", "externalId": "1"})).await;
@@ -181,7 +181,7 @@ async fn a_deactivation_ends_an_unused_permission_to_adopt() {
     assert_eq!(it.send("PUT", &ann, json!({"userName": "ann", "externalId": "2", "active": true})).await.status, 409);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn two_users_do_not_get_the_external_id_by_which_they_sign_in() {
     let it = Provider::with_login().await;
     it.create("Users", json!({"userName": "ann", "externalId": "1"})).await;

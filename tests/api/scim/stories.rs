@@ -137,7 +137,7 @@ impl Company {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_employee_in_entra_id_joins_moves_and_leaves() {
     const OID: &str = "6f1c2b7e-41d9-4a53-8c0e-2d7b9a35e614";
     const NEXT_OID: &str = "b83d04a9-7c15-4e62-9f38-51a6c0e7d2f4";
@@ -208,7 +208,7 @@ async fn an_employee_in_entra_id_joins_moves_and_leaves() {
     assert_eq!(it.identity(&ada).await, None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_employee_in_okta_joins_moves_and_leaves() {
     let it = Company::new("okta", json!({"scimClient": "okta"})).await;
     let person = |id: &str| Person(json!({"sub": id, "preferred_username": "ada"}));

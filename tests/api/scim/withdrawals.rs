@@ -21,7 +21,7 @@ impl Provider {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_deactivation_takes_effect_although_the_rest_of_its_request_fails() {
     let it = Provider::new().await;
     it.allow_passwords(&["entra"]).await;
@@ -66,7 +66,7 @@ async fn a_deactivation_takes_effect_although_the_rest_of_its_request_fails() {
     assert!(risk.contains("client entra") && risk.contains("Count: 13") && risk.contains("emails must be"), "{risk}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn unknown_attributes_are_ignored_and_reported() {
     let it = Provider::new().await;
     let user = json!({"userName": "ann", "name": {"givenName": "Ann", "initials": "A"}, (CUSTOM): {"badge": "7"},
@@ -95,7 +95,7 @@ async fn unknown_attributes_are_ignored_and_reported() {
     assert!(it.finding("scimWrites").await.expect("a finding").contains("POST"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_ordinary_scope_only_deactivates_a_privileged_user_whom_scim_has_provisioned() {
     let it = Provider::new().await;
     let ann = it.create("Users", json!({"userName": "ann"})).await;
@@ -118,7 +118,7 @@ async fn the_ordinary_scope_only_deactivates_a_privileged_user_whom_scim_has_pro
     assert_eq!(it.blocks("local").await, Value::Null);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn active_is_the_block_of_one_client() {
     let mut it = Provider::new().await;
     let ann = it.create("Users", json!({"userName": "ann", "externalId": "1"})).await;
@@ -136,7 +136,7 @@ async fn active_is_the_block_of_one_client() {
     assert_eq!(it.blocks("ann").await, json!(["scim:entra"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_stale_version_prevents_a_deactivation() {
     let it = Provider::new().await;
     let ann = it.create("Users", json!({"userName": "ann"})).await;
@@ -146,7 +146,7 @@ async fn a_stale_version_prevents_a_deactivation() {
     assert_eq!(it.blocks("ann").await, Value::Null);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn members_are_removed_in_every_form() {
     let it = Provider::new().await;
     let mut users = Vec::new();
@@ -176,7 +176,7 @@ async fn members_are_removed_in_every_form() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_privileged_group_that_cannot_be_deleted_loses_the_members_from_scim() {
     let it = Provider::new().await;
     let ann = it.create("Users", json!({"userName": "ann"})).await;

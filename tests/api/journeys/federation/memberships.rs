@@ -26,7 +26,7 @@ async fn groups_after_login(company: &Company, mut claims: Value) -> String {
     company.groups("ada")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn memberships_and_addresses_end_with_the_link() {
     let names: Vec<String> = (0..9).map(|number| format!("g{number}")).collect();
     let mappings: Vec<String> = names.iter().map(|name| format!("all={name}")).collect();
@@ -49,7 +49,7 @@ async fn memberships_and_addresses_end_with_the_link() {
     assert_eq!(user["_rev"], written["_rev"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn memberships_end_with_their_mapping_and_their_provider() {
     let company = with_member().await;
     company.sweep().await;
@@ -64,7 +64,7 @@ async fn memberships_end_with_their_mapping_and_their_provider() {
     assert_eq!(company.groups("ada"), "");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_login_ends_the_memberships_of_a_provider_that_decides_none() {
     let company = with_member().await;
     company.admin("PUT", PROVIDER, json!({"groupsClaim": null, "groupMappings": []})).await;
@@ -72,7 +72,7 @@ async fn a_login_ends_the_memberships_of_a_provider_that_decides_none() {
     assert_eq!(groups_after_login(&company, json!({"groups": ["it"]})).await, "");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn memberships_from_a_directory_end_with_its_mapping_or_its_alias() {
     const MODULE: &str = "ldap/Staff";
     let company = with_member().await;
@@ -94,7 +94,7 @@ async fn memberships_from_a_directory_end_with_its_mapping_or_its_alias() {
     assert_eq!(company.groups("lee"), "");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn memberships_expire_without_a_complete_login() {
     let company = with_member().await;
     company.admin("PUT", "realm-config/authentication", json!({"security": {"providerGroupsLifetime": 100}})).await;
@@ -111,7 +111,7 @@ async fn memberships_expire_without_a_complete_login() {
     assert_eq!(groups_after_login(&company, json!({"groups": ["it"]})).await, "admins");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_incomplete_response_changes_no_membership() {
     let company = with_member().await;
 
@@ -128,7 +128,7 @@ async fn an_incomplete_response_changes_no_membership() {
     assert_eq!(groups_after_login(&company, json!({})).await, "");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_mapping_stays_with_its_group() {
     let company = Company::new(json!({"groupsClaim": "groups"})).await;
     let create = async |name: &str| {
@@ -154,7 +154,7 @@ async fn a_mapping_stays_with_its_group() {
     assert_eq!(groups_after_login(&company, claims).await, "payroll~~2");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_mapping_can_be_tried() {
     const ACTION: &str = "users?_action=tryMapping";
     let company = with_member().await;
@@ -183,7 +183,7 @@ async fn a_mapping_can_be_tried() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn addresses_become_unverified_when_their_provider_is_deleted() {
     let company = Company::new(json!({})).await;
     company.admin("PUT", "realm-config/services/SocialIdentityProviders", json!({"acceptVerifiedMail": true})).await;
@@ -197,7 +197,7 @@ async fn addresses_become_unverified_when_their_provider_is_deleted() {
     assert_eq!(company.read("users/ada").await["unverifiedMail"], json!(["ada@example.com"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_null_in_the_profile_does_not_override_the_groups_of_the_id_token() {
     let company = with_member().await;
     let step = company.server.authenticate_in(REALM, &named("Social")).send().await;

@@ -7,7 +7,7 @@ fn ada() -> Value {
     json!({"sub": "00u1", "preferred_username": "ada"})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_the_provisioned_user_signs_in() {
     let company = Company::new(json!({"scimClient": "hr"})).await;
     assert_eq!(company.login(ada()).await, None, "before provisioning");
@@ -24,7 +24,7 @@ async fn only_the_provisioned_user_signs_in() {
     assert_eq!(company.user("ada"), None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_node_with_its_own_settings_follows_the_provider_of_its_name() {
     let company = Company::new(json!({"scimClient": "hr"})).await;
     let at = |path: &str| format!("{}/{path}", company.provider.url);
@@ -40,7 +40,7 @@ async fn a_node_with_its_own_settings_follows_the_provider_of_its_name() {
     assert_eq!(company.login_with("Older", ada()).await.as_deref(), Some("ada@example.com"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_link_of_a_duplicate_moves_to_the_provisioned_user() {
     let company = Company::new(json!({})).await;
     assert_eq!(company.login(ada()).await.as_deref(), Some("ada"));
@@ -53,7 +53,7 @@ async fn the_link_of_a_duplicate_moves_to_the_provisioned_user() {
     assert_eq!(company.links("ada"), Value::Null);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_user_name_that_passes_to_another_person_opens_no_former_account() {
     let settings = json!({"scimClient": "hr", "scimAttribute": "userName", "scimClaim": "preferred_username"});
     let company = Company::new(settings).await;
@@ -70,7 +70,7 @@ async fn a_user_name_that_passes_to_another_person_opens_no_former_account() {
     assert_eq!(company.login(person("first")).await.as_deref(), Some("sam"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_provider_with_another_issuer_inherits_no_links() {
     let mut company = Company::new(json!({})).await;
     assert_eq!(company.login(ada()).await.as_deref(), Some("ada"));
@@ -97,7 +97,7 @@ async fn a_provider_with_another_issuer_inherits_no_links() {
     assert_eq!(company.login(other_person).await.as_deref(), Some("eve"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_journey_gives_a_federated_user_no_password_unless_the_realm_allows_it() {
     let company = Company::new(json!({})).await;
     company.login(ada()).await.expect("a new user");
@@ -151,7 +151,7 @@ impl Company {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scim_adopts_the_account_from_a_first_login_of_the_same_person() {
     let company = Company::new(json!({})).await;
     company.login(ada()).await.expect("a new user");
@@ -167,7 +167,7 @@ async fn scim_adopts_the_account_from_a_first_login_of_the_same_person() {
     assert_eq!(company.scim_status("PUT", &user, other_person).await, 409, "she has signed in with the first value");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_second_scim_client_does_not_lock_out_users_of_an_earlier_release() {
     let company = Company::new(json!({"scimClient": "hr"})).await;
     company.provision_without_client("recorded").await;
@@ -185,7 +185,7 @@ async fn a_second_scim_client_does_not_lock_out_users_of_an_earlier_release() {
     assert!(company.review().await.contains("them: late, linked."));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_mistyped_scim_client_is_reported() {
     let company = Company::new(json!({"scimClient": "rh"})).await;
     assert!(company.review().await.contains("employer (rh)"));

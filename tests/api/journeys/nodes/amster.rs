@@ -27,7 +27,7 @@ fn signed(key: &DeviceKey, step: &Response, more: &Value) -> String {
     key.sign(json!({"kid": key.kid}), &claims)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_owner_of_a_key_signs_in() {
     let server = TestServer::for_journeys().await;
     let (key, other) = (DeviceKey::new("k"), DeviceKey::new("k"));
@@ -60,7 +60,7 @@ async fn the_owner_of_a_key_signs_in() {
 }
 
 /// Nobody reads files of the server by writing a tree.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_path_is_no_key() {
     let server = TestServer::for_journeys().await;
     for keys in ["", "/home/am/.ssh/authorized_keys"] {
@@ -69,7 +69,7 @@ async fn a_path_is_no_key() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_key_does_not_change_who_has_signed_in() {
     let server = TestServer::for_journeys().await;
     let key = DeviceKey::new("k");

@@ -82,7 +82,7 @@ fn bound(server: &TestServer) -> Vec<Value> {
     server.profile("demo").get(BOUND_DEVICES).and_then(Value::as_array).cloned().unwrap_or_default()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_app_is_bound_to_a_user_and_signs_for_them() {
     let server = TestServer::for_journeys().await;
     let (key, other) = (DeviceKey::new("k1"), DeviceKey::new("k1"));
@@ -114,7 +114,7 @@ async fn an_app_is_bound_to_a_user_and_signs_for_them() {
     assert_eq!(verify(&server, &key, json!({}), &json!({})).await, "noDeviceRegistered");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn hostile_answers_bind_nothing_and_prove_nothing() {
     let server = TestServer::for_journeys().await;
     let (own, key) = (DeviceKey::new("own"), DeviceKey::new("new"));
@@ -173,7 +173,7 @@ async fn hostile_answers_bind_nothing_and_prove_nothing() {
     assert_eq!(outcome(&start(&server, BINDING, json!({})).await), "401");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn apps_report_errors_and_are_few() {
     let server = TestServer::for_journeys().await;
     for (error, expected) in [("Abort", "Abort"), ("Timeout", "Timeout"), ("success", "failure"), ("x", "failure")] {
@@ -193,7 +193,7 @@ async fn apps_report_errors_and_are_few() {
 }
 
 /// The app chooses the user.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_app_signs_in_its_own_user_only() {
     let server = TestServer::for_journeys().await;
     server.store_user("babs", json!({})).await;
@@ -219,7 +219,7 @@ async fn an_app_signs_in_its_own_user_only() {
 }
 
 /// Without a challenge of the server, the log decides whether a signature is new.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn signed_data_counts_once() {
     let server = TestServer::for_journeys().await;
     let key = DeviceKey::new("k");
@@ -236,7 +236,7 @@ async fn signed_data_counts_once() {
     assert_eq!(outcome(&start(&server, SIGNING, nothing).await), "401");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_app_is_stored_later_on_request() {
     let server = TestServer::for_journeys().await;
     let config = json!({"applicationIds": [APP], "postponeDeviceProfileStorage": true});

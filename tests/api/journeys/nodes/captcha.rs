@@ -62,7 +62,7 @@ async fn run(server: &TestServer, url: &str, mut config: Value) -> String {
     if reply.status == 200 { output(&reply, "prompt").to_owned() } else { reply.status.to_string() }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_a_clear_yes_lets_somebody_pass() {
     let server = setup().await;
     let config = json!({"siteKey": "site", "secretKey": "s3cret", "scoreThreshold": "0.5"});
@@ -92,7 +92,7 @@ async fn only_a_clear_yes_lets_somebody_pass() {
     assert_eq!(run(&server, &url, json!({"siteKey": "site"})).await, "401", "there is no secret");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_other_service_is_asked_over_tls() {
     let server = TestServer::for_journeys().await;
     let (url, received) = verifier(vec![r#"{"success": true}"#.to_owned()]).await;

@@ -19,7 +19,7 @@ async fn run(server: &TestServer, more: Value, script: &str, config: Value) -> S
     if reply.status == 200 { output(&reply, "prompt").to_owned() } else { reply.status.to_string() }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_decides_with_the_properties_of_its_node() {
     let server = TestServer::for_journeys().await;
     let script = "var name = nodeState.get('username');
@@ -33,7 +33,7 @@ async fn a_script_decides_with_the_properties_of_its_node() {
     assert_eq!(run(&server, json!({}), listed, json!({"limit": 1, "names": ["a", "x"], "note": "n"})).await, "More");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_that_fails_has_an_outcome_of_its_own() {
     let server = TestServer::for_journeys().await;
     let config = json!({"limit": 1});
@@ -44,7 +44,7 @@ async fn a_script_that_fails_has_an_outcome_of_its_own() {
     assert_eq!(run(&server, json!({}), "outcome = 'Less'", json!({})).await, "401", "a property is missing");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_node_needs_its_type() {
     let server = TestServer::for_journeys().await;
     server.tree("Lost", &[("x", "designer-lost", json!({}), &[("a", "SUCCESS")])]).await;

@@ -38,7 +38,7 @@ fn saved(server: &TestServer) -> Vec<Value> {
     server.profile("demo").get(DEVICE_PROFILES).and_then(Value::as_array).cloned().unwrap_or_default()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_saved_device_is_recognized() {
     let server = TestServer::for_journeys().await;
     let own = phone("one").to_string();
@@ -69,7 +69,7 @@ async fn a_saved_device_is_recognized() {
     assert_eq!(matches(json!({"useScript": true}), &own).await, "401", "scripts cannot compare devices");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn places_are_near_or_far() {
     let server = TestServer::for_journeys().await;
     run(&server, "DeviceSaveNode", json!({}), &phone("one").to_string()).await;
@@ -88,7 +88,7 @@ async fn places_are_near_or_far() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_device_may_say_that_it_was_tampered_with() {
     let server = TestServer::for_journeys().await;
     for (said, outcome) in [(json!(0.5), "true"), (json!(0.6), "false"), (json!("0"), "false"), (json!(null), "false")]
@@ -100,7 +100,7 @@ async fn a_device_may_say_that_it_was_tampered_with() {
 }
 
 /// Browsers without scripts send nothing about themselves.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_device_without_a_profile_is_unknown() {
     let server = TestServer::for_journeys().await;
     for (node_type, outcome) in [
@@ -115,7 +115,7 @@ async fn a_device_without_a_profile_is_unknown() {
     assert!(saved(&server).is_empty());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn profiles_are_few_and_small() {
     let server = TestServer::for_journeys().await;
     let long = format!("{{\"identifier\": \"{}\"}}", "x".repeat(300));

@@ -79,7 +79,7 @@ fn text(reply: &Response) -> &str {
     reply.json["callbacks"][0]["output"][0]["value"].as_str().unwrap_or(&reply.text)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn people_of_a_directory_sign_in_as_users_of_the_realm() {
     let (server, ldap_server) =
         (TestServer::for_journeys().await, MockLdapServer::start(&[Entry::new("ada"), Entry::new("eve")]).await);
@@ -102,7 +102,7 @@ async fn people_of_a_directory_sign_in_as_users_of_the_realm() {
     assert_eq!(ldap_server.seen("bind uid=ada").len(), logins);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_outcome_is_reached() {
     let people = [
         Entry::new("locked").with_bind_result(49, "", element(0x81, &[1])),
@@ -125,7 +125,7 @@ async fn each_outcome_is_reached() {
     assert_eq!(text(&cancelled), "CANCELLED");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_password_that_must_be_changed_is_changed_here() {
     let new = "another long password";
     let people = [
@@ -164,7 +164,7 @@ async fn a_password_that_must_be_changed_is_changed_here() {
 }
 
 /// Whoever gets a name in the directory does not become the user who has it here.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_name_in_the_directory_takes_over_nobody() {
     let names = ["amAdmin", "demo", "tied", "whole", "elsewhere", "boss", "clerk"];
     let (server, ldap_server) = (TestServer::for_journeys().await, MockLdapServer::start(&names.map(Entry::new)).await);
@@ -199,7 +199,7 @@ async fn a_name_in_the_directory_takes_over_nobody() {
     assert_eq!(sign_in(&server, "amAdmin", PASSWORD).await.error(), (401, "Login failure"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_first_login_creates_a_profile_if_the_realm_wants_that() {
     let rich =
         || Entry::new("ada").with("memberOf", "cn=admins").with("inetUserStatus", "Active").with("title", "Countess");
@@ -245,7 +245,7 @@ async fn a_first_login_creates_a_profile_if_the_realm_wants_that() {
     assert_eq!(sign_in(&server, "gate", PASSWORD).await.error(), (401, "Login failure"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_directory_that_is_away_decides_nothing() {
     let (server, ldap_server) = (TestServer::for_journeys().await, MockLdapServer::start(&[Entry::new("ada")]).await);
     tree(&server, &[&ldap_server], json!({})).await;
@@ -278,7 +278,7 @@ async fn chain(server: &TestServer, ldap_server: &MockLdapServer, criteria: [&st
     server.put(Kind::Chain, "both", &json!({ "authChainConfiguration": links })).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn chains_ask_directories_too() {
     let (server, ldap_server) = (TestServer::for_journeys().await, MockLdapServer::start(&[Entry::new("ada")]).await);
     user(&server, "ada", json!({})).await;
@@ -301,7 +301,7 @@ async fn chains_ask_directories_too() {
 }
 
 /// A module that cannot decide does not make the chain forget who has signed in.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_name_for_a_module_that_is_away_is_nobodys() {
     let (server, ldap_server) = (
         TestServer::for_journeys().await,
@@ -316,7 +316,7 @@ async fn the_name_for_a_module_that_is_away_is_nobodys() {
     assert_eq!(who(&server, &reply), "demo");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_directory_can_be_the_data_store_of_a_realm() {
     let (server, ldap_server) = (TestServer::for_journeys().await, MockLdapServer::start(&[Entry::new("ada")]).await);
     user(&server, "ada", json!({})).await;
@@ -340,7 +340,7 @@ async fn a_directory_can_be_the_data_store_of_a_realm() {
     assert_eq!(statuses().await, [503, 503, 200]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_directory_does_not_verify_the_address_of_another_user() {
     let server = TestServer::for_journeys().await;
     let ldap_server = MockLdapServer::start(&[Entry::new("ada")]).await;
@@ -356,7 +356,7 @@ async fn a_directory_does_not_verify_the_address_of_another_user() {
     assert_eq!(server.profile("ada").get("unverifiedMail"), None, "the address is free now");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_login_ties_a_user_to_its_entry_and_lifts_only_the_directorys_block() {
     let id = "1200fcaa-9808-1041-9eb0-df9bd9e347e3";
     let tie = format!("entryUUID={id},dc=example,dc=com");
@@ -398,7 +398,7 @@ async fn check_until(server: &TestServer, is_done: impl Fn() -> bool) {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_check_follows_a_user_whom_release_0_4_has_deactivated() {
     let id = "1200fcaa-9808-1041-9eb0-df9bd9e347e3";
     let ada = Entry::new("ada").with("entryUUID", id).with("createTimestamp", "20200101000000Z");

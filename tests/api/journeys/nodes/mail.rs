@@ -41,7 +41,7 @@ async fn sent(server: &TestServer) -> crate::support::Response {
     server.submit(&step, &[PASSWORD.into()]).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn one_time_passwords_come_by_mail() {
     let (server, smtp) = (TestServer::for_journeys().await, MockSmtpServer::start().await);
     server.store_user("demo", json!({"mail": ["demo@example.com"]})).await;
@@ -59,7 +59,7 @@ async fn one_time_passwords_come_by_mail() {
     token(&server.submit(&step, &[code.into()]).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_code_that_is_not_delivered_ends_the_journey() {
     let server = TestServer::for_journeys().await;
     let smtp = MockSmtpServer::with(TlsMode::Plain, vec![("RCPT", Some("550 no"))]).await;
@@ -72,7 +72,7 @@ async fn a_code_that_is_not_delivered_ends_the_journey() {
     assert_eq!(types(&sent(&server).await), ["PasswordCallback"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn notices_tell_whether_they_are_on_their_way() {
     let (server, smtp) = (TestServer::for_journeys().await, MockSmtpServer::start().await);
     server

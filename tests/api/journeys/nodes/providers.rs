@@ -38,7 +38,7 @@ fn name(server: &TestServer, reply: &Response) -> String {
     lookup_session(&server.app, &token(reply)).expect("a session").name().to_owned()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn people_get_an_account_and_keep_it() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -64,7 +64,7 @@ async fn people_get_an_account_and_keep_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_provider_gives_and_takes_only_its_own_memberships() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -90,7 +90,7 @@ async fn a_provider_gives_and_takes_only_its_own_memberships() {
 }
 
 /// What a provider says about a name or an address leads into nobody's account.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn hearsay_opens_no_account() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -151,7 +151,7 @@ async fn hearsay_opens_no_account() {
     token(&server.submit(&arrive("Asks").await, &[json!(PASSWORD)]).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_account_belongs_to_one_user() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -196,7 +196,7 @@ async fn an_account_belongs_to_one_user() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn people_who_come_back_without_signing_in_go_on_elsewhere() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -214,7 +214,7 @@ async fn people_who_come_back_without_signing_in_go_on_elsewhere() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn providers_are_offered_beside_the_local_login() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -255,7 +255,7 @@ async fn providers_are_offered_beside_the_local_login() {
 }
 
 /// AM's scripts, and one as administrators write them.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scripts_translate_profiles() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -293,7 +293,7 @@ async fn scripts_translate_profiles() {
 }
 
 /// AM's example `Google-DynamicAccountCreation`, with a provider of our own.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn older_nodes_bring_their_provider_along() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -340,7 +340,7 @@ async fn older_nodes_bring_their_provider_along() {
     assert_eq!(arrive(json!({ "sub": "9", "nickname": "demo" })).await.status, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn apps_can_bring_a_token() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -372,7 +372,7 @@ async fn apps_can_bring_a_token() {
 }
 
 /// The module that AM had before it had nodes.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_module_of_a_chain_can_ask_a_provider() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -397,7 +397,7 @@ async fn a_module_of_a_chain_can_ask_a_provider() {
     assert_eq!((&profile[ALIASES.name], &profile["sn"]), (&json!(["There-7"]), &json!(["Lie"])));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn social_modules_find_people_by_the_id_at_the_provider() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;
@@ -435,7 +435,7 @@ async fn social_modules_find_people_by_the_id_at_the_provider() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_provider_that_cannot_be_asked_is_not_taken_for_a_wrong_password() {
     let server = setup().await;
     let there = FakeProvider::open(&server).await;

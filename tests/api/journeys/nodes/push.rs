@@ -1,7 +1,7 @@
 use crate::support::{TestServer, journeys::types};
 use serde_json::json;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_login_goes_on_without_push_only_by_the_outcome_for_failures() {
     let server = TestServer::for_journeys().await;
     for (captures, status) in [(false, 401), (true, 200)] {

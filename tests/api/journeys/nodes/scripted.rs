@@ -18,7 +18,7 @@ impl TestServer {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_asks_decides_and_writes() {
     let server = TestServer::for_journeys().await;
     let source = r#"
@@ -46,7 +46,7 @@ async fn a_script_asks_decides_and_writes() {
     assert_eq!(server.profile("demo")["description"], json!(["blue"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scripts_of_the_next_generation_check_a_password_of_the_headers() {
     let server = TestServer::for_journeys().await;
     let source = r#"
@@ -72,7 +72,7 @@ async fn scripts_of_the_next_generation_check_a_password_of_the_headers() {
 }
 
 /// Each script signs `demo` in, but for the one thing that it may not do.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_cannot_do_more_than_its_node() {
     let server = TestServer::for_journeys().await;
     server.store_user("other", json!({})).await;
@@ -108,7 +108,7 @@ fn node(script: &str, inputs: Value, outputs: Value) -> Value {
     json!({"script": script, "outcomes": ["true", "false"], "inputs": inputs, "outputs": outputs})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_sees_and_sets_the_state_that_its_node_declares() {
     let server = TestServer::for_journeys().await;
     let first =
@@ -132,7 +132,7 @@ async fn a_script_sees_and_sets_the_state_that_its_node_declares() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_configures_a_node() {
     let server = TestServer::for_journeys().await;
     let context = "CONFIG_PROVIDER_NODE";
@@ -155,7 +155,7 @@ async fn a_script_configures_a_node() {
 }
 
 /// Nodes for profiles work with a configuration that a script makes, also when they ask again.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_configures_nodes_for_profiles() {
     let server = TestServer::for_journeys().await;
     let context = "CONFIG_PROVIDER_NODE";
@@ -185,7 +185,7 @@ async fn a_script_configures_nodes_for_profiles() {
     assert_eq!((&profile["sn"], profile.get("mail")), (&json!(["Lie"]), None));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_suspends_the_journey_and_runs_again_once() {
     let server = TestServer::for_journeys().await;
     let legacy = "var api = org.forgerock.openam.auth.node.api; outcome = 'true';
@@ -207,7 +207,7 @@ async fn a_script_suspends_the_journey_and_runs_again_once() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_session_names_the_nodes_that_were_passed_and_no_others() {
     let server = TestServer::for_journeys().await;
     let source = "sharedState.put('username', 'demo'); transientState.put('password', 'wrong'); outcome = 'true'";

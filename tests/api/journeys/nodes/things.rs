@@ -63,7 +63,7 @@ async fn enter(server: &TestServer, key: &DeviceKey, name: &str, more: Value) ->
     reply
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_thing_registers_once_and_is_known_from_then_on() {
     let server = TestServer::for_journeys().await;
     let mapping = json!({"sub": "uid", "thingProperties": "thingProperties", "admin": "inetUserStatus"});
@@ -96,7 +96,7 @@ async fn a_thing_registers_once_and_is_known_from_then_on() {
     assert!(lookup_session(&server.app, &free).is_some());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn hostile_answers_end_in_a_failed_login() {
     let server = TestServer::for_journeys().await;
     let register = json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST"});
@@ -135,7 +135,7 @@ async fn hostile_answers_end_in_a_failed_login() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn nobody_registers_over_somebody_else() {
     let server = TestServer::for_journeys().await;
     let register = json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST", "allowKeyRotation": true});
@@ -162,7 +162,7 @@ async fn nobody_registers_over_somebody_else() {
 }
 
 /// The log decides which of two things gets a name.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_name_goes_to_one_thing() {
     let server = TestServer::for_journeys().await;
     things(&server, json!({}), json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST"})).await;
@@ -196,7 +196,7 @@ impl Authority {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_certificate_vouches_for_its_own_thing() {
     let server = TestServer::for_journeys().await;
     things(&server, json!({}), json!({"allowKeyRotation": true})).await;
@@ -234,7 +234,7 @@ async fn register(server: &TestServer, key: &DeviceKey, name: &str, more: Value)
     server.submit(&step, &[answer(key, name, &step, more)]).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_assertion_counts_once() {
     let server = TestServer::for_journeys().await;
     things(&server, json!({}), json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST"})).await;
@@ -260,7 +260,7 @@ async fn a_client_assertion_counts_once() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_publisher_vouches_for_the_keys_in_its_statement() {
     let server = TestServer::for_journeys().await;
     let (publisher, key) = (DeviceKey::new("p"), DeviceKey::new("k"));
@@ -297,7 +297,7 @@ async fn a_publisher_vouches_for_the_keys_in_its_statement() {
 }
 
 /// Things live in their realm.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_thing_of_one_realm_is_none_of_another() {
     let server = TestServer::for_journeys().await;
     server.create_realm("alpha").await;

@@ -102,7 +102,7 @@ async fn sign(server: &TestServer, authenticator: &Authenticator, config: Value)
     outcome(&server.submit(&step, &[signed(authenticator, &challenge(&step)).into()]).await).to_owned()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_passkey_is_registered_and_signs_in() {
     let server = TestServer::for_journeys().await;
     let mut authenticator = authenticator();
@@ -168,7 +168,7 @@ async fn a_passkey_is_registered_and_signs_in() {
 }
 
 /// G8.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_passkey_is_used_and_enrolled_although_the_quotas_of_its_user_and_realm_are_reached() {
     let server = TestServer::for_journeys_on(TestServer::small().await).await;
     let mut authenticator = authenticator();
@@ -189,7 +189,7 @@ async fn a_passkey_is_used_and_enrolled_although_the_quotas_of_its_user_and_real
 }
 
 /// A challenge belongs to one attempt, whatever the former answer was.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_answer_counts_once() {
     let server = TestServer::for_journeys().await;
     let authenticator = authenticator();
@@ -218,7 +218,7 @@ async fn an_answer_counts_once() {
 }
 
 /// Which pages may ask, and with which relying party, by the settings of the node.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_known_pages_may_ask() {
     let server = TestServer::for_journeys().await;
     let (own, other) = ("am.example.com", "https://evil.example");
@@ -254,7 +254,7 @@ async fn only_known_pages_may_ask() {
 }
 
 /// With a resident key, nobody types a name: the device tells it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_device_names_its_user() {
     let server = TestServer::for_journeys().await;
     let authenticator = authenticator();
@@ -288,7 +288,7 @@ async fn a_device_names_its_user() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn counters_tell_of_copies() {
     let server = TestServer::for_journeys().await;
     let mut authenticator = authenticator();
@@ -317,7 +317,7 @@ async fn counters_tell_of_copies() {
     assert_eq!(outcomes, ["success", "successSignCountMismatch"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn clients_without_an_answer_go_their_own_way() {
     let server = TestServer::for_journeys().await;
     let authenticator = authenticator();
@@ -347,7 +347,7 @@ async fn clients_without_an_answer_go_their_own_way() {
     assert_eq!(outcome(&server.submit(&step, &[json!(""), json!(0)]).await), "recoveryCode");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn devices_are_limited_and_not_registered_twice() {
     let server = TestServer::for_journeys().await;
     let mut authenticator = authenticator();
@@ -370,7 +370,7 @@ async fn devices_are_limited_and_not_registered_twice() {
 }
 
 /// Recovery codes of a passkey are shown once and replace it once.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn recovery_codes_replace_a_lost_passkey() {
     let server = TestServer::for_journeys().await;
     let authenticator = authenticator();
@@ -393,7 +393,7 @@ async fn recovery_codes_replace_a_lost_passkey() {
 }
 
 /// The script contains the same question, and text of users stays text.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scripts_ask_the_same() {
     let server = TestServer::for_journeys().await;
     let config = json!({"relyingPartyName": "</script><b>\"Quorate\" & Co\u{2028}", "excludeCredentials": true});
@@ -418,7 +418,7 @@ async fn scripts_ask_the_same() {
 }
 
 /// A device can be registered before its user exists.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn devices_are_stored_later() {
     let server = TestServer::for_journeys().await;
     let authenticator = authenticator();
@@ -456,7 +456,7 @@ async fn devices_are_stored_later() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_keys_of_trusted_manufacturers_register() {
     let server = TestServer::for_journeys().await;
     let [first, second, stranger] = [(); 3].map(|()| Manufacturer::generate());

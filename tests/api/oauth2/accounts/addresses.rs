@@ -59,7 +59,7 @@ async fn shared_addresses(realm: &Realm) -> Option<String> {
     finding.map(|finding| finding["risk"].to_string())
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_administrator_cannot_verify_the_address_of_another_user() {
     let realm = Realm::new().await;
     put_user(&realm, "zoe", &["zo\u{eb}@example.com"]).await;
@@ -78,7 +78,7 @@ async fn an_administrator_cannot_verify_the_address_of_another_user() {
     assert_eq!(verified(&realm, "demo"), [MAIL]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_address_is_free_once_its_user_has_lost_it() {
     let realm = Realm::new().await;
     realm.set("users/demo", json!({"inetUserStatus": "Inactive"})).await;
@@ -95,7 +95,7 @@ async fn an_address_is_free_once_its_user_has_lost_it() {
     assert_eq!(condition.when, Precondition::Absent, "no reservation remains");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scim_deactivates_a_user_although_its_new_address_is_taken() {
     let realm = Realm::new().await;
     let created = scim(&realm, "POST", "Users", json!({"userName": "ann", "emails": [{"value": MAIL}]})).await;
@@ -113,7 +113,7 @@ async fn scim_deactivates_a_user_although_its_new_address_is_taken() {
     assert!(realm.link(1).await.contains("suspendedId"), "the owner still gets the mail");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_import_reports_each_address_that_stays_unverified() {
     let realm = Realm::new().await;
     let import = async |addresses: &[(&str, &str)], is_dry_run: bool| {
@@ -138,7 +138,7 @@ async fn an_import_reports_each_address_that_stays_unverified() {
     assert_eq!([verified(&realm, "ann"), verified(&realm, "bob")], [["b@example.com"], ["a@example.com"]]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn of_concurrent_writers_one_gets_the_address() {
     let realm = Realm::new().await;
     let users: Vec<String> = (0..8).map(|number| format!("user{number}")).collect();
@@ -151,7 +151,7 @@ async fn of_concurrent_writers_one_gets_the_address() {
     assert_eq!(users.iter().flat_map(|user| verified(&realm, user)).count(), 1);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_log_decides_for_a_node_that_has_not_seen_the_holder() {
     let realm = Realm::new().await;
     let creation = |name: &str| {
@@ -167,7 +167,7 @@ async fn the_log_decides_for_a_node_that_has_not_seen_the_holder() {
     assert_eq!(["ann", "bob"].map(|user| verified(&realm, user).len()), [1, 0]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_trial_is_not_committed_if_its_address_was_taken_meanwhile() {
     let realm = Realm::new().await;
     let commit = async |user: &str, rival: Option<&str>| {
@@ -188,7 +188,7 @@ async fn a_trial_is_not_committed_if_its_address_was_taken_meanwhile() {
     assert_eq!(commit("bob", Some("eve")).await, 409);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn users_who_already_share_an_address_keep_it_and_are_named() {
     let realm = Realm::new().await;
     realm.store_user_in(&"/alpha".into(), "twin", json!({"mail": ["Demo@example.com"]})).await;
@@ -205,7 +205,7 @@ async fn users_who_already_share_an_address_keep_it_and_are_named() {
     assert_eq!(verified(&realm, "demo"), [MAIL]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_name_takes_the_address_that_another_user_signs_in_with() {
     let realm = Realm::new().await;
     sign_in_by_mail(&realm).await;
@@ -224,7 +224,7 @@ async fn no_name_takes_the_address_that_another_user_signs_in_with() {
     assert_eq!(login_owner(&realm, MAIL).await.as_deref(), Some("demo"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn of_a_name_and_an_address_that_are_written_at_once_one_counts() {
     let realm = Realm::new().await;
     sign_in_by_mail(&realm).await;
@@ -234,7 +234,7 @@ async fn of_a_name_and_an_address_that_are_written_at_once_one_counts() {
     assert_eq!(named.status, if verified(&realm, "ann").is_empty() { 201 } else { 409 });
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_the_current_name_of_a_renamed_user_blocks_an_address() {
     let realm = Realm::new().await;
     sign_in_by_mail(&realm).await;
@@ -246,7 +246,7 @@ async fn only_the_current_name_of_a_renamed_user_blocks_an_address() {
     assert_eq!(login_owner(&realm, "ann@example.com").await.as_deref(), Some("sales@example.com"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_name_and_an_address_do_not_compete_where_addresses_sign_nobody_in() {
     let realm = Realm::new().await;
     provision(&realm, json!({"userName": MAIL})).await;
@@ -257,7 +257,7 @@ async fn a_name_and_an_address_do_not_compete_where_addresses_sign_nobody_in() {
     assert_eq!(verified(&realm, "demo"), [MAIL]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scim_verifies_a_withheld_address_when_it_writes_it_again() {
     let realm = Realm::new().await;
     let ann = json!({"userName": "ann", "emails": [{"value": MAIL}]});
@@ -272,7 +272,7 @@ async fn scim_verifies_a_withheld_address_when_it_writes_it_again() {
     assert_eq!(verified(&realm, "ann"), [MAIL]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scim_does_not_verify_an_address_that_it_only_echoes() {
     let realm = Realm::new().await;
     realm.set("users/demo", json!({"mail": "typed@example.com", "unverifiedMail": "typed@example.com"})).await;
@@ -289,7 +289,7 @@ async fn scim_does_not_verify_an_address_that_it_only_echoes() {
     assert_eq!(verified(&realm, "demo"), ["new@example.com"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_repeated_import_verifies_a_withheld_address_once_it_is_free() {
     let realm = Realm::new().await;
     import_one(&realm, "ann", MAIL).await;

@@ -27,7 +27,7 @@ async fn blocks(realm: &Realm) -> Value {
     blocks
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_account_works_only_when_each_source_has_lifted_its_block() {
     let (realm, user) = provisioned().await;
     set_active(&realm, "entra", &user, false).await;
@@ -46,7 +46,7 @@ async fn an_account_works_only_when_each_source_has_lifted_its_block() {
     assert_eq!(blocks(&realm).await, Value::Null);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_profile_that_is_written_back_adds_no_block() {
     let (realm, user) = provisioned().await;
     set_active(&realm, "entra", &user, false).await;
@@ -59,7 +59,7 @@ async fn a_profile_that_is_written_back_adds_no_block() {
     assert_eq!(blocks(&realm).await, Value::Null);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scim_does_not_lift_a_lockout() {
     let (realm, user) = provisioned().await;
     let lockout = json!({"loginFailureLockoutMode": true, "loginFailureCount": 1, "lockoutDuration": 0});
@@ -74,7 +74,7 @@ async fn scim_does_not_lift_a_lockout() {
     assert_eq!(blocks(&realm).await, Value::Null);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_block_of_a_deleted_client_stays_until_its_successor_lifts_it() {
     let (realm, user) = provisioned().await;
     realm.create_scim_client("okta").await;
@@ -90,7 +90,7 @@ async fn the_block_of_a_deleted_client_stays_until_its_successor_lifts_it() {
     assert_eq!(blocks(&realm).await, Value::Null);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scim_replaces_only_its_own_addresses() {
     let (realm, user) = provisioned().await;
     let addresses = async || realm.admin_get("/alpha/users/demo").await.json["mail"].clone();

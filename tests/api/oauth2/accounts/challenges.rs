@@ -63,7 +63,7 @@ pub(super) async fn check(realm: &Realm, token: &str, path: &str) -> Response {
     realm.get(&format!("{ALPHA}/apis/pay/ext-authz{path}")).bearer(token).send().await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn one_request_with_the_parameters_of_a_challenge_is_enough() {
     let (realm, secret) = setup().await;
     for (held, path, status) in [
@@ -89,7 +89,7 @@ async fn one_request_with_the_parameters_of_a_challenge_is_enough() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_settings_of_client_and_provider_do_not_weaken_a_copied_challenge() {
     let (realm, secret) = setup().await;
     let provider = json!({"advancedOIDCConfig": {"minMaxAge": 600, "loaMapping": {"sso": "ldapService"}}});
@@ -110,7 +110,7 @@ async fn the_settings_of_client_and_provider_do_not_weaken_a_copied_challenge() 
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_kind_of_check_gives_a_service_the_scope_to_request() {
     let realm = Realm::new().await;
     let api = json!({"scopes": ["read", "write"], "hosts": ["pay.example.com"],
@@ -141,7 +141,7 @@ async fn every_kind_of_check_gives_a_service_the_scope_to_request() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_scopes_of_the_resource_metadata_work_with_its_resource() {
     let (realm, secret) = setup().await;
     let metadata = realm.get(&format!("{ALPHA}/apis/pay/.well-known/oauth-protected-resource")).send().await;

@@ -80,7 +80,7 @@ impl Change {
 
 macro_rules! tests {
     ($($name:ident: $change:ident, $client:expr;)*) => {$(
-        #[actix_web::test]
+        #[apply(async_test!)]
         async fn $name() {
             Change::$change.check($client).await;
         }
@@ -101,7 +101,7 @@ tests! {
     withdrawn_consent_with_jwts: WithdrawConsent, stateless();
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_link_stays_ended_when_a_new_factor_is_removed_again() {
     let realm = Realm::new().await;
     let resets = async |link: &str| {

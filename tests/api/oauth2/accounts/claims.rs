@@ -2,7 +2,7 @@
 
 use super::*;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn groups_and_mapped_claims_reach_every_token() {
     let realm = Realm::new().await;
     realm.create_group("/alpha", "Staff", &["demo"], &[]).await;
@@ -34,7 +34,7 @@ async fn groups_and_mapped_claims_reach_every_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_imported_subject_is_in_every_token_and_belongs_to_one_user() {
     let realm = Realm::new().await;
     realm
@@ -74,7 +74,7 @@ async fn an_imported_subject_is_in_every_token_and_belongs_to_one_user() {
     assert_eq!(realm.admin_send("PUT", "/alpha/realm-config/agents/OAuth2Client/u-17", json!({})).await.status, 409);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_login_replaces_an_imported_hash_and_a_later_import_keeps_local_changes() {
     let realm = Realm::new().await;
     let hashes: Vec<_> = include_str!("../../../../crates/crypto/src/passwords/stored/hashes.txt").lines().collect();
@@ -98,7 +98,7 @@ async fn a_login_replaces_an_imported_hash_and_a_later_import_keeps_local_change
     assert!(stored("userpassword").contains("$argon2id$"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_large_jwt_works_or_is_not_issued() {
     let realm = Realm::new().await;
     realm

@@ -7,7 +7,7 @@ async fn set_own_address(realm: &Realm, session: &str, address: &str) {
     assert_eq!(request.json(json!({ "mail": address })).send().await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_address_counts_after_its_link_was_confirmed() {
     let realm = Realm::new().await;
     realm.create_user("/alpha", "mallory").await;
@@ -35,7 +35,7 @@ async fn an_address_counts_after_its_link_was_confirmed() {
     assert_eq!(browser.user().as_deref(), Some("demo"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn registration_gives_out_no_subject_twice() {
     let realm = Realm::new().await;
     realm.set("users/moved", json!({"userpassword": null, "subject": "u-17"})).await;
@@ -57,7 +57,7 @@ async fn registration_gives_out_no_subject_twice() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_verification_link_stays_ended_when_its_address_returns() {
     let realm = Realm::new().await;
     realm.create_user("/alpha", "mallory").await;

@@ -64,7 +64,7 @@ async fn names_found(realm: &Realm, query: &str) -> Vec<String> {
     users.iter().map(|user| user["username"].as_str().expect("a name").to_owned()).collect()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_holder_of_a_name_has_another_subject() {
     let realm = Realm::new().await;
 
@@ -85,7 +85,7 @@ async fn each_holder_of_a_name_has_another_subject() {
     assert_eq!(imitation.status, 400);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_administrator_restores_a_user_by_its_subject() {
     let realm = Realm::new().await;
     realm.admin("DELETE", "/alpha/users/demo").send().await;
@@ -97,7 +97,7 @@ async fn an_administrator_restores_a_user_by_its_subject() {
     assert_eq!(subject_of(&realm, "demo", PASSWORD).await, "demo");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_rename_keeps_sessions_tokens_and_the_subject() {
     let realm = with_scim().await;
     let session = token(&sign_in(&realm, "demo", PASSWORD).await);
@@ -119,7 +119,7 @@ async fn a_rename_keeps_sessions_tokens_and_the_subject() {
     assert_eq!(realm.admin_get("/alpha/users/demo").await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_former_name_addresses_only_its_new_holder() {
     const OTHER_PASSWORD: &str = "the newcomer's own password";
     let realm = with_scim().await;
@@ -149,7 +149,7 @@ async fn a_former_name_addresses_only_its_new_holder() {
     assert_eq!(introspect(&realm, &tokens).await["active"], true, "the lock is the newcomer's");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn searches_find_users_by_their_present_name() {
     let realm = with_scim().await;
     rename(&realm, "demo", "zoe").await;
@@ -171,7 +171,7 @@ async fn searches_find_users_by_their_present_name() {
     assert_eq!(names_found(&realm, "_queryFilter=true&_sortKeys=username").await, ["demo", "zoe"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn one_of_many_concurrent_writers_gets_a_name() {
     let realm = with_scim().await;
     let mut users = Vec::new();
@@ -191,7 +191,7 @@ async fn one_of_many_concurrent_writers_gets_a_name() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_import_does_not_recreate_a_user_who_was_renamed() {
     let realm = with_scim().await;
     let import = async || {
@@ -206,7 +206,7 @@ async fn an_import_does_not_recreate_a_user_who_was_renamed() {
     assert_eq!(sign_in(&realm, "sam", PASSWORD).await.status, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_import_deactivates_a_user_who_was_renamed() {
     let realm = with_scim().await;
     for (name, more) in [("sam", json!({})), ("dee", json!({"subject": "u-2"}))] {
@@ -226,7 +226,7 @@ async fn an_import_deactivates_a_user_who_was_renamed() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_import_does_not_change_a_user_who_was_renamed_to_the_name_of_an_item() {
     let realm = with_scim().await;
     let import = async |name: &str, password: &str| {
@@ -254,7 +254,7 @@ async fn rename_as_release_0_4(realm: &Realm) {
     realm.app.propose(command, &Payer::Server, Purpose::Upkeep).await.expect("stored");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_user_whose_new_name_release_0_4_gave_out_twice_keeps_the_original_one() {
     let realm = Realm::new().await;
     realm.set("users/zoe", json!({"userpassword": PASSWORD})).await;
@@ -266,7 +266,7 @@ async fn a_user_whose_new_name_release_0_4_gave_out_twice_keeps_the_original_one
     assert_eq!(subject_of(&realm, "zoe", PASSWORD).await, "zoe");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_user_that_release_0_4_renamed_keeps_its_subject_and_is_migrated() {
     let realm = Realm::new().await;
     rename_as_release_0_4(&realm).await;

@@ -32,7 +32,7 @@ fn with_app(secret: &[u8]) -> Value {
         "length": "SIX_DIGITS", "interval": 30, "counter": 0}]}))
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_deleted_user_stays_deleted() {
     let (realm, ann) = (Realm::new().await, ann(json!({"subject": "1001"})));
     assert_eq!(realm.import("users", &ann, false).await["result"], "created");
@@ -51,7 +51,7 @@ async fn a_deleted_user_stays_deleted() {
     token(&realm.ann_signs_in().await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_deactivation_outlasts_a_lock_at_the_source() {
     let realm = Realm::new().await;
     let signs_in_after = async |status: &str| {
@@ -63,7 +63,7 @@ async fn a_deactivation_outlasts_a_lock_at_the_source() {
     assert_eq!([signs_in_after("Inactive").await, signs_in_after("Active").await], [false, false]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_user_without_a_password_can_be_imported_again() {
     let (realm, ann) = (Realm::new().await, json!({"username": "ann", "userpassword": null}));
     for result in ["created", "unchanged"] {
@@ -71,7 +71,7 @@ async fn a_user_without_a_password_can_be_imported_again() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_removed_membership_and_a_deleted_group_stay_removed() {
     let realm = Realm::new().await;
     for name in ["ann", "bob"] {
@@ -94,7 +94,7 @@ async fn a_removed_membership_and_a_deleted_group_stay_removed() {
 }
 
 /// G13, in a realm without an MFA policy.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_imported_second_factor_is_required() {
     let realm = Realm::new().await;
     realm.mfa_policy("off").await;
@@ -118,7 +118,7 @@ async fn an_imported_second_factor_is_required() {
 }
 
 /// G13, in a realm without an MFA policy.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_required_enrollment_comes_before_any_session_or_token() {
     let realm = Realm::new().await;
     realm.mfa_policy("off").await;
@@ -137,7 +137,7 @@ async fn a_required_enrollment_comes_before_any_session_or_token() {
     assert_eq!(realm.import("users", &ann(json!({"secondFactorRequired": "yes"})), false).await["result"], "failed");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn restrictions_that_release_0_4_would_ignore_wait_for_format_level_6() {
     use quorate_raft::{Precondition, formats};
     let realm = Realm::new().await;
@@ -157,7 +157,7 @@ async fn restrictions_that_release_0_4_would_ignore_wait_for_format_level_6() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn weak_hashes_are_wrapped_and_a_repeated_import_recognizes_them() {
     use base64::{Engine, engine::general_purpose::STANDARD};
     let realm = Realm::new().await;

@@ -2,7 +2,7 @@
 
 use super::{flows::Flow, *};
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_password_or_mailbox_alone_gets_nothing_in_any_flow() {
     use GrantType::{ClientCredentials, JwtBearer, Saml2Bearer};
     // No password of a user is involved in these.
@@ -18,7 +18,7 @@ async fn a_password_or_mailbox_alone_gets_nothing_in_any_flow() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_parameter_skips_the_second_factor() {
     let realm = Realm::new().await;
     realm.enrol().await;
@@ -44,7 +44,7 @@ async fn no_parameter_skips_the_second_factor() {
     token(&realm.sign_in("/alpha", "ldapService", "plain", PASSWORD).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn without_a_policy_a_reset_needs_the_factor_and_modules_can_be_disabled() {
     let realm = Realm::new().await;
     realm.enrol().await;
@@ -69,7 +69,7 @@ async fn without_a_policy_a_reset_needs_the_factor_and_modules_can_be_disabled()
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_shipped_journey_asks_for_the_code_once() {
     let realm = Realm::new().await;
     let (secret, _) = realm.enrol().await;
@@ -78,7 +78,7 @@ async fn the_shipped_journey_asks_for_the_code_once() {
     token(&realm.answer(&step, &[&realm.otp(&secret).await]).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_temporary_password_must_be_replaced_by_an_uncommon_one() {
     let realm = Realm::new().await;
     realm.set("users/demo", json!({"pwdReset": "true"})).await;
@@ -91,7 +91,7 @@ async fn a_temporary_password_must_be_replaced_by_an_uncommon_one() {
     token(&realm.sign_in("/alpha", "ldapService", "demo", "mine and nobody else's").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_account_page_enrols_after_a_new_login() {
     let realm = Realm::new().await;
     let browser = realm.browser(&token(&realm.with_password("").await));

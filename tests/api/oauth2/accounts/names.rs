@@ -26,7 +26,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn names_of_deleted_clients_addresses_and_look_alikes_are_taken() {
     let realm = Realm::new().await;
     realm.set("realm-config/agents/OAuth2Client/batch", json!({})).await;
@@ -42,7 +42,7 @@ async fn names_of_deleted_clients_addresses_and_look_alikes_are_taken() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_verified_address_belongs_to_one_user() {
     let realm = Realm::new().await;
     let mail = realm.smtp.message(realm.start_registration("mallory", MAIL).await.unwrap()).await;
@@ -57,7 +57,7 @@ async fn a_verified_address_belongs_to_one_user() {
     assert_eq!(owners.unwrap().len(), 1);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn names_of_clients_in_any_case_and_of_metadata_documents_are_taken() {
     let realm = Realm::new().await;
     realm.set("realm-config/agents/OAuth2Client/Billing", json!({})).await;

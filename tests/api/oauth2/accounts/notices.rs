@@ -3,7 +3,7 @@
 use super::*;
 use quorate_authn::mail::notices;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_former_address_is_told_of_each_change() {
     let realm = Realm::new().await;
     let task = actix_web::rt::spawn(notices::run(realm.app.clone()));

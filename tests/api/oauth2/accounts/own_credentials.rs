@@ -35,7 +35,7 @@ async fn administrative_token(realm: &Realm, session: &str) -> String {
     realm.redeem("cli", &code, &[]).await.field("access_token")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_password_removes_no_factor_that_something_relies_on() {
     let accepted = json!({"coreOpenIDClientConfig": {"acceptedAcrValues": [CLASS]}});
     let policy = json!({"name": "strong", "active": true, "applicationName": "oauth2Scopes", "resources": ["pay"],
@@ -61,7 +61,7 @@ async fn a_password_removes_no_factor_that_something_relies_on() {
     assert_eq!(reset_with_password(&realm).await, 200, "nothing relies on it");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_password_enrols_no_other_app_if_a_client_requires_mfa() {
     let (realm, _) = enrolled().await;
     require_mfa_for_a_client(&realm).await;
@@ -75,7 +75,7 @@ async fn a_password_enrols_no_other_app_if_a_client_requires_mfa() {
     assert_eq!(output(&realm.answer(&name, &["demo"]).await, "prompt"), "Enter verification code");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_changes_its_users_credentials_only_after_a_recent_factor() {
     let (realm, secret) = enrolled().await;
     realm.create_group("/alpha", "desk", &["demo"], &["HelpDesk"]).await;
@@ -97,7 +97,7 @@ async fn a_token_changes_its_users_credentials_only_after_a_recent_factor() {
     assert_eq!(reset(&administrative_token(&realm, &session).await).await, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn privileges_do_not_replace_the_factor_for_the_own_account() {
     let (realm, _) = enrolled().await;
     realm.create_group("/alpha", "admins", &["demo"], &["RealmAdmin"]).await;
@@ -119,7 +119,7 @@ async fn privileges_do_not_replace_the_factor_for_the_own_account() {
     assert_eq!(send("PUT", "demo", &json!({"sn": "Other"})).await, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_write_without_a_writer_changes_no_credential() {
     let (realm, _) = enrolled().await;
     let key = DocumentKey::new(&"/alpha".into(), Kind::User, "demo");
@@ -155,7 +155,7 @@ async fn store_scripted_journey(realm: &Realm, verifies_code: bool, statement: &
     realm.tree_with(&"/alpha".into(), "Scripted", &plan, json!({})).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_changes_credentials_only_after_the_factor_of_their_user() {
     const SCRIPTED: &str = "?authIndexType=service&authIndexValue=Scripted";
     let (realm, secret) = enrolled().await;

@@ -16,7 +16,7 @@ async fn status(realm: &Realm, session: &str, method: &str, path: &str, body: Va
     realm.rest(method, &format!("/alpha/{AGENTS}/{path}")).session(session).json(body).send().await.status
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_an_administrator_ends_an_administrative_client() {
     let (realm, session) = with_agent_administrator().await;
     let attempts = [
@@ -46,7 +46,7 @@ async fn only_an_administrator_ends_an_administrative_client() {
     assert_eq!(status(&realm, &realm.admin, "DELETE", "OAuth2Client/new", json!({})).await, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_an_administrator_deletes_a_trusted_issuer_or_its_group() {
     let (realm, session) = with_agent_administrator().await;
     realm.set(&format!("{AGENTS}/groups/TrustedJwtIssuer/partners"), json!({})).await;
@@ -57,7 +57,7 @@ async fn only_an_administrator_deletes_a_trusted_issuer_or_its_group() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_deletes_no_administrative_client_directly_or_by_a_trial() {
     let realm = Realm::new().await;
     realm.create_group("/alpha", "shop", &["demo"], &[]).await;

@@ -116,7 +116,7 @@ async fn backchannel_tokens(realm: &Realm, id: &str) -> Response {
     panic!("the request is still pending");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_button_of_a_push_journey_gives_the_login_of_its_session() {
     let (realm, secret) = setup().await;
     allow_push(&realm).await;
@@ -136,7 +136,7 @@ async fn the_button_of_a_push_journey_gives_the_login_of_its_session() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_backchannel_request_asks_for_the_login_that_a_rule_needs() {
     for more in [&[][..], &[("acr_values", "push")]] {
         let (realm, secret) = setup().await;
@@ -157,7 +157,7 @@ async fn a_backchannel_request_asks_for_the_login_that_a_rule_needs() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_name_and_a_code_are_one_factor() {
     let (realm, secret) = setup().await;
     let session = token(&name_and_code(&realm, "", &secret).await);
@@ -177,7 +177,7 @@ async fn a_name_and_a_code_are_one_factor() {
     assert!(authorize(&realm, &session, READ, &[]).await.leads_to().contains("/UI/Login"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn names_properties_and_levels_prove_nothing() {
     let (realm, _) = setup().await;
     realm.set("realm-config/authentication/modules/datastore/OathTokenVerifierNode", json!({})).await;
@@ -204,7 +204,7 @@ async fn names_properties_and_levels_prove_nothing() {
     assert!(age >= 400, "{age}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_upgrade_with_a_code_alone_keeps_the_time_of_the_password() {
     let (realm, secret) = setup().await;
     let session = token(&realm.with_password("").await);
@@ -217,7 +217,7 @@ async fn an_upgrade_with_a_code_alone_keeps_the_time_of_the_password() {
     assert!(authorize(&realm, &upgraded, SEND, &[]).await.leads_to().contains("max_age=300"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_password_that_an_earlier_release_has_verified_still_counts() {
     let (realm, secret) = setup().await;
     let step = realm.with_password("?mfa=true").await;
@@ -261,7 +261,7 @@ async fn with_cookie(realm: &Realm, cookie: &str, more: &str) -> Response {
     realm.authenticate_in("/alpha", &format!("{}{more}", service("Remember"))).header("Cookie", cookie).send().await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_persistent_cookie_has_the_time_of_the_login_that_set_it() {
     let (realm, _) = setup().await;
     let cookie = old_cookie(&realm).await;
@@ -276,7 +276,7 @@ async fn a_persistent_cookie_has_the_time_of_the_login_that_set_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_login_page_that_ignores_max_age_causes_no_loop() {
     let (realm, _) = setup().await;
     let cookie = old_cookie(&realm).await;
@@ -295,7 +295,7 @@ async fn a_login_page_that_ignores_max_age_causes_no_loop() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_new_login_without_the_factor_that_a_rule_needs_is_stepped_up() {
     let (realm, _) = setup().await;
     let login = authorize(&realm, "none", SEND, &[("max_age", "60")]).await;
@@ -305,7 +305,7 @@ async fn a_new_login_without_the_factor_that_a_rule_needs_is_stepped_up() {
     assert!(next.leads_to().contains("mfa=true"), "{}", next.leads_to());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_password_does_not_reset_the_count_of_wrong_codes() {
     let (realm, secret) = setup().await;
     lock_after_three_failures(&realm).await;
@@ -323,7 +323,7 @@ async fn the_password_does_not_reset_the_count_of_wrong_codes() {
     assert_eq!(status(&realm).await, "Inactive");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_code_does_not_reset_the_count_of_wrong_passwords() {
     let (realm, secret) = setup().await;
     lock_after_three_failures(&realm).await;

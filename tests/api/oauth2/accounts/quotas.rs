@@ -84,7 +84,7 @@ fn assert_succeeds(response: &Response) {
     assert!(response.status < 300, "{} {}", response.status, response.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn resources_count_for_their_owner_and_a_server_has_a_share() {
     let realm = Realm::small().await;
     realm.create_user("/alpha", "greedy").await;
@@ -118,7 +118,7 @@ async fn resources_count_for_their_owner_and_a_server_has_a_share() {
     assert_stopped(&realm.flood_resources(&pat).await, 429, SHARE_OF_OBJECTS);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn attributes_shares_and_labels_count_for_their_user() {
     let realm = Realm::small().await;
     realm.create_user("/alpha", "friend").await;
@@ -154,7 +154,7 @@ async fn attributes_shares_and_labels_count_for_their_user() {
     assert_succeeds(&realm.send_as(&session, "POST", "users/demo?_action=changePassword", change).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_profile_of_the_maximum_size_can_be_locked() {
     let realm = Realm::new().await;
     let mut values: Vec<String> = Vec::new();
@@ -174,7 +174,7 @@ async fn a_profile_of_the_maximum_size_can_be_locked() {
     assert_eq!(realm.with_password("").await.status, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_has_a_share_of_its_users_tokens_until_it_is_withdrawn_or_deleted() {
     let realm = Realm::small().await;
     let session = token(&realm.with_password("").await);
@@ -198,7 +198,7 @@ async fn a_client_has_a_share_of_its_users_tokens_until_it_is_withdrawn_or_delet
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_loop_of_withdrawals_stores_no_more_than_twice_the_quota() {
     let realm = Realm::small().await;
     let session = token(&realm.with_password("").await);
@@ -222,7 +222,7 @@ async fn a_loop_of_withdrawals_stores_no_more_than_twice_the_quota() {
     token(&realm.with_password("").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn refreshes_and_revocations_of_jwts_stop_only_their_client() {
     let realm = Realm::small().await;
     realm.configure_client(stateless()).await;
@@ -244,7 +244,7 @@ async fn refreshes_and_revocations_of_jwts_stop_only_their_client() {
     realm.access_token(&session, "other", "read").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn registered_clients_count_for_their_registrar() {
     let realm = Realm::small().await;
     let session = token(&realm.with_password("").await);
@@ -273,7 +273,7 @@ async fn registered_clients_count_for_their_registrar() {
     assert_succeeds(&register(&realm, &realm.token("third", REGISTRATION_SCOPE).await, metadata()).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn apis_count_for_their_team_and_requests_for_their_author() {
     let company = Company::on(TestServer::for_oauth2_with(small_options()).await).await;
     let api = json!({"scopes": {"read": "x".repeat(200)}, "description": "x".repeat(1000)});
@@ -294,7 +294,7 @@ async fn apis_count_for_their_team_and_requests_for_their_author() {
     assert_succeeds(&company.send(&company.sam, "PUT", &format!("{CLIENTS}/shop-app"), inactive).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_apply_of_several_log_entries_has_the_quota_of_its_caller() {
     let realm = Realm::small().await;
     realm.create_group("/alpha", "admins", &["demo"], &["RealmAdmin"]).await;
@@ -314,7 +314,7 @@ async fn an_apply_of_several_log_entries_has_the_quota_of_its_caller() {
     assert!(realm.app.views().state_bytes() < BUDGET / 2);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn in_a_full_realm_access_is_ended_by_a_token_whose_edits_have_used_their_reserve() {
     let realm = Realm::small().await;
     let bearer = realm.administrative_token("boss").await;

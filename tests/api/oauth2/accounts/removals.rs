@@ -3,7 +3,7 @@
 use super::*;
 use quorate_raft::removal::LOGIN_RECORDS;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn logins_with_a_second_factor_and_failures_below_the_lockout_remove_nothing() {
     let realm = Realm::new().await;
     let lockout = json!({"loginFailureLockoutMode": true, "loginFailureCount": 3, "lockoutDuration": 0});

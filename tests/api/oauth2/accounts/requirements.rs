@@ -2,7 +2,7 @@
 
 use super::*;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_default_acr_holds_for_authorize_and_device() {
     let realm = Realm::new().await;
     realm
@@ -39,7 +39,7 @@ async fn a_default_acr_holds_for_authorize_and_device() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn signing_in_again_keeps_the_sid_and_a_cross_site_post_signs_out() {
     let realm = Realm::new().await;
     let browser = Browser::new(&realm);
@@ -70,7 +70,7 @@ async fn signing_in_again_keeps_the_sid_and_a_cross_site_post_signs_out() {
     assert_eq!(browser.user(), None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn foreign_cookies_hide_none_of_ours_and_foreign_origins_post_nothing() {
     let realm = Realm::new().await;
     for (foreign, origin, is_accepted) in [
@@ -88,7 +88,7 @@ async fn foreign_cookies_hide_none_of_ours_and_foreign_origins_post_nothing() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_certificate_header_of_envoy_can_be_chosen() {
     let format = json!({"advancedOAuth2Config": {"tlsClientCertificateHeaderFormat": "X_FORWARDED_CLIENT_CERT"}});
     assert_eq!(
@@ -97,7 +97,7 @@ async fn the_certificate_header_of_envoy_can_be_chosen() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_object_with_an_id_gives_one_code() {
     let realm = Realm::new().await;
     realm.configure_client(json!({"signEncOAuth2ClientConfig": {"requestParameterSignedAlg": "ES256"}})).await;
@@ -111,7 +111,7 @@ async fn a_request_object_with_an_id_gives_one_code() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_ldap_module_can_be_requested_by_name() {
     let server = TestServer::for_journeys().await;
     let module = json!({"primaryLdapServer": ["127.0.0.1:1"], "userSearchStartDN": ["o=x"]});

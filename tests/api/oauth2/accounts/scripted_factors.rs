@@ -45,7 +45,7 @@ async fn signs_in(realm: &Realm, secret: &[u8], name: &str, entries: &[&str]) ->
     has_session
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_counts_for_the_user_to_whom_its_typed_name_is_resolved() {
     let (realm, secret) = setup().await;
     realm.set("users/demo", json!({"mail": ["demo@example.com"]})).await;
@@ -102,7 +102,7 @@ async fn sequence(realm: &Realm, name: &str, links: &[&Link]) {
     realm.tree_with(&"/alpha".into(), name, &plan, json!({})).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_counts_for_a_mapped_name_unless_the_caller_can_choose_the_user() {
     const SETS_MAIL: &str = r#"if (nodeState.get("username") == "EMP-3") {
         nodeState.putShared("objectAttributes", {mail: "demo@example.com"}); }"#;
@@ -145,7 +145,7 @@ async fn a_script_counts_for_a_mapped_name_unless_the_caller_can_choose_the_user
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_the_declared_outcome_is_a_first_factor() {
     let (realm, secret) = setup().await;
     journey(&realm, "Declared", true, json!({"firstFactorOutcome": "true"})).await;
@@ -164,7 +164,7 @@ async fn only_the_declared_outcome_is_a_first_factor() {
     assert_eq!(realm.finding("firstFactorOutcome").await, None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn in_a_realm_of_an_earlier_release_a_script_that_accepts_a_password_is_a_first_factor() {
     let (realm, secret) = setup().await;
     realm.set_security("scriptFactorsNeedDeclaration", false).await;

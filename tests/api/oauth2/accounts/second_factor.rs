@@ -30,7 +30,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_hundred_wrong_codes_block_the_app_until_an_administrator_unlocks_it() {
     let realm = without_pauses().await;
     let (secret, _) = realm.enrol().await;
@@ -48,7 +48,7 @@ async fn a_hundred_wrong_codes_block_the_app_until_an_administrator_unlocks_it()
     assert!(realm.accepts(&realm.otp(&secret).await).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn wrong_codes_lock_the_account_although_the_password_is_correct() {
     let realm = without_pauses().await;
     let (secret, _) = realm.enrol().await;
@@ -60,7 +60,7 @@ async fn wrong_codes_lock_the_account_although_the_password_is_correct() {
     assert!(!realm.accepts(&realm.otp(&secret).await).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_code_counts_for_one_step_each_way_and_in_any_digits() {
     let realm = Realm::new().await;
     let (secret, _) = realm.enrol().await;
@@ -70,7 +70,7 @@ async fn a_code_counts_for_one_step_each_way_and_in_any_digits() {
     assert!(realm.accepts(&realm.otp(&secret).await.chars().map(arabic).collect::<String>()).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_session_from_before_the_enrolment_can_only_be_upgraded() {
     let realm = Realm::new().await;
     let earlier = token(&realm.with_password("").await);
@@ -85,7 +85,7 @@ async fn a_session_from_before_the_enrolment_can_only_be_upgraded() {
     assert_eq!(realm.change_own_address(&token(&upgraded)).await, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_new_login_and_changes_of_credentials_need_the_factor_again() {
     let realm = Realm::new().await;
     let (secret, session) = realm.enrol().await;
@@ -105,7 +105,7 @@ async fn a_new_login_and_changes_of_credentials_need_the_factor_again() {
     assert_eq!(remove_app(&realm.with_code("", &secret).await).await, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_grant_without_the_factor_gets_no_tokens_while_one_is_required() {
     let realm = Realm::new().await;
     let weak = realm.issued(&token(&realm.with_password("").await), "openid").await;
@@ -122,7 +122,7 @@ async fn a_grant_without_the_factor_gets_no_tokens_while_one_is_required() {
     assert_eq!(realm.refresh(&weak).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_refresh_does_not_extend_a_grant_beyond_its_maximum_lifetime() {
     let realm = Realm::new().await;
     realm.set("realm-config/services/oauth-oidc", json!({"coreOAuth2Config": {"maxGrantLifetime": 1000}})).await;
@@ -133,7 +133,7 @@ async fn a_refresh_does_not_extend_a_grant_beyond_its_maximum_lifetime() {
     assert_eq!(realm.refresh(&second).await.oauth2_error().1, "invalid_grant");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_reload_during_the_enrolment_shows_the_same_key() {
     let realm = Realm::new().await;
     realm.mfa_policy("required").await;

@@ -31,7 +31,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_challenge_names_the_login_with_which_the_request_passes() {
     for format in ["jwt", "opaque"] {
         let (realm, secret) = setup(format).await;
@@ -63,7 +63,7 @@ async fn the_challenge_names_the_login_with_which_the_request_passes() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_parameter_or_grant_gets_around_the_classes_that_a_client_accepts() {
     let (realm, secret) = setup("jwt").await;
     let mapping = json!({"advancedOIDCConfig": {"loaMapping": {"pwd": "ldapService"}}});

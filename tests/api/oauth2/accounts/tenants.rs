@@ -9,7 +9,7 @@ async fn administrator(server: &TestServer, realm: &str, privilege: &str) -> Str
     token(&server.sign_in(realm, "ldapService", privilege, PASSWORD).await)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_tenant_reaches_no_resource_of_a_sibling_or_parent() {
     let realm = Realm::new().await;
     realm.create_realm("beta").await;
@@ -56,7 +56,7 @@ async fn a_tenant_reaches_no_resource_of_a_sibling_or_parent() {
     assert!(requests > 1000 && realm.browser(&tenant).user().is_some());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_top_level_secret_reaches_other_realms_only_while_it_is_shared() {
     let realm = Realm::new().await;
     let path = "/realm-config/environment/secrets/esv-key";
@@ -71,7 +71,7 @@ async fn a_top_level_secret_reaches_other_realms_only_while_it_is_shared() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_lesser_administrator_cannot_sign_in_as_a_greater_one() {
     let server = TestServer::for_journeys().await;
     for (name, status) in [("demo", 200), ("amadmin", 401)] {
@@ -91,7 +91,7 @@ async fn a_lesser_administrator_cannot_sign_in_as_a_greater_one() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_realm_with_its_own_keys_shares_none() {
     let server = TestServer::new().await;
     let realm = json!({"name": "alpha", "parentPath": "/", "active": true, "aliases": [], "ownKeys": true});
@@ -114,7 +114,7 @@ async fn a_realm_with_its_own_keys_shares_none() {
     assert_eq!(server.admin("DELETE", "/global-config/realms/L2FscGhh").send().await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_issuer_is_a_uri_whatever_the_name_of_its_realm() {
     let server = TestServer::new().await;
     server.create_realm("zürich").await;

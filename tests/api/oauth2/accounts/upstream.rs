@@ -157,7 +157,7 @@ fn has_mfa(id_token: &Value) -> bool {
     id_token["amr"].as_array().is_some_and(|methods| methods.contains(&json!("mfa")))
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_challenge_for_an_old_login_reaches_the_provider() {
     let it = Federation::new(json!({})).await;
     for (obeyed, max_ages, prompts) in [("max_age", &["300"][..], &[""][..]), ("prompt", &["300", "0"], &["", "login"])]
@@ -176,7 +176,7 @@ async fn a_challenge_for_an_old_login_reaches_the_provider() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_token_has_the_time_of_the_login_at_the_provider() {
     let it = Federation::new(json!({})).await;
     it.realm.mfa_policy("optional").await;
@@ -190,7 +190,7 @@ async fn the_token_has_the_time_of_the_login_at_the_provider() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_new_login_is_requested_with_prompt_and_max_age() {
     let it = Federation::new(json!({})).await;
     let by_client = it.authorize(&[("scope", "openid"), ("prompt", "login")], it.with_old_session("prompt")).await;
@@ -203,7 +203,7 @@ async fn a_new_login_is_requested_with_prompt_and_max_age() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_provider_that_reports_no_recent_login_meets_no_max_age() {
     let it = Federation::new(json!({})).await;
     let plain_oauth2 = json!({"scopes": ["email"], "wellKnownEndpoint": "", "clientId": "us",
@@ -234,7 +234,7 @@ async fn a_provider_that_reports_no_recent_login_meets_no_max_age() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_device_page_does_not_loop() {
     let it = Federation::new(json!({})).await;
     let device = it.realm.as_client("device/code", &[("scope", "openid"), ("max_age", "300")]).await;
@@ -245,7 +245,7 @@ async fn the_device_page_does_not_loop() {
     trip.last.assert_says("auth_time");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_lifetime_of_a_grant_counts_from_the_response_of_the_provider() {
     let it = Federation::new(json!({})).await;
     it.realm.set("realm-config/services/oauth-oidc", json!({"coreOAuth2Config": {"maxGrantLifetime": 600}})).await;
@@ -274,7 +274,7 @@ async fn the_lifetime_of_a_grant_counts_from_the_response_of_the_provider() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_realm_of_an_earlier_release_counts_a_missing_time_as_now() {
     const SETTING: &str = "security.recentLoginNeedsAuthTime";
     let it = Federation::new(json!({})).await;
@@ -293,7 +293,7 @@ async fn a_realm_of_an_earlier_release_counts_a_missing_time_as_now() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_slow_clock_at_the_provider_does_not_hide_a_new_login() {
     let it = Federation::new(json!({})).await;
     for (lag, age, is_met) in [(20, 20, true), (20, 50, false), (300, 300, false)] {
@@ -303,7 +303,7 @@ async fn a_slow_clock_at_the_provider_does_not_hide_a_new_login() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_methods_of_a_provider_are_reported_only_with_trusted_mfa() {
     for (settings, is_reported) in [(json!({}), false), (json!({"trustedMfaAmrValues": ["mfa"]}), true)] {
         let it = Federation::new(settings).await;
@@ -315,7 +315,7 @@ async fn the_methods_of_a_provider_are_reported_only_with_trusted_mfa() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_a_missing_time_can_be_assumed_to_be_now() {
     let it = Federation::new(json!({"assumeFreshLogin": true})).await;
     for (auth_time, is_met) in [(Value::Null, true), (json!(it.now() - DAY), false), (json!(it.now() + DAY), false)] {
@@ -324,7 +324,7 @@ async fn only_a_missing_time_can_be_assumed_to_be_now() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_providers_mfa_counts_only_with_a_trusted_value() {
     let entra = json!({"amr": ["pwd", "rsa", "mfa"]});
     for (settings, claims, is_trusted) in [
@@ -340,7 +340,7 @@ async fn a_providers_mfa_counts_only_with_a_trusted_value() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_profile_endpoint_says_nothing_about_the_login() {
     let it = Federation::new(json!({"trustedMfaAmrValues": ["mfa"]})).await;
     it.realm.mfa_policy("optional").await;
@@ -356,7 +356,7 @@ async fn the_profile_endpoint_says_nothing_about_the_login() {
     assert!(!has_mfa(&id_token));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn trusted_mfa_is_requested_and_meets_every_requirement() {
     let it = Federation::new(json!({"trustedMfaAcrValues": [OKTA_MFA], "acrValues": ["usual"]})).await;
     let by_rule = it.authorize(&[("scope", "api://pay/strong")], it.like_okta()).await;
@@ -375,7 +375,7 @@ async fn trusted_mfa_is_requested_and_meets_every_requirement() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn mfa_from_an_older_session_at_the_provider_is_enough_without_max_age() {
     let context = r#"{"id_token":{"acrs":{"essential":true,"value":"c1"}}}"#;
     let it =
@@ -391,7 +391,7 @@ async fn mfa_from_an_older_session_at_the_provider_is_enough_without_max_age() {
     assert_eq!(other.status, 400);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn without_trust_the_user_enrols_here() {
     let it = Federation::new(json!({})).await;
     it.realm.mfa_policy("required").await;
@@ -400,7 +400,7 @@ async fn without_trust_the_user_enrols_here() {
 }
 
 /// The caller can remove `acr_values` from the URL, and can ask for an enrolment.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn one_factor_at_a_trusted_provider_does_not_enrol_another() {
     let it = Federation::new(json!({"trustedMfaAmrValues": ["mfa"]})).await;
     for (policy, query, has_used_mfa) in
@@ -419,7 +419,7 @@ async fn one_factor_at_a_trusted_provider_does_not_enrol_another() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn after_a_local_password_the_second_factor_is_that_of_the_linked_account() {
     let it = Federation::new(json!({"trustedMfaAcrValues": [OKTA_MFA]})).await;
     it.realm.mfa_policy("required").await;
@@ -434,7 +434,7 @@ async fn after_a_local_password_the_second_factor_is_that_of_the_linked_account(
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_enrolment_needs_recent_mfa_at_the_provider() {
     let it = Federation::new(json!({"trustedMfaAmrValues": ["mfa"]})).await;
     it.sign_in_with_mfa("7").await;
@@ -446,7 +446,7 @@ async fn an_enrolment_needs_recent_mfa_at_the_provider() {
 }
 
 /// A caller with the user's password, and with MFA for an account of its own.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_mfa_of_an_unlinked_account_does_not_allow_to_link_it() {
     let it = Federation::new(json!({"trustedMfaAcrValues": [OKTA_MFA]})).await;
     it.realm.mfa_policy("required").await;
@@ -470,7 +470,7 @@ async fn the_mfa_of_an_unlinked_account_does_not_allow_to_link_it() {
     assert_eq!(user.json()[ALIASES.name], json!(["idp-7"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_assertion_is_as_recent_as_its_auth_time() {
     let it = Federation::new(json!({})).await;
     let now = it.now();
@@ -483,7 +483,7 @@ async fn an_assertion_is_as_recent_as_its_auth_time() {
 }
 
 /// G8.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn known_and_new_users_sign_in_although_the_realm_takes_no_further_documents() {
     let federation = Federation::with(small_options(), json!({})).await;
     federation.realm.fill_documents("/alpha").await;

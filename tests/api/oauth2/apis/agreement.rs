@@ -175,7 +175,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn all_validation_endpoints_follow_the_current_state_and_agree() {
     use Change::*;
     let ending = [AllowedGroupLeft, SubgroupRemoved, OtherAllowedGroups, SecondFactorRequired];
@@ -212,7 +212,7 @@ async fn all_validation_endpoints_follow_the_current_state_and_agree() {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tokens_of_every_grant_end_when_their_user_leaves_the_allowed_groups() {
     let realm = Realm::new(&json!({"coreOpenIDClientConfig": {"allowedGroups": ["platform"]}})).await;
     let own = realm.own_tokens("app", &[("scope", "read")]).await;
@@ -228,7 +228,7 @@ async fn tokens_of_every_grant_end_when_their_user_leaves_the_allowed_groups() {
     assert!(realm.0.is_active("app", access_token(&own)).await, "a client's own token has no user");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_privilege_ends_with_the_allowed_group_and_with_the_scope_of_the_client() {
     let realm = Box::pin(Realm::with_groups("jwt", false)).await;
     realm.0.create_group("/alpha", "admins", &["ada"], &["RealmAdmin"]).await;
@@ -250,7 +250,7 @@ async fn a_privilege_ends_with_the_allowed_group_and_with_the_scope_of_the_clien
     assert_eq!(statuses().await, [401, 403]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn roles_that_the_microservice_has_copied_follow_the_groups() {
     let realm = Box::pin(Realm::with_groups("jwt", false)).await;
     realm.remove(Kind::Api, "orders").await;
@@ -266,7 +266,7 @@ async fn roles_that_the_microservice_has_copied_follow_the_groups() {
     assert_eq!(introspect().await, json!({"active": false}));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn roles_from_a_mapping_stay_as_they_were_issued() {
     let realm = Box::pin(Realm::with_groups("jwt", false)).await;
     realm.set_app(json!({"roleGroups": [], "claimMappings": ["roles[]=cn"]})).await;
@@ -279,7 +279,7 @@ async fn roles_from_a_mapping_stay_as_they_were_issued() {
     assert_eq!(response.get("quorate_groups"), None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn roles_from_groups_are_no_persistent_claim() {
     let realm = Box::pin(Realm::with_groups("jwt", false)).await;
     let provider = json!({"advancedOAuth2Config": {"persistentClaims": ["roles"]}});
@@ -292,7 +292,7 @@ async fn roles_from_groups_are_no_persistent_claim() {
     assert_eq!(response.get("roles"), None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_withdrawn_token_is_listed_without_scope_and_can_be_revoked() {
     let realm = Box::pin(Realm::with_groups("opaque", false)).await;
     let tokens = realm.tokens(GrantType::AuthorizationCode, "ada", "api://orders/read").await;
@@ -308,7 +308,7 @@ async fn a_withdrawn_token_is_listed_without_scope_and_can_be_revoked() {
     assert!(realm.0.is_active("edge", text(&tokens, "refresh_token")).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn groups_from_a_script_never_grow_and_no_script_sets_their_record() {
     let realm = Realm::new(&json!({})).await;
     realm.members(&["ada"]).await;
@@ -330,7 +330,7 @@ fn no_mapping_sets_the_record_of_group_claims() {
     assert!(ClaimMapping::parse(&format!("{}=sn", group_claims::RECORD)).is_none());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn idtokeninfo_follows_rules_that_the_client_got_after_the_token() {
     let realm = Realm::new(&json!({})).await;
     realm.members(&["ada"]).await;

@@ -27,7 +27,7 @@ async fn delete_without_steps(realm: &Realm, kind: Kind, id: &str) {
     assert!(matches!(outcome.await, Ok(Outcome::Written(_))));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_deleted_group_grants_nothing_before_its_rules_are_removed_and_neither_does_its_successor() {
     let realm = Realm::for_apis().await;
     let access = [for_platform("app", &["write"]), rule("app", &json!({"user": "*"}), &["read"])];
@@ -44,7 +44,7 @@ async fn a_deleted_group_grants_nothing_before_its_rules_are_removed_and_neither
     assert_eq!(realm.active_scope(&tokens).await.as_deref(), Some("openid read"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_deleted_client_has_no_access_before_its_rules_are_removed_and_neither_has_its_successor() {
     let realm = Realm::for_apis().await;
     declare_many(&realm, own("orders", &["read"]), &[own("orders", &["read"])]).await;
@@ -61,7 +61,7 @@ async fn a_deleted_client_has_no_access_before_its_rules_are_removed_and_neither
     assert_eq!(rules_of_stock(&realm), 0);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_write_that_deletes_takes_the_further_steps() {
     let realm = Realm::for_apis().await;
     declare_many(&realm, own("orders", &["read"]), &[own("orders", &["read"])]).await;

@@ -143,7 +143,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_way_to_end_access_reaches_every_derived_token_at_every_endpoint() {
     use {Derivation::*, Ending::*};
     let endings = [Revocation, RefreshTokenReplay, RuleRemoved, GroupLeft, ApiDeleted, ConsentWithdrawn];
@@ -166,7 +166,7 @@ async fn every_way_to_end_access_reaches_every_derived_token_at_every_endpoint()
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_replay_or_revocation_during_a_withdrawal_is_final() {
     for ending in [Ending::Revocation, Ending::RefreshTokenReplay] {
         let realm = setup("opaque", false).await;
@@ -181,7 +181,7 @@ async fn a_replay_or_revocation_during_a_withdrawal_is_final() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn policies_see_the_address_of_the_user_through_a_chain_of_exchanges() {
     for (address, is_granted) in [("192.0.2.99", true), ("203.0.113.9", false)] {
         let realm = setup("jwt", false).await;
@@ -202,7 +202,7 @@ async fn policies_see_the_address_of_the_user_through_a_chain_of_exchanges() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_that_needs_consent_does_not_exchange_for_more_than_it_was_given() {
     let realm = setup("jwt", false).await;
     let asking = json!({"advancedOAuth2ClientConfig": {"isConsentImplied": false}});
@@ -215,7 +215,7 @@ async fn a_client_that_needs_consent_does_not_exchange_for_more_than_it_was_give
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_client_of_an_api_gets_none_of_its_scopes_past_the_rules() {
     let realm = Realm::for_apis().await;
     realm.client("stock", &json!({})).await;

@@ -11,7 +11,7 @@ async fn exchange(realm: &Realm, client: &str, subject: &Value) -> Value {
     realm.request(client, GrantType::TokenExchange, &pairs).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_api_exchanges_a_token_that_was_sent_to_it_as_far_as_a_rule_lets_it_act() {
     let realm = Realm::for_apis().await;
     realm.client("app", &json!({"advancedOAuth2ClientConfig": {"mayActClients": []}})).await;
@@ -37,7 +37,7 @@ async fn an_api_exchanges_a_token_that_was_sent_to_it_as_far_as_a_rule_lets_it_a
     assert_eq!(realm.active_scope(&exchanged).await, None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn may_act_still_restricts_and_a_self_registered_client_cannot_skip_consent() {
     let realm = Realm::for_apis().await;
     realm.declare("orders", json!({"access": [for_platform("app", &["read"])]})).await;
@@ -52,7 +52,7 @@ async fn may_act_still_restricts_and_a_self_registered_client_cannot_skip_consen
     assert_eq!(exchange(&realm, "app", &subject).await["error"], "invalid_request");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn conditions_see_the_user_and_the_client_that_has_exchanged_the_token() {
     for format in FORMATS {
         let realm = Realm::for_apis().await;

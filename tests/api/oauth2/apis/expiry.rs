@@ -35,7 +35,7 @@ fn expiry(tokens: &Value) -> u64 {
     time("exp")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_jwt_ends_with_its_rule_in_every_grant() {
     let realm = Realm::for_apis().await;
     let end = realm.in_hours(1);
@@ -51,7 +51,7 @@ async fn a_jwt_ends_with_its_rule_in_every_grant() {
     assert_eq!(expiry(&realm.refresh(&tokens, &[]).await), end);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_jwt_ends_when_the_first_of_its_scopes_has_no_rule_left() {
     let realm = Realm::for_apis().await;
     let [first, second, third] = [1, 2, 3].map(|hours| realm.in_hours(hours));
@@ -69,7 +69,7 @@ async fn a_jwt_ends_when_the_first_of_its_scopes_has_no_rule_left() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_keeps_its_lifetime_if_it_is_opaque_or_its_scope_lasts() {
     let realm = Realm::for_apis().await;
     let permanent = own("orders", &["read"]);
@@ -84,7 +84,7 @@ async fn a_token_keeps_its_lifetime_if_it_is_opaque_or_its_scope_lasts() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_policy_prolongs_a_scope_only_for_the_subjects_to_which_it_applies() {
     let realm = Realm::for_apis().await;
     let end = realm.in_hours(1);
@@ -96,7 +96,7 @@ async fn a_policy_prolongs_a_scope_only_for_the_subjects_to_which_it_applies() {
     assert_eq!(realm.own_tokens("edge", &[("scope", READ)]).await["expires_in"], LIFETIME);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_does_not_prolong_a_jwt_beyond_its_rule() {
     let realm = Realm::for_apis().await;
     let end = realm.in_hours(1);
@@ -111,7 +111,7 @@ async fn a_script_does_not_prolong_a_jwt_beyond_its_rule() {
     assert_eq!(expiry(&realm.own_tokens("app", &[("scope", READ)]).await), end);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_that_has_not_expired_loses_its_scope_with_the_rule() {
     for format in FORMATS {
         let realm = Realm::for_apis().await;

@@ -12,7 +12,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn groups_nest_ten_deep_without_cycles() {
     let realm = Realm::for_apis().await;
     let mut below = "platform".to_owned();
@@ -44,7 +44,7 @@ async fn groups_nest_ten_deep_without_cycles() {
     assert!(realm.0.admin_get("/alpha/groups/level-5").await.json["subgroups"].is_null());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn two_requests_cannot_form_a_cycle_together() {
     let realm = Realm::for_apis().await;
     realm.nest("other", &[]).await;
@@ -52,7 +52,7 @@ async fn two_requests_cannot_form_a_cycle_together() {
     assert_eq!([one.status, other.status].iter().filter(|status| **status == 200).count(), 1);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_subgroup_gets_no_privilege() {
     let realm = Realm::for_apis().await;
     realm.0.create_group("/alpha", "admins", &[], &["RealmAdmin"]).await;
@@ -63,7 +63,7 @@ async fn a_subgroup_gets_no_privilege() {
     assert_eq!([&listed["result"][0]["groupname"], &listed["result"][0]["source"]], ["admins", "subgroup"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_allowed_groups_get_tokens_in_any_grant_and_on_refresh() {
     let realm = Realm::new(&json!({"coreOpenIDClientConfig": {"allowedGroups": ["Staff"]}})).await;
     realm.nest("staff", &["platform"]).await;
@@ -85,7 +85,7 @@ async fn only_allowed_groups_get_tokens_in_any_grant_and_on_refresh() {
     assert_eq!(realm.request("app", GrantType::RefreshToken, &refresh).await["error"], "invalid_grant");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn roles_come_from_the_current_groups() {
     let settings = json!({"coreOAuth2ClientConfig": {"scopes": ["openid", "groups"]},
         "coreOpenIDClientConfig": {"roleGroups": ["Platform=operator", "role/*"]}});

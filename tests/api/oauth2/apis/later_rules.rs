@@ -17,7 +17,7 @@ fn api_scope_of(tokens: &Value) -> &str {
     scope_of(tokens).trim_start_matches("openid ")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_refresh_returns_what_was_granted_and_nothing_that_was_only_requested() {
     use GrantType::{AuthorizationCode, Backchannel, Device, Password, TokenExchange};
 
@@ -35,7 +35,7 @@ async fn a_refresh_returns_what_was_granted_and_nothing_that_was_only_requested(
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_password_grant_keeps_only_what_each_of_its_apis_granted() {
     let realm = Realm::for_apis().await;
     realm.let_platform_have("stock", &["read"]).await;
@@ -47,7 +47,7 @@ async fn a_password_grant_keeps_only_what_each_of_its_apis_granted() {
     assert_eq!(scope_of(&realm.refresh(&tokens, &[("audience", "orders")]).await), "write");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_approval_gains_nothing_before_it_is_redeemed() {
     for grant in [GrantType::Device, GrantType::Backchannel] {
         let realm = Realm::for_apis().await;
@@ -62,7 +62,7 @@ async fn an_approval_gains_nothing_before_it_is_redeemed() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_scope_that_is_withdrawn_before_the_redemption_returns_with_its_rule() {
     for grant in [GrantType::Device, GrantType::Backchannel] {
         let realm = Realm::for_apis().await;
@@ -78,7 +78,7 @@ async fn a_scope_that_is_withdrawn_before_the_redemption_returns_with_its_rule()
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_consent_page_is_shown_again_if_a_rule_has_added_a_scope() {
     let realm = Realm::for_apis().await;
     let browser = Browser::new(&realm.0);

@@ -12,7 +12,7 @@ const FORMS: [(&str, Parameters, &str); 3] = [
     ("read write", &[("resource", STOCK)], STOCK),
 ];
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_without_settings_gets_what_a_rule_allows_in_the_format_of_the_api() {
     let realm = Realm::for_apis().await;
     for format in FORMATS {
@@ -36,7 +36,7 @@ async fn a_client_without_settings_gets_what_a_rule_allows_in_the_format_of_the_
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_api_can_verify_its_jwts_whatever_the_realm_issues_otherwise() {
     let realm = Realm::for_apis().await;
     realm.declare("stock", json!({"access": [own("orders", &["read"])]})).await;
@@ -47,7 +47,7 @@ async fn the_api_can_verify_its_jwts_whatever_the_realm_issues_otherwise() {
     assert_eq!(UnverifiedJwt::parse(access_token(&tokens)).expect("a JWS").header["alg"], "ES256");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_three_forms_are_equivalent_in_every_grant() {
     let realm = Realm::for_apis().await;
     realm.declare("stock", json!({"access": [for_platform("app", &["read"])]})).await;
@@ -74,7 +74,7 @@ async fn the_three_forms_are_equivalent_in_every_grant() {
     assert_eq!(denied.redirected(CALLBACK)["error"], "invalid_scope", "before any code exists");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_without_scope_gets_all_that_is_allowed_and_a_bad_one_names_its_fault() {
     let realm = Realm::for_apis().await;
     let scopes = ["admin", "items/list", "read", "write"];
@@ -117,7 +117,7 @@ async fn a_request_without_scope_gets_all_that_is_allowed_and_a_bad_one_names_it
     assert_eq!(scope_of(&as_released), "read", "a client without access rules may still send an unknown audience");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_rule_is_for_one_kind_of_subject() {
     let realm = Realm::for_apis().await;
     realm.client("ada", &json!({})).await;
@@ -130,7 +130,7 @@ async fn a_rule_is_for_one_kind_of_subject() {
     assert_eq!(realm.own_tokens("ada", &[("audience", "stock")]).await["error"], "invalid_scope");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn of_the_clients_own_scopes_only_those_of_openid_connect_reach_the_api() {
     let realm = Realm::for_apis().await;
     realm.client("app", &json!({"coreOAuth2ClientConfig": {"scopes": ["openid", "email", "write", "admin"]}})).await;
@@ -144,7 +144,7 @@ async fn of_the_clients_own_scopes_only_those_of_openid_connect_reach_the_api() 
     assert_eq!((scope_of(&own), realm.active_scope(&own).await), ("admin", None), "a token that is not for the API");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn one_authorization_gives_one_token_for_each_of_its_apis() {
     let realm = Realm::for_apis().await;
     for name in ["stock", "hr", "mail"] {
@@ -162,7 +162,7 @@ async fn one_authorization_gives_one_token_for_each_of_its_apis() {
     assert_eq!(realm.0.introspect("app", access_token(&hr)).await["aud"], "hr");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_the_api_its_introspectors_and_the_caller_see_a_token() {
     let realm = Realm::for_apis().await;
     realm.client(STOCK, &json!({})).await;
@@ -177,7 +177,7 @@ async fn only_the_api_its_introspectors_and_the_caller_see_a_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_adds_claims_but_cannot_widen_a_token_or_address_another_one_to_an_api() {
     let realm = Realm::for_apis().await;
     realm.declare("stock", json!({"access": [own("app", &["read"])]})).await;
@@ -196,7 +196,7 @@ async fn a_script_adds_claims_but_cannot_widen_a_token_or_address_another_one_to
     assert_eq!(realm.own_tokens("stock", &[("scope", "write")]).await["error"], "invalid_target");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_scope_of_an_api_gives_no_privilege_at_this_server() {
     let realm = Realm::for_apis().await;
     realm.declare("stock", json!({"access": [own("app", &["write"])]})).await;

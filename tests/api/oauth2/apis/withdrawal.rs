@@ -3,7 +3,7 @@
 use super::*;
 use base64::{Engine, engine::general_purpose::STANDARD};
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_changed_rule_narrows_and_ends_the_tokens_of_its_client_alone() {
     for format in FORMATS {
         let realm = Realm::for_apis().await;
@@ -31,7 +31,7 @@ async fn a_changed_rule_narrows_and_ends_the_tokens_of_its_client_alone() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_that_is_revoked_while_it_is_withdrawn_stays_revoked() {
     for format in FORMATS {
         let realm = Realm::for_apis().await;
@@ -45,7 +45,7 @@ async fn a_token_that_is_revoked_while_it_is_withdrawn_stays_revoked() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn leaving_a_group_reaches_access_and_refresh_tokens() {
     for format in FORMATS {
         let realm = Realm::for_apis().await;
@@ -70,7 +70,7 @@ async fn leaving_a_group_reaches_access_and_refresh_tokens() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_hand_written_policy_grants_declared_scopes_and_its_denial_wins() {
     let realm = Realm::for_apis().await;
     realm.declare("stock", json!({"access": [own("orders", &["read"])]})).await;
@@ -84,7 +84,7 @@ async fn a_hand_written_policy_grants_declared_scopes_and_its_denial_wins() {
     assert_eq!(realm.own_tokens("orders", &[("audience", "stock")]).await["error"], "invalid_scope");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_ends_with_its_scope_or_its_resource_indicator() {
     let realm = Realm::for_apis().await;
     realm.declare("stock", json!({})).await;
@@ -96,7 +96,7 @@ async fn a_token_ends_with_its_scope_or_its_resource_indicator() {
     assert_eq!(realm.active_scope(&by_resource).await, None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn address_conditions_see_the_address_of_the_token_request() {
     for format in FORMATS {
         let realm = Realm::for_apis().await;
@@ -114,7 +114,7 @@ async fn address_conditions_see_the_address_of_the_token_request() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn login_conditions_see_the_login_behind_the_token() {
     for format in FORMATS {
         let realm = Realm::for_apis().await;
@@ -137,7 +137,7 @@ async fn login_conditions_see_the_login_behind_the_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_keeps_the_result_that_it_had_until_it_is_changed() {
     for format in FORMATS {
         let realm = Realm::for_apis().await;
@@ -157,7 +157,7 @@ async fn a_script_keeps_the_result_that_it_had_until_it_is_changed() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_change_of_a_library_withdraws_what_the_scripts_that_loaded_it_have_granted() {
     for format in FORMATS {
         let realm = Realm::for_apis().await;

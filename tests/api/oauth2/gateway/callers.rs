@@ -2,7 +2,7 @@
 
 use super::*;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_api_gets_subject_type_actor_and_the_groups_that_it_names() {
     let server = TestServer::for_oauth2().await;
     let access =
@@ -52,7 +52,7 @@ async fn the_api_gets_subject_type_actor_and_the_groups_that_it_names() {
     assert_eq!([passed.header_text("x-auth-subject-type"), passed.header_text("x-auth-actor")], ["user", "stock"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_api_can_require_a_bound_token() {
     let (server, _) = certificates::setup().await;
     let bearer = setup(&server, stock()).await;

@@ -78,7 +78,7 @@ async fn status(server: &TestServer, token: &str, path: &str) -> u16 {
     response.status
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_route_that_denies_does_so_for_every_caller_and_reading() {
     let server = TestServer::for_oauth2().await;
     let tokens = open_shop(&server, json!({})).await;
@@ -91,7 +91,7 @@ async fn a_route_that_denies_does_so_for_every_caller_and_reading() {
     assert_eq!(status(&server, &tokens.ada, "/other").await, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_route_can_require_a_user_or_a_client() {
     let server = TestServer::for_oauth2().await;
     let tokens = open_shop(&server, json!({})).await;
@@ -107,7 +107,7 @@ async fn a_route_can_require_a_user_or_a_client() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_parameter_is_compared_exactly_after_one_decoding() {
     for format in FORMATS {
         let server = TestServer::for_oauth2().await;
@@ -122,7 +122,7 @@ async fn a_parameter_is_compared_exactly_after_one_decoding() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_is_not_the_user_with_its_name() {
     let server = TestServer::for_oauth2().await;
     open_shop(&server, json!({})).await;
@@ -134,7 +134,7 @@ async fn a_client_is_not_the_user_with_its_name() {
     assert_eq!(status(&server, &of_client, "/tenants/acme/x").await, 200, "the route names this client");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn attributes_and_groups_count_as_they_are_now() {
     let server = TestServer::for_oauth2().await;
     let tokens = open_shop(&server, json!({})).await;
@@ -162,7 +162,7 @@ async fn attributes_and_groups_count_as_they_are_now() {
     assert_eq!(status(&server, &tokens.bob, "/tenants/acme/x").await, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_a_caller_who_can_pass_is_asked_for_scopes_or_a_login() {
     let server = TestServer::for_oauth2().await;
     let tokens = open_shop(&server, json!({})).await;
@@ -174,7 +174,7 @@ async fn only_a_caller_who_can_pass_is_asked_for_scopes_or_a_login() {
     assert!(!["scope=", "acr_values="].iter().any(|part| denied.header_text("www-authenticate").contains(part)));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_lease_serves_a_check_with_conditions() {
     let server = TestServer::for_oauth2().await;
     let tokens = open_shop(&server, json!({})).await;
@@ -188,7 +188,7 @@ async fn a_lease_serves_a_check_with_conditions() {
     assert_eq!(check(&server, &tokens.bob, "GET", "/both/bob").await.status, 503);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn report_mode_lets_the_request_pass_and_records_its_outcome() {
     let server = TestServer::for_oauth2().await;
     let tokens = open_shop(&server, json!({"enforcement": "report"})).await;
@@ -207,7 +207,7 @@ async fn report_mode_lets_the_request_pass_and_records_its_outcome() {
     assert!(!usage.text.contains("hidden-department"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_route_can_forbid_an_upgrade() {
     let server = TestServer::for_oauth2().await;
     let tokens = open_shop(&server, json!({})).await;
@@ -221,7 +221,7 @@ async fn a_route_can_forbid_an_upgrade() {
     assert_eq!(handshake("/other", "dGhlIHNhbXBsZSBub25jZQ==").await, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_asterisk_in_a_scope_is_no_wildcard() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "orders", json!({})).await;

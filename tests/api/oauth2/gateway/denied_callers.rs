@@ -31,7 +31,7 @@ pub(super) fn names(list: &Value, text: &str) -> bool {
     list.to_string().contains(text)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn busy_callers_do_not_displace_a_rare_one() {
     let routes = (0..10).map(|n| json!({"path": format!("/r{n}"), "scopes": ["read"]})).collect();
     let (server, _) = reporting(routes).await;
@@ -59,7 +59,7 @@ async fn busy_callers_do_not_displace_a_rare_one() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_full_list_is_complete_only_after_its_last_loss() {
     let (server, _) = reporting(json!([{"path": "/*", "scopes": []}])).await;
     call_from(&server, "192.0.2.200", "/").await;
@@ -79,7 +79,7 @@ async fn a_full_list_is_complete_only_after_its_last_loss() {
     assert!(names(&proposal(&server).await["remarks"], "of which no sample is left"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_caller_outlives_its_samples() {
     let (server, token) = reporting(json!([{"path": "/*", "scopes": ["write"]}])).await;
     check(&server, &token, "GET", "/").await;
@@ -92,7 +92,7 @@ async fn a_caller_outlives_its_samples() {
     assert!(checks.callers[0].missing.contains("write"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_for_whatever_is_allowed_leads_to_no_rule() {
     let server = TestServer::for_oauth2().await;
     let scopes: Vec<String> = (10..24).map(|n| format!("s{n}")).collect();
@@ -114,7 +114,7 @@ async fn a_request_for_whatever_is_allowed_leads_to_no_rule() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn denials_that_no_scope_prevents_lead_to_remarks() {
     let (server, token) = reporting(json!([
         {"path": "/denied", "deny": true},
@@ -142,7 +142,7 @@ async fn denials_that_no_scope_prevents_lead_to_remarks() {
     assert!(names(&second["remarks"], "billing lacked admin at the route /own/{id}"), "{second}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn visitors_displace_no_caller_of_a_private_network() {
     let (server, _) = reporting(json!([{"path": "/*", "scopes": []}])).await;
     call_from(&server, "10.1.1.2", "/").await;
@@ -163,7 +163,7 @@ async fn visitors_displace_no_caller_of_a_private_network() {
     assert!(names(&proposal["remarks"][100], "left out: 1900"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn callers_behind_an_untrusted_proxy_are_not_called_complete() {
     let (server, _) = reporting(json!([{"path": "/*", "scopes": []}])).await;
     assert_eq!(read(&server).await["hasChecks"], false);

@@ -15,7 +15,7 @@ async fn at(server: &TestServer, endpoints: &str, token: &str, host: &str, uri: 
     send(checks(server, endpoints, "GET", uri), prepare).await.status
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn host_and_base_path_select_the_api() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, served(HOST, "/stock/v1")).await;
@@ -52,7 +52,7 @@ async fn host_and_base_path_select_the_api() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_permit_names_its_api() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, served(HOST, "/stock")).await;
@@ -80,7 +80,7 @@ async fn every_permit_names_its_api() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn two_apis_cannot_claim_the_same_requests() {
     let server = TestServer::for_oauth2().await;
     setup(&server, served(HOST, "/shop/stock")).await;
@@ -97,7 +97,7 @@ async fn two_apis_cannot_claim_the_same_requests() {
     assert_eq!(put("shop", "/shop/stock").await.status, 201);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_dpop_proof_must_be_for_a_declared_host() {
     let server = TestServer::for_oauth2().await;
     setup(&server, served(HOST, "/")).await;
@@ -114,7 +114,7 @@ async fn a_dpop_proof_must_be_for_a_declared_host() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_challenge_leads_to_the_metadata_of_the_closest_resource() {
     let server = TestServer::for_oauth2().await;
     let resources =

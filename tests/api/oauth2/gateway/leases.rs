@@ -26,7 +26,7 @@ async fn leased(more: Value) -> (TestServer, String) {
     (server, token)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_lease_gives_permits_and_nothing_else() {
     for format in FORMATS {
         let (server, token) = leased(json!({"tokenFormat": format})).await;
@@ -52,7 +52,7 @@ async fn a_lease_gives_permits_and_nothing_else() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_that_is_about_to_expire_takes_the_barrier() {
     for format in FORMATS {
         let (server, token) = leased(json!({"tokenFormat": format, "tokenLifetime": 600})).await;
@@ -65,7 +65,7 @@ async fn a_token_that_is_about_to_expire_takes_the_barrier() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_local_attempt_records_nothing_and_passes_no_unknown_token_as_anonymous() {
     let routes = json!([{"path": "/open", "public": true}, {"path": "/items/*", "scopes": ["write"]}]);
     let (server, token) = leased(json!({"routes": routes, "enforcement": "report"})).await;
@@ -83,7 +83,7 @@ async fn a_local_attempt_records_nothing_and_passes_no_unknown_token_as_anonymou
     assert_eq!(denials.iter().map(|denial| denial.count).collect::<Vec<_>>(), [3]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_report_of_a_removal_waits_until_it_is_settled() {
     for format in FORMATS {
         let (server, token) = leased(json!({"tokenFormat": format})).await;
@@ -116,7 +116,7 @@ fn is_at_deadline(response: &Response) -> bool {
     (response.status, response.header("retry-after"), response.header("www-authenticate")) == (429, Some("1"), None)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_denial_waits_only_for_the_removals_that_it_may_report() {
     for format in FORMATS {
         let (server, expired) = leased(json!({"tokenFormat": format, "tokenLifetime": 600})).await;
@@ -140,11 +140,12 @@ async fn a_denial_waits_only_for_the_removals_that_it_may_report() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_gateway_that_states_no_timeout_gets_429_only_instead_of_a_denial() {
     let (server, token) = leased(json!({})).await;
     server.consensus.has_lease.store(false, Relaxed);
 
+    tokio::time::pause();
     let election = server.consensus.missed.lock().await;
     assert!(is_at_deadline(&impatient_check(&server, Some(&token)).await));
     let end_of_election = async {
@@ -158,7 +159,7 @@ async fn a_gateway_that_states_no_timeout_gets_429_only_instead_of_a_denial() {
     assert!(is_at_deadline(&check(&server, &token, "POST", "/items/7").await));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_checks_of_an_api_with_max_stale_seconds_pass_without_a_quorum() {
     let (server, token) = leased(json!({"maxStaleSeconds": 10})).await;
     server.consensus.has_lease.store(false, Relaxed);

@@ -49,7 +49,7 @@ async fn leaving_the_monolith() -> TestServer {
     server
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_longest_base_path_wins() {
     let server = leaving_the_monolith().await;
     succeeds(put(&server, "drafts", reporting(json!([HOST]), "/billing/drafts")).await);
@@ -68,7 +68,7 @@ async fn the_longest_base_path_wins() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_spelling_falls_to_the_outer_api() {
     let server = leaving_the_monolith().await;
     let own = format!("{ALPHA}/apis/monolith");
@@ -101,7 +101,7 @@ async fn no_spelling_falls_to_the_outer_api() {
     assert_eq!((&check["outcome"], &check["passes"]), (&json!("nested_api"), &json!(false)), "{}", explained.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_other_base_path_of_the_outer_api_goes_around_an_inner_one() {
     let hosts = |base_path: &str| json!([{"host": HOST, "basePath": base_path}, "inv.internal"]);
     let with_routes = merged(enforcing(hosts("/inv"), "/"), &json!({"routes": [{"path": "/*", "public": true}]}));
@@ -128,7 +128,7 @@ async fn no_other_base_path_of_the_outer_api_goes_around_an_inner_one() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_end_of_an_inner_api_opens_nothing_by_accident() {
     let server = leaving_the_monolith().await;
     let delete = || server.admin("DELETE", "/alpha/apis/billing").send();
@@ -153,7 +153,7 @@ async fn the_end_of_an_inner_api_opens_nothing_by_accident() {
     assert_eq!(decided(&server, HOST, "/billing/7").await, "401 monolith");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_inner_api_in_report_mode_can_be_deleted() {
     let server = leaving_the_monolith().await;
     succeeds(put(&server, "billing", reporting(json!([HOST]), "/billing")).await);
@@ -163,7 +163,7 @@ async fn an_inner_api_in_report_mode_can_be_deleted() {
     assert_eq!(decided(&server, HOST, "/billing/7").await, "200 monolith");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_wildcard_stands_for_one_label_and_an_exact_host_wins() {
     let server = TestServer::for_oauth2().await;
     let tenants = succeeds(put(&server, "tenants", reporting(json!(["*.Tenants.example.com"]), "/")).await);
@@ -193,7 +193,7 @@ async fn a_wildcard_stands_for_one_label_and_an_exact_host_wins() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_host_can_have_its_own_base_path() {
     let server = TestServer::for_oauth2().await;
     let hosts = json!(["stock.internal", {"host": "api.example.com", "basePath": "/stock"}]);
@@ -237,7 +237,7 @@ async fn assert_outcomes(server: &TestServer, token: &str, cases: &[(&str, &str,
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_host_does_not_choose_the_route() {
     let server = TestServer::for_oauth2().await;
     let routes = json!([
@@ -267,7 +267,7 @@ async fn the_host_does_not_choose_the_route() {
     assert_eq!(check.header("X-HTTP-Method-Override", "DELETE").send().await.denial(), (403, "insufficient_scope"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn another_base_path_denies_no_ordinary_request() {
     let server = TestServer::for_oauth2().await;
     let routes = json!([
@@ -295,7 +295,7 @@ async fn another_base_path_denies_no_ordinary_request() {
     assert_outcomes(&server, &token, &[("api.example.com", "/inv/items", "allowed")]).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_condition_sees_the_values_below_each_base_path() {
     let server = TestServer::for_oauth2().await;
     let when = json!([{"params": {"client": "client.id"}}]);
@@ -317,7 +317,7 @@ async fn a_condition_sees_the_values_below_each_base_path() {
     assert_outcomes(&server, &token, &cases).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_longer_base_path_at_a_wildcard_wins_over_an_exact_host() {
     let billing = ("billing", enforcing(json!(["*.t.example.com"]), "/billing"));
     let rest = ("rest", reporting(json!(["acme.t.example.com"]), "/"));
@@ -337,7 +337,7 @@ async fn a_longer_base_path_at_a_wildcard_wins_over_an_exact_host() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_open_api_within_an_enforcing_one_gets_a_warning_in_either_order() {
     let tenants = enforcing(json!(["*.t.example.com"]), "/");
     let acme = enforcing(json!(["acme.t.example.com"]), "/");
@@ -358,7 +358,7 @@ async fn an_open_api_within_an_enforcing_one_gets_a_warning_in_either_order() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_simulation_names_the_api_that_gets_the_request() {
     let server = TestServer::for_oauth2().await;
     let tests = json!([{"path": "/admin/7", "outcome": "no_token"}, {"path": "/7", "outcome": "no_token"}]);
@@ -376,7 +376,7 @@ async fn a_simulation_names_the_api_that_gets_the_request() {
     assert!(tested.text.contains("to the API inner"), "{}", tested.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_host_that_goes_around_an_inner_api_is_reported() {
     let server = TestServer::for_oauth2().await;
     let review = async || server.admin_get("/global-config/security-review").await.text;
@@ -399,7 +399,7 @@ async fn a_host_that_goes_around_an_inner_api_is_reported() {
     assert!(warnings(put(&server, "monolith", with_third).await).contains("www.example.com/billing/*"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_keeps_its_path_below_an_api_of_no_team() {
     let company = Company::new().await;
     let by_sam = async |name: &str, base_path: &str| {
@@ -415,7 +415,7 @@ async fn a_team_keeps_its_path_below_an_api_of_no_team() {
     assert_eq!(by_sam("shop-more", "/hr/shop").await, 403);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_does_not_take_over_a_wildcard_api_at_its_host() {
     let company = Company::new().await;
     let team = json!({"prefix": "shop-", "hosts": ["acme.t.example.com"], "members": [{"group": "shop"}]});
@@ -429,7 +429,7 @@ async fn a_team_does_not_take_over_a_wildcard_api_at_its_host() {
     assert_eq!(decided(&company.server, "acme.t.example.com", "/admin/users").await, "401 platform");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_shares_requests_only_with_its_own_apis() {
     let company = Company::new().await;
     let by_sam = async |name: &str, host: &str, base_path: &str| {
@@ -461,7 +461,7 @@ async fn a_team_shares_requests_only_with_its_own_apis() {
     succeeds(put(&company.server, "ingress", reporting(json!(["api.example.com"]), "/")).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn shared_requests_wait_for_format_level_6() {
     let server = TestServer::for_oauth2().await;
     let level = quorate_app::app::put(formats::key().clone(), Precondition::Any, &json!({"level": 5}), vec![], false);

@@ -24,7 +24,7 @@ async fn assert_only_remark(server: &TestServer, text: &str) {
     assert!(names(&proposal["remarks"], text), "{proposal}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_choice_of_scopes_is_left_to_the_owner() {
     let server = TestServer::for_oauth2().await;
     let routes = json!([{"path": "/any", "anyOf": [["admin"], ["read"]]}, {"path": "/r", "scopes": ["read"]}]);
@@ -42,7 +42,7 @@ async fn a_choice_of_scopes_is_left_to_the_owner() {
     assert_eq!(proposal["remarks"], json!([]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_corrected_route_needs_no_rule() {
     let server = TestServer::for_oauth2().await;
     let (for_admins, for_readers) =
@@ -59,7 +59,7 @@ async fn a_corrected_route_needs_no_rule() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_template_is_not_taken_for_the_request() {
     let server = TestServer::for_oauth2().await;
     let when = json!([{"params": {"p": "client.id"}}]);
@@ -73,7 +73,7 @@ async fn a_template_is_not_taken_for_the_request() {
     assert_only_remark(&server, "orders lacked admin at the route /partners/{p}/*, but the request is not").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_a_request_that_is_recorded_in_full_leads_to_a_rule() {
     let server = TestServer::for_oauth2().await;
     let routes = json!([
@@ -96,7 +96,7 @@ async fn only_a_request_that_is_recorded_in_full_leads_to_a_rule() {
     assert_eq!(proposal(&server).await["rules"], json!([{"client": "orders", "scopes": ["write"]}]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_is_decided_again_at_its_own_host() {
     let server = TestServer::for_oauth2().await;
     let hosts = json!(["stock.example.com", {"host": "api.example.com", "basePath": "/orders"}]);
@@ -108,7 +108,7 @@ async fn a_request_is_decided_again_at_its_own_host() {
     assert_eq!(proposal(&server).await["rules"], json!([{"client": "orders", "scopes": ["write"]}]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn calls_show_which_scopes_of_a_refused_token_request_are_needed() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, reporting(json!({}))).await;
@@ -127,7 +127,7 @@ async fn calls_show_which_scopes_of_a_refused_token_request_are_needed() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_allowed_calls_of_a_client_may_be_those_of_any_user() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, reporting(json!({}))).await;
@@ -140,7 +140,7 @@ async fn the_allowed_calls_of_a_client_may_be_those_of_any_user() {
     assert_only_remark(&server, "has requested admin and got no token, but no recorded call").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_dropped_request_leads_to_a_remark() {
     let server = TestServer::for_oauth2().await;
     let mut scopes: Vec<String> = (0..33).map(|n| format!("s{n}")).collect();
@@ -158,7 +158,7 @@ async fn a_dropped_request_leads_to_a_remark() {
     assert!(names(&proposal["remarks"], "orders lacked s0 in requests that are not kept"), "{proposal}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_gets_no_rule_for_a_route_that_needs_a_login() {
     let server = TestServer::for_oauth2().await;
     let token =
@@ -169,7 +169,7 @@ async fn a_client_gets_no_rule_for_a_route_that_needs_a_login() {
     assert_only_remark(&server, "/mfa, and would be denied with any scope: insufficient_user_authentication").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_request_leads_to_a_rule_only_while_it_gets_no_token() {
     let server = TestServer::for_oauth2().await;
     setup(&server, reporting(json!({}))).await;
@@ -187,7 +187,7 @@ async fn a_token_request_leads_to_a_rule_only_while_it_gets_no_token() {
     assert_only_remark(&server, "billing has requested write, but gets a token without it").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_expired_rule_is_not_proposed_again() {
     let server = TestServer::for_oauth2().await;
     let access = json!([
@@ -204,7 +204,7 @@ async fn an_expired_rule_is_not_proposed_again() {
     assert_only_remark(&server, remark).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_rule_that_needs_a_second_factor_is_named_as_the_cause() {
     let server = TestServer::for_oauth2().await;
     let access = json!([
@@ -221,7 +221,7 @@ async fn a_rule_that_needs_a_second_factor_is_named_as_the_cause() {
     assert_only_remark(&server, "orders for ada gets write only after a login with a second factor").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_records_of_a_route_with_conditions_have_no_values() {
     let server =
         TestServer::capturing_audit(TopicSettings { topics: Topic::ALL.into(), ..TopicSettings::default() }).await;

@@ -24,7 +24,7 @@ async fn act(server: &TestServer, action: &str, body: Value) -> Value {
     response.json
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn calls_and_denials_are_counted_and_stored() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, stock()).await;
@@ -56,7 +56,7 @@ async fn calls_and_denials_are_counted_and_stored() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_audit_log_has_the_original_request() {
     let server =
         TestServer::capturing_audit(TopicSettings { topics: Topic::ALL.into(), ..TopicSettings::default() }).await;
@@ -74,7 +74,7 @@ async fn the_audit_log_has_the_original_request() {
     assert_eq!(details.collect::<Vec<_>>(), [&expected; 2]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn report_mode_passes_records_and_leads_to_rules() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, reporting()).await;
@@ -98,7 +98,7 @@ async fn report_mode_passes_records_and_leads_to_rules() {
     assert_eq!(check(&server, "wrong", "GET", "/items/7").await.status, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_explanation_agrees_with_the_check() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, stock()).await;
@@ -130,7 +130,7 @@ async fn an_explanation_agrees_with_the_check() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn inspection_says_why_a_token_is_not_active() {
     let server = TestServer::for_oauth2().await;
     let access =
@@ -156,7 +156,7 @@ async fn inspection_says_why_a_token_is_not_active() {
     assert_eq!(inspect(&of_ada).await, "access_token expired ada");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tests_are_decided_as_if_the_api_were_enforced() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "billing", json!({})).await;

@@ -11,7 +11,7 @@ fn route(path: &str, scope: &str) -> Value {
     json!({"path": path, "scopes": [scope]})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_reading_of_a_path_is_decided_against_all_routes() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, stock()).await;
@@ -48,7 +48,7 @@ async fn assert_status(server: &TestServer, token: &str, method: &str, path: &st
     assert_eq!(explained.json["check"]["status"], status, "{method} {path}: {}", explained.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_path_is_also_decided_as_it_was_sent() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, stock()).await;
@@ -76,7 +76,7 @@ async fn a_path_is_also_decided_as_it_was_sent() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_fragment_after_the_query_is_rejected() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, with_routes(json!([route("/users/it's", "read")]))).await;
@@ -88,7 +88,7 @@ async fn a_fragment_after_the_query_is_rejected() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_earlier_route_counts_if_some_router_stops_there() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, stock()).await;
@@ -111,7 +111,7 @@ async fn an_earlier_route_counts_if_some_router_stops_there() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_route_for_head_replaces_get_only_for_its_own_path() {
     let server = TestServer::for_oauth2().await;
     let routes = json!([
@@ -127,7 +127,7 @@ async fn a_route_for_head_replaces_get_only_for_its_own_path() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_write_that_would_open_paths_unnoticed_is_rejected() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, with_routes(json!([route("/items/*", "read")]))).await;
@@ -151,7 +151,7 @@ async fn a_write_that_would_open_paths_unnoticed_is_rejected() {
     assert!(response.status == 200 && response.header_text("warning").contains("routes[1].path never decides"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn stored_void_routes_load_are_reported_and_do_not_prevent_a_withdrawal() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, stock()).await;
@@ -171,7 +171,7 @@ async fn stored_void_routes_load_are_reported_and_do_not_prevent_a_withdrawal() 
     assert_eq!(check(&server, &token, "GET", "/items/7").await.status, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn headers_of_another_kind_of_gateway_never_decide() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, stock()).await;
@@ -197,7 +197,7 @@ async fn headers_of_another_kind_of_gateway_never_decide() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn auth_url_compares_a_dpop_proof_with_the_original_url() {
     let server = TestServer::for_oauth2().await;
     setup(&server, stock()).await;
@@ -214,7 +214,7 @@ async fn auth_url_compares_a_dpop_proof_with_the_original_url() {
 }
 
 /// The files in `deploy/gateways` have room for these sizes.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_largest_token_and_the_largest_denial_are_bounded() {
     let scopes: Vec<String> = (0..MAX_SCOPES).map(|number| format!("{number:0MAX_NAME$}")).collect();
     let server = TestServer::for_oauth2().await;

@@ -24,7 +24,7 @@ async fn findings(server: &TestServer) -> Value {
     json!([indexes("failures"), indexes("warnings")])
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_simulated_caller_gets_the_decision_of_a_real_one() {
     let server = TestServer::for_oauth2().await;
     let tokens = open_shop(&server, json!({})).await;
@@ -43,7 +43,7 @@ async fn a_simulated_caller_gets_the_decision_of_a_real_one() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_explanation_names_the_alternative_that_holds_or_why_each_fails() {
     let server = TestServer::for_oauth2().await;
     open_shop(&server, json!({})).await;
@@ -65,7 +65,7 @@ async fn an_explanation_names_the_alternative_that_holds_or_why_each_fails() {
     assert!(allowed["message"].as_str().expect("a text").ends_with("routes[3].when[1] holds."), "{allowed}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_explanation_rejects_what_it_would_ignore() {
     let server = TestServer::for_oauth2().await;
     let tokens = open_shop(&server, json!({})).await;
@@ -83,7 +83,7 @@ async fn an_explanation_rejects_what_it_would_ignore() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_does_not_pass_a_test_of_a_route_that_needs_a_login() {
     let server = TestServer::for_oauth2().await;
     let test = |expect: Value| json!({"client": "orders", "path": "/payments", "expect": expect});
@@ -92,7 +92,7 @@ async fn a_client_does_not_pass_a_test_of_a_route_that_needs_a_login() {
     assert_eq!(findings(&server).await, json!([[0], []]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_test_can_name_its_outcome_scopes_and_login() {
     let server = TestServer::for_oauth2().await;
     let access = json!([
@@ -119,7 +119,7 @@ async fn a_test_can_name_its_outcome_scopes_and_login() {
     assert_eq!(findings(&server).await, json!([[7], []]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn groups_that_do_not_fit_deny_only_a_caller_whose_token_counts() {
     let server = TestServer::for_oauth2().await;
     let access = json!([
@@ -142,7 +142,7 @@ async fn groups_that_do_not_fit_deny_only_a_caller_whose_token_counts() {
     assert_eq!(explained(&server, after_old_login).await["outcome"], "allowed");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_test_of_a_request_without_a_route_says_so() {
     let server = TestServer::for_oauth2().await;
     let tests = json!([
@@ -159,7 +159,7 @@ async fn a_test_of_a_request_without_a_route_says_so() {
     assert_eq!(findings(&server).await, json!([[6], [0, 1, 2, 3]]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_inactive_user_passes_no_simulated_check() {
     let server = TestServer::for_oauth2().await;
     let request = json!({"client": "orders", "user": "ada", "path": "/users/ada/orders"});
@@ -175,7 +175,7 @@ async fn an_inactive_user_passes_no_simulated_check() {
     assert_eq!(findings(&server).await, json!([[0], []]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_restriction_that_an_earlier_route_hides_for_one_method_is_reported() {
     let server = TestServer::for_oauth2().await;
     let write = async |route: Value| {

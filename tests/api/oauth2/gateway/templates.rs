@@ -25,7 +25,7 @@ async fn anonymous(server: &TestServer, method: &str, uri: &str, headers: &[(&st
     send(checks(server, STOCK, method, uri), prepare).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_parameter_matches_one_segment_in_every_reading() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, users(json!({}))).await;
@@ -57,7 +57,7 @@ async fn a_parameter_matches_one_segment_in_every_reading() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_encoded_slash_passes_only_by_choice_and_hides_no_route() {
     let server = TestServer::for_oauth2().await;
     let routes =
@@ -76,7 +76,7 @@ async fn an_encoded_slash_passes_only_by_choice_and_hides_no_route() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_value_begins_with_an_encoded_delimiter_only_by_choice() {
     let server = TestServer::for_oauth2().await;
     let routes = json!([{"path": "/items", "scopes": ["admin"]}, {"path": "/items/{id}", "scopes": ["read"]}]);
@@ -93,7 +93,7 @@ async fn a_value_begins_with_an_encoded_delimiter_only_by_choice() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_multi_segment_parameter_is_decided_in_every_reading() {
     let server = TestServer::for_oauth2().await;
     let routes = json!([
@@ -114,7 +114,7 @@ async fn a_multi_segment_parameter_is_decided_in_every_reading() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_route_behind_a_weaker_multi_segment_parameter_is_rejected() {
     let server = TestServer::for_oauth2().await;
     server.client("/alpha", "orders", json!({})).await;
@@ -133,7 +133,7 @@ async fn a_route_behind_a_weaker_multi_segment_parameter_is_rejected() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_condition_holds_only_if_every_server_reads_the_value_of_the_caller() {
     let server = TestServer::for_oauth2().await;
     let route = |path: &str| json!({"path": path, "scopes": [], "when": [{"params": {"id": "client.id"}}]});
@@ -159,7 +159,7 @@ async fn a_condition_holds_only_if_every_server_reads_the_value_of_the_caller() 
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn multi_segment_parameters_and_encoded_delimiters_wait_for_format_level_6() {
     let server = TestServer::for_oauth2().await;
     let level = put(formats::key().clone(), Precondition::Any, &json!({"level": 5}), Vec::new(), false);
@@ -171,7 +171,7 @@ async fn multi_segment_parameters_and_encoded_delimiters_wait_for_format_level_6
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_public_route_needs_no_token_and_gives_only_a_verified_identity() {
     let server = TestServer::for_oauth2().await;
     let token = setup(&server, users(json!({}))).await;
@@ -189,7 +189,7 @@ async fn a_public_route_needs_no_token_and_gives_only_a_verified_identity() {
     assert_eq!(anonymous(&server, "GET", "/docs/a", &[]).await.status, 503);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_a_real_preflight_passes_without_a_token() {
     let server = TestServer::for_oauth2().await;
     setup(&server, users(json!({"allowPreflight": true}))).await;
@@ -209,7 +209,7 @@ async fn only_a_real_preflight_passes_without_a_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_api_has_five_thousand_routes_and_keeps_its_history() {
     let server = TestServer::for_oauth2().await;
     let route = |n: usize| {
@@ -233,7 +233,7 @@ async fn an_api_has_five_thousand_routes_and_keeps_its_history() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scopes_may_be_urls() {
     let server = TestServer::for_oauth2().await;
     let [all, read] = ["https://example.com/", "https://example.com/auth/read"];
@@ -248,7 +248,7 @@ async fn scopes_may_be_urls() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_release_0_3_cannot_read_waits_for_format_level_5() {
     let server = TestServer::for_oauth2().await;
     let level = put(formats::key().clone(), Precondition::Any, &json!({"level": 4}), Vec::new(), false);

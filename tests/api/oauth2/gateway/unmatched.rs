@@ -27,7 +27,7 @@ fn lines(usage: &Response) -> Vec<String> {
     lines
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn they_are_counted_stored_and_bounded() {
     let server = TestServer::for_oauth2().await;
     setup(&server, merged(stock(), &json!({"hosts": ["stock.example.com"], "basePath": "/v1"}))).await;
@@ -54,7 +54,7 @@ async fn they_are_counted_stored_and_bounded() {
     assert_eq!(usage.json["unmatchedRequests"]["dropped"]["requests"]["count"], 30);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_sees_only_those_to_its_hosts() {
     let company = Company::new().await;
     for (host, uri) in [

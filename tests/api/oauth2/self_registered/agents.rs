@@ -6,7 +6,7 @@ use quorate_rest::registration::expiry;
 const DAY: u64 = 24 * 3600;
 
 /// The registrations and authorization requests of agents, in the shapes that their vendors document.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn agents_register_sign_in_and_refresh() {
     let realm = Realm::open(json!({})).await;
     let device = ["authorization_code", "refresh_token", DEVICE];
@@ -38,7 +38,7 @@ async fn agents_register_sign_in_and_refresh() {
     assert_eq!(realm.sign_in(&id, &[("scope", "openid email"), ("resource", "")]).await.field("scope"), "openid");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_agent_in_a_browser_reaches_its_endpoints_only_where_anyone_may_register() {
     let realm = Realm::open(json!({})).await;
     let allowed = async |endpoint: &str| {
@@ -60,7 +60,7 @@ async fn an_agent_in_a_browser_reaches_its_endpoints_only_where_anyone_may_regis
     assert!(!allowed("register").await && !allowed("access_token").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn unused_clients_expire_and_make_room() {
     let limits = json!({"maxOpenClients": 4, "unusedClientLifetime": 10 * DAY});
     let mut realm = Realm::open(

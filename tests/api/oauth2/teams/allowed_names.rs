@@ -38,7 +38,7 @@ async fn explain_for_sam(company: &Company, session: &str, path: &str) -> Respon
     company.send(session, "POST", "apis/hr-api?_action=explain", question).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn conditions_name_only_what_the_team_is_allowed() {
     let company = company().await;
     let write = async |alternative: &Value| write_as_owner(&company, with_conditions(json!([alternative]))).await;
@@ -70,14 +70,14 @@ async fn conditions_name_only_what_the_team_is_allowed() {
     assert_eq!(company.ids(&company.sam, "teams").await, ["shop"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_attributes_that_a_condition_can_compare_are_allowed() {
     let company = company().await;
 
     fails(&allow(&company, json!({"allowedAttributes": ["title", "department"]})).await, 400, "allowedAttributes[1]");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_successor_of_an_allowed_group_is_not_allowed() {
     let company = company().await;
     succeeds(allow(&company, json!({"allowedGroups": ["audited"]})).await);
@@ -89,7 +89,7 @@ async fn a_successor_of_an_allowed_group_is_not_allowed() {
     fails(&write_as_owner(&company, with_conditions(json!([{"group": "audited"}]))).await, 403, "allowedGroups");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn access_rules_are_limited_once_the_team_has_a_list() {
     let company = company().await;
     succeeds(write_as_owner(&company, with_rule_for("audited")).await);
@@ -106,7 +106,7 @@ async fn access_rules_are_limited_once_the_team_has_a_list() {
     fails(&approval, 403, "allowedGroups");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn conditions_of_an_administrator_stay_and_reveal_nothing() {
     let company = company().await;
     let admin = &company.server.admin;
@@ -135,7 +135,7 @@ async fn conditions_of_an_administrator_stay_and_reveal_nothing() {
     assert!(failures(&company.hana).await.is_empty());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_with_a_list_forwards_no_further_groups() {
     let company = company().await;
     let forward = async |groups: Value| write_as_owner(&company, api(&json!({"forwardGroups": groups}))).await;
@@ -156,7 +156,7 @@ async fn a_team_with_a_list_forwards_no_further_groups() {
     succeeds(forward(json!(true)).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_gets_no_explanation_that_depends_on_what_it_may_not_name() {
     let company = company().await;
     let admin = &company.server.admin;
@@ -184,7 +184,7 @@ async fn an_owner_gets_no_explanation_that_depends_on_what_it_may_not_name() {
     assert_eq!(allowed.json["check"]["outcome"], "condition_failed");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_without_a_list_learns_no_membership_from_its_tests() {
     let company = company().await;
     let tests = ["sam", "hana"].map(|user| json!({"client": "hr-app", "user": user, "path": "/", "expect": "allow"}));
@@ -206,7 +206,7 @@ async fn a_team_without_a_list_learns_no_membership_from_its_tests() {
     assert!(!is_reported().await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_explanation_does_not_depend_on_the_other_groups_of_a_user() {
     let company = company().await;
     let access = json!([
@@ -229,7 +229,7 @@ async fn an_explanation_does_not_depend_on_the_other_groups_of_a_user() {
     assert_eq!(explain(&company.hana).await.json, of_member.json);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_deleted_group_does_not_keep_an_owner_from_withdrawing_a_rule() {
     let company = company().await;
     succeeds(allow(&company, json!({"allowedGroups": ["audited", "site-oslo"]})).await);

@@ -51,7 +51,7 @@ async fn recorded(company: &Company) -> Value {
     company.get(&company.server.admin, APPLIED).await.json["last"].clone()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn teams_share_a_source_name_a_host_and_an_old_record_without_a_conflict() {
     let company = Company::new().await;
     let old = json!({"at": 1, "by": "someone", "objects": {"script": ["s"]},
@@ -91,7 +91,7 @@ async fn teams_share_a_source_name_a_host_and_an_old_record_without_a_conflict()
     assert_eq!((&last["sources"], &last["objects"]), (&sources, &json!({"script": ["t"]})));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn applies_conflict_over_the_same_requests_or_the_same_object() {
     let company = Company::new().await;
 
@@ -110,7 +110,7 @@ async fn applies_conflict_over_the_same_requests_or_the_same_object() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_record_of_a_team_is_bounded() {
     let company = Company::new().await;
     let sources = (0..20).map(|n| (format!("{n:01000}"), json!({"apis": ["shop-api"]})));
@@ -119,7 +119,7 @@ async fn the_record_of_a_team_is_bounded() {
     fails(&company.send(&company.sam, "PUT", APPLIED, body).await, 400, "at most 16384 bytes");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn below_level_6_the_record_is_one_document() {
     let company = Company::new().await;
     let level = quorate_raft::formats::key();
@@ -132,7 +132,7 @@ async fn below_level_6_the_record_is_one_document() {
     assert_eq!(stored.json()["sources"], json!({"ci": {"apis": ["hr-api", "shop-api"]}}));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_trial_and_its_node_do_not_see_each_others_changes() {
     let company = Company::new().await;
     let trial = Trial::begin(&company, &company.sam, "plan").await;
@@ -148,7 +148,7 @@ async fn a_trial_and_its_node_do_not_see_each_others_changes() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_fork_compiles_nothing_and_shares_no_usage() {
     let company = Company::new().await;
     let app = &company.server.app;
@@ -162,7 +162,7 @@ async fn a_fork_compiles_nothing_and_shares_no_usage() {
     assert!(app.rows(&realm, Kind::Api).is_same(&fork.views.rows(&realm, Kind::Api)));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn in_a_full_realm_an_apply_withdraws_access_after_edits_have_used_their_reserve() {
     let company = Company::on(TestServer::for_oauth2_with(small_options()).await).await;
     let apply = async |routes: usize, access: Value| {

@@ -55,7 +55,7 @@ fn rule(more: &Value) -> Value {
     merged(json!({"client": "shop-app", "scopes": ["read"], "reason": "Staff discounts"}), more)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_added_rule_and_the_line_have_every_field() {
     let [by_hand, with_file] = Company::with_and_without_file().await;
     let fields = json!({"user": "*", "mfa": true, "maxAge": 300, "expires": "2099-01-01T00:00:00Z"});
@@ -73,7 +73,7 @@ async fn the_added_rule_and_the_line_have_every_field() {
     assert_eq!(with_file.rules().await, json!([]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_approval_removes_no_rule_and_adds_none_twice() {
     let company = Company::new().await;
     let permanent = rule(&json!({"reason": "Contract"}));
@@ -86,7 +86,7 @@ async fn an_approval_removes_no_rule_and_adds_none_twice() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_shows_its_approver_the_rules_that_it_weakens() {
     let company = Company::new().await;
     let everybody = json!({"user": "*"});
@@ -121,7 +121,7 @@ async fn a_request_shows_its_approver_the_rules_that_it_weakens() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_cannot_weaken_a_rule_that_was_added_after_it() {
     for company in Company::with_and_without_file().await {
         let path = company.request_access(&json!({"user": "*"})).await;
@@ -133,7 +133,7 @@ async fn a_request_cannot_weaken_a_rule_that_was_added_after_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_expired_request_can_only_be_rejected() {
     for company in Company::with_and_without_file().await {
         company.set_rules(json!([rule(&json!({}))])).await;
@@ -147,7 +147,7 @@ async fn an_expired_request_can_only_be_rejected() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_needs_its_user_or_group_and_accepts_no_namesake() {
     for company in Company::with_and_without_file().await {
         let create_both = async || {
@@ -176,7 +176,7 @@ async fn a_request_needs_its_user_or_group_and_accepts_no_namesake() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_needs_its_scopes_and_its_client() {
     for company in Company::with_and_without_file().await {
         let path = company.request_access(&json!({"scopes": ["write"]})).await;
@@ -189,7 +189,7 @@ async fn a_request_needs_its_scopes_and_its_client() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_approval_names_only_the_groups_that_the_team_may() {
     for company in Company::with_and_without_file().await {
         let team = json!({"prefix": "hr-", "members": [{"group": "hr"}], "allowedGroups": ["hr"]});
@@ -200,7 +200,7 @@ async fn an_approval_names_only_the_groups_that_the_team_may() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_line_of_an_approval_ends_with_its_client() {
     let company = Company::new().await;
     company.record_file().await;
@@ -211,7 +211,7 @@ async fn the_line_of_an_approval_ends_with_its_client() {
     assert_eq!(succeeds(company.get(&company.hana, &path).await).json["decision"].get("line"), None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_caller_learns_that_its_login_is_too_weak_for_a_rule() {
     let company = Company::new().await;
     company.set_rules(json!([{"client": "shop-app", "user": "*", "scopes": ["read"], "mfa": true}])).await;
@@ -221,7 +221,7 @@ async fn the_caller_learns_that_its_login_is_too_weak_for_a_rule() {
     assert_eq!(explained.json["explanations"][0]["policies"][0]["loginInsufficient"], true, "{}", explained.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_name_that_a_file_cannot_have_gets_no_line() {
     let company = Company::new().await;
     company.record_file().await;
@@ -231,7 +231,7 @@ async fn a_name_that_a_file_cannot_have_gets_no_line() {
     fails(&company.approve(&path).await, 400, "placeholder");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn requests_of_release_0_4_are_decided_and_show_the_whole_line() {
     let company = Company::new().await;
     let key = |kind, id| DocumentKey::new(&"/alpha".into(), kind, id);
@@ -257,7 +257,7 @@ async fn requests_of_release_0_4_are_decided_and_show_the_whole_line() {
     assert_eq!(company.rules().await, json!([requested]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_of_release_0_4_needs_an_author_who_could_still_make_it() {
     let company = Company::new().await;
     company.server.client("/alpha", "deploy", json!({})).await;
@@ -280,7 +280,7 @@ async fn a_request_of_release_0_4_needs_an_author_who_could_still_make_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_of_release_0_4_weakens_no_rule_and_accepts_no_namesake() {
     let company = Company::new().await;
     company.set_rules(json!([rule(&json!({"expires": "2099-01-01T00:00:00Z"}))])).await;
@@ -301,7 +301,7 @@ async fn a_request_of_release_0_4_weakens_no_rule_and_accepts_no_namesake() {
     succeeds(company.approve(&changed).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_request_of_a_locked_author_cannot_be_approved() {
     let company = Company::new().await;
     let path = company.request_access(&json!({})).await;
@@ -316,7 +316,7 @@ async fn the_request_of_a_locked_author_cannot_be_approved() {
     succeeds(company.approve(&path).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn below_format_level_6_a_request_has_the_two_references_that_release_0_4_expects() {
     let company = Company::new().await;
     let level = put(formats::key().clone(), Precondition::Any, &json!({"level": 5}), Vec::new(), false);
@@ -330,7 +330,7 @@ async fn below_format_level_6_a_request_has_the_two_references_that_release_0_4_
     succeeds(company.approve(&path).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_approval_restores_no_rule_that_an_administrator_has_removed() {
     for (company, has_file) in Company::with_and_without_file().await.into_iter().zip([false, true]) {
         let admin = &company.server.admin;
@@ -345,7 +345,7 @@ async fn an_approval_restores_no_rule_that_an_administrator_has_removed() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_approval_does_not_exceed_the_limit_on_rules() {
     for company in Company::with_and_without_file().await {
         company.set_rules(vec![json!({"client": "hr-app", "scopes": ["read"]}); 1000].into()).await;

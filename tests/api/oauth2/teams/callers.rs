@@ -32,7 +32,7 @@ fn assert_names_no_others(response: &Response) {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_sees_the_rules_and_denials_of_its_client_with_a_token_for_reading() {
     let company = calling_company().await;
     let server = &company.server;
@@ -70,7 +70,7 @@ async fn an_owner_sees_the_rules_and_denials_of_its_client_with_a_token_for_read
     assert_eq!(explain.json(json!({"client": "shop-app"})).send().await.json["allowed"], json!(["read"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_view_and_the_explanation_end_with_the_ownership_of_the_client() {
     let company = calling_company().await;
     assert_eq!(company.ids(&company.sam, "client-access").await, ["shop-app"]);
@@ -84,7 +84,7 @@ async fn the_view_and_the_explanation_end_with_the_ownership_of_the_client() {
     fails(&company.send(&company.sam, "POST", EXPLAIN, json!({"client": "shop-app"})).await, 403, "the team `hr`");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_explanation_for_an_own_client_names_nothing_of_others() {
     let company = calling_company().await;
     let explain = async |more: Value| {
@@ -114,7 +114,7 @@ async fn an_explanation_for_an_own_client_names_nothing_of_others() {
     assert_eq!(explain(json!({})).await.json["explanations"][0]["deciding"]["GRANT"], json!(["a policy"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_explanation_of_a_request_names_the_expired_rule_that_would_let_it_pass() {
     let company = calling_company().await;
     let message = async |session: &str, path: &str| {
@@ -136,7 +136,7 @@ async fn the_explanation_of_a_request_names_the_expired_rule_that_would_let_it_p
     assert!(message(&company.sam, "/").await.contains("hr-api/access[0] expired"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_list_says_whether_it_is_filtered() {
     let company = Company::new().await;
     let queries = ["apis", CLIENTS, "teams", "access-requests", "client-access"];

@@ -1,6 +1,6 @@
 use super::*;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_cannot_touch_the_client_of_another_team() {
     let company = Company::new().await;
     let stolen = client(&json!({"coreOAuth2ClientConfig": {"userpassword": "another secret"}}));
@@ -18,7 +18,7 @@ async fn an_owner_cannot_touch_the_client_of_another_team() {
     assert_eq!(group.await.status, 403);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_gives_its_client_no_privilege() {
     let company = Company::new().await;
     let (core, advanced) = ("coreOAuth2ClientConfig", "advancedOAuth2ClientConfig");
@@ -53,7 +53,7 @@ async fn an_owner_gives_its_client_no_privilege() {
     succeeds(put(&company.sam, "shop-app", &merged(trusted, &json!({core: {"clientName": ["Shop"]}}))).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_writes_back_a_client_that_names_two_deleted_groups_with_one_name() {
     let company = Company::new().await;
     let admin = &company.server.admin;

@@ -32,7 +32,7 @@ fn warnings(response: &Response) -> Vec<&str> {
     response.headers.get_all("warning").map(|value| value.to_str().expect("ASCII")).collect()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_member_names_no_group_or_client_as_an_owner() {
     let company = Company::new().await;
     let carl = company.hire_contractor().await;
@@ -63,7 +63,7 @@ async fn a_member_names_no_group_or_client_as_an_owner() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_trial_has_the_same_rules_for_owners() {
     let company = Company::new().await;
     let send = async |method: &str, path: &str, body: Value| {
@@ -78,7 +78,7 @@ async fn a_trial_has_the_same_rules_for_owners() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_team_of_the_prefix_stays_and_can_remove_a_second_team() {
     let company = Company::new().await;
     let carl = company.hire_contractor().await;
@@ -111,7 +111,7 @@ async fn the_team_of_the_prefix_stays_and_can_remove_a_second_team() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_removal_warns_of_other_owners_that_have_the_same_user_in_another_group() {
     let company = Company::new().await;
     let carl = company.hire_contractor().await;
@@ -134,7 +134,7 @@ async fn a_removal_warns_of_other_owners_that_have_the_same_user_in_another_grou
     assert!(review().await.contains("can keep them through another: API hr-api."));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_an_administrator_changes_the_teams_of_an_object_without_their_prefix() {
     let company = Company::new().await;
     let carl = company.hire_contractor().await;
@@ -147,7 +147,7 @@ async fn only_an_administrator_changes_the_teams_of_an_object_without_their_pref
     succeeds(company.set_owners(&carl, "apis/payroll", json!([{"team": "hr"}])).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_direct_owner_works_and_is_reported_until_the_team_removes_it() {
     let company = Company::new().await;
     let carl = company.hire_contractor().await;
@@ -184,7 +184,7 @@ async fn a_direct_owner_works_and_is_reported_until_the_team_removes_it() {
     assert!(!review().await.contains("direct owner"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn deleting_a_team_warns_of_what_its_members_still_own() {
     let company = Company::new().await;
     let admin = &company.server.admin;
@@ -201,7 +201,7 @@ async fn deleting_a_team_warns_of_what_its_members_still_own() {
     assert_eq!(warnings(&deleted), [""; 0]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_request_of_a_former_member_cannot_be_approved() {
     let company = Company::new().await;
     let carl = company.hire_contractor().await;

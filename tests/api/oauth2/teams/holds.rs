@@ -110,7 +110,7 @@ async fn set_level(server: &TestServer, level: u16) {
     testing::write(&server.app, vec![write]).await.expect("is written");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_setting_is_loosened_only_by_who_tightened_it() {
     for Case { path, name, loose, strict } in cases() {
         let company = Company::new().await;
@@ -137,7 +137,7 @@ async fn each_setting_is_loosened_only_by_who_tightened_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_moves_freely_within_a_limit() {
     let company = Company::new().await;
     let with = |lifetime: u64, key: &str| api(&json!({"tokenLifetime": lifetime, "senderConstraint": key}));
@@ -154,7 +154,7 @@ async fn an_owner_moves_freely_within_a_limit() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_other_form_of_a_write_ends_a_hold() {
     let company = Company::new().await;
     let inactive = client(&json!({CORE: {"status": "Inactive"}}));
@@ -178,7 +178,7 @@ async fn no_other_form_of_a_write_ends_a_hold() {
     fails(&company.send(&company.sam, "PATCH", API, patch).await, 403, "tokenLifetime");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_apply_that_began_before_a_hold_is_not_committed() {
     let company = Company::new().await;
     let send = async |method: &str, path: &str, body: Value| {
@@ -193,7 +193,7 @@ async fn an_apply_that_began_before_a_hold_is_not_committed() {
     assert_eq!(send("POST", &format!("{trial}?_action=commit"), json!({})).await.status, 409);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_an_administrator_holds_and_releases_a_value() {
     let company = Company::new().await;
     let admin = &company.server.admin;
@@ -215,7 +215,7 @@ async fn only_an_administrator_holds_and_releases_a_value() {
     fails(&rotate(&company, &company.sam, "another secret", 60).await, 403, "keepFormerSeconds");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_suspension_of_an_agent_group_holds() {
     let company = Company::new().await;
     let group = "realm-config/agents/groups/OAuth2Client/all";
@@ -231,7 +231,7 @@ async fn the_suspension_of_an_agent_group_holds() {
     assert_eq!(held(&company, APP).await, json!({}));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_keeps_following_its_agent_group() {
     let company = Company::new().await;
     let group = "realm-config/agents/groups/OAuth2Client/all";
@@ -261,7 +261,7 @@ async fn a_client_keeps_following_its_agent_group() {
     assert!(!company.get(&company.sam, APP).await.text.contains("payroll"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn inherited_numbers_and_the_uris_of_a_trusted_client_stay_with_the_group() {
     let company = Company::new().await;
     let own = "https://www.shop.example.com/cb";
@@ -280,7 +280,7 @@ async fn inherited_numbers_and_the_uris_of_a_trusted_client_stay_with_the_group(
     fails(&as_owner(&company, APP, &with(json!([CALLBACK, own]), json!(3599))).await, 403, "inherits 3600");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_does_not_reset_a_client_by_creating_it_again() {
     for settings in [json!({"accessTokenLifetime": 60}), json!({"agentgroup": "all"})] {
         let company = Company::new().await;
@@ -292,7 +292,7 @@ async fn an_owner_does_not_reset_a_client_by_creating_it_again() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_that_must_use_a_key_stays_confidential() {
     let company = Company::new().await;
     let with_key = client(&json!({ADVANCED: {"tokenEndpointAuthMethod": "private_key_jwt"}}));
@@ -302,7 +302,7 @@ async fn a_client_that_must_use_a_key_stays_confidential() {
     fails(&as_owner(&company, APP, &public).await, 403, "clientType");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_public_client_that_must_use_a_key_has_to_become_confidential() {
     let company = Company::new().await;
     let with_key = client(&json!({ADVANCED: {"tokenEndpointAuthMethod": "private_key_jwt"}}));
@@ -314,7 +314,7 @@ async fn a_public_client_that_must_use_a_key_has_to_become_confidential() {
     succeeds(as_owner(&company, APP, &with_key).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_grace_period_of_the_provider_does_not_replace_a_held_one() {
     let company = Company::new().await;
     let with = |seconds: u64| client(&json!({ADVANCED: {"refreshTokenGracePeriod": seconds}}));
@@ -324,7 +324,7 @@ async fn the_grace_period_of_the_provider_does_not_replace_a_held_one() {
     succeeds(as_owner(&company, APP, &with(1)).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_secret_that_an_administrator_replaced_ends_and_does_not_return() {
     let (audit, events) = Audit::recording(TopicSettings::default());
     let company =
@@ -356,7 +356,7 @@ async fn a_secret_that_an_administrator_replaced_ends_and_does_not_return() {
     assert!(logged.contains("shop-app") && !logged.contains("$argon2"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_overlap_that_an_administrator_has_chosen_applies() {
     let company = Company::new().await;
     as_admin(&company, APP, &with_secret(SECRET, 3600)).await;
@@ -366,7 +366,7 @@ async fn the_overlap_that_an_administrator_has_chosen_applies() {
     assert!(authenticates(&company, SECRET).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_codes_of_a_client_that_skips_consent_stay_with_its_team() {
     let company = Company::new().await;
     let trusted = |core: Value| client(&json!({CORE: core, ADVANCED: {"isConsentImplied": true}}));
@@ -386,7 +386,7 @@ async fn the_codes_of_a_client_that_skips_consent_stay_with_its_team() {
     succeeds(as_owner(&company, APP, &with_uri("https://www.shop.example.com/cb")).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_value_of_an_unknown_author_is_held_if_it_is_stricter_than_the_default() {
     let server = TestServer::for_oauth2().await;
     set_level(&server, 5).await;
@@ -406,7 +406,7 @@ async fn a_value_of_an_unknown_author_is_held_if_it_is_stricter_than_the_default
     assert!(!authenticates(&company, SECRET).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_only_tightens_consent_and_lifetimes() {
     for (section, name, loose, strict, others) in [
         (ADVANCED, "isConsentImplied", json!(true), json!(false), vec![]),
@@ -425,7 +425,7 @@ async fn an_owner_only_tightens_consent_and_lifetimes() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_later_team_with_the_same_name_does_not_get_the_names_of_deleted_clients() {
     let company = Company::new().await;
     let team = json!({"prefix": "shop-", "members": [{"group": "shop"}]});

@@ -60,7 +60,7 @@ fn owners(teams: &[&str]) -> Value {
     json!({"owners": Value::from_iter(teams.iter().map(|team| json!({"team": team})))})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_member_of_two_teams_takes_no_host_from_one_to_the_other() {
     let (company, con) = Company::with_consultant().await;
     for it in Use::all("agency-") {
@@ -80,7 +80,7 @@ async fn a_member_of_two_teams_takes_no_host_from_one_to_the_other() {
     assert!(!company.review().await.contains("use hosts of the team"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_object_without_a_prefix_gets_the_hosts_of_its_owners() {
     let (company, con) = Company::with_consultant().await;
     for it in Use::all("legacy-") {
@@ -93,7 +93,7 @@ async fn an_object_without_a_prefix_gets_the_hosts_of_its_owners() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_is_removed_from_the_owners_only_together_with_its_hosts() {
     let (company, con) = Company::with_consultant().await;
     for it in Use::all("agency-") {
@@ -105,7 +105,7 @@ async fn a_team_is_removed_from_the_owners_only_together_with_its_hosts() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_stored_host_of_another_team_stays_and_is_reported() {
     let (company, con) = Company::with_consultant().await;
     // In release 0.4, members could write these.
@@ -125,7 +125,7 @@ async fn a_stored_host_of_another_team_stays_and_is_reported() {
     assert!(!company.review().await.contains("use hosts of the team"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_prefix_gives_no_right_to_what_an_administrator_gave_to_another_team() {
     let (company, con) = Company::with_consultant().await;
     succeeds(company.server.admin_send("PUT", "/alpha/apis/agency-wages", api(&owners(&["hr"]))).await);

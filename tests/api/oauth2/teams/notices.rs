@@ -66,7 +66,7 @@ fn rule_for(company: &Company, scope: &str, seconds: u64) -> Value {
     json!({"client": "shop-app", "scopes": [scope], "expires": timestamp(expires)})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_other_team_is_told_once_of_a_request_and_of_its_decision() {
     for (action, kind) in [("approve", "accessApproved"), ("reject", "accessRejected")] {
         let smtp = MockSmtpServer::start().await;
@@ -91,7 +91,7 @@ async fn the_other_team_is_told_once_of_a_request_and_of_its_decision() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn both_teams_are_told_a_week_before_a_rule_expires_unless_it_is_renewed() {
     let smtp = MockSmtpServer::start().await;
     let company = company_with(&smtp).await;
@@ -111,7 +111,7 @@ async fn both_teams_are_told_a_week_before_a_rule_expires_unless_it_is_renewed()
     assert_eq!(recipients(&company, &smtp).await, ["hana@example.com", "sam@example.com"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_next_leader_sends_the_mail_of_an_unfinished_notice_without_a_second_event() {
     let smtp = MockSmtpServer::start().await;
     let company = company_with(&smtp).await;
@@ -124,7 +124,7 @@ async fn the_next_leader_sends_the_mail_of_an_unfinished_notice_without_a_second
     assert_eq!(recipients(&company, &smtp).await, ["hana@example.com"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn many_notices_of_one_team_are_limited_and_suppress_no_others() {
     let smtp = MockSmtpServer::start().await;
     let company = company_with(&smtp).await;
@@ -144,7 +144,7 @@ async fn many_notices_of_one_team_are_limited_and_suppress_no_others() {
     assert_eq!(recipients(&company, &smtp).await.len(), 32);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_mail_server_that_rejects_everything_stops_no_decision_and_no_event() {
     let smtp = MockSmtpServer::with(TlsMode::Plain, vec![("MAIL", Some("554 no")); 2]).await;
     let company = company_with(&smtp).await;

@@ -20,7 +20,7 @@ impl Company {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_an_owner_of_the_api_approves_and_the_rule_expires() {
     let company = Company::new().await;
     let expires = timestamp(company.server.app.views().now().unix_millis().cast_signed() + 120_000);
@@ -46,7 +46,7 @@ async fn only_an_owner_of_the_api_approves_and_the_rule_expires() {
     assert!(!company.server.is_active("shop-app", &token).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_is_for_an_own_client_and_known_only_to_both_teams() {
     let company = Company::new().await;
     for (more, status, text) in [
@@ -79,7 +79,7 @@ async fn a_request_is_for_an_own_client_and_known_only_to_both_teams() {
     assert_eq!(company.request_token().await.status, 400);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_request_ends_with_its_client() {
     let company = Company::new().await;
     let path = company.request_access(&json!({})).await;
@@ -88,7 +88,7 @@ async fn a_request_ends_with_its_client() {
     assert_eq!(company.send(&company.hana, "POST", &format!("{path}?_action=approve"), json!({})).await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn approval_for_an_api_in_a_file_returns_the_line_and_grants_nothing() {
     let company = Company::new().await;
     let record = json!({"objects": {}, "sources": {"hr/apis": {"apis": ["hr-api"]}}});

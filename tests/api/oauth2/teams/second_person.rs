@@ -23,7 +23,7 @@ async fn approve(company: &Company, session: &str, path: &str) -> Response {
     company.send(session, "POST", &format!("{path}?_action=approve"), json!({})).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn neither_an_owner_nor_an_administrator_approves_or_deletes_their_own_request() {
     let company = Company::new().await;
     let admin = &company.server.admin;
@@ -40,7 +40,7 @@ async fn neither_an_owner_nor_an_administrator_approves_or_deletes_their_own_req
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_renamed_author_is_the_same_person_and_a_namesake_is_another() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;
@@ -71,7 +71,7 @@ async fn a_renamed_author_is_the_same_person_and_a_namesake_is_another() {
     succeeds(approve(&company, &namesake, &path).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_pipeline_is_neither_of_the_two_persons() {
     let company = with_pipeline().await;
     let token = company.server.token("pipeline", "quorate:write").await;
@@ -91,7 +91,7 @@ async fn a_pipeline_is_neither_of_the_two_persons() {
     fails(&as_pipeline("DELETE", &path, json!({})).await, 403, "a client cannot");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_field_needs_a_value_and_format_level_6() {
     let company = Company::new().await;
     let empty = json!({"scopes": ["read"], "requireSecondPerson": null});
@@ -106,7 +106,7 @@ async fn the_field_needs_a_value_and_format_level_6() {
     succeeds(approve(&company, &company.sam, &path).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_record_of_an_approval_outlasts_its_client_and_does_not_pass_to_a_new_one() {
     let company = with_pipeline().await;
     let path = company.request_access(&json!({})).await;

@@ -21,7 +21,7 @@ async fn status(company: &Company, token: &str, method: &str, path: &str) -> u16
     company.server.rest(method, &format!("/alpha/{path}")).bearer(token).json(api(&json!({}))).send().await.status
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_has_the_rights_of_its_subject_within_its_scope() {
     let company = with_pipeline().await;
     let server = &company.server;
@@ -39,7 +39,7 @@ async fn a_token_has_the_rights_of_its_subject_within_its_scope() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_is_no_session_and_fits_no_other_api() {
     let company = with_pipeline().await;
     let server = &company.server;
@@ -58,7 +58,7 @@ async fn a_token_is_no_session_and_fits_no_other_api() {
     assert_eq!(server.post_endpoint("access_token", &mixed).await.oauth2_error().1, "invalid_scope");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_ends_with_its_revocation_its_scope_and_its_lifetime() {
     let company = with_pipeline().await;
     let server = &company.server;
@@ -77,7 +77,7 @@ async fn a_token_ends_with_its_revocation_its_scope_and_its_lifetime() {
     assert_eq!(status(&company, &expired, "GET", "apis/shop-api").await, 401);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_administrator_of_clients_cannot_take_over_a_pipeline() {
     let company = with_pipeline().await;
     company.server.alpha_user("carl").await;

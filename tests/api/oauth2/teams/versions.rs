@@ -14,7 +14,7 @@ async fn handed_over(company: &Company) -> [String; 2] {
     paths
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_administrator_reverts_a_handover() {
     let company = Company::new().await;
 
@@ -27,7 +27,7 @@ async fn an_administrator_reverts_a_handover() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_that_reverts_stays_the_owner() {
     let company = Company::new().await;
 

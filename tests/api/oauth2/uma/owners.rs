@@ -8,7 +8,7 @@ fn id(item: &Value) -> &str {
     item["_id"].as_str().expect("an id")
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn g3_no_rpt_regains_what_it_has_lost() {
     let clinic = Clinic::new().await;
     assert_eq!(clinic.share("mira", "Tomas", &["read", "note"]).await, 201);
@@ -43,7 +43,7 @@ async fn g3_no_rpt_regains_what_it_has_lost() {
     assert_eq!(clinic.opens(&rpt).await, "");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_share_that_was_passed_on_needs_its_chain() {
     let clinic = Clinic::new().await;
     assert_eq!(clinic.share("tomas", "eve", &["read"]).await, 404);
@@ -75,7 +75,7 @@ async fn a_share_that_was_passed_on_needs_its_chain() {
     assert_eq!(clinic.ask("eve", &["read"]).await.status, 403);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn conditions_restrict_a_share_and_explain_tells_why() {
     let clinic = Clinic::new().await;
     clinic.share("mira", "tomas", &["read"]).await;
@@ -113,7 +113,7 @@ async fn conditions_restrict_a_share_and_explain_tells_why() {
     assert_eq!([clinic.opens(&rpt).await, clinic.opens(&clinic.rpt("tomas").await).await], ["", "read"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_owner_answers_a_request_once() {
     let (clinic, smtp) = (Clinic::new().await, MockSmtpServer::start().await);
     let mail = json!({"hostname": "127.0.0.1", "port": smtp.port, "sslState": "Non SSL", "from": "as@example.com"});
@@ -154,7 +154,7 @@ async fn the_owner_answers_a_request_once() {
     assert_eq!(clinic.opens(&clinic.rpt("tomas").await).await, "note read");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn resources_are_listed_and_labelled() {
     let clinic = Clinic::new().await;
     let (sets, labels) = ("oauth2/resources/sets", "oauth2/resources/labels");
@@ -182,7 +182,7 @@ async fn resources_are_listed_and_labelled() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn g8_nothing_outlives_its_user() {
     let mut clinic = Clinic::new().await;
     clinic.share("mira", "tomas", &["read"]).await;
@@ -206,7 +206,7 @@ async fn g8_nothing_outlives_its_user() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_realm_says_what_goes_with_a_resource_server() {
     for (method, resources, shares, left) in
         [("DELETE", true, true, [0, 0]), ("PUT", false, true, [1, 0]), ("DELETE", false, false, [1, 1])]

@@ -9,7 +9,7 @@ fn field(page: &Response, name: &str) -> String {
     rest.and_then(|rest| rest.split('"').next()).unwrap_or_else(|| panic!("no {name} in {}", page.text)).to_owned()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_account_page_approves_shares_and_withdraws() {
     let clinic = Clinic::new().await;
     let page = |user: &str| clinic.server.get("/am/account").session_cookie(&clinic.sessions[user]).send();
@@ -39,7 +39,7 @@ async fn the_account_page_approves_shares_and_withdraws() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn claims_are_gathered_in_the_browser_and_persisted() {
     let clinic = Clinic::new().await;
     let gathering =

@@ -4,7 +4,7 @@ use super::*;
 use futures_util::future::join_all;
 use quorate_crypto::macaroon::Macaroon;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_a_realm_with_the_service_offers_uma() {
     let clinic = Clinic::new().await;
     let metadata = |base: &str| clinic.server.get(&format!("{base}/.well-known/uma2-configuration")).send();
@@ -22,7 +22,7 @@ async fn only_a_realm_with_the_service_offers_uma() {
     assert_eq!(clinic.protect("GET", "resource_set", json!({})).await.status, 503, "G7");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn resources_are_registered_replaced_and_deleted() {
     let clinic = Clinic::new().await;
     let path = format!("resource_set/{}", clinic.id);
@@ -66,7 +66,7 @@ async fn resources_are_registered_replaced_and_deleted() {
     assert_eq!(copies.iter().filter(|reply| reply.status == 201).count(), 1, "a name is given once");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_pat_is_for_one_owner_and_one_server_and_an_rpt_is_no_access_token() {
     let mut clinic = Clinic::new().await;
     let (rpt, path) = (clinic.rpt("mira").await, format!("resource_set/{}", clinic.id));
@@ -90,7 +90,7 @@ async fn a_pat_is_for_one_owner_and_one_server_and_an_rpt_is_no_access_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn g4_a_ticket_counts_once_and_needs_the_clients_own_id_token() {
     let clinic = Clinic::new().await;
     let of_other = clinic.tokens("mira", "other", "openid").await.field("id_token");
@@ -114,7 +114,7 @@ async fn g4_a_ticket_counts_once_and_needs_the_clients_own_id_token() {
     assert_eq!(clinic.redeem("mira", &late, "").await.oauth2_error().1, "invalid_grant");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_realm_says_when_a_part_is_enough() {
     let clinic = Clinic::new().await;
     clinic.share("mira", "tomas", &["read", "print"]).await;
@@ -138,7 +138,7 @@ async fn the_realm_says_when_a_part_is_enough() {
     assert_eq!(clinic.ask("mira", &["read"]).await.status, 403);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn caveats_narrow_rpts_and_pats() {
     let mut clinic = Clinic::new().await;
     let provider = json!({"coreOAuth2Config": {"macaroonTokensEnabled": true}});
@@ -153,7 +153,7 @@ async fn caveats_narrow_rpts_and_pats() {
     assert_eq!(clinic.protect("GET", "resource_set", json!({})).await.status, 403);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn g3_a_shorter_lifetime_of_tokens_brings_no_revoked_rpt_back() {
     let clinic = Clinic::new().await;
     let set_lifetime = async |seconds: u64| {
@@ -173,7 +173,7 @@ async fn g3_a_shorter_lifetime_of_tokens_brings_no_revoked_rpt_back() {
 }
 
 /// G3: the clinic gets the ID token for a token that Tomas has given to another client.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_rpt_ends_with_the_token_that_was_exchanged_for_its_claims() {
     const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
     let clinic = Clinic::new().await;
@@ -200,7 +200,7 @@ async fn an_rpt_ends_with_the_token_that_was_exchanged_for_its_claims() {
     assert_eq!(clinic.opens(&rpt).await, "");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_rpt_and_a_pat_follow_the_settings_of_their_clients() {
     let clinic = Clinic::new().await;
     clinic.share("mira", "tomas", &["read", "note"]).await;
@@ -223,7 +223,7 @@ async fn an_rpt_and_a_pat_follow_the_settings_of_their_clients() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_opaque_rpt_expires_while_the_log_is_idle() {
     let clinic = Clinic::new().await;
     // The PAT must outlive the RPT, or its own check would advance log time.

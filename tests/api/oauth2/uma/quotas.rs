@@ -28,7 +28,7 @@ impl Clinic {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn replayed_tickets_count_once_and_only_for_their_party() {
     let clinic = Clinic::small().await;
     clinic.share("mira", "tomas", &["read"]).await;
@@ -51,7 +51,7 @@ async fn replayed_tickets_count_once_and_only_for_their_party() {
     assert_eq!(clinic.ask("tomas", &["read"]).await.status, 200);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn tickets_at_a_public_client_count_for_the_callers_address() {
     let clinic = Clinic::small().await;
     clinic.make_public().await;
@@ -67,7 +67,7 @@ async fn tickets_at_a_public_client_count_for_the_callers_address() {
     assert_eq!(other.json["error"], "need_info", "{}", other.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn requests_count_for_the_client_and_not_for_the_requesting_user() {
     let mut clinic = Clinic::small().await;
     let request = async |n: usize| {

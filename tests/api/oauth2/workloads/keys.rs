@@ -4,15 +4,16 @@ use super::{
     platform::{Authority, DISCOVERY, Host},
     *,
 };
-use actix_web::rt::time::sleep;
 use futures_util::FutureExt;
 use quorate_app::app::site::OwnKubernetes;
+use quorate_base::testing::ManualClock;
 use std::{fs, time::Duration};
 
 const JWKS: &str = "/openid/v1/jwks";
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn github_actions_is_found_by_discovery_and_may_rotate_its_keys() {
+    let clock = ManualClock::stop();
     let (server, authority, old, new) = (setup().await, Authority::new(), Key::new("old"), Key::new("new"));
     let github = Host::start(&authority).await;
     github.publish_keys("/.well-known/jwks", old.set());
@@ -35,12 +36,12 @@ async fn github_actions_is_found_by_discovery_and_may_rotate_its_keys() {
     store(&server, "github", merged(body, &json!({"jwkStoreCacheMissCacheTime": 1000}))).await;
     assert_eq!(client_of(&server, &new.sign(&job("main")), &[]).await, accepted("orders"));
     github.publish("/.well-known/jwks", old.set());
-    sleep(Duration::from_millis(1100)).await;
+    clock.advance(Duration::from_millis(1100)).await;
     assert_eq!(client_of(&server, &old.sign(&job("main")), &[]).await, accepted("orders"));
     assert_eq!(github.requests(), [DISCOVERY, "/.well-known/jwks", "/.well-known/jwks"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_aborted_request_does_not_use_up_the_fetch() {
     let (server, authority, key) = (setup().await, Authority::new(), Key::new("one"));
     let host = Host::start(&authority).await;
@@ -53,7 +54,7 @@ async fn an_aborted_request_does_not_use_up_the_fetch() {
     assert_eq!(host.requests(), [DISCOVERY, JWKS]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn spire_publishes_a_bundle_or_a_discovery_document() {
     let (server, authority, key) = (setup().await, Authority::new(), Key::new("jwt"));
     let spire = Host::start(&authority).await;
@@ -71,7 +72,7 @@ async fn spire_publishes_a_bundle_or_a_discovery_document() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn keys_need_the_right_ca_token_and_issuer() {
     let (server, authority, key) = (setup().await, Authority::new(), Key::new("one"));
     let api_server = Host::start(&authority).await;
@@ -100,7 +101,7 @@ async fn keys_need_the_right_ca_token_and_issuer() {
     assert_eq!(client_of(&server, &token, &[("client_id", "billing")]).await, rejected());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_bearer_token_reaches_only_its_own_origin() {
     let (server, authority, key) = (setup().await, Authority::new(), Key::new("one"));
     let (own, other) = (Host::start(&authority).await, Host::start(&authority).await);
@@ -123,7 +124,7 @@ async fn the_bearer_token_reaches_only_its_own_origin() {
     assert_eq!(attempt(format!("{}{JWKS}", other.url)).await, (true, with_token(JWKS), vec![]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_bearer_token_is_write_only_and_stays_with_its_url() {
     let (server, authority, key) = (setup().await, Authority::new(), Key::new("one"));
     let host = Host::start(&authority).await;
@@ -158,7 +159,7 @@ async fn the_bearer_token_is_write_only_and_stays_with_its_url() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_pods_service_account_is_used_only_for_the_keys_of_its_own_api_server() {
     let (authority, key, directory) = (Authority::new(), Key::new("one"), tempfile::tempdir().expect("a directory"));
     let (own, other) = (Host::start(&authority).await, Host::start(&authority).await);
@@ -186,8 +187,9 @@ async fn the_pods_service_account_is_used_only_for_the_keys_of_its_own_api_serve
     assert_eq!(other.requests(), [JWKS]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_publisher_shortens_the_cache_time_and_its_outage_decides_nothing() {
+    let clock = ManualClock::stop();
     for (hint, header) in [(json!(1), ""), (Value::Null, "Cache-Control: public, max-age=1\r\n")] {
         let (server, authority, old, new) = (setup().await, Authority::new(), Key::new("old"), Key::new("new"));
         let host = Host::start(&authority).await;
@@ -197,7 +199,7 @@ async fn the_publisher_shortens_the_cache_time_and_its_outage_decides_nothing() 
             json!({"jwksUri": format!("{}{JWKS}", host.url), "ca": authority.pem, "jwkStoreCacheMissCacheTime": 1000});
         store(&server, "spire", issuer(CLUSTER, &fields)).await;
         let result = async |key: &Key| client_of(&server, &key.sign(&pod(&server, CLUSTER, &json!({}))), &[]).await;
-        let pause = || tokio::time::sleep(std::time::Duration::from_millis(1100));
+        let pause = || clock.advance(Duration::from_millis(1100));
         publish(&old);
         assert_eq!(result(&old).await, accepted("orders"));
         publish(&new);

@@ -83,7 +83,7 @@ fn is_rejected_for(result: Result<String, String>, cause: &str) {
     assert!(result.as_ref().is_err_and(|text| text.contains(cause)), "{result:?}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_is_verified_as_for_any_binding() {
     let it = Platform::new().await;
     assert_eq!(it.client(&[("client_id", "shop-app")]).await, accepted("shop-app"));
@@ -100,7 +100,7 @@ async fn a_token_is_verified_as_for_any_binding() {
     assert_eq!(it.client(&[("client_id", "shop-second")]).await, accepted("shop-second"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn reverting_removes_a_binding_that_was_added_later() {
     let it = Platform::new().await;
     let (company, path) = (&it.company, "realm-config/agents/OAuth2Client/shop-app");
@@ -113,7 +113,7 @@ async fn reverting_removes_a_binding_that_was_added_later() {
     assert_eq!(it.client(&[]).await, rejected());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_binds_only_what_it_is_allowed() {
     let it = Platform::new().await;
     let elsewhere = json!([{"issuer": "other", "claims": {NAMESPACE: "shop"}}]);
@@ -135,7 +135,7 @@ async fn a_team_binds_only_what_it_is_allowed() {
     assert_eq!(it.client(&[]).await, rejected());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_workload_belongs_to_two_teams() {
     let it = Platform::new().await;
     for claims in [json!({NAMESPACE: "shop", "sub": "other"}), json!({"sub": ORDERS})] {
@@ -147,7 +147,7 @@ async fn no_workload_belongs_to_two_teams() {
     is_rejected_for(it.client(&[]).await, "several teams");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_wildcard_stands_for_whole_parts_of_a_subject() {
     let it = Platform::new().await;
     let below = |name: &str| on_k8s(json!({"sub": format!("system:serviceaccount:{name}*")}));
@@ -164,7 +164,7 @@ async fn a_wildcard_stands_for_whole_parts_of_a_subject() {
     assert_eq!(it.client_of(&it.token(json!({"sub": "system:serviceaccount:shopping:a"})), &[]).await, rejected());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_binding_of_an_administrator_wins() {
     for name in ["k8s", "twin"] {
         let it = Platform::new().await;
@@ -176,7 +176,7 @@ async fn the_binding_of_an_administrator_wins() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_binding_of_another_cluster_with_the_same_issuer_name_does_not_count() {
     let it = Platform::new().await;
     store(&it.company.server, "other", issuer(CLUSTER, &json!({"jwkSet": Key::new("two").set()}))).await;
@@ -184,7 +184,7 @@ async fn a_binding_of_another_cluster_with_the_same_issuer_name_does_not_count()
     assert_eq!(it.client(&[]).await, accepted("shop-app"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_binding_ends_with_the_rights_of_its_team() {
     for change in [
         json!({"owners": []}),
@@ -209,7 +209,7 @@ async fn a_binding_ends_with_the_rights_of_its_team() {
     assert_eq!(it.client(&[]).await, rejected());
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_new_issuer_does_not_inherit_what_teams_were_allowed() {
     let it = Platform::new().await;
     let server = &it.company.server;
@@ -228,7 +228,7 @@ async fn a_new_issuer_does_not_inherit_what_teams_were_allowed() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_gets_no_workloads_of_other_customers_of_a_platform() {
     const GITLAB: &str = "https://gitlab.com";
     let it = Platform::new().await;
@@ -247,7 +247,7 @@ async fn a_team_gets_no_workloads_of_other_customers_of_a_platform() {
     assert_eq!(it.client_of(&token, &[]).await, accepted("shop-app"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn both_lists_need_format_level_6() {
     let it = Platform::new().await;
     let level = put(formats::key().clone(), Precondition::Any, &json!({"level": 5}), Vec::new(), false);

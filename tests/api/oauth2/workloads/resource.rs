@@ -3,7 +3,7 @@
 use super::{platform::Authority, *};
 use quorate_raft::{Write, formats};
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn it_is_a_collection_with_revisions_and_history() {
     let server = setup().await;
     let (path, body) = (format!("{ISSUERS}/k8s"), issuer(CLUSTER, &json!({"jwkSet": Key::new("one").set()})));
@@ -31,7 +31,7 @@ async fn it_is_a_collection_with_revisions_and_history() {
     assert_eq!(server.admin_get(&path).await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn bad_input_names_its_field_and_changes_nothing() {
     let server = setup_with(testing::site_settings()).await;
     let (path, key, ca) = (format!("{ISSUERS}/k8s"), Key::new("one"), Authority::new().pem);
@@ -85,7 +85,7 @@ async fn bad_input_names_its_field_and_changes_nothing() {
     assert_eq!(server.admin_get(&path).await.json, stored);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn it_needs_realm_admin() {
     let server = TestServer::new().await;
     server.create_user("", "ann").await;
@@ -98,7 +98,7 @@ async fn it_needs_realm_admin() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn writes_wait_for_format_level_4() {
     let server = setup().await;
     let level_2 = Write { when: Precondition::Any, ..formats::raise_to_level_2() };

@@ -9,7 +9,7 @@ fn bound(iss: &str, claims: &[Value]) -> Value {
     json!({"issuer": iss, "jwkSet": Key::new("one").set(), "clients": clients})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_binding_without_a_tenant_is_rejected() {
     let server = setup().await;
     for (iss, claims, is_accepted) in [
@@ -38,7 +38,7 @@ async fn a_binding_without_a_tenant_is_rejected() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_stored_binding_loads_is_reported_and_cannot_spread() {
     let server = setup().await;
     let (open, own) = (json!({"ref": "refs/heads/main"}), json!({"repository_id": "7"}));

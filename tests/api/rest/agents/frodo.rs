@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 const REALM: &str = "/realms/root/realms/alpha/realm-config";
 const HEADER: (&str, &str) = ("Accept-API-Version", "protocol=2.1,resource=1.0");
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_tool_exports_and_imports() {
     let server = setup().await;
     let ask = |method: &str, path: &str| server.admin(method, path).header(HEADER.0, HEADER.1);

@@ -39,7 +39,7 @@ fn effective(server: &TestServer, id: &str) -> (Vec<String>, bool, LogPosition) 
     (client.scopes.iter().map(ToString::to_string).collect(), account_state.active, generation)
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_group_lives_and_dies() {
     let server = setup().await;
     let path = format!("{AGENTS}/groups/OAuth2Client/g");
@@ -86,7 +86,7 @@ async fn a_group_lives_and_dies() {
     assert_eq!(found["resultCount"], 0);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_takes_what_it_inherits_and_only_that() {
     let server = setup().await;
     let body = json!({"coreOAuth2ClientConfig": {"scopes": ["openid", "profile"], "clientName": ["From the group"]},
@@ -176,7 +176,7 @@ async fn a_client_takes_what_it_inherits_and_only_that() {
 }
 
 /// G3 for sessions: the agent of a gateway inherits its status from a group.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_session_dies_with_the_status_of_the_group() {
     let server = setup().await;
     let group = |status: &'static str| {

@@ -3,7 +3,7 @@
 use super::{AGENTS, CLIENTS, consumer, setup};
 use serde_json::json;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn filters_see_own_and_inherited_fields() {
     let server = setup().await;
     let group = json!({"coreOAuth2ClientConfig": {"clientName": ["of the group"], "status": "Inactive"}});

@@ -59,7 +59,7 @@ async fn valid_secrets(server: &TestServer) -> Vec<&'static str> {
     valid
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_overlap_survives_other_changes_and_ends_on_time() {
     let server = setup(0).await;
     let issued = token(&server, "first").await.expect("a token");
@@ -78,7 +78,7 @@ async fn an_overlap_survives_other_changes_and_ends_on_time() {
     assert_eq!(secret_status(&server).await.get("formerValidUntil"), Some(&Value::Null));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_overlap_does_not_carry_over_to_the_next_rotation() {
     let server = setup(0).await;
     rotate(&server, "second", DAY).await;
@@ -92,7 +92,7 @@ async fn an_overlap_does_not_carry_over_to_the_next_rotation() {
     assert!(!is_active(&server, &issued, "third").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_rotation_without_overlap_overrides_the_lifetime_of_the_client() {
     let server = setup(DAY).await;
     put(&server, "shop-web", service(json!("second"), DAY)).await;
@@ -106,7 +106,7 @@ async fn a_rotation_without_overlap_overrides_the_lifetime_of_the_client() {
     assert_eq!(client["advancedOAuth2ClientConfig"]["formerSecretLifetime"]["value"], DAY);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_former_secret_can_be_ended_early() {
     let server = setup(0).await;
     let issued = token(&server, "first").await.expect("a token");
@@ -118,7 +118,7 @@ async fn the_former_secret_can_be_ended_early() {
     assert!(is_active(&server, &issued, "second").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_overlap_that_release_0_4_would_drop_waits_for_the_upgrade() {
     let server = setup(0).await;
     let level_2 = Write { when: Precondition::Any, ..formats::raise_to_level_2() };
@@ -134,7 +134,7 @@ async fn an_overlap_that_release_0_4_would_drop_waits_for_the_upgrade() {
     assert_eq!(valid_secrets(&server).await, ["second", "third"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_invalid_rotation_changes_nothing() {
     let server = setup(0).await;
     for (body, status) in [
@@ -154,7 +154,7 @@ async fn an_invalid_rotation_changes_nothing() {
     assert_eq!(valid_secrets(&server).await, ["first"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn only_those_who_may_update_the_client_rotate_its_secret() {
     let server = setup(0).await;
     for (name, privileges) in [("shop", &[][..]), ("hr", &[]), ("desk", &["HelpDesk"]), ("agents", &["AgentAdmin"])] {
@@ -191,7 +191,7 @@ async fn only_those_who_may_update_the_client_rotate_its_secret() {
     assert_eq!(valid_secrets(&server).await, ["third"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_action_on_a_stale_revision_changes_nothing() {
     let server = setup(0).await;
     let stale = secret_status(&server).await["revision"].clone();
@@ -209,7 +209,7 @@ async fn an_action_on_a_stale_revision_changes_nothing() {
     assert_eq!(valid_secrets(&server).await, ["second"]);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_status_names_the_settings_that_an_overlap_does_not_cover() {
     let server = setup(0).await;
     for (name, algorithm, expected) in [

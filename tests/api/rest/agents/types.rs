@@ -15,7 +15,7 @@ async fn get(server: &TestServer, path: &str) -> Response {
     server.admin_get(&format!("{AGENTS}/{path}")).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_types_are_those_of_the_reference() {
     let server = setup().await;
     let types = server.admin_send("POST", &format!("{AGENTS}?_action=getAllTypes"), json!({})).await.json;
@@ -53,7 +53,7 @@ async fn the_types_are_those_of_the_reference() {
 }
 
 /// AM's defaults.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn defaults_are_those_of_the_reference() {
     let server = setup().await;
     for (kind, expected) in [
@@ -97,7 +97,7 @@ async fn defaults_are_those_of_the_reference() {
 }
 
 /// For every type: an agent can be written back as it was read, and is found by its id among all agents.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn every_type_lives_and_dies() {
     let server = setup().await;
     for agent_type in TYPES {
@@ -130,7 +130,7 @@ async fn every_type_lives_and_dies() {
 }
 
 /// Only one trusted issuer in a realm can have a given `issuer`, even if two are written at the same time.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_issuer_is_trusted_once() {
     let server = setup().await;
     let alpha = RealmPath::from("/alpha");
@@ -175,7 +175,7 @@ async fn an_issuer_is_trusted_once() {
     assert_eq!(put(&server, marker, json!({})).await.status, 400);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_an_agent_cannot_be_is_refused() {
     let server = setup().await;
     for (path, body, label) in [
@@ -227,7 +227,7 @@ async fn what_an_agent_cannot_be_is_refused() {
 }
 
 /// Agents of other products keep all attributes, are shown with wrapped values, and have no secrets (G5).
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_agent_of_another_product_is_kept_as_it_comes() {
     let server = setup().await;
     let body = json!({
@@ -263,7 +263,7 @@ async fn an_agent_of_another_product_is_kept_as_it_comes() {
 }
 
 /// Agents can sign in with id and password; trusted issuers and publishers cannot.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn agents_sign_in_and_others_do_not() {
     let server = setup().await;
     let login = async |name: &str| {
@@ -297,7 +297,7 @@ async fn agents_sign_in_and_others_do_not() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_issuer_shows_saml_certificates_once_it_has_some() {
     let server = setup().await;
     let with = |certificate: &str| json!({"samlCertificates": [certificate]});
@@ -309,7 +309,7 @@ async fn an_issuer_shows_saml_certificates_once_it_has_some() {
 }
 
 /// RFC 7591 §2.3: a statement is signed, or has a MAC.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_publisher_signs_with_its_secret() {
     use quorate_app::identity::software_statement::verified;
     use quorate_crypto::jose::{SignatureAlgorithm, jws::sign_with_secret};

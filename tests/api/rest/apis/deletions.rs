@@ -19,7 +19,7 @@ fn content(mut api: Value) -> Value {
     api
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_unfinished_deletion_is_not_visible() {
     let server = setup().await;
     let team = json!({"prefix": "shop", "members": [{"group": "Warehouse"}]});

@@ -12,7 +12,7 @@ fn question(claims: Value) -> Value {
     json!({"application": "stock", "resources": ["api://stock/read"], "subject": {"claims": claims}})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn explain_names_the_expired_rule_of_the_client_and_scope() {
     const END: &str = "2020-01-01T00:00:00Z";
     let server = setup().await;
@@ -29,7 +29,7 @@ async fn explain_names_the_expired_rule_of_the_client_and_scope() {
     assert_eq!(expired.collect::<Value>(), json!([["stock/access[2]", END]]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn explain_names_the_deciding_rule_or_policy() {
     let server = setup().await;
     expect(&server, 201, "PUT", "apis/stock", stock()).await;
@@ -64,7 +64,7 @@ async fn explain_names_the_deciding_rule_or_policy() {
     expect(&server, 404, "POST", "apis/hr?_action=explain", json!({"client": "web"})).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_largest_api_is_explained_in_a_bounded_response() {
     let server = setup().await;
     let scopes: Vec<String> = (0..200).map(|n| format!("s{n:03}")).collect();
@@ -79,7 +79,7 @@ async fn the_largest_api_is_explained_in_a_bounded_response() {
     assert_eq!((listed, &rows[0]["omitted"]), (1000, &json!(995)));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn dry_runs_of_policies_complete_the_subject_as_for_a_token() {
     let server = setup().await;
     expect(&server, 201, "PUT", "apis/stock", stock()).await;
@@ -109,7 +109,7 @@ async fn dry_runs_of_policies_complete_the_subject_as_for_a_token() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn dry_runs_show_a_profile_only_to_callers_who_may_read_it() {
     let server = setup().await;
     expect(&server, 201, "PUT", "apis/stock", stock()).await;
@@ -131,7 +131,7 @@ async fn dry_runs_show_a_profile_only_to_callers_who_may_read_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_decision_log_names_the_rule() {
     let (sender, events) = mpsc::channel();
     let audit = Audit::to(AuditSettings::default(), move |event| drop(sender.send(event))).expect("a thread");

@@ -20,7 +20,7 @@ fn comparator(class: &str) -> Value {
     set(json!({"resourceComparator": format!("com.sun.identity.entitlement.{class}ResourceName")}))
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_generated_set_takes_policies_and_is_removed_only_if_empty_and_unedited() {
     let server = setup().await;
     expect(&server, 201, "PUT", "apis/stock", stock()).await;
@@ -43,7 +43,7 @@ async fn a_generated_set_takes_policies_and_is_removed_only_if_empty_and_unedite
     get(&server, "applications/hr").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_existing_set_is_adopted_with_its_policies_and_outlives_the_api() {
     let server = setup().await;
     let before = expect(&server, 201, "PUT", "applications/stock", set(json!({}))).await;
@@ -58,7 +58,7 @@ async fn an_existing_set_is_adopted_with_its_policies_and_outlives_the_api() {
     assert_eq!(get(&server, "applications/stock").await, before);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn rules_are_only_in_sets_that_match_them_exactly() {
     let server = setup().await;
     let unsuitable = [
@@ -85,7 +85,7 @@ async fn rules_are_only_in_sets_that_match_them_exactly() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_api_does_not_need_the_built_in_resource_type() {
     let server = setup().await;
     remove(&server, "applications/oauth2Scopes").await;

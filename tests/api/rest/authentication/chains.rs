@@ -2,7 +2,7 @@ use super::{BASE, act, put, setup, stored, without};
 use quorate_raft::Kind;
 use serde_json::{Value, json};
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_chain_lives_and_dies() {
     let server = setup().await;
     let chains = format!("{BASE}/chains");
@@ -40,7 +40,7 @@ async fn a_chain_lives_and_dies() {
     assert_eq!(server.admin_get(&path).await.error(), (404, "Not Found"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_no_chain_is_refused() {
     let server = setup().await;
     let path = format!("{BASE}/chains/bad");
@@ -69,7 +69,7 @@ async fn what_is_no_chain_is_refused() {
     assert_eq!(act(&server, &chains, "nextdescendents").await.json["result"].as_array().map(Vec::len), Some(2));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn modules_have_types() {
     let server = setup().await;
     let modules = format!("{BASE}/modules");

@@ -7,7 +7,7 @@ use quorate_rest_authn::authentication::trees::{FAILURE, SUCCESS};
 use serde_json::{Value, json};
 
 /// Builds a tree like a console: types, schema, template, nodes, tree. Then changes and deletes it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_console_builds_a_journey() {
     let server = setup().await;
     let post = |path: String, body: Value| {
@@ -75,7 +75,7 @@ async fn exported(server: &TestServer, path: &str, version: &str) -> Value {
 }
 
 /// Exports a tree with a page and a script, and imports it into another realm twice, because imports are repeated.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_command_line_moves_a_journey() {
     let server = setup().await;
     server.create_realm("beta").await;
@@ -177,7 +177,7 @@ async fn gateway_journey(server: &TestServer) {
 }
 
 /// Runs the shipped trees, and the default chain.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn shipped_journeys_let_in_whom_they_should() {
     let server = setup().await;
     let realm = "/realms/root/realms/alpha";

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 const ID: &str = "7b1a4a1e-6a5c-4a0a-9a3f-2f1d3c4b5a69";
 
 /// All requests for nodes.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_calls_of_the_table() {
     let server = setup().await;
     let types = act(&server, NODES, "getAllTypes").await.json;
@@ -85,7 +85,7 @@ async fn the_calls_of_the_table() {
 }
 
 /// Defaults and outcomes of every node type.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_catalogue_row_by_row() {
     let (one, decision) = (&["outcome"][..], &["true", "false"][..]);
     let ldap = &["TRUE", "FALSE", "LOCKED", "CANCELLED", "EXPIRED"][..];
@@ -392,7 +392,7 @@ async fn the_catalogue_row_by_row() {
 }
 
 /// Outcomes that depend on the configuration.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn outcomes_follow_the_configuration() {
     let server = setup().await;
     server.admin_send("PUT", &format!("{NODES}/DataStoreDecisionNode/{ID}"), json!({})).await;
@@ -449,7 +449,7 @@ async fn outcomes_follow_the_configuration() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_a_node_does_not_have_is_refused() {
     let server = setup().await;
     let invalid = |label: &str| format!("Data validation failed for the attribute, {label}");
@@ -490,7 +490,7 @@ async fn what_a_node_does_not_have_is_refused() {
 }
 
 /// Passwords are shown as `null`, and sending `null` keeps them.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn secrets_are_sealed_and_kept() {
     let server = setup().await;
     let path = format!("{NODES}/PersistentCookieDecisionNode/{ID}");
@@ -532,7 +532,7 @@ async fn secrets_are_sealed_and_kept() {
 }
 
 /// An unknown type is 404, but its nodes can be imported.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn unknown_types_are_kept_as_they_come() {
     let server = setup().await;
     let of_type = format!("{NODES}/com.example.WeatherNode");
@@ -582,7 +582,7 @@ async fn unknown_types_are_kept_as_they_come() {
     assert_eq!(FAMILY.kind, Kind::Node);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn two_editors_of_a_node_do_not_both_win() {
     let server = setup().await;
     let path = format!("{NODES}/AccountLockoutNode/{ID}");

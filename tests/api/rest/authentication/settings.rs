@@ -41,7 +41,7 @@ fn of_new_realm() -> Value {
     settings
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_new_realm_has_the_recorded_settings() {
     let server = setup().await;
     let read = server.admin("GET", BASE).header("Accept-API-Version", "protocol=1.0,resource=2.0").send().await;
@@ -61,7 +61,7 @@ async fn a_new_realm_has_the_recorded_settings() {
     );
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_put_changes_what_it_names() {
     let server = setup().await;
     let said = json!({"core": {"orgConfig": "AgentLogin"}, "accountlockout": {"loginFailureLockoutMode": true},
@@ -94,7 +94,7 @@ async fn a_put_changes_what_it_names() {
 }
 
 /// Includes operations that a singleton does not support.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn revisions_and_verbs() {
     let server = setup().await;
     let put = |tag: &str, level: u32| {
@@ -117,7 +117,7 @@ async fn revisions_and_verbs() {
     assert_eq!(created.error(), (400, "The singleton resource cannot be created"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn actions_describe_the_settings() {
     let server = setup().await;
     let template = act(&server, BASE, "template").await.json;
@@ -134,7 +134,7 @@ async fn actions_describe_the_settings() {
     assert_eq!(act(&server, BASE, "nosuch").await.error(), (501, "Action not supported: nosuch"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_a_setting_does_not_have_is_refused() {
     let server = setup().await;
     let before = server.admin_get(BASE).await.json;
@@ -171,7 +171,7 @@ async fn what_a_setting_does_not_have_is_refused() {
 }
 
 /// G5: secrets are stored encrypted and never returned.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_shared_secret_is_sealed_and_never_shown() {
     let server = setup().await;
     let written = server.admin_send("PUT", BASE, json!({"security": {"sharedSecret": "a very shared one"}})).await;
@@ -195,7 +195,7 @@ async fn the_shared_secret_is_sealed_and_never_shown() {
 }
 
 /// Attributes that a realm does not set take the global defaults.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn global_defaults_are_below_every_realm() {
     let server = setup().await;
     let path = "/global-config/authentication";

@@ -18,7 +18,7 @@ fn login() -> Value {
 }
 
 /// All requests for trees.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_tree_lives_and_dies() {
     let server = setup().await;
     let path = format!("{TREES}/Login");
@@ -73,7 +73,7 @@ async fn a_tree_lives_and_dies() {
     assert_eq!(any.error(), (404, "Not Found"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn actions_describe_trees() {
     let server = setup().await;
     let schema = act(&server, TREES, "schema").await.json;
@@ -92,7 +92,7 @@ async fn actions_describe_trees() {
 }
 
 /// Invalid values of each attribute.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_is_no_tree_is_refused() {
     let server = setup().await;
     let path = format!("{TREES}/Login");
@@ -169,7 +169,7 @@ async fn what_is_no_tree_is_refused() {
 }
 
 /// Connections and the entry may lead to static ids. A tree may contain loops.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn connections_lead_anywhere_in_the_tree() {
     let server = setup().await;
     let node = |target: &str| {
@@ -186,7 +186,7 @@ async fn connections_lead_anywhere_in_the_tree() {
 }
 
 /// Of two clients that read the same tree, only one can write it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn two_editors_do_not_both_win() {
     let server = setup().await;
     let path = format!("{TREES}/Login");
@@ -214,7 +214,7 @@ async fn two_editors_do_not_both_win() {
 }
 
 /// Limits on the size of a tree.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn huge_trees_are_refused() {
     let server = setup().await;
     let path = format!("{TREES}/huge");
@@ -241,7 +241,7 @@ async fn huge_trees_are_refused() {
 }
 
 /// Trees of a new realm.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_new_realm_has_its_trees() {
     let server = setup().await;
     let (zero, one, two, three, four, five) = (
@@ -294,7 +294,7 @@ async fn a_new_realm_has_its_trees() {
 }
 
 /// Trees with nodes that do not run here are kept, and whoever writes one learns it.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_does_not_run_is_said() {
     let server = setup().await;
     let node = |of_type: &str| format!("{}/nodes/{of_type}/{ENTRY}", TREES.trim_end_matches("/trees"));

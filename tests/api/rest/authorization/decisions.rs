@@ -45,7 +45,7 @@ fn ask(resources: &[&str], subject: &Value) -> Value {
     json!({"resources": resources, "application": "w", "subject": subject})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn evaluation_as_in_am() {
     let service = PolicyRealm::with_w().await;
     service
@@ -91,7 +91,7 @@ async fn evaluation_as_in_am() {
 }
 
 /// Errors of the evaluation.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn evaluation_errors_as_in_am() {
     let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
@@ -134,7 +134,7 @@ async fn evaluation_errors_as_in_am() {
 }
 
 /// Subjects with a session, and conditions that read the session.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn sessions_and_their_facts() {
     let service = PolicyRealm::with_w().await;
     let mona = service.user("mona").await;
@@ -184,7 +184,7 @@ async fn sessions_and_their_facts() {
 }
 
 /// Without an address in the request: the current address for the caller, the address at login for other subjects.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn addresses_come_from_the_connection() {
     let service = PolicyRealm::with_w().await;
     service.user("mona").await;
@@ -216,7 +216,7 @@ async fn addresses_come_from_the_connection() {
 }
 
 /// Combination of several policies.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn merging_as_in_am() {
     let service = PolicyRealm::with_w().await;
     service.policy(&with(policy("r"), "actionValues", json!({"GRANT": true, "AUDIT": true}))).await;
@@ -252,7 +252,7 @@ async fn merging_as_in_am() {
 }
 
 /// The example in AM's documentation.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn trees_as_in_am() {
     let service = PolicyRealm::new().await;
     let page = |name: &str, resource: &str, actions: Value| {
@@ -286,7 +286,7 @@ async fn trees_as_in_am() {
 }
 
 /// Evaluation of one policy with different subjects and conditions.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn acceptance_as_in_am() {
     let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
@@ -339,7 +339,7 @@ async fn acceptance_as_in_am() {
 
 /// API-to-API scenario: a resource type, a policy set named like the provider, a policy for the consumer's scope, and
 /// the evaluation that the provider's script requests with the session of a gateway agent.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_api_to_api_walk_through() {
     let service = PolicyRealm::new().await;
     let gateway = service.agent("policy-gateway").await;
@@ -382,7 +382,7 @@ async fn the_api_to_api_walk_through() {
 
 /// Delegation scenario: the resource `delegate-scope`, subjects whose token has the right issuer, and response
 /// attributes that tell the token exchange what to issue.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_delegation_policy() {
     let service = PolicyRealm::new().await;
     let scopes = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b";
@@ -430,7 +430,7 @@ async fn the_delegation_policy() {
 }
 
 /// Extension: `explain` returns the reasons.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn explanations_name_the_reasons() {
     let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
@@ -455,7 +455,7 @@ async fn explanations_name_the_reasons() {
 }
 
 /// Extension: `whatif` evaluates a change before it is saved, and writes nothing.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_if_decides_over_the_body() {
     let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
@@ -508,7 +508,7 @@ async fn what_if_decides_over_the_body() {
 }
 
 /// G2: a decision reflects all earlier writes. A request can demand a state that is not older than a given write.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn decisions_are_as_new_as_asked() {
     let service = PolicyRealm::with_w().await;
     let body = ask(&["api://w/r"], &claims("c1"));
@@ -537,7 +537,7 @@ async fn decisions_are_as_new_as_asked() {
 }
 
 /// Every decision is logged as one event, which does not reveal the subject.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn decisions_are_recorded() {
     let (told, heard) = std::sync::mpsc::channel();
     let record = Audit::to(audit::AuditSettings::default(), move |event| drop(told.send(event))).expect("a thread");
@@ -581,7 +581,7 @@ async fn decisions_are_recorded() {
 }
 
 /// Malicious requests are refused or answered quickly, and grant nothing.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn hostile_questions() {
     let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
@@ -619,7 +619,7 @@ async fn hostile_questions() {
 
 /// Strict mode: a policy that cannot be evaluated fails the decision instead of being ignored. Dry runs still name the
 /// policy.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn strict_decisions_have_no_faults() {
     let fault = || with(policy("level"), "condition", json!({"type": "AuthLevel", "authLevel": 1}));
     let fault = || with(fault(), "resources", json!(["api://w/r"]));
@@ -647,12 +647,13 @@ async fn strict_decisions_have_no_faults() {
 }
 
 /// The rate of dry runs is limited per caller, that of decisions is not.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn dry_runs_are_bounded() {
     let service = PolicyRealm::ruled(RuleSettings { dry_runs_per_minute: 3, ..RuleSettings::default() }).await;
     service.policy(&policy("r")).await;
     let body = ask(&["api://w/r"], &claims("c1"));
     let user = service.user("mona").await;
+    let clock = quorate_base::testing::ManualClock::stop();
     for action in ["explain", "whatif", "explain"] {
         assert_eq!(service.send("POST", &format!("policies?_action={action}"), &body).await.status, 200);
         // Rejected callers do not use up the limit.
@@ -663,7 +664,10 @@ async fn dry_runs_are_bounded() {
         let reply = service.send("POST", &format!("policies?_action={action}"), &body).await;
         assert_eq!(reply.error(), (429, "Too many requests"));
         let wait: u64 = reply.header("retry-after").expect("when").parse().expect("seconds");
-        assert!((1..=20).contains(&wait), "{wait}");
+        assert_eq!(wait, 20);
     }
     assert_eq!(service.evaluate(&body).await.status, 200);
+
+    clock.advance(std::time::Duration::from_secs(20)).await;
+    assert_eq!(service.send("POST", "policies?_action=explain", &body).await.status, 200);
 }

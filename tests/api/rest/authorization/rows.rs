@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 /// Names are unique, ignoring letter case. The log decides which of several concurrent writers gets a name, including
 /// released ones.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_name_of_a_resource_type_is_given_once() {
     let service = PolicyRealm::new().await;
     let named = |name: &str| json!({"name": name, "patterns": ["api://x/*"], "actions": {"GRANT": true}});
@@ -49,7 +49,7 @@ async fn a_name_of_a_resource_type_is_given_once() {
 }
 
 /// The name of a resource type that version 1.0 generates is reserved too.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_generated_resource_type_holds_its_name() {
     let service = PolicyRealm::new().await;
     let body = json!({"name": "old", "realm": "/alpha", "applicationType": "iPlanetAMWebAgentService",
@@ -62,7 +62,7 @@ async fn a_generated_resource_type_holds_its_name() {
 }
 
 /// Error texts for a create or update without a body. Other resources use the framework's text.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_empty_body_has_the_words_of_policies() {
     let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
@@ -90,7 +90,7 @@ async fn an_empty_body_has_the_words_of_policies() {
 }
 
 /// A collection can be queried but not read. A query with an unknown `_queryId` lists everything, except for policies.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_collection_is_not_read() {
     let service = PolicyRealm::with_w().await;
     for path in ["policies", "applications", "resourcetypes", "conditiontypes", "subjecttypes", "decisioncombiners"] {
@@ -103,7 +103,7 @@ async fn a_collection_is_not_read() {
 }
 
 /// An update with an outdated revision fails. An update without a revision succeeds.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_update_is_not_lost_to_who_insists() {
     let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
@@ -149,7 +149,7 @@ async fn an_update_is_not_lost_to_who_insists() {
 }
 
 /// Unexpected behaviour of AM's API that no other test covers.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn traps_of_rest() {
     let service = PolicyRealm::with_w().await;
     assert_eq!(service.send("POST", "applications?_action=create", &set("v", &["W"])).await.status, 201);
@@ -191,7 +191,7 @@ async fn traps_of_rest() {
 }
 
 /// Error messages for conditions.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn condition_messages_as_in_am() {
     let service = PolicyRealm::with_w().await;
     let ip = |start: &str, end: &str| json!({"type": "IPv4", "startIp": start, "endIp": end});

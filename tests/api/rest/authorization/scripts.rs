@@ -36,7 +36,7 @@ fn c1() -> Value {
     json!({"claims": {"sub": "x", "subject": "c1"}})
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_decides_wherever_a_decision_is_asked_for() {
     let service = PolicyRealm::with_w().await;
     let source =
@@ -59,7 +59,7 @@ async fn a_script_decides_wherever_a_decision_is_asked_for() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_knows_the_user_and_the_session() {
     let service = PolicyRealm::with_w().await;
     let mona = service.user("mona").await;
@@ -72,7 +72,7 @@ async fn a_script_knows_the_user_and_the_session() {
 }
 
 /// Also under `NOT`, which turns "not met" into "met".
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_script_that_fails_grants_nothing() {
     let service = PolicyRealm::with_w().await;
     service.script(OFFICE, "POLICY_CONDITION", "authorized = true; nothing.x").await;
@@ -86,7 +86,7 @@ async fn a_script_that_fails_grants_nothing() {
     assert_eq!(service.first("evaluate", c1(), json!({})).await["actions"], json!({}));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn equal_scripts_run_once_and_different_ones_follow_each_other() {
     let service = PolicyRealm::with_w().await;
     let source = "authorized = true; responseAttributes.put('run', [String(java.util.UUID.randomUUID())])";
@@ -101,7 +101,7 @@ async fn equal_scripts_run_once_and_different_ones_follow_each_other() {
     assert_eq!((attributes["run"].as_array().map(Vec::len), &attributes["second"]), (Some(1), &json!(["yes"])));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_question_for_too_many_scripts_has_no_answer() {
     let service = PolicyRealm::with_w().await;
     service.script(OFFICE, "POLICY_CONDITION", "authorized = true").await;
@@ -112,7 +112,7 @@ async fn a_question_for_too_many_scripts_has_no_answer() {
     assert_eq!(reply.error(), (400, "The request causes too much work: ask for less at once"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scripts_ask_the_policies_of_their_realm() {
     use quorate_decisions::for_scripts;
     use quorate_scripts::{http::depth, run::Runner};

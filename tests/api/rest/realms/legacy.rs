@@ -9,7 +9,7 @@ async fn send(server: &TestServer, token: &str, method: &str, path: &str, body: 
 }
 
 /// All requests.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn realms_by_their_names() {
     let server = TestServer::new().await;
     let act = async |method: &str, path: &str, body: Value| send(&server, &server.admin, method, path, body).await;
@@ -75,7 +75,7 @@ async fn realms_by_their_names() {
 }
 
 /// An administrator of a realm creates realms below it, and cannot see or change others.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn administrators_of_a_realm_stay_below_it() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;

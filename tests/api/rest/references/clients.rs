@@ -21,7 +21,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_user_or_client_gets_the_subject_of_another_one() {
     let realm = Realm::new().await;
     let path = format!("{CLIENTS}/Batch");
@@ -41,7 +41,7 @@ async fn no_user_or_client_gets_the_subject_of_another_one() {
     assert_eq!(realm.subject_of("Batch").await, "Batch~~4");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_later_client_gets_only_the_policies_and_rules_that_are_written_for_it() {
     for name in ["sub", "client"] {
         let realm = Realm::new().await;
@@ -68,7 +68,7 @@ async fn a_later_client_gets_only_the_policies_and_rules_that_are_written_for_it
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_reuses_only_the_names_of_its_own_clients() {
     let realm = Realm::new().await;
     realm.group("hr", &realm.user("hana").await).await;

@@ -79,7 +79,7 @@ fn is_rejected(response: &Response, texts: &[&str]) {
     assert!(texts.iter().all(|text| response.text.contains(text)), "{}", response.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_group_or_client_must_exist() {
     let realm = Realm::new().await;
 
@@ -93,7 +93,7 @@ async fn a_group_or_client_must_exist() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_end_of_a_membership_or_of_a_condition_is_a_removal() {
     let realm = Realm::new().await;
     let ada = realm.user("ada").await;
@@ -114,7 +114,7 @@ async fn the_end_of_a_membership_or_of_a_condition_is_a_removal() {
     visitor.loses_access_by(realm.send("PUT", "apis/orders", orders(&json!([{"client": "entra"}])))).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_group_with_a_parameter_is_found_by_its_present_name() {
     let realm = Realm::new().await;
     let group = realm.group("tenant-acme", &realm.user("ada").await).await;
@@ -124,7 +124,7 @@ async fn a_group_with_a_parameter_is_found_by_its_present_name() {
     assert!(visitor.reaches("globex").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_renamed_group_is_followed() {
     let realm = Realm::new().await;
     let group = realm.group("support", &realm.user("ada").await).await;
@@ -148,7 +148,7 @@ async fn a_renamed_group_is_followed() {
     assert!(visitor.reaches("acme").await && !successor.reaches("acme").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_deleted_group_takes_its_whole_alternative_and_a_successor_gets_none() {
     let realm = Realm::new().await;
     let ada = realm.user("ada").await;
@@ -171,7 +171,7 @@ async fn a_deleted_group_takes_its_whole_alternative_and_a_successor_gets_none()
     assert!(visitor.reaches("acme").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_deleted_client_takes_its_whole_alternative_and_a_successor_gets_none() {
     let realm = Realm::new().await;
     realm.user("ada").await;
@@ -186,7 +186,7 @@ async fn a_deleted_client_takes_its_whole_alternative_and_a_successor_gets_none(
     assert!(!visitor.reaches("ada").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_release_0_4_cannot_read_needs_format_level_6() {
     let realm = Realm::new().await;
     let level = put(formats::key().clone(), Precondition::Any, &json!({"level": 5}), Vec::new(), false);

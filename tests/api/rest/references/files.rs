@@ -46,7 +46,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_new_group_gets_nothing_by_the_name_of_a_deleted_one() {
     let realm = Realm::new().await;
     let staff = realm.group("staff", &realm.user("ada").await).await;
@@ -69,7 +69,7 @@ async fn a_new_group_gets_nothing_by_the_name_of_a_deleted_one() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_name_that_a_leaver_got_by_a_rename_counts() {
     let realm = Realm::new().await;
     let leaver = realm.user("jdoe").await;
@@ -84,7 +84,7 @@ async fn a_name_that_a_leaver_got_by_a_rename_counts() {
     assert_eq!(realm.allowed("jsmith").await, json!(["read"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_rule_of_its_own_does_not_give_a_namesake_that_of_the_former_holder() {
     let realm = Realm::new().await;
     realm.rename_user(&realm.user("sam").await, "samuel").await;
@@ -97,7 +97,7 @@ async fn a_rule_of_its_own_does_not_give_a_namesake_that_of_the_former_holder() 
     assert_eq!(realm.rejected_holders("apis/stock", api_of_user("sam", "write")).await, json!([{"user": "sam~~2"}]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn renames_of_one_identity_make_no_name_ambiguous() {
     let realm = Realm::new().await;
     let user = realm.user("ada").await;
@@ -113,7 +113,7 @@ async fn renames_of_one_identity_make_no_name_ambiguous() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_name_of_a_leaver_does_not_fall_back_to_a_renamed_earlier_holder() {
     let realm = Realm::new().await;
     let ada = realm.user("ada").await;
@@ -132,7 +132,7 @@ async fn the_name_of_a_leaver_does_not_fall_back_to_a_renamed_earlier_holder() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_new_object_reserves_nothing_for_the_successor_of_a_leaver() {
     let realm = Realm::new().await;
     let ada = realm.user("ada").await;
@@ -148,7 +148,7 @@ async fn a_new_object_reserves_nothing_for_the_successor_of_a_leaver() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_policy_that_names_a_namesake_does_not_give_it_what_the_former_holder_had() {
     let realm = Realm::new().await;
     realm.send("PUT", "apis/stock", json!({"scopes": ["read", "write"]})).await;

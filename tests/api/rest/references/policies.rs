@@ -26,7 +26,7 @@ async fn with_demo() -> Realm {
     realm
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_value_means_the_holder_of_the_name_at_the_time_when_the_policy_got_it() {
     let member = json!({"type": "AMIdentityMembership", "amIdentityName": [DEMO]});
     for about_demo in [
@@ -61,7 +61,7 @@ async fn a_value_means_the_holder_of_the_name_at_the_time_when_the_policy_got_it
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_denial_that_is_written_before_the_next_holder_exists_applies_to_it() {
     let realm = with_demo().await;
     realm.send("PUT", "policies/all", policy("*", &json!({"type": "AuthenticatedUsers"}))).await;
@@ -74,7 +74,7 @@ async fn a_denial_that_is_written_before_the_next_holder_exists_applies_to_it() 
     assert_eq!(realm.allowed("demo").await, json!(["read"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_subject_of_a_request_is_an_existing_id_or_else_a_name() {
     let realm = with_demo().await;
     let sam = realm.user("sam").await;
@@ -108,7 +108,7 @@ async fn the_subject_of_a_request_is_an_existing_id_or_else_a_name() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_restriction_also_matches_later_holders_of_the_name() {
     let ops = identity("id=ops,ou=group,o=alpha,ou=services,ou=am-config");
     for named in [identity(DEMO), claim("sub", "demo"), ops] {
@@ -137,7 +137,7 @@ async fn a_restriction_also_matches_later_holders_of_the_name() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_later_holder_gets_the_denials_of_a_policy_but_not_its_grants() {
     let realm = with_demo().await;
     let mixed = json!({"active": true, "applicationName": "iPlanetAMWebAgentService", "subject": claim("sub", "demo"),
@@ -152,7 +152,7 @@ async fn a_later_holder_gets_the_denials_of_a_policy_but_not_its_grants() {
     assert_eq!(realm.send("POST", "policies?_action=evaluate", request).await[0]["actions"], json!({"POST": false}));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_file_shows_a_deleted_identity_and_binds_its_name_anew() {
     const PATH: &str = "policies/demo?asFile=true";
     let realm = with_demo().await;
@@ -168,7 +168,7 @@ async fn a_file_shows_a_deleted_identity_and_binds_its_name_anew() {
     assert_eq!(realm.allowed("demo").await, json!(["read"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_user_who_was_renamed_and_deleted_is_restored_by_universal_id_and_subject() {
     let realm = with_demo().await;
     let id = "id=sam,ou=user,o=alpha,ou=services,ou=am-config";
@@ -183,7 +183,7 @@ async fn a_user_who_was_renamed_and_deleted_is_restored_by_universal_id_and_subj
     assert_eq!(realm.allowed("samuel").await, json!(["read"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_file_of_a_policy_keeps_the_denials_for_a_deleted_identity() {
     const PATH: &str = "policies/mixed?asFile=true";
     let mixed = json!({"active": true, "applicationName": "iPlanetAMWebAgentService", "subject": claim("sub", "demo"),
@@ -208,7 +208,7 @@ async fn the_file_of_a_policy_keeps_the_denials_for_a_deleted_identity() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_denial_for_a_deleted_identity_is_a_finding() {
     let realm = with_demo().await;
     let denial = merged(policy("write", &claim("sub", "sam")), &json!({"actionValues": {"GRANT": false}}));

@@ -47,7 +47,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_api_stays_with_its_group_when_another_one_takes_the_name() {
     let realm = Realm::new().await;
     let former = realm.group("payroll", &realm.user("ada").await).await;
@@ -82,7 +82,7 @@ async fn an_api_stays_with_its_group_when_another_one_takes_the_name() {
     assert_eq!(realm.allowed("bob").await, json!(["read"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn rules_and_tests_stay_with_their_user() {
     let realm = Realm::new().await;
     let api = |user: &str| {
@@ -108,7 +108,7 @@ async fn rules_and_tests_stay_with_their_user() {
     assert_eq!(realm.allowed("samuel").await, json!([]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_rule_for_a_user_who_is_renamed_to_an_asterisk_is_not_for_all_users() {
     let realm = Realm::new().await;
     let sam = realm.user("sam").await;
@@ -124,7 +124,7 @@ async fn a_rule_for_a_user_who_is_renamed_to_an_asterisk_is_not_for_all_users() 
     assert_eq!(realm.allowed("bob").await, json!([]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn teams_and_access_requests_stay_with_their_groups() {
     let realm = Realm::new().await;
     let former = realm.group("shop", &realm.user("ada").await).await;
@@ -152,7 +152,7 @@ async fn teams_and_access_requests_stay_with_their_groups() {
     assert!(finding.contains("team shop") && !finding.contains("API stock"), "{finding}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_settings_of_a_client_follow_a_rename_and_admit_no_successor() {
     let realm = Realm::new().await;
     let staff = realm.group("staff", &realm.user("ada").await).await;
@@ -179,7 +179,7 @@ async fn the_settings_of_a_client_follow_a_rename_and_admit_no_successor() {
     assert_eq!(realm.setting("allowedGroups").await, json!(["staff"]));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_inherited_setting_means_the_next_holder_of_a_name() {
     const AGENT_GROUP: &str = "realm-config/agents/groups/OAuth2Client/internal";
     let realm = Realm::new().await;

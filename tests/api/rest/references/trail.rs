@@ -35,7 +35,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_name_finds_the_events_of_its_present_holder() {
     let folder = tempfile::tempdir().expect("a directory");
     let realm = audited(&folder).await;
@@ -56,7 +56,7 @@ async fn a_name_finds_the_events_of_its_present_holder() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_administrators_of_a_realm_do_not_read_the_events_of_its_predecessor() {
     let folder = tempfile::tempdir().expect("a directory");
     let realm = audited(&folder).await;

@@ -2,7 +2,7 @@
 
 use super::{files::places, *};
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn reverting_gives_a_new_group_nothing_by_the_name_of_a_deleted_one() {
     let realm = Realm::new().await;
     let staff = realm.group("staff", &realm.user("ada").await).await;

@@ -26,7 +26,7 @@ fn stored(server: &TestServer) -> Value {
     entry.json().get(OATH_DEVICES).cloned().unwrap_or_default()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn devices_are_listed_deleted_and_reset() {
     let (server, demo) = setup().await;
     assert_eq!(server.rest("DELETE", &format!("{OATH}/two")).session(&demo).send().await.status, 403);
@@ -70,7 +70,7 @@ async fn devices_are_listed_deleted_and_reset() {
 }
 
 /// Only administrators with enough privileges can remove another user's second factor.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn devices_are_their_owners() {
     let (server, _) = setup().await;
     server.create_user("/realms/root", "other").await;

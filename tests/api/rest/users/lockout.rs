@@ -10,7 +10,7 @@ use serde_json::json;
 const READ: &str = "/users/ann?_action=lockout";
 const UNLOCK: &str = "/users/ann?_action=unlock";
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn administrators_see_what_keeps_somebody_out_and_end_a_lockout() {
     let server = TestServer::new().await;
     server.create_user("", "ann").await;

@@ -47,7 +47,7 @@ async fn limits(server: &TestServer) -> (u64, u64) {
 }
 
 /// The user's settings override the node's, and these override the realm's.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_users_own_limits_win() {
     let (server, _) = setup().await;
     assert_eq!(limits(&server).await, (45, 30));
@@ -73,7 +73,7 @@ async fn a_users_own_limits_win() {
     assert_eq!(entry.json().get("_services"), None);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn services_of_a_user_are_listed_and_taken_away() {
     let (server, _) = setup().await;
     let act = async |action: &str, body: Value| {
@@ -121,7 +121,7 @@ async fn services_of_a_user_are_listed_and_taken_away() {
 }
 
 /// Owners can only read. Writing needs at least the privileges of the user.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn owners_look_and_administrators_write() {
     let (server, demo) = setup().await;
     server.create_user("/realms/root", "other").await;
@@ -165,7 +165,7 @@ async fn owners_look_and_administrators_write() {
 }
 
 /// Concurrent writes both succeed, unless one demands an outdated revision.
-#[actix_web::test]
+#[apply(async_test!)]
 async fn writes_at_once_lose_nothing() {
     let (server, _) = setup().await;
     let (a, b) = futures_util::join!(

@@ -4,7 +4,7 @@ use crate::support::TestServer;
 use quorate_raft::{Kind, RealmPath};
 use serde_json::json;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_endpoints_need_the_service_and_the_user_or_an_administrator() {
     let server = TestServer::new().await;
     server.create_user("", "mira").await;

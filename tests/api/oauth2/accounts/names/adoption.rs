@@ -16,7 +16,7 @@ fn stored(realm: &Realm) -> Value {
     realm.app.document(&"/alpha".into(), quorate_raft::Kind::User, "treasurer").expect("a user").json().clone()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn scim_adopts_a_self_registered_account_only_if_an_administrator_allows_it() {
     const PATH: &str = "Users/udHJlYXN1cmVy";
 

@@ -16,7 +16,7 @@ fn assert_is_over_common_quota(response: &Response) {
     assert!(response.status == 429 && response.text.contains(COMMON_QUOTA), "{} {}", response.status, response.text);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_clients_of_a_team_have_one_quota_also_after_their_deletion() {
     let company = Company::on(TestServer::for_oauth2_with(small_options()).await).await;
     let settings = json!({"coreOAuth2ClientConfig": {"userpassword": SECRET, "scopes": ["profile"]},
@@ -41,7 +41,7 @@ async fn the_clients_of_a_team_have_one_quota_also_after_their_deletion() {
     company.server.alpha_session("hana").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_member_of_ten_teams_leaves_room_for_other_clients() {
     let company = Company::on(TestServer::for_oauth2_with(small_options()).await).await;
     let server = &company.server;
@@ -75,7 +75,7 @@ async fn a_member_of_ten_teams_leaves_room_for_other_clients() {
     assert_succeeds(&server.redeem("good", &code, &[]).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_team_that_fills_its_share_does_not_stop_a_smaller_team() {
     let company = Company::on(TestServer::for_oauth2_with(small_options()).await).await;
     let server = &company.server;
@@ -114,7 +114,7 @@ async fn flood_codes(server: &TestServer, session: &str, client: &str) -> usize 
     panic!("no limit was reached");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_clients_of_a_team_have_one_share_of_a_users_quota() {
     let company = Company::on(TestServer::for_oauth2_with(small_options()).await).await;
     let server = &company.server;
@@ -130,7 +130,7 @@ async fn the_clients_of_a_team_have_one_share_of_a_users_quota() {
     assert!(flood_codes(server, &company.hana, "hr-0").await > 5);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_user_gets_first_tokens_after_many_parties_have_filled_their_shares() {
     let realm = Realm::small().await;
     let session = token(&realm.with_password("").await);
@@ -144,7 +144,7 @@ async fn a_user_gets_first_tokens_after_many_parties_have_filled_their_shares() 
     realm.access_token(&session, "other", "read").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_that_shrinks_its_users_quota_leaves_other_clients_a_share() {
     let realm = Realm::small().await;
     realm.second_client("third").await;
@@ -160,7 +160,7 @@ async fn a_client_that_shrinks_its_users_quota_leaves_other_clients_a_share() {
     token(&realm.with_password("").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn registered_clients_have_one_quota_for_their_own_tokens() {
     let realm = Realm::small().await;
     let registrar = realm.token("other", REGISTRATION_SCOPE).await;
@@ -178,7 +178,7 @@ async fn registered_clients_have_one_quota_for_their_own_tokens() {
     realm.access_token(&token(&realm.with_password("").await), "c", "read").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn in_a_full_realm_users_sign_in_and_administrative_clients_get_tokens() {
     let realm = Realm::small().await;
     realm.administrative_token("boss").await;
@@ -204,7 +204,7 @@ async fn in_a_full_realm_users_sign_in_and_administrative_clients_get_tokens() {
     token(&realm.sign_in("/alpha", "ldapService", "late", PASSWORD).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_hosts_and_resources_of_an_api_count_for_its_team() {
     let company = Company::on(TestServer::for_oauth2_with(small_options()).await).await;
     let before = company.server.app.views().state_bytes();

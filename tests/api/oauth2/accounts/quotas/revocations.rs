@@ -19,7 +19,7 @@ impl Realm {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_repeated_revocation_counts_once() {
     let (realm, session) = Realm::small_with_jwts().await;
     let jwt = realm.access_token(&session, "c", "read").await;
@@ -33,7 +33,7 @@ async fn a_repeated_revocation_counts_once() {
     realm.access_token(&session, "other", "read").await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_client_that_revokes_collected_jwts_stops_only_itself() {
     let (realm, session) = Realm::small_with_jwts().await;
     let subject = realm.access_token(&session, "c", "read").await;

@@ -27,7 +27,7 @@ fn links(it: &Federation) -> Value {
     it.realm.app.document(&"/alpha".into(), Kind::User, "demo").expect("a user").json()[ALIASES.name].clone()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_optional_policy_applies_once_the_provider_has_reported_mfa() {
     let it = with_trust().await;
     it.realm.mfa_policy("optional").await;
@@ -53,7 +53,7 @@ async fn the_optional_policy_applies_once_the_provider_has_reported_mfa() {
     assert_eq!(it.realm.refresh(&tokens).await.oauth2_error().1, "invalid_grant");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_disabled_provider_opens_no_enrolment_until_the_factors_are_reset() {
     for (policy, has_used_mfa) in [("required", false), ("required", true), ("optional", true)] {
         let it = with_trust().await;
@@ -91,7 +91,7 @@ async fn link_with_mfa(it: &Federation) -> String {
     browser.cookies.borrow()["iPlanetDirectoryPro"].clone()
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_link_that_is_no_longer_a_factor_ends_with_the_password() {
     let it = with_trust().await;
     link_with_mfa(&it).await;
@@ -104,7 +104,7 @@ async fn a_link_that_is_no_longer_a_factor_ends_with_the_password() {
     assert_eq!(links(&it), Value::Null);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_link_that_is_a_factor_outlasts_the_password_but_not_a_reset() {
     const NEW_PASSWORD: &str = "another long passphrase 7";
     let it = with_trust().await;
@@ -123,7 +123,7 @@ async fn a_link_that_is_a_factor_outlasts_the_password_but_not_a_reset() {
     with_password(&it, NEW_PASSWORD, "").await.0.last.assert_says(ENROLMENT);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_login_whose_user_a_script_finds_is_the_first_factor_with_the_providers_time() {
     const SCRIPT: &str = "5e3f4b1c-0000-4000-8000-000000000003";
     let it = Federation::new(json!({})).await;
@@ -153,7 +153,7 @@ async fn a_login_whose_user_a_script_finds_is_the_first_factor_with_the_provider
     assert_eq!(id_token["auth_time"], yesterday);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_unlinked_account_counts_for_a_typed_name_only_if_its_claims_have_that_name() {
     const SCRIPT: &str = "5e3f4b1c-0000-4000-8000-000000000004";
     const SOURCE: &str = r#"action.goTo("true").withIdentifiedUser(nodeState.get("username"));"#;
@@ -189,7 +189,7 @@ async fn an_unlinked_account_counts_for_a_typed_name_only_if_its_claims_have_tha
     assert_eq!(browser.user().as_deref(), Some("demo"));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_repeated_login_through_a_provider_is_no_removal() {
     let it = with_trust().await;
     it.sign_in_with_mfa("7").await;

@@ -34,7 +34,7 @@ fn teams_take_turns_and_delay_no_administrator() {
     assert_eq!(of_busy_team.iter().filter(|ticket| ticket.has_turn()).count(), 2);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn abandoned_plans_block_nobody_else_and_give_way_to_their_team() {
     let company = Company::new().await;
     let abandoned =

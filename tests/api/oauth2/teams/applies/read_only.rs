@@ -2,7 +2,7 @@
 
 use super::*;
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_token_that_reads_writes_only_its_own_objects_in_a_copy() {
     let company = Company::new().await;
     let server = &company.server;
@@ -27,7 +27,7 @@ async fn a_token_that_reads_writes_only_its_own_objects_in_a_copy() {
     assert_eq!(server.admin_get("/alpha/apis/shop-new").await.status, 404);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_right_and_a_wrong_secret_get_the_same_responses() {
     let company = Company::new().await;
     let admin = &company.server.admin;
@@ -63,7 +63,7 @@ async fn a_right_and_a_wrong_secret_get_the_same_responses() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_script_runs_and_no_password_is_written() {
     let company = Company::new().await;
     let admin = &company.server.admin;

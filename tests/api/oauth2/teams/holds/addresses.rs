@@ -14,7 +14,7 @@ async fn hold(company: &Company) {
     succeeds(act(company, &company.server.admin, API, "hold", "enforcement").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_second_api_takes_the_requests_of_a_held_one() {
     let company = Company::new().await;
     succeeds(as_owner(&company, API, &at(WILDCARD, "/v1")).await);
@@ -30,7 +30,7 @@ async fn no_second_api_takes_the_requests_of_a_held_one() {
     as_admin(&company, SECOND, &at(HOST, "/v1/orders")).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_other_host_restores_the_requests_of_a_removed_one() {
     const OTHER: &str = "other.shop.example.com";
     let below = |path: &str| json!({"host": HOST, "basePath": path});
@@ -57,7 +57,7 @@ async fn no_other_host_restores_the_requests_of_a_removed_one() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_host_that_an_api_still_serves_is_not_held() {
     let company = Company::new().await;
     succeeds(as_owner(&company, API, &at(HOST, "/v1")).await);
@@ -71,7 +71,7 @@ async fn a_host_that_an_api_still_serves_is_not_held() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_held_api_keeps_its_addresses() {
     let company = Company::new().await;
     let first = merged(at(HOST, "/v1"), &json!({"resources": [format!("https://{HOST}")]}));
@@ -87,7 +87,7 @@ async fn a_held_api_keeps_its_addresses() {
     as_admin(&company, API, &at(HOST, "/v2")).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_inner_api_is_not_committed_after_a_hold_of_the_outer_one() {
     let company = Company::new().await;
     succeeds(as_owner(&company, API, &at(HOST, "/v1")).await);
@@ -102,7 +102,7 @@ async fn an_inner_api_is_not_committed_after_a_hold_of_the_outer_one() {
     assert_eq!(send("POST", &format!("{trial}?_action=commit"), json!({})).await.status, 409);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_owner_removes_what_it_has_added_since_the_hold() {
     const LATER: &str = "later.shop.example.com";
     let company = Company::new().await;

@@ -13,7 +13,7 @@ async fn delete(company: &Company, session: &str, path: &str) -> Response {
     company.send(session, "DELETE", path, Value::Null).await
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_removal_holds_until_an_administrator_releases_or_undoes_it() {
     let company = Company::new().await;
     let of_client = |more: Value| (APP, client(&more), client(&json!({})));
@@ -58,7 +58,7 @@ async fn each_removal_holds_until_an_administrator_releases_or_undoes_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_other_rule_grants_what_a_removed_one_did() {
     let company = Company::new().await;
     remove(&company, API, &with_rule(json!({"user": "hana"})), &api(&json!({}))).await;
@@ -75,7 +75,7 @@ async fn no_other_rule_grants_what_a_removed_one_did() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_other_route_opens_what_a_removed_one_did() {
     let company = Company::new().await;
     remove(&company, API, &with_routes(&[public("/docs/{id}/raw")]), &with_routes(&[])).await;
@@ -92,7 +92,7 @@ async fn no_other_route_opens_what_a_removed_one_did() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_removed_name_does_not_return_in_another_spelling() {
     let company = Company::new().await;
     let redirecting = |uri: &str| client(&json!({CORE: {"redirectionUris": [uri]}}));
@@ -121,7 +121,7 @@ async fn a_removed_name_does_not_return_in_another_spelling() {
     fails(&as_owner(&company, API, &json!({"scopes": ["read", "WRITE"]})).await, 403, "scopes.WRITE: it restores");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_removed_group_is_not_forwarded_again() {
     let company = Company::new().await;
     let forwarding = |groups: Value| api(&json!({"forwardGroups": groups}));
@@ -140,7 +140,7 @@ async fn a_removed_group_is_not_forwarded_again() {
     fails(&as_owner(&company, API, &forwarding(json!(["shop"]))).await, 403, RESTORES);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_member_of_two_teams_does_not_add_a_removed_one_again() {
     let company = Company::new().await;
     let admin = &company.server.admin;
@@ -164,7 +164,7 @@ async fn a_member_of_two_teams_does_not_add_a_removed_one_again() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_removed_key_does_not_return_under_another_id() {
     let company = Company::new().await;
     let leaked = DeviceKey::new("first").jwk();
@@ -174,7 +174,7 @@ async fn a_removed_key_does_not_return_under_another_id() {
     succeeds(as_owner(&company, APP, &with_key(&DeviceKey::new("second").jwk())).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_inherited_key_ends_with_its_removal_from_the_agent_group() {
     let company = Company::new().await;
     let group = "realm-config/agents/groups/OAuth2Client/all";
@@ -189,7 +189,7 @@ async fn an_inherited_key_ends_with_its_removal_from_the_agent_group() {
     fails(&as_owner(&company, APP, &copied).await, 403, "jwkSet");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_broader_binding_restores_a_removed_workload() {
     let company = Company::new().await;
     let workloads = |subject: &str| json!([{"issuer": "ci", "claims": {"sub": subject}}]);
@@ -206,7 +206,7 @@ async fn no_broader_binding_restores_a_removed_workload() {
     succeeds(as_owner(&company, APP, &bound("shop:cart")).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn cleaning_up_holds_nothing() {
     let company = Company::new().await;
     let admin = &company.server.admin;
@@ -230,7 +230,7 @@ async fn cleaning_up_holds_nothing() {
     succeeds(as_owner(&company, API, &empty).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_removal_outlasts_a_client_that_its_team_creates_again() {
     let company = Company::new().await;
     let granting = with_rule(json!({"client": "shop-app"}));
@@ -242,7 +242,7 @@ async fn a_removal_outlasts_a_client_that_its_team_creates_again() {
     fails(&as_owner(&company, API, &granting).await, 403, RESTORES);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn too_many_removals_hold_the_whole_list() {
     let company = Company::new().await;
     let with = |numbers: std::ops::Range<u32>| {
@@ -259,7 +259,7 @@ async fn too_many_removals_hold_the_whole_list() {
     succeeds(as_owner(&company, APP, &with(2..3)).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_hold_of_all_routes_lets_owners_open_nothing() {
     let company = Company::new().await;
     let many: Vec<Value> = (0..110).map(|number| public(&format!("/{number}"))).collect();
@@ -274,7 +274,7 @@ async fn a_hold_of_all_routes_lets_owners_open_nothing() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_deletion_holds_until_an_administrator_releases_or_undoes_it() {
     let company = Company::new().await;
     let admin = &company.server.admin;
@@ -296,7 +296,7 @@ async fn a_deletion_holds_until_an_administrator_releases_or_undoes_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_removed_scope_does_not_return_as_a_default() {
     let company = Company::new().await;
     as_admin(&company, APP, &client(&json!({CORE: {"scopes": ["email|Your address"]}}))).await;

@@ -4,7 +4,7 @@ use super::*;
 
 const LOOSENS: &str = "loosens requests that an administrator has restricted";
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn requests_that_an_administrator_has_restricted_stay_so() {
     let company = Company::new().await;
     let admin = &company.server.admin;
@@ -41,7 +41,7 @@ async fn requests_that_an_administrator_has_restricted_stay_so() {
     fails(&as_owner(&company, API, &open).await, 403, "basePath");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn what_an_administrator_leaves_of_a_restriction_stays_held() {
     let company = Company::new().await;
     let denied = |path: &str| json!({"path": path, "deny": true});
@@ -68,7 +68,7 @@ async fn what_an_administrator_leaves_of_a_restriction_stays_held() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_first_routes_of_an_api_are_a_restriction() {
     let company = Company::new().await;
     let any_token = json!({"path": "/*", "scopes": []});
@@ -78,7 +78,7 @@ async fn the_first_routes_of_an_api_are_a_restriction() {
     fails(&as_owner(&company, API, &api(&json!({"routes": [any_token]}))).await, 403, LOOSENS);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_base_path_of_a_host_gets_around_held_routes() {
     let denied = json!({"path": "/admin/*", "deny": true});
     let below = |path: &str| merged(with_routes(&[]), &json!({"basePath": path}));
@@ -98,7 +98,7 @@ async fn no_base_path_of_a_host_gets_around_held_routes() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_restriction_that_an_administrator_writes_is_held_without_a_change_of_effect() {
     let route = |more: Value| merged(json!({"path": "/admin/*"}), &more);
     let items = json!({"path": "/items/*", "scopes": ["read"]});
@@ -129,7 +129,7 @@ async fn a_restriction_that_an_administrator_writes_is_held_without_a_change_of_
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn plain_routes_and_a_final_denial_are_handed_over_without_a_hold() {
     let company = Company::new().await;
     let routes = json!([{"path": "/items/*", "scopes": ["read"]}, {"path": "/*", "deny": true}]);
@@ -138,7 +138,7 @@ async fn plain_routes_and_a_final_denial_are_handed_over_without_a_hold() {
     assert_eq!(held(&company, "apis/central").await, json!({}));
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_denied_get_is_not_opened_as_head() {
     let company = Company::new().await;
     let denied = json!({"methods": ["GET"], "path": "/export", "deny": true});
@@ -150,7 +150,7 @@ async fn a_denied_get_is_not_opened_as_head() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_held_denial_stays_although_its_requests_would_have_no_route() {
     let company = Company::new().await;
     let repository = json!({"path": "/repos/{id}", "scopes": ["read"]});
@@ -163,7 +163,7 @@ async fn a_held_denial_stays_although_its_requests_would_have_no_route() {
     succeeds(as_owner(&company, API, &of(json!([repository, {"path": "/repos/*", "deny": true}]))).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_other_spelling_reaches_a_removed_route() {
     let company = Company::new().await;
     let plain = |path: &str| json!({"path": path, "scopes": ["read"]});
@@ -177,7 +177,7 @@ async fn no_other_spelling_reaches_a_removed_route() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_denial_that_an_administrator_relaxes_stays_held_and_can_be_held_again() {
     let company = Company::new().await;
     let admin = &company.server.admin;
@@ -198,7 +198,7 @@ async fn a_denial_that_an_administrator_relaxes_stays_held_and_can_be_held_again
     fails(&as_owner(&company, path, &opened).await, 403, LOOSENS);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn report_mode_does_not_end_a_held_sender_constraint() {
     let company = Company::new().await;
     let bound = api(&json!({"senderConstraint": "dpop"}));
@@ -210,7 +210,7 @@ async fn report_mode_does_not_end_a_held_sender_constraint() {
     succeeds(as_owner(&company, API, &reporting).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn no_later_route_opens_the_parent_of_a_held_wildcard() {
     for (wildcard, parent) in [("/users/*", "/users"), ("/users/*", "/Users"), ("/u/{id}/*", "/u/{id}")] {
         let company = Company::new().await;
@@ -223,7 +223,7 @@ async fn no_later_route_opens_the_parent_of_a_held_wildcard() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_scopes_of_routes_are_held_on_request() {
     let company = Company::new().await;
     let admin = &company.server.admin;
@@ -242,7 +242,7 @@ async fn the_scopes_of_routes_are_held_on_request() {
     succeeds(as_owner(&company, API, &needing(json!(["read"]))).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_route_below_a_held_one_may_repeat_its_condition() {
     let company = Company::new().await;
     let own = |path: &str, scopes: Value| json!({"path": path, "scopes": scopes, "when": [{"params": {"user": "user.subject"}}]});
@@ -259,7 +259,7 @@ async fn a_route_below_a_held_one_may_repeat_its_condition() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_restriction_that_gateways_will_not_enforce_has_a_warning() {
     let company = Company::new().await;
     let at = |base_path: &str| json!({"hosts": ["www.shop.example.com"], "basePath": base_path});
@@ -279,7 +279,7 @@ async fn a_restriction_that_gateways_will_not_enforce_has_a_warning() {
     assert!(reported.contains("is in report mode"), "{reported}");
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_held_route_stays_held_when_an_administrator_edits_it() {
     let route = json!({"methods": ["GET", "POST"], "path": "/pay/{id}", "scopes": ["write"]});
     let with = |route: Value| api(&json!({"routes": [route]}));
@@ -294,7 +294,7 @@ async fn a_held_route_stays_held_when_an_administrator_edits_it() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn owners_tighten_routes_that_are_held_as_a_whole() {
     let company = Company::new().await;
     let route = |number: usize| json!({"path": format!("/{number}"), "scopes": ["read"], "mfa": true});
@@ -309,7 +309,7 @@ async fn owners_tighten_routes_that_are_held_as_a_whole() {
     succeeds(as_owner(&company, API, &with_first(json!({"maxAge": 60}))).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_held_route_stays_held_when_an_administrator_closes_and_reopens_it() {
     let company = Company::new().await;
     let other = json!({"path": "/other", "scopes": ["read"]});

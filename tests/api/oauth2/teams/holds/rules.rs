@@ -9,7 +9,7 @@ fn for_users(conditions: &Value) -> Value {
     with_rule(merged(json!({"user": "*"}), conditions))
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_conditions_of_an_added_rule_hold() {
     let company = Company::new().await;
     let without_rule = api(&json!({}));
@@ -30,7 +30,7 @@ async fn the_conditions_of_an_added_rule_hold() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_administrator_loosens_or_releases_them() {
     let company = Company::new().await;
     remove(&company, API, &api(&json!({})), &for_users(&json!({"mfa": true, "maxAge": 600}))).await;
@@ -46,7 +46,7 @@ async fn an_administrator_loosens_or_releases_them() {
     succeeds(as_owner(&company, API, &for_users(&json!({}))).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn they_hold_after_a_handover() {
     let company = Company::new().await;
     let central = for_users(&json!({"mfa": true}));
@@ -56,7 +56,7 @@ async fn they_hold_after_a_handover() {
     fails(&as_owner(&company, API, &for_users(&json!({}))).await, 403, LOOSENS);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_conditions_of_an_owner_are_not_held_by_a_write_of_an_administrator() {
     let company = Company::new().await;
     let own = for_users(&json!({"mfa": true}));
@@ -82,7 +82,7 @@ async fn approve(company: &Company, session: &str, conditions: &Value) -> Respon
     response
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_renewal_that_an_administrator_approves_ends_no_hold() {
     let company = Company::new().await;
     let renewal = json!({"expires": "2999-02-01"});
@@ -95,7 +95,7 @@ async fn a_renewal_that_an_administrator_approves_ends_no_hold() {
     fails(&company.send(&company.hana, "PUT", HR_API, granting(&json!({}))).await, 403, LOOSENS);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_approved_rule_is_not_held_when_an_administrator_applies_its_file() {
     let company = Company::new().await;
     let first = json!({"expires": "2999-01-01"});
@@ -108,7 +108,7 @@ async fn an_approved_rule_is_not_held_when_an_administrator_applies_its_file() {
     succeeds(approve(&company, &company.hana, &json!({"expires": "2999-02-01"})).await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_expired_rule_of_an_owner_does_not_count_as_restored() {
     let company = Company::new().await;
     let end = company.server.app.views().now().unix_millis().cast_signed() + 60_000;
@@ -122,7 +122,7 @@ async fn an_expired_rule_of_an_owner_does_not_count_as_restored() {
     fails(&as_owner(&company, API, &with_rule(json!({}))).await, 403, RESTORES);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_approval_for_a_limited_time_ends_no_removal() {
     let company = Company::new().await;
     let as_hana = async |body: Value| company.send(&company.hana, "PUT", HR_API, body).await;
@@ -136,7 +136,7 @@ async fn an_approval_for_a_limited_time_ends_no_removal() {
     fails(&as_hana(granting(&json!({}))).await, 403, RESTORES);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_rule_of_an_administrator_is_held_although_an_approved_one_was_like_it() {
     let company = Company::new().await;
     succeeds(approve(&company, &company.hana, &json!({"user": "*", "mfa": true})).await);
@@ -146,7 +146,7 @@ async fn a_rule_of_an_administrator_is_held_although_an_approved_one_was_like_it
     fails(&company.send(&company.hana, "PUT", HR_API, granting(&json!({"user": "*"}))).await, 403, LOOSENS);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_end_that_an_administrator_gives_a_request_is_held() {
     let company = Company::new().await;
     let approval = format!("{}?_action=approve", company.request_access(&json!({})).await);
@@ -155,7 +155,7 @@ async fn the_end_that_an_administrator_gives_a_request_is_held() {
     fails(&company.send(&company.hana, "PUT", HR_API, granting(&json!({}))).await, 403, LOOSENS);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_end_that_an_administrator_gave_a_request_is_held_after_a_handover() {
     let company = Company::new().await;
     let path = "apis/central";
@@ -172,7 +172,7 @@ async fn the_end_that_an_administrator_gave_a_request_is_held_after_a_handover()
     fails(&company.send(&company.hana, "PUT", path, merged(granting(&json!({})), &owners)).await, 403, LOOSENS);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_approval_of_one_scope_does_not_end_the_removal_of_two() {
     let company = Company::new().await;
     let as_hana = async |body: Value| company.send(&company.hana, "PUT", HR_API, body).await;

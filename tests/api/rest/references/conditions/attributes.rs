@@ -43,7 +43,7 @@ async fn run_script(realm: &Realm, source: &str, next: &str) {
     realm.server.authenticate_in("/realms/root/realms/alpha", &named("Writes")).send().await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_attribute_that_users_can_choose_is_rejected() {
     let realm = Realm::new().await;
     set_writable(&realm, &["TITLE"]).await;
@@ -65,7 +65,7 @@ async fn an_attribute_that_users_can_choose_is_rejected() {
     }
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn each_change_of_a_value_is_a_removal() {
     let (realm, id) = with_ada().await;
     let visitor = Visitor::new(&realm, "ada", on("departmentNumber")).await;
@@ -84,7 +84,7 @@ async fn each_change_of_a_value_is_a_removal() {
     visitor.loses_access_by(realm.rename_user(&id, "ada")).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_address_counts_only_while_it_is_verified() {
     let (realm, _) = with_ada().await;
     let visitor = Visitor::new(&realm, "ada", on("mail")).await;
@@ -96,7 +96,7 @@ async fn an_address_counts_only_while_it_is_verified() {
     assert!(visitor.reaches("ada@example.com").await && !visitor.reaches("bob@example.com").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_setting_that_makes_an_attribute_writable_stops_its_conditions() {
     let (realm, _) = with_ada().await;
     let api = orders(&on("departmentNumber"));
@@ -115,7 +115,7 @@ async fn a_setting_that_makes_an_attribute_writable_stops_its_conditions() {
     assert!(visitor.reaches("acme").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_value_from_a_registration_does_not_count_after_the_setting_is_removed() {
     let realm = Realm::new().await;
     set_writable(&realm, &["departmentNumber"]).await;
@@ -139,7 +139,7 @@ async fn a_value_from_a_registration_does_not_count_after_the_setting_is_removed
     assert!(visitor.reaches("acme").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_value_from_a_script_counts_only_if_the_script_says_so() {
     let (realm, _) = with_ada().await;
     let visitor = Visitor::new(&realm, "ada", on("departmentNumber")).await;
@@ -156,7 +156,7 @@ async fn a_value_from_a_script_counts_only_if_the_script_says_so() {
     assert!(visitor.reaches("initech").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn an_import_keeps_a_value_unverified() {
     let realm = Realm::new().await;
     let import = async |more: Value| {

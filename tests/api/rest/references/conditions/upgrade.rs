@@ -53,7 +53,7 @@ async fn counts_only_when_confirmed(realm: &Realm) {
     assert!(eve.reaches("victim").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_setting_that_is_removed_right_after_the_upgrade_is_remembered() {
     let realm = before_the_upgrade().await;
     set_writable_as_release_0_4(&realm, &[TENANT]).await;
@@ -64,7 +64,7 @@ async fn a_setting_that_is_removed_right_after_the_upgrade_is_remembered() {
     counts_only_when_confirmed(&realm).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_service_that_is_deleted_during_the_upgrade_is_remembered() {
     let realm = before_the_upgrade().await;
     set_writable_as_release_0_4(&realm, &[TENANT]).await;
@@ -77,7 +77,7 @@ async fn a_service_that_is_deleted_during_the_upgrade_is_remembered() {
     counts_only_when_confirmed(&realm).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_follower_remembers_a_setting_that_a_node_of_release_0_4_removes() {
     let realm = before_the_upgrade().await;
     set_writable_as_release_0_4(&realm, &[TENANT]).await;
@@ -89,7 +89,7 @@ async fn a_follower_remembers_a_setting_that_a_node_of_release_0_4_removes() {
     counts_only_when_confirmed(&realm).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_default_of_the_cluster_is_remembered() {
     let realm = before_the_upgrade().await;
     let defaults = |attributes: &[&str]| json!({"defaults": {"writableAttributes": attributes}});
@@ -101,7 +101,7 @@ async fn a_default_of_the_cluster_is_remembered() {
     counts_only_when_confirmed(&realm).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_value_stays_unverified_when_the_setting_is_removed_after_the_migration() {
     let realm = before_the_upgrade().await;
     set_writable_as_release_0_4(&realm, &[TENANT]).await;
@@ -113,7 +113,7 @@ async fn a_value_stays_unverified_when_the_setting_is_removed_after_the_migratio
     counts_only_when_confirmed(&realm).await;
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn a_realm_without_the_setting_needs_no_migration() {
     let realm = before_the_upgrade().await;
     set_level(&realm, 6).await;
@@ -128,7 +128,7 @@ async fn a_realm_without_the_setting_needs_no_migration() {
     assert!(eve.reaches("victim").await);
 }
 
-#[actix_web::test]
+#[apply(async_test!)]
 async fn the_security_review_names_the_attributes_until_they_are_marked() {
     let realm = before_the_upgrade().await;
     advance(&realm, true).await;
