@@ -17,7 +17,7 @@ use std::{
     ops::ControlFlow,
     sync::{
         Arc, Mutex,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
         mpsc,
     },
     thread,
@@ -83,6 +83,8 @@ struct Shared {
     pinned: Mutex<BTreeSet<u64>>,
     /// The first error.
     failure: watch::Sender<Option<String>>,
+    /// Whether an owner stops after an error. It stays set, because reads can still fail while the owner shuts down.
+    is_watched: AtomicBool,
 }
 
 pub(super) fn key(run: u64, block: u32, chunk: u32) -> [u8; 16] {
@@ -131,6 +133,7 @@ impl StateStore {
             next_run: AtomicU64::new(1),
             pinned: Mutex::default(),
             failure: watch::Sender::default(),
+            is_watched: AtomicBool::new(false),
         }));
         store.0.next_run.fetch_add(store.stored_runs()?.pop().unwrap_or(0), Ordering::Relaxed);
         Ok(store)
@@ -167,11 +170,12 @@ impl StateStore {
 
     /// Returns a channel that gets the first error.
     pub fn watch_failure(&self) -> watch::Receiver<Option<String>> {
+        self.0.is_watched.store(true, Ordering::Release);
         self.0.failure.subscribe()
     }
 
     pub(super) fn is_watched(&self) -> bool {
-        self.0.failure.receiver_count() > 0
+        self.0.is_watched.load(Ordering::Acquire)
     }
 
     pub(super) fn cache(&self) -> &Cache<(u64, usize), Bytes, BlockWeight> {

@@ -144,3 +144,14 @@ fn a_scan_does_not_read_a_large_neighbour() {
 fn hashes_never_change() {
     assert_eq!(keys::hash(b""), 0x2d06_8005_38d3_94c2);
 }
+
+/// Otherwise a read that fails during the shutdown would abort the process.
+#[test]
+fn a_store_stays_watched_while_its_owner_shuts_down() {
+    let opened = open(&MemoryDisk::new(&Faults::new())).unwrap();
+    assert!(!opened.store.is_watched());
+
+    drop(opened.store.watch_failure());
+
+    assert!(opened.store.is_watched());
+}

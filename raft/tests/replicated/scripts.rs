@@ -8,7 +8,7 @@
 //! (G6). After every third entry, a second replica is replaced by one that was built only from its snapshot, and must
 //! have the same state.
 //!
-//! `UPDATE=1 cargo test -p quorate-raft --test replicated scripts::` updates the results and aligns the columns. Check the
+//! `UPDATE=1 cargo test --workspace --test replicated scripts::` updates the results and aligns the columns. Check the
 //! difference.
 //!
 //! | line                                                    | what                                                  |
