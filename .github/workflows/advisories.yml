@@ -26,7 +26,7 @@ jobs:
 
       - name: Install cargo-deny
         run: |
-          micromamba create --quiet --yes --prefix "$RUNNER_TEMP/conda" --channel conda-forge cargo-deny
+          micromamba create --quiet --yes --prefix "$RUNNER_TEMP/conda" --channel conda-forge cargo-deny=0.19.0
           echo "$RUNNER_TEMP/conda/bin" >> "$GITHUB_PATH"
 
       - run: cargo deny --locked check advisories

@@ -77,7 +77,7 @@ jobs:
       - name: Install Helm and mdBook
         if: ${{ !matrix.platform-only }}
         run: |
-          micromamba create --quiet --yes --prefix "$PWD/target/conda" --channel conda-forge kubernetes-helm=4 mdbook=0.5
+          micromamba create --quiet --yes --prefix "$PWD/target/conda" --channel conda-forge kubernetes-helm=4.2.0 mdbook=0.5.2
           echo "$PWD/target/conda/bin" >> "$GITHUB_PATH"
 
       - name: Build the files

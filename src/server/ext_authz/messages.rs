@@ -1,6 +1,6 @@
 //! The messages of `envoy.service.auth.v3.Authorization/Check`, with only the fields that this server uses.
 //!
-//! Decoding skips all others, and copies no header. The end-to-end tests use Envoy's complete definitions.
+//! Decoding skips all others, and copies no header. The end-to-end tests use messages recorded from Envoy.
 
 use bytes::Bytes;
 use prost::Message;
