@@ -19,6 +19,7 @@ use futures_util::{
 use reqwest::Method;
 use serde_json::json;
 use std::{cell::Cell, future::poll_fn, task::Poll};
+use tokio::sync::SetOnce;
 
 /// Maximum number of copies in flight. With many more, a busy machine misses the deadline of a request, and the
 /// response does not say whether that copy was accepted.
@@ -51,6 +52,8 @@ struct Scenario {
     victim: Cell<usize>,
     /// Whether the row that was just polled waits for a later stage.
     is_row_waiting: Cell<bool>,
+    /// Set by the first response in any [`Self::race_with_kill`].
+    first_response: SetOnce<()>,
 }
 
 impl Scenario {
@@ -61,7 +64,15 @@ impl Scenario {
         cluster.administer(2, &admin, Method::POST, "/json/realms/root/users?_action=create", user).await;
         let session = cluster.login(0, "root", "demo", "correct horse").await.expect("logs in");
 
-        Self { cluster, admin, session, stage: Stage::Healthy.into(), victim: 0.into(), is_row_waiting: false.into() }
+        Self {
+            cluster,
+            admin,
+            session,
+            stage: Stage::Healthy.into(),
+            victim: 0.into(),
+            is_row_waiting: false.into(),
+            first_response: SetOnce::new(),
+        }
     }
 
     fn survivors(&self) -> [usize; 2] {
@@ -79,10 +90,18 @@ impl Scenario {
         .await;
     }
 
-    /// Like [`race`], but the leader dies after the first response. Call it at [`Stage::BeforeKill`].
+    /// Like [`race`], but the leader dies after the first response in any such race, so that all of them have copies in
+    /// flight. Call it at [`Stage::BeforeKill`].
     async fn race_with_kill<F: Future>(&self, copies: impl Iterator<Item = F>) -> Vec<F::Output> {
         let mut racing = stream::iter(copies).buffer_unordered(IN_FLIGHT);
-        let mut responses = Vec::from_iter(racing.next().await);
+        let mut responses = Vec::new();
+
+        tokio::select! {
+            biased;
+            response = racing.next() => responses.extend(response),
+            _ = self.first_response.wait() => {}
+        }
+        _ = self.first_response.set(());
 
         self.wait_for(Stage::Killed).await;
         responses.extend(racing.collect::<Vec<_>>().await);

@@ -140,7 +140,7 @@ fn a_dead_leader_is_replaced_at_once() {
         world.must_issue(followers[0], 2);
         let took = world.now - begun;
 
-        assert!(took < SECOND * 2, "{took:?}");
+        assert!(took < Duration::from_millis(1500), "{took:?}");
         world.assert_everywhere(1, true);
     }
 }
@@ -157,7 +157,7 @@ fn a_frozen_leader_is_replaced_in_time() {
         let took = world.now - begun;
 
         assert!(took > Duration::from_millis(300), "it was deposed too early: {took:?}");
-        assert!(took < SECOND * 3, "{took:?}");
+        assert!(took < Duration::from_millis(1500), "{took:?}");
 
         world.resume();
         world.expect_ready(&[leader]);

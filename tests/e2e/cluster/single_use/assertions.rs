@@ -101,6 +101,7 @@ async fn send_proof(cluster: &Outside, signer: &Signer, proof: &str, n: usize) -
     let fields =
         [("grant_type", "client_credentials"), ("client_assertion_type", TYPE), ("client_assertion", &assertion)];
     let request = cluster.request(n % 3, Method::POST, "/oauth2/access_token").header("DPoP", proof).form(&fields);
+    let request = request.timeout(Duration::from_secs(60));
 
     let answer = request.send().await.ok().filter(|answer| answer.status() != StatusCode::SERVICE_UNAVAILABLE)?;
     answer.json().await.ok()
@@ -117,9 +118,15 @@ pub(super) async fn one_of_a_thousand_proofs_is_taken(scenario: &Scenario) {
         (taken.len(), refused.len())
     };
 
+    // A busy machine leaves copies undecided. They are sent again, as clients do.
     let first = signer.proof(cluster, "1");
-    let copies = (0..1000).map(|n| send_proof(cluster, &signer, &first, n));
-    assert_eq!(count(super::race(copies).await), (1, 999));
+    let mut decisions = Vec::new();
+    for round in 3..13 {
+        let missing = round * 1000 + decisions.len()..(round + 1) * 1000;
+        let copies = missing.map(|n| send_proof(cluster, &signer, &first, n));
+        decisions.extend(super::race(copies).await.into_iter().filter(Option::is_some));
+    }
+    assert_eq!(count(decisions), (1, 999));
 
     scenario.wait_for(Stage::BeforeKill).await;
     let second = signer.proof(cluster, "2");
