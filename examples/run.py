@@ -195,7 +195,7 @@ def main() -> None:
     parser.add_argument("--quorate", metavar="BINARY", help="default: a build in target/, or quorate in the PATH")
     options = parser.parse_args()
 
-    builds = [str(ROOT / "target" / profile / "quorate") for profile in ("debug", "quick", "release")]
+    builds = [str(ROOT / "target" / profile / "quorate") for profile in ("quick", "release", "debug")]
     candidates = [options.quorate] if options.quorate else [*builds, "quorate"]
     quorate = find(candidates, "Run `cargo build --features testing`.")
     node = find(["node"], "Install Node.js 20.19 or newer.")

@@ -5,6 +5,7 @@ If a removal is classified wrongly, or a way of reporting it does not wait, that
 
 import itertools
 import time
+import warnings
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
@@ -79,7 +80,7 @@ class DelayedHolder:
         if self.attempt(prepared, denying):
             return
 
-        print(f"repeating {prepared.name}, because the late holder has lost its lease", flush=True)
+        warnings.warn(f"repeating {prepared.name}, because the late holder has lost its lease", stacklevel=1)
         is_proved = any(self.attempt(prepare_again(), denying) for _ in range(MAX_REPETITIONS))
         require(is_proved, f"{prepared.name}: the late holder has lost its lease in every attempt")
 

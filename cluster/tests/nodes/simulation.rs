@@ -44,12 +44,12 @@ const NARROW: usize = 10_000_000 / 8;
 const SECOND: Duration = Duration::from_secs(1);
 
 fn worlds(nodes: u64, adjust: fn(&mut Settings)) -> impl Iterator<Item = World> {
-    seeds(1, 1).map(move |seed| World::start(seed, nodes, adjust))
+    seeds(1, 5).map(move |seed| World::start(seed, nodes, adjust))
 }
 
 /// Like [`worlds`], before any node has started.
 fn empty_worlds(nodes: u64, adjust: fn(&mut Settings)) -> impl Iterator<Item = World> {
-    seeds(1, 1).map(move |seed| World::empty(seed, nodes, adjust))
+    seeds(1, 5).map(move |seed| World::empty(seed, nodes, adjust))
 }
 
 fn defaults(_: &mut Settings) {}

@@ -482,7 +482,7 @@ fn stale_reads_begin_when_barriers_fail_and_end_with_their_age_or_a_restart() {
 
 #[test]
 fn random_faults_and_clock_rates_give_no_wrong_permit() {
-    for seed in seeds(4, 4) {
+    for seed in seeds(4, 20) {
         let mut world = start(seed, 3 + seed % 2 * 2);
         world.check_at_all();
         for _ in 0..3 {

@@ -58,7 +58,7 @@ pub fn assert_was_used(world: &World) {
 
 #[test]
 fn overlapping_faults_give_no_wrong_result_and_end_with_their_cause() {
-    for seed in seeds(2, 4) {
+    for seed in seeds(2, 20) {
         let mut world = start(seed, 3 + seed % 2 * 2);
         for _ in 0..5 {
             for _ in 0..world.rng.within(1..4) {
@@ -76,7 +76,7 @@ fn overlapping_faults_give_no_wrong_result_and_end_with_their_cause() {
 /// quorum is ready, and that every ready node serves.
 #[test]
 fn a_connected_quorum_serves_and_ready_nodes_can_serve() {
-    for seed in seeds(3, 3) {
+    for seed in seeds(3, 20) {
         let mut world = start(seed, 3 + seed % 3);
         let ids = world.ids();
         for _ in 0..3 {
@@ -103,7 +103,7 @@ fn a_connected_quorum_serves_and_ready_nodes_can_serve() {
 
 #[test]
 fn membership_changes_complete_despite_faults() {
-    for seed in seeds(2, 2) {
+    for seed in seeds(2, 20) {
         let mut world = start(seed, 3);
         if seed % 2 == 1 {
             world.check_at_all();

@@ -41,7 +41,8 @@ impl Drop for Replay {
         let target = env!("CARGO_CRATE_NAME");
         let thread = thread::current();
         let test = thread.name().unwrap_or("simulation");
+        let seconds = env::var("SIM_SECONDS").map(|value| format!("SIM_SECONDS={value} ")).unwrap_or_default();
 
-        println!("replay: TEST_SEED={seed} TEST_SEEDS=1 cargo test --workspace --test {target} {test}");
+        println!("replay: {seconds}TEST_SEED={seed} TEST_SEEDS=1 cargo test --workspace --test {target} {test}");
     }
 }
