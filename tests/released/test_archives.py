@@ -12,8 +12,6 @@ from .check import FIRST_RELEASE, RELEASES, STARTS, check_archive, checks_for, r
 ARCHIVES = [release / name for release in RELEASES for name in read_expected(release)["archives"]]
 
 
-# Short-lived state, such as codes, expires while the checks run.
-@pytest.mark.timed
 @pytest.mark.parametrize("archive", ARCHIVES, ids=lambda archive: f"{archive.parent.name}/{archive.name}")
 def test_an_archive_opens_whole(binary: Path, archive: Path) -> None:
     report = check_archive(binary, archive, read_expected(archive.parent))
