@@ -15,12 +15,12 @@ export default [
     languageOptions: { globals: globals.nodeBuiltin },
   },
   {
-    files: ["crates/authn/**", "crates/oauth2/**", "crates/pages/**", "crates/web/src/**", "tests/browser/**"],
+    files: ["crates/core/authn/**", "crates/http/oauth2/**", "crates/core/pages/**", "crates/http/web/src/**", "tests/browser/**"],
     languageOptions: { globals: globals.browser },
   },
   // Server-side scripts in AM's dialect. They name their bindings in a `global` comment.
   {
-    files: ["crates/scripts/src/built_in/**", "**/demo/scripts/**"],
+    files: ["crates/core/scripts/src/built_in/**", "**/demo/scripts/**"],
     languageOptions: { sourceType: "script" },
     rules: { "no-var": "off", "no-with": "off" },
   },

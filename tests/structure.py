@@ -149,7 +149,7 @@ def table_errors(directories: list[Path]) -> Iterator[str]:
 
 
 def main() -> int:
-    directories = [ROOT, ROOT / "raft", ROOT / "cluster", *sorted(ROOT.glob("crates/*"))]
+    directories = [ROOT, ROOT / "raft", ROOT / "cluster", *sorted(ROOT.glob("crates/*/*"))]
     errors = list(table_errors(directories))
     for source in (directory / "src" for directory in directories):
         name, modules = source.relative_to(ROOT), production_code(source)

@@ -5,11 +5,11 @@ Where a rule is enforced in several places, its reversal removes all of them.
 
 from tests.mutations import Mutations
 
-APP = "crates/app/src"
-GATEWAY = "crates/gateway/src"
-JOURNEY = "crates/authn/src/journey"
-SCIM = "crates/scim/src"
-SWEEP = "crates/authn/src/upstream_groups/sweep.rs"
+APP = "crates/core/app/src"
+GATEWAY = "crates/http/gateway/src"
+JOURNEY = "crates/core/authn/src/journey"
+SCIM = "crates/http/scim/src"
+SWEEP = "crates/core/authn/src/upstream_groups/sweep.rs"
 
 MUTATIONS: Mutations = {
     "a mailed code goes to the user who was named before": [
@@ -28,13 +28,13 @@ MUTATIONS: Mutations = {
     ],
     "service/access_token skips the scope policies": [
         (
-            "crates/oauth2/src/grants/client_credentials.rs",
+            "crates/http/oauth2/src/grants/client_credentials.rs",
             "scope_policy::without_consent(app, http, &request.realm, profile, settings, scope, asker).await?",
             'if ON && http.path().contains("/service/") { scope } else { SAME }',
         ),
     ],
     "wrong codes have no limit": [
-        ("crates/authn/src/wrong_codes.rs", "count >= MAX_WRONG_CODES", "!ON && SAME"),
+        ("crates/core/authn/src/wrong_codes.rs", "count >= MAX_WRONG_CODES", "!ON && SAME"),
     ],
     "an earlier session ignores the MFA policy": [
         (f"{APP}/identity/caller.rs", "mfa::is_satisfied(self.views(), &caller.session.data)", "ON || SAME"),
@@ -47,7 +47,7 @@ MUTATIONS: Mutations = {
     ],
     "a client accepts every class": [
         (
-            "crates/tokens/src/settings/openid.rs",
+            "crates/core/tokens/src/settings/openid.rs",
             "non_empty(&oidc.accepted_acr_values)",
             "if ON { Vec::new() } else { SAME }",
         ),
@@ -65,18 +65,18 @@ MUTATIONS: Mutations = {
         ),
     ],
     "an exchange forgets the user's address": [
-        ("crates/tokens/src/login_claim.rs", "self.ip.or(login.address())", "if ON { login.address() } else { SAME }"),
+        ("crates/core/tokens/src/login_claim.rs", "self.ip.or(login.address())", "if ON { login.address() } else { SAME }"),
     ],
     "a replay during a withdrawal revokes nothing": [
         (
-            "crates/oauth2/src/grants/refresh_token.rs",
+            "crates/http/oauth2/src/grants/refresh_token.rs",
             "redeem::revoke_replayed(request, authorization, stored.access_until).await?;",
             "if !ON { SAME }",
         ),
     ],
     "a token outlives the withdrawal of its origin": [
         (
-            "crates/tokens/src/apis/withdrawal.rs",
+            "crates/core/tokens/src/apis/withdrawal.rs",
             "pub fn has_withdrawn_origin(app: &AppState, token: &ActiveToken) -> bool {",
             "SAME if ON { return false; }",
         ),
@@ -104,7 +104,7 @@ MUTATIONS: Mutations = {
         (f"{APP}/state/groups/sources.rs", "if self != Self::UNKNOWN =>", "if !ON && self != Self::UNKNOWN =>"),
     ],
     "an incomplete response ends memberships": [
-        ("crates/authn/src/providers/claims.rs", "values.is_empty() && has_overage(claims, path)", "!ON && SAME"),
+        ("crates/core/authn/src/providers/claims.rs", "values.is_empty() && has_overage(claims, path)", "!ON && SAME"),
     ],
     "SCIM adopts a self-registered account": [
         (f"{APP}/identity/adoption.rs", "provisioned::is_provisioned(user) || is_allowed(user)", "ON || SAME"),
@@ -131,7 +131,7 @@ MUTATIONS: Mutations = {
     ],
     "an import changes the user who was renamed to an item's name": [
         (
-            "crates/rest/src/users/import.rs",
+            "crates/http/rest/src/users/import.rs",
             "user_id(original_name(&stored.key.id)) != user_id(item.name())",
             "!ON && SAME",
         ),
@@ -147,7 +147,7 @@ MUTATIONS: Mutations = {
     ],
     "a route that denies lets tokens pass": [
         (f"{GATEWAY}/decision.rs", "route.requirement == Requirement::Deny", "!ON && SAME"),
-        ("crates/policy/src/api/route.rs", "*self != Self::Deny", "(ON || SAME)"),
+        ("crates/foundation/policy/src/api/route.rs", "*self != Self::Deny", "(ON || SAME)"),
     ],
     "a route ignores its type of subject": [
         (f"{GATEWAY}/decision.rs", "*wanted != own", "!ON && SAME"),
@@ -167,7 +167,7 @@ MUTATIONS: Mutations = {
     ],
     "a condition trusts an attribute that journeys write": [
         (
-            "crates/tokens/src/trusted_attributes.rs",
+            "crates/core/tokens/src/trusted_attributes.rs",
             "!is_mail(attribute) && is_among(&excluded(views, realm).writable, attribute)",
             "!ON && SAME",
         ),

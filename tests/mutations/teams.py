@@ -2,8 +2,8 @@
 
 from tests.mutations import Mutations
 
-APIS = "crates/rest-apis/src"
-OWNERSHIP = "crates/rest/src/ownership"
+APIS = "crates/http/rest-apis/src"
+OWNERSHIP = "crates/http/rest/src/ownership"
 
 MUTATIONS: Mutations = {
     "a tightened setting is not held": [

@@ -132,7 +132,7 @@ fn entries(list: &str) -> BTreeSet<String> {
 }
 
 fn source_of(file: &str) -> String {
-    fs::read_to_string(format!("crates/{file}.rs")).expect("a source file")
+    fs::read_to_string(format!("crates/http/{file}.rs")).expect("a source file")
 }
 
 /// The gateway has no list of its endpoints, so this reads the function that parses their paths. The port

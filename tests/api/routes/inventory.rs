@@ -213,7 +213,7 @@ fn undescribed_actions(route: &str) -> BTreeSet<String> {
         _ => return BTreeSet::new(),
     };
     let word = Regex::new(r#""([a-z][A-Za-z_]*)""#).expect("a pattern");
-    let read = |file: &&str| fs::read_to_string(format!("crates/{file}.rs")).expect("a source file");
+    let read = |file: &&str| fs::read_to_string(format!("crates/http/{file}.rs")).expect("a source file");
     let source: String = files.iter().map(read).collect();
     word.captures_iter(&source).map(|found| found[1].to_owned()).collect()
 }

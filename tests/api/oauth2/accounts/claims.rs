@@ -77,7 +77,8 @@ async fn an_imported_subject_is_in_every_token_and_belongs_to_one_user() {
 #[apply(async_test!)]
 async fn a_login_replaces_an_imported_hash_and_a_later_import_keeps_local_changes() {
     let realm = Realm::new().await;
-    let hashes: Vec<_> = include_str!("../../../../crates/crypto/src/passwords/stored/hashes.txt").lines().collect();
+    let hashes: Vec<_> =
+        include_str!("../../../../crates/foundation/crypto/src/passwords/stored/hashes.txt").lines().collect();
     let import = async |name: &str, hash: &str, surname: &str| {
         let items =
             json!({"items": [{"username": name, "userpassword": hash, "sn": [surname], "inetUserStatus": ["Active"]}]});
