@@ -7,5 +7,8 @@ HERE = Path(__file__).resolve().parent
 
 
 def install_packages() -> None:
-    if not (HERE / "node_modules").exists():
+    installed = HERE / "node_modules/.package-lock.json"
+    locked = HERE / "package-lock.json"
+
+    if not installed.exists() or installed.stat().st_mtime < locked.stat().st_mtime:
         subprocess.run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=HERE, check=True)

@@ -1,7 +1,7 @@
 """Random route tables whose routes overlap, and requests that are close to their routes."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from itertools import count
 from random import Random
@@ -38,6 +38,12 @@ def segment(random: Random) -> str:
     return random.choice(random.choice((LITERALS, TEMPLATES, ("{}",))))
 
 
+def path_of(segments: Sequence[str]) -> str:
+    """Joins segments, and names their parameters."""
+    numbers = count()
+    return re.sub(r"\{(\+?)}", lambda found: f"{{{found[1]}p{next(numbers)}}}", "/" + "/".join(segments))
+
+
 def route_near(random: Random, stem: list[str]) -> Route:
     segments = [own if random.random() < 0.6 else random.choice((segment(random), "{}")) for own in stem]
     ending = random.random()
@@ -52,9 +58,7 @@ def route_near(random: Random, stem: list[str]) -> Route:
         start = random.randrange(len(segments))
         segments[start : random.randint(start + 1, len(segments))] = [random.choice(MULTI_SEGMENT_TEMPLATES)]
 
-    numbers = count()
-    path = re.sub(r"\{(\+?)}", lambda found: f"{{{found[1]}p{next(numbers)}}}", "/" + "/".join(segments))
-    return Route(random.choice(METHOD_SETS), path)
+    return Route(random.choice(METHOD_SETS), path_of(segments))
 
 
 def table(random: Random) -> list[Route]:
@@ -66,6 +70,33 @@ def table(random: Random) -> list[Route]:
     # An API with its own handler for HEAD must register it before that for GET.
     first = {route.path: index for index, route in reversed(list(enumerate(routes)))}
     return sorted(routes, key=lambda route: (first[route.path], route.methods != ("HEAD",)))
+
+
+def by_specificity(*templates: str) -> Callable[[Random], list[Route]]:
+    """Returns a generator of tables for a router that prefers the most specific segment, from left to right.
+
+    It prefers fixed text, then the given templates in their order, then a whole parameter, and then `*`.
+    """
+    ranks = {form: rank for rank, form in enumerate((*templates, "{}", "*"), start=1)}
+
+    def supported(form: str) -> str:
+        if form in ranks or form in ("", *LITERALS):
+            return form
+        return "*" if form.endswith("*") else "{}"
+
+    def segments(route: Route) -> list[str]:
+        unnamed = re.sub(r"\w+}", "}", route.path)
+        return [supported(form) for form in unnamed.split("/")[1:]]
+
+    def precedence(route: Route) -> tuple[list[int], bool, int]:
+        of_path = [ranks.get(form, 0) for form in segments(route)]
+        return of_path, route.methods != ("HEAD",), len(route.methods or METHODS)
+
+    def generate(random: Random) -> list[Route]:
+        routes = [replace(route, path=path_of(segments(route))) for route in table(random)]
+        return sorted(routes, key=precedence)
+
+    return generate
 
 
 def restricted(random: Random, route: Route) -> Route:

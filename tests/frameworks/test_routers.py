@@ -1,4 +1,4 @@
-"""Compares gateway checks with the routers of Express and FastAPI, on random route tables and requests.
+"""Compares gateway checks with the routers in frameworks.py, on random route tables and requests.
 
 Each route has a scope of its own. Whenever a check passes, the token must have the scope of the handler that runs. Some
 tables have a last handler that is not declared, which no request may reach. Nor may one reach a handler whose route
@@ -12,7 +12,6 @@ import re
 import secrets
 import socket
 import subprocess
-import sys
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing, suppress
@@ -29,10 +28,11 @@ from tests.harness.node import Node, free_ports
 from tests.harness.seed import seeds
 
 from . import tables
-from .packages import HERE, install_packages
+from .frameworks import EXPRESS, FRAMEWORKS, Framework
+from .packages import HERE
 from .tables import MAX_ROUTES, Route
 
-pytestmark = pytest.mark.extended
+pytestmark = [pytest.mark.extended, pytest.mark.parametrize("framework", FRAMEWORKS, ids=lambda it: it.name)]
 
 GIVEN_SEEDS = os.environ.get("ROUTER_SEEDS")
 SEEDS = range(*map(int, GIVEN_SEEDS.split(".."))) if GIVEN_SEEDS else seeds(150)
@@ -166,26 +166,24 @@ def is_listening(port: int) -> bool:
     return False
 
 
-@pytest.fixture
-def routers() -> Iterator[list[Router]]:
-    install_packages()
-    express, fastapi = free_ports(2)
-    with ExitStack() as stack:
-        for command in (
-            ["node", str(HERE / "express-router.js"), str(express)],
-            [sys.executable, "-m", "tests.frameworks.fastapi_router", str(fastapi)],
-        ):
-            stack.callback(stack.enter_context(subprocess.Popen(command, cwd=HERE.parents[1])).kill)
-        wait_until("the frameworks listen", lambda: is_listening(express) and is_listening(fastapi))
+def start(framework: Framework, stack: ExitStack) -> list[Router]:
+    command = framework.command()
+    (port,) = free_ports(1)
 
-        started = [
-            Router("Express", express, {}),
-            Router("Express with strict routing", express, {"X-Strict": "true"}),
-            Router("FastAPI", fastapi, {}),
-        ]
-        for router in started:
-            stack.enter_context(closing(router.connection))
-        yield started
+    process = stack.enter_context(subprocess.Popen([*command, str(port)], cwd=HERE.parents[1]))
+    stack.callback(process.kill)
+    wait_until(f"{framework.name} listens", lambda: is_listening(port))
+
+    started = [Router(name, port, headers) for name, headers in framework.routers.items()]
+    for router in started:
+        stack.enter_context(closing(router.connection))
+    return started
+
+
+@pytest.fixture
+def routers(framework: Framework) -> Iterator[list[Router]]:
+    with ExitStack() as stack:
+        yield [*start(EXPRESS, stack), *start(framework, stack)]
 
 
 @pytest.fixture
@@ -197,13 +195,13 @@ def api(binary: Path, tmp_path: Path) -> Iterator[Api]:
             yield declared
 
 
-def test_a_permit_has_the_scope_of_the_handler_that_runs(routers: list[Router], api: Api) -> None:
+def test_a_permit_has_the_scope_of_the_handler_that_runs(framework: Framework, routers: list[Router], api: Api) -> None:
     faults: list[str] = []
     seen = Counter[str]()
 
     for seed in SEEDS:
         random = Random(seed)
-        table = tables.table(random)
+        table = framework.table(random)
         settings = Settings.chosen_by(random)
         routes = api.declare(table, settings)
 
@@ -241,15 +239,18 @@ def may_run(routes: list[Route], handler: Handler, caller: str) -> bool:
     return not route.denies and (route.compared is None or handler.parameters[route.compared] == caller)
 
 
-def test_a_permitted_handler_is_not_denied_and_gets_the_value_of_the_caller(routers: list[Router], api: Api) -> None:
+def test_a_permitted_handler_is_not_denied_and_gets_the_value_of_the_caller(
+    framework: Framework, routers: list[Router], api: Api
+) -> None:
     faults: list[str] = []
     seen = Counter[str]()
     permitted: set[str] = set()
 
     for seed in SEEDS:
         random = Random(seed)
-        table = [tables.restricted(random, route) for route in tables.table(random)]
+        table = [tables.restricted(random, route) for route in framework.table(random)]
         routes = api.declare(table, Settings.chosen_by(random))
+        seen["multi-segment routes"] += sum("{+" in route.path for route in table)
 
         for _ in range(REQUESTS_PER_TABLE):
             caller = random.choice(CALLERS)
@@ -278,6 +279,7 @@ def test_a_permitted_handler_is_not_denied_and_gets_the_value_of_the_caller(rout
     # The requests must be ones that matter, and denying them all must not satisfy the test.
     assert seen["denying"] > len(SEEDS), seen
     assert seen["permits"] > len(SEEDS), seen
-    assert seen["multi-segment permits"] > len(SEEDS) / 10, seen
+    if seen["multi-segment routes"]:
+        assert seen["multi-segment permits"] > len(SEEDS) / 10, seen
     # The values that are left out depend on the server, or on a setting.
     assert permitted >= set(CALLERS) - {"x.", "%78", "x#y"}, permitted
