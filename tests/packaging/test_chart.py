@@ -80,6 +80,8 @@ def test_the_schema_is_closed_wherever_it_lists_properties() -> None:
         ({"resources": {"limit": {"cpu": 1}}}, "limit"),
         ({"ingress": {"enabled": "false"}}, "enabled"),
         ({"podLabels": {"app.kubernetes.io/name": "other"}}, "app.kubernetes.io/name"),
+        ({"networkPolicy": {"egress": [{"port": 25}]}}, "'port'"),
+        ({"networkPolicy": {"egress": [{"to": []}]}}, "egress/0/to"),
         ({"userId": 0}, "userId"),
         ({"gateways": {"grpc": {"enabled": True}}}, "needs gateways.grpc.from"),
         ({"gateways": {"grpc": {"enabled": True, "from": [{"podSelector": {"app": "envoy"}}]}}}, "'app'"),
@@ -116,10 +118,10 @@ def test_nodes_get_a_token_at_the_usual_path_only_on_request(values: dict[str, A
 def test_only_listed_gateways_reach_the_grpc_port() -> None:
     settings = {"settings": {"QUORATE_EXT_AUTHZ_LISTEN": "[::]:9100"}}
     assert "{ name: grpc, port: 9100 }" in render(settings)
-    assert "port: grpc" not in render(settings)
+    assert "[{ port: 9100 }]" not in render(settings)
 
     rendered = render({"gateways": {"grpc": {"enabled": True, "from": GATEWAYS}}})
-    [admitted] = re.findall(r"port: grpc \}\]\n +from: (.*)", rendered)
+    [admitted] = re.findall(r"port: 9001 \}\]\n +from: (.*)", rendered)
     assert json.loads(admitted) == GATEWAYS
     assert 'QUORATE_EXT_AUTHZ_LISTEN: "0.0.0.0:9001"' in rendered
 

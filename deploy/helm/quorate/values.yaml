@@ -96,6 +96,9 @@ networkPolicy:
   egressPorts: [443, 465, 587, 389, 636, 3128, 4318]
   # The port in `kubectl -n default get endpointslice kubernetes`. A node that stops reads `replicas` there.
   apiServerPort: 6443
+  # Further egress rules, as in a NetworkPolicy. `[{}]` allows all egress, and keeps the restrictions of ingress.
+  # Example, for DNS pods on a port other than 53 or 5353: [{ ports: [{ port: 8053, protocol: UDP }, { port: 8053 }] }]
+  egress: []
 
 # Needs the Prometheus operator.
 podMonitor:

@@ -50,7 +50,7 @@ class Network:
         nodes = self.chart["StatefulSet", "quorate"]
         container_ports = nodes["template"]["spec"]["containers"][0]["ports"]
         [port_name] = [found["name"] for found in container_ports if found["containerPort"] == port]
-        require(self.admits(source, port_name), f"the network policy does not admit {source} to port {port}")
+        require(self.admits(source, port), f"the network policy does not admit {source} to port {port}")
         if not pod:
             return self.node_ports[port_name]
 
@@ -58,8 +58,6 @@ class Network:
         pods = [f"quorate-{nodes['ordinals']['start'] + index}" for index in range(nodes["replicas"])]
         return [self.node_ports[port_name][pods.index(pod)]]
 
-    def admits(self, source: Pod, port_name: str) -> bool:
-        rules = [
-            rule for rule in self.chart["NetworkPolicy", "quorate"]["ingress"] if {"port": port_name} in rule["ports"]
-        ]
+    def admits(self, source: Pod, port: int) -> bool:
+        rules = [rule for rule in self.chart["NetworkPolicy", "quorate"]["ingress"] if {"port": port} in rule["ports"]]
         return any("from" not in rule or any(map(source.matches, rule["from"])) for rule in rules)

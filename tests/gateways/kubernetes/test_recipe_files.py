@@ -33,4 +33,4 @@ def test_other_pods_cannot_reach_the_grpc_port(name: str) -> None:
     labels = {"app": "stock", "app.kubernetes.io/component": "proxy"}
 
     for pod in (Pod("other", labels), Pod("stock", {}), Pod("envoy-gateway-system", {})):
-        assert not network.admits(pod, "grpc"), pod
+        assert not network.admits(pod, 9001), pod
