@@ -275,6 +275,25 @@ tests:
         exp_samples:
           - { labels: '{alertname="QuorateDirectoryFails", instance="b"}', value: 1 }
 
+  - name: one address is mistyped, the only mail of a cluster is rejected, and the mail server of one realm is down
+    interval: 1m
+    input_series:
+      - { series: 'quorate_ready{job="q", instance="a"}', values: 1x70 }
+      - { series: 'quorate_mails_total{job="typo", instance="a", outcome="sent"}', values: 0+2x70 }
+      - { series: 'quorate_mails_total{job="typo", instance="a", outcome="failed"}', values: 0x20 1x49 }
+      - { series: 'quorate_mails_total{job="quiet", instance="a", outcome="sent"}', values: 0x70 }
+      - { series: 'quorate_mails_total{job="quiet", instance="a", outcome="failed"}', values: 0x20 1x49 }
+      - { series: 'quorate_mails_total{job="outage", instance="a", outcome="sent"}', values: 0+2x70 }
+      - { series: 'quorate_mails_total{job="outage", instance="a", outcome="failed"}', values: 0x20 12+12x9 120x39 }
+    promql_expr_test:
+      - { expr: *fired, eval_time: 20m, exp_samples: [] }
+      - expr: 'count by (alertname, job) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="QuorateMailUndelivered", job="quiet"}', value: 1 }
+          - { labels: '{alertname="QuorateMailUndelivered", job="outage"}', value: 1 }
+      - { expr: ALERTS, eval_time: 65m, exp_samples: [] }
+
   - name: SCIM clients renew a token, send an expired one once, and fail beside a working client
     interval: 1m
     input_series:

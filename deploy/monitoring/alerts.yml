@@ -146,6 +146,16 @@ groups:
           description: The node's log names the server and the cause.
           runbook: docs/operations/troubleshooting.md#an-ldap-directory-fails
 
+      # One failure is enough where little mail is sent. Among many messages, a mistyped address is not.
+      - alert: QuorateMailUndelivered
+        expr: sum by (job) (increase(quorate_mails_total{outcome="failed"}[30m])) > sum by (job) (increase(quorate_mails_total{outcome="sent"}[30m])) / 10
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Attempts to deliver mail have failed. Users may not get their links, one-time passwords and security notices.
+          description: The nodes' logs name the realm and the cause.
+          runbook: docs/guides/email.md#delivery
+
       - alert: QuorateSlow
         expr: histogram_quantile(0.99, sum by (job, le) (rate(quorate_http_request_seconds_bucket{route!="health"}[5m]))) > 1
         for: 10m
