@@ -17,7 +17,8 @@ static_resources:
                 use_remote_address: true
                 # Room for the largest token, and for X-Auth-Scope with all scopes of an API.
                 max_request_headers_kb: 96
-                # A stream may be silent for an hour.
+                # A stream is checked only when it starts, so it ends after an hour. It may be silent until then.
+                common_http_protocol_options: {max_stream_duration: 3600s}
                 stream_idle_timeout: 3600s
                 # An offer of any other upgrade, such as Java's h2c, is ignored.
                 http_protocol_options:
@@ -90,6 +91,7 @@ static_resources:
                           - exact: access-control-request-method
                           - exact: sec-websocket-key
                           - exact: sec-websocket-version
+                          - exact: sec-websocket-protocol
                           - exact: x-forwarded-proto
                           - exact: x-http-method-override
                           - exact: x-http-method

@@ -1,5 +1,9 @@
 """Fixtures for tests that run the shipped files with the real gateways."""
 
+import os
+import re
+import shutil
+import subprocess
 import threading
 from collections.abc import Iterator
 
@@ -7,6 +11,14 @@ import pytest
 
 from .gateway import KINDS, installed_gateway
 from .sample_api import SampleApi
+from .scripted_nodes import Script, scripted_nodes
+
+
+@pytest.fixture
+def mock_nodes() -> Iterator[Script]:
+    """Three nodes that permit every request, until the test plays other replies."""
+    with scripted_nodes() as started:
+        yield started
 
 
 @pytest.fixture(scope="module", params=KINDS)
@@ -24,3 +36,15 @@ def backends() -> Iterator[dict[str, int]]:
         yield {"stock": stock.server_port, "wiki": wiki.server_port}
         stock.shutdown()
         wiki.shutdown()
+
+
+@pytest.fixture
+def recent_caddy(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Puts Caddy 2.7 or later first on the PATH. Other tests use Debian's 2.6."""
+    for directory in os.get_exec_path():
+        program = shutil.which("caddy", path=directory)
+        if program and not re.match(r"v?2\.[0-6]\.", subprocess.check_output([program, "version"], text=True)):
+            monkeypatch.setenv("PATH", directory, prepend=os.pathsep)
+            return
+
+    pytest.fail("add Caddy 2.7 or later to the PATH")

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 from collections.abc import Callable, Sequence
 from contextlib import closing, suppress
@@ -28,8 +29,15 @@ class Kind:
     version_argument: str
 
 
-NGINX_GLOBALS = "daemon off; master_process off;" + (" user root root;" if os.geteuid() == 0 else "")
-ENVOY = ["--concurrency", "1", "--disable-hot-restart", "--file-flush-interval-msec", "100", "-c"]
+NGINX_GLOBALS = "daemon off;" + (" user root root;" if os.geteuid() == 0 else "")
+# Envoy writes the address of its administration interface to this file.
+ENVOY_ADMIN_FILE = "admin-address"
+ENVOY = [
+    *("--concurrency", "1", "--disable-hot-restart", "--file-flush-interval-msec", "100"),
+    *("--config-yaml", "admin: {address: {socket_address: {address: 127.0.0.1, port_value: 0}}}"),
+    *("--admin-address-path", ENVOY_ADMIN_FILE),
+    "-c",
+]
 KINDS = {
     "nginx": Kind(["nginx.conf"], ["-e", "stderr", "-p", ".", "-c", "nginx.conf", "-g", NGINX_GLOBALS], "-v"),
     "caddy": Kind(["Caddyfile"], ["run", "--config", "Caddyfile"], "version"),
@@ -52,7 +60,7 @@ def installed_gateway(argument: str) -> tuple[str, str]:
 
 def for_grpc(text: str) -> str:
     """Changes a file as the guide says for a gRPC API in cleartext."""
-    text = text.replace("admin off", "admin off\nservers {\nprotocols h1 h2c\n}")
+    text = text.replace("servers {", "servers {\nprotocols h1 h2c")
     text = text.replace("listen 127.0.0.1:8000", "listen 127.0.0.1:8000 http2")
     location = re.search(r"proxy_pass http://(api|\$api_upstream);.*?\n        }", text, re.DOTALL)
     if location is None:
@@ -115,7 +123,8 @@ class Gateway:
         self.stop()
 
     def stop(self) -> None:
-        self.process.kill()
+        # The worker of nginx would outlive a master that is killed.
+        self.process.send_signal(signal.SIGTERM if self.name == "nginx" else signal.SIGKILL)
         self.process.wait()
 
     def status_of(self, path: str) -> int | None:

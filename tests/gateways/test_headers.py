@@ -34,7 +34,7 @@ def gateway(
 
 
 def test_a_control_character_is_the_fault_of_the_caller(gateway: Gateway, script: Script) -> None:
-    for name in ("Authorization", "DPoP", "Origin", "X-HTTP-Method"):
+    for name in ("Authorization", "DPoP", "Origin", "X-HTTP-Method", "Sec-WebSocket-Protocol"):
         for character in "\x01\x7f":
             assert gateway.send("GET", "/items/1", [(name, f"Bearer a{character}b")]).status == 400, name
 

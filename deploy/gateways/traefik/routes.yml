@@ -55,7 +55,7 @@ http:
         # Quorate gets only these headers, so a caller cannot forge others, such as that of a certificate.
         authRequestHeaders:
           [Authorization, DPoP, Origin, Access-Control-Request-Method, X-HTTP-Method-Override, X-HTTP-Method, X-Method-Override,
-           Sec-WebSocket-Key, Sec-WebSocket-Version]
+           Sec-WebSocket-Key, Sec-WebSocket-Version, Sec-WebSocket-Protocol]
         # Removes the caller's headers that match, and then copies those of the check. A header name may have only
         # letters, digits and hyphens, because frameworks read X_Auth_Subject or X.Auth.Subject as X-Auth-Subject.
         authResponseHeadersRegex: (?i)^X-Auth-(Api|Subject|Subject-Type|Client|Scope|Actor|Groups)$|[^a-z0-9-]

@@ -186,7 +186,10 @@ def client_settings(traffic: Any) -> Any:
     return {
         "path_with_escaped_slashes_action": enum_value(take(traffic, "path.escapedSlashesAction")),
         "stream_idle_timeout": duration(take(traffic, "timeout.http.streamIdleTimeout")),
-        "common_http_protocol_options": {"headers_with_underscores_action": underscores},
+        "common_http_protocol_options": {
+            "headers_with_underscores_action": underscores,
+            "max_stream_duration": duration(take(traffic, "connection.connectionLimit.maxStreamDuration")),
+        },
         "http_protocol_options": {"ignore_http_11_upgrade": upgrades},
         "early_header_mutation_extensions": [mutation],
     }

@@ -30,7 +30,8 @@ def translate(recipe: Recipe, network: Network, port: int) -> Any:
     nodes = node_cluster(entry, host, take(settings, "port"), network)
     check = check_filter(settings, host, nodes["name"])
 
-    route = {"match": {"prefix": "/"}, "route": {"cluster": "api", "timeout": "0s"}}
+    unlimited = {"max_stream_duration": "0s", "grpc_timeout_header_max": "0s"}
+    route = {"match": {"prefix": "/"}, "route": {"cluster": "api", "timeout": "0s", "max_stream_duration": unlimited}}
     manager = envoy.connection_manager(
         [check, deny_filter(policies["DENY"])],
         route_config={"virtual_hosts": [{"name": "inbound", "domains": ["*"], "routes": [route]}]},
@@ -43,7 +44,7 @@ def translate(recipe: Recipe, network: Network, port: int) -> Any:
     for envoy_filter in recipe.all("EnvoyFilter"):
         select_workload(envoy_filter, "spec.workloadSelector.labels")
         for patch in envoy_filter["spec"]["configPatches"]:
-            apply_patch(patch, manager, nodes)
+            apply_patch(patch, manager, route, nodes)
 
     recipe.require_translated()
     return envoy.bootstrap(envoy.listener("virtualInbound", port, manager), [nodes], network.api_port)
@@ -85,7 +86,7 @@ def deny_filter(policy: Any) -> Any:
     return envoy.extension("envoy.filters.http.rbac", "filters.http.rbac.v3.RBAC", rules=rules)
 
 
-def apply_patch(patch: Any, manager: Any, nodes: Any) -> None:
+def apply_patch(patch: Any, manager: Any, route: Any, nodes: Any) -> None:
     kind = take(patch, "applyTo")
     value = take(patch, "patch.value")
     filters = manager["typed_config"]["http_filters"]
@@ -95,11 +96,15 @@ def apply_patch(patch: Any, manager: Any, nodes: Any) -> None:
         take_equal(patch, "match.cluster.service", nodes["name"].split("|")[-1])
     else:
         take_equal(patch, "match.context", "SIDECAR_INBOUND")
+
+    if kind.endswith("_FILTER"):
         take_equal(patch, "match.listener.filterChain.filter.name", manager["name"])
 
     match kind, take(patch, "patch.operation"):
         case "CLUSTER", "MERGE":
             merge(nodes, value)
+        case "HTTP_ROUTE", "MERGE":
+            merge(route, value)
         case "NETWORK_FILTER", "MERGE":
             merge(manager, value)
         case "HTTP_FILTER", "MERGE":

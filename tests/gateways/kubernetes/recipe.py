@@ -1,6 +1,6 @@
 """Reads the files of a recipe in deploy/gateways/kubernetes."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any, Self
 
@@ -23,11 +23,11 @@ class Recipe:
     controller_values: Any
 
     @classmethod
-    def read(cls, name: str) -> Self:
+    def read(cls, name: str, change: Callable[[str], str] = str) -> Self:
         """The API's host becomes the address on which the tests call it."""
         text = "---\n".join((RECIPES / name / file).read_text() for file in MANIFESTS)
-        objects = yaml.safe_load_all(text.replace("stock.example.com", LOOPBACK))
-        values = yaml.safe_load((RECIPES / name / "controller-values.yaml").read_text())
+        objects = yaml.safe_load_all(change(text).replace("stock.example.com", LOOPBACK))
+        values = yaml.safe_load(change((RECIPES / name / "controller-values.yaml").read_text()))
         return cls(name, list(objects), values)
 
     def all(self, kind: str) -> list[Any]:

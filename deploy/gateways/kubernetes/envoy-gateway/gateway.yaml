@@ -28,6 +28,9 @@ spec:
     - {group: gateway.networking.k8s.io, kind: Gateway, name: apis}
   # The API's declaration decides about %2F. The default is a redirect to the decoded path.
   path: {escapedSlashesAction: KeepUnchanged}
+  # A stream is checked only when it starts, so it ends after an hour. It may be silent until then.
+  connection:
+    connectionLimit: {maxStreamDuration: 3600s}
   timeout:
     http: {streamIdleTimeout: 3600s}
   http1:

@@ -88,6 +88,16 @@ spec:
                 - append:
                     header: {key: x-forwarded-for, value: "%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%"}
                     append_action: OVERWRITE_IF_EXISTS_OR_ADD
+    # A stream is checked only when it starts, so it ends after an hour. Istio's routes override the listener's limit.
+    - applyTo: HTTP_ROUTE
+      match:
+        context: SIDECAR_INBOUND
+      patch:
+        operation: MERGE
+        value:
+          route:
+            # Without the second limit, a caller could choose any duration in the header grpc-timeout.
+            max_stream_duration: {max_stream_duration: 3600s, grpc_timeout_header_max: 3600s}
     - applyTo: CLUSTER
       match:
         context: SIDECAR_OUTBOUND

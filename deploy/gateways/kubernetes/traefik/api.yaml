@@ -11,7 +11,7 @@ spec:
     # Quorate gets only these headers, so a caller cannot forge others, such as that of a certificate.
     authRequestHeaders:
       [Authorization, DPoP, Origin, Access-Control-Request-Method, X-HTTP-Method-Override, X-HTTP-Method, X-Method-Override,
-       Sec-WebSocket-Key, Sec-WebSocket-Version]
+       Sec-WebSocket-Key, Sec-WebSocket-Version, Sec-WebSocket-Protocol]
     # Removes the caller's headers that match, and then copies those of the check. Frameworks read X_Auth_Subject or
     # X.Auth.Subject as X-Auth-Subject.
     authResponseHeadersRegex: (?i)^X-Auth-(Api|Subject|Subject-Type|Client|Scope|Actor|Groups)$|[^a-z0-9-]

@@ -4,11 +4,14 @@ additionalArguments:
   # forwardAuth takes one address. This entry point spreads the checks over the nodes. Keep it on loopback.
   - --entryPoints.quorate.address=127.0.0.1:8001
   - --entryPoints.quorate.forwardedHeaders.trustedIPs=127.0.0.1
+  # Longer than that of every other entry point, or their last requests get 500. A pod takes this long to stop.
+  - --entryPoints.quorate.transport.lifeCycle.requestAcceptGraceTimeout=50s
   # Routes that name no entry point stay off the one for checks.
   - --entryPoints.web.asDefault=true
   - --entryPoints.websecure.asDefault=true
-  # The default of one minute would end large uploads and gRPC streams.
+  # A stream is checked only when it starts, so it ends after an hour.
   - --entryPoints.websecure.transport.respondingTimeouts.readTimeout=1h
+  - --entryPoints.websecure.transport.respondingTimeouts.writeTimeout=1h
   - --providers.file.directory=/etc/quorate
 
 volumes:

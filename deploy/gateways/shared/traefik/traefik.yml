@@ -15,14 +15,19 @@ entryPoints:
   # Traefik replaces the caller's X-Forwarded-* headers, because this entry point trusts no address.
   web:
     address: 127.0.0.1:8000
-    # The default of one minute would end large uploads and gRPC streams.
     transport:
-      respondingTimeouts: {readTimeout: 1h}
+      # A stream is checked only when it starts, so it ends after an hour.
+      respondingTimeouts: {readTimeout: 1h, writeTimeout: 1h}
+      # How long Traefik accepts requests after SIGTERM. If you raise this, raise that of `quorate` too.
+      lifeCycle: {requestAcceptGraceTimeout: 10s}
   # forwardAuth takes one address. This entry point spreads the checks over the nodes. Keep it on loopback.
   quorate:
     address: 127.0.0.1:8001
     forwardedHeaders:
       trustedIPs: [127.0.0.1]
+    transport:
+      # Longer than that of every other entry point. Otherwise their last requests get 500.
+      lifeCycle: {requestAcceptGraceTimeout: 12s}
 
 providers:
   file:
