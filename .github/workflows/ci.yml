@@ -43,3 +43,46 @@ jobs:
       - run: .ci/run --all
         env:
           DEBIAN_FRONTEND: noninteractive
+
+  minimum-rust:
+    name: Minimum Rust version
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+
+      - name: Install the version that Cargo.toml names
+        run: |
+          version=$(sed -n 's/^rust-version = "\(.*\)"$/\1/p' Cargo.toml)
+          rustup toolchain install "$version" --profile minimal --no-self-update
+          rustup override set "$version"
+
+      - run: cargo check --locked --workspace --all-targets
+
+      - run: cargo run --locked --features testing -- demo --exit
+
+  compose:
+    name: Docker Compose
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+
+      - name: Choose a password
+        run: sed "s/^QUORATE_ADMIN_PASSWORD=/&$(openssl rand -hex 16)/" .env.example > .env
+
+      - run: docker compose up --build --wait --wait-timeout 300
+
+      - name: Send a request through the balancer
+        run: curl --fail-with-body --max-time 30 http://localhost:8080/am/oauth2/.well-known/openid-configuration
+
+      - if: ${{ failure() }}
+        run: docker compose logs
