@@ -18,6 +18,10 @@ export default [
     files: ["crates/core/authn/**", "crates/http/oauth2/**", "crates/core/pages/**", "crates/http/web/src/**", "tests/browser/**"],
     languageOptions: { globals: globals.browser },
   },
+  {
+    files: ["sdk/node/**"],
+    languageOptions: { sourceType: "commonjs" },
+  },
   // Server-side scripts in AM's dialect. They name their bindings in a `global` comment.
   {
     files: ["crates/core/scripts/src/built_in/**", "**/demo/scripts/**"],

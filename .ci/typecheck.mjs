@@ -19,8 +19,8 @@ const program = ts.createProgram(files, {
   // sdk/node and the programs that use it are installed only outside the checkout.
   paths: {
     "quorate-sdk": [`${root}/sdk/node/types.d.ts`],
+    "quorate-sdk/testing": [`${root}/sdk/node/testing.d.ts`],
     express: [`${root}/examples/shop/node_modules/@types/express`],
-    oauth4webapi: [`${root}/examples/shop/node_modules/oauth4webapi`],
   },
 });
 

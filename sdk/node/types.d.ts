@@ -1,5 +1,5 @@
 // The package's interface. The functions in src/ are type-checked against it.
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 
 /** The identity that Quorate has verified for a request. */
@@ -37,6 +37,12 @@ export interface ProtectOptions {
   timeoutMs?: number;
   /** Certificates in PEM that replace the trusted CAs for the nodes. */
   ca?: string;
+  /** Exact paths, such as `/livez`, at which GET and HEAD skip the check. */
+  probePaths?: readonly string[];
+  /** The time between the checks of an open stream. By default 10 000; 0 turns them off. */
+  recheckMs?: number;
+  /** Whether handlers get `Forwarded`, `X-Forwarded-*` and `X-Real-IP` regardless of Express's `trust proxy`. */
+  keepProxyHeaders?: boolean;
   /** Reports a failed node. By default `console.warn`. */
   warn?: (message: string) => void;
 }
@@ -45,12 +51,15 @@ export type UpgradeListener = (request: IncomingMessage, socket: Duplex, head: B
 
 export interface Middleware {
   (request: IncomingMessage, response: ServerResponse, next: (error?: unknown) => void): Promise<void>;
-  /** Protects a listener for the server's `upgrade` event. Node.js does not pass those requests to Express. */
+  /** Protects one listener for the server's `upgrade` event. `protectServer` protects all of them. */
   upgrade(listener: UpgradeListener): UpgradeListener;
 }
 
 /** Returns middleware for Express that asks Quorate about every request, and sets `request.caller`. */
 export function protect(options: ProtectOptions): Middleware;
+
+/** Asks Quorate about every request and WebSocket before any listener of the server, and sets `request.caller`. */
+export function protectServer<S extends Server>(server: S, options: ProtectOptions): S;
 
 /** Exactly one of `secret` and `workloadTokenFile` is required. */
 export interface TokenSourceOptions {
@@ -69,12 +78,14 @@ export interface TokenSource {
 
 export interface ApiClient {
   /**
-   * Like `fetch`, with a token, and with one retry after a 401. It follows no redirect.
+   * Like `fetch`, with a token, and with one retry after the challenge `invalid_token`. It follows no redirect.
    * `target` is a path below the API's URL, or an absolute URL with the same origin. Dot segments are rejected.
    */
-  fetch(target: string | URL, init?: RequestInit): Promise<Response>;
+  fetch(target: string | URL | Request, init?: RequestInit): Promise<Response>;
   /** Returns the current token, for another HTTP or gRPC client. */
   token(): Promise<string>;
+  /** Reports that the API has rejected this token, so that the next call gets a new one. */
+  discard(token: string): void;
   /** Returns a client that exchanges the caller's token. Without a caller, it throws a `TokenError`. */
   onBehalfOf(caller: Pick<Caller, 'token'> | null | undefined): ApiClient;
 }

@@ -3,10 +3,10 @@
 /**
  * Reads the caller from the headers of a permit. Without a valid token, there is none.
  * @param {Record<string, string | undefined>} identity
- * @param {string} [authorization]
+ * @param {string} token
  * @returns {Caller | null}
  */
-export function callerOf(identity, authorization = '') {
+function callerOf(identity, token) {
   const subject = identity['x-auth-subject'];
   if (!subject) return null;
 
@@ -18,9 +18,11 @@ export function callerOf(identity, authorization = '') {
     scopes: identity['x-auth-scope']?.split(' ').map(decodeURIComponent) ?? [],
     groups: identity['x-auth-groups']?.split(',').map(decodeURIComponent) ?? [],
     actor: decodeURIComponent(identity['x-auth-actor'] ?? '') || null,
-    token: authorization.replace(/^\S+\s+/, ''),
+    token,
   };
 
   Object.defineProperty(caller, 'token', { enumerable: false });
   return Object.freeze(caller);
 }
+
+module.exports = { callerOf };

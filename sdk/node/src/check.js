@@ -1,24 +1,27 @@
 // The check, independent of any framework. docs/reference/check.md specifies it.
-import { callerOf } from './caller.js';
-import { CHECKED, IDENTITY, RELAYED, pick } from './headers.js';
-import { Pool } from './pool.js';
-import { apiName, baseUrl } from './settings.js';
+const { callerOf } = require('./caller.js');
+const { CHECKED, IDENTITY, METHOD_OVERRIDES, RELAYED, SUBPROTOCOLS, pick } = require('./headers.js');
+const { Pool } = require('./pool.js');
+const { apiName, baseUrl, probePaths, recheckInterval } = require('./settings.js');
+const { offeredToken } = require('./subprotocols.js');
 
 /** @import { Caller, ProtectOptions } from '../types.js' */
 /** @import { Reply } from './connections.js' */
 /** @import { Header } from './headers.js' */
+/** @import { Recheck } from './streams.js' */
 
 /**
  * @typedef {object} OriginalRequest
  * @property {string} method
  * @property {string} target The path and query as they were sent.
  * @property {string} scheme
+ * @property {boolean} isHandshake Whether it opens a WebSocket.
  * @property {string} host
  * @property {string} address
  * @property {Header[]} headers
  */
 
-/** @typedef {{ caller: Caller | null, identity: Record<string, string> }} Permit */
+/** @typedef {{ caller: Caller | null, identity: Record<string, string>, recheck?: Recheck }} Permit */
 
 // A node closes the connection of a much larger request, which would count as its failure.
 const MAX_CHECK_BYTES = 96 * 1024;
@@ -27,16 +30,20 @@ const HEADER_VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;
 // This path becomes part of a URL at the node, so it has no escapes and no dot segments.
 const METADATA_PATH = /^\/\.well-known\/oauth-protected-resource(\/[\w~:@-][\w.~:@-]{0,127}){0,16}\/?$/;
 
-export class Check {
+class Check {
   #api;
   #origin;
   #pool;
+  #probePaths;
+  #recheckMs;
 
   /** @param {ProtectOptions} options */
   constructor(options) {
     this.#api = apiName(options.api);
     this.#origin = options.origin === undefined ? null : new URL(baseUrl('origin', options.origin));
     this.#pool = new Pool(options);
+    this.#probePaths = probePaths(options.probePaths);
+    this.#recheckMs = recheckInterval(options.recheckMs);
   }
 
   /**
@@ -50,13 +57,39 @@ export class Check {
     if (rejection) return rejection;
 
     const [path] = request.target.split('?');
+    if (this.#probePaths.has(path) && isPlainRead(request)) return { caller: null, identity: {} };
     if (request.method === 'GET' && METADATA_PATH.test(path)) return this.#metadata(path, headers);
 
-    const reply = await this.#pool.ask(`/apis/${this.#api}/forward-auth`, headers, (found) => this.#isDecision(found));
+    const reply = await this.#ask(headers);
     if (reply?.status !== 200) return relay(reply);
 
     const identity = pick(reply.headers, IDENTITY);
-    return { caller: callerOf(identity, headers.authorization), identity };
+    const token = headers.authorization?.replace(/^\S+\s+/, '') ?? offeredToken(headers[SUBPROTOCOLS]);
+    return { caller: callerOf(identity, token), identity, recheck: this.#recheck(headers) };
+  }
+
+  /** @param {Record<string, string>} headers */
+  #ask(headers) {
+    return this.#pool.ask(`/apis/${this.#api}/forward-auth`, headers, (found) => this.#isDecision(found));
+  }
+
+  /**
+   * @param {Record<string, string>} headers
+   * @returns {Recheck | undefined}
+   */
+  #recheck(headers) {
+    if (this.#recheckMs === 0) return undefined;
+
+    const ask = async () => {
+      const withoutProof = { ...headers };
+      delete withoutProof.dpop;
+
+      const reply = await this.#ask(withoutProof);
+      return reply?.status;
+    };
+
+    const needsProof = /^dpop\s/i.test(headers.authorization ?? '');
+    return { intervalMs: this.#recheckMs, ask: needsProof ? null : ask };
   }
 
   /**
@@ -65,14 +98,15 @@ export class Check {
    */
   #describe(request) {
     const scheme = this.#origin?.protocol.slice(0, -1) ?? request.scheme;
-    // Some WebSocket servers accept a handshake without the Sec-WebSocket-* headers, so the scheme reports it too.
-    const isHandshake = request.headers.some(([name, value]) => name === 'upgrade' && /websocket/i.test(value));
+    const subprotocols = request.headers.filter(([name]) => name === SUBPROTOCOLS).map(([, value]) => value);
 
     return {
       ...Object.fromEntries(request.headers.filter(([name]) => CHECKED.includes(name))),
+      ...(subprotocols.length > 0 && { [SUBPROTOCOLS]: subprotocols.join(', ') }),
       'x-forwarded-method': request.method,
       'x-forwarded-uri': request.target,
-      'x-forwarded-proto': isHandshake ? scheme.replace('http', 'ws') : scheme,
+      // Some WebSocket servers accept a handshake without the Sec-WebSocket-* headers, so the scheme reports it too.
+      'x-forwarded-proto': request.isHandshake ? scheme.replace('http', 'ws') : scheme,
       'x-forwarded-host': this.#origin?.host ?? request.host,
       'x-forwarded-for': request.address,
     };
@@ -98,6 +132,12 @@ export class Check {
     const reply = await this.#pool.ask(`/apis/${this.#api}${path}`, host, ({ status }) => [200, 404].includes(status));
     return relay(reply);
   }
+}
+
+/** @param {OriginalRequest} request */
+function isPlainRead({ method, isHandshake, headers }) {
+  const overridesMethod = headers.some(([name]) => METHOD_OVERRIDES.includes(name));
+  return ['GET', 'HEAD'].includes(method) && !isHandshake && !overridesMethod;
 }
 
 /**
@@ -140,3 +180,5 @@ function errorReply(status, error, description, headers) {
   const body = Buffer.from(JSON.stringify({ error, error_description: description }));
   return { status, headers: { 'content-type': 'application/json', ...headers }, body };
 }
+
+module.exports = { Check, errorReply };

@@ -1,15 +1,17 @@
 // HTTP requests to one node. They use no proxy and follow no redirect, because they carry the caller's token.
-import http from 'node:http';
-import https from 'node:https';
+const http = process.getBuiltinModule('node:http');
+const https = process.getBuiltinModule('node:https');
+
+/** @import { IncomingHttpHeaders, IncomingMessage, RequestOptions } from 'node:http' */
 
 const MAX_CONNECTIONS = 64;
 const IDLE_MS = 4000;
 const MAX_HEADER_BYTES = 64 * 1024;
 const MAX_BODY_BYTES = 256 * 1024;
 
-/** @typedef {{ status: number, headers: http.IncomingHttpHeaders, body: Buffer }} Reply */
+/** @typedef {{ status: number, headers: IncomingHttpHeaders, body: Buffer }} Reply */
 
-export class Connections {
+class Connections {
   #url;
   #protocol;
   #persistent;
@@ -47,11 +49,11 @@ export class Connections {
 
   /**
    * @param {string} path
-   * @param {http.RequestOptions} options
+   * @param {RequestOptions} options
    * @returns {Promise<Reply>}
    */
   async #send(path, options) {
-    /** @type {http.IncomingMessage} */
+    /** @type {IncomingMessage} */
     const response = await new Promise((resolve, reject) => {
       const request = this.#protocol.get(this.#url + path, { ...options, maxHeaderSize: MAX_HEADER_BYTES }, resolve);
       request.on('error', reject);
@@ -71,3 +73,5 @@ export class Connections {
     return { status: response.statusCode ?? 0, headers: response.headers, body };
   }
 }
+
+module.exports = { Connections };

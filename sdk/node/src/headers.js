@@ -2,21 +2,24 @@
 
 /** @typedef {[name: string, value: string]} Header */
 
+const METHOD_OVERRIDES = ['x-http-method-override', 'x-http-method', 'x-method-override'];
+
+/** The check gets this header too. Unlike the others, it may be repeated. */
+const SUBPROTOCOLS = 'sec-websocket-protocol';
+
 /** The caller's headers that the check gets. A node may trust others, such as that of a client certificate. */
-export const CHECKED = [
+const CHECKED = [
   'authorization',
   'dpop',
   'origin',
   'access-control-request-method',
-  'x-http-method-override',
-  'x-http-method',
-  'x-method-override',
+  ...METHOD_OVERRIDES,
   'sec-websocket-key',
   'sec-websocket-version',
 ];
 
 /** The headers of a permit that the handler gets. */
-export const IDENTITY = [
+const IDENTITY = [
   'x-auth-api',
   'x-auth-subject',
   'x-auth-subject-type',
@@ -27,7 +30,7 @@ export const IDENTITY = [
 ];
 
 /** The headers of a node's response that the caller gets. */
-export const RELAYED = [
+const RELAYED = [
   'www-authenticate',
   'dpop-nonce',
   'content-type',
@@ -45,7 +48,7 @@ const SET_BY_PROXY = /^(forwarded|x-forwarded-.*|x-real-ip)$/;
  * @param {string} name
  * @param {boolean} isFromTrustedProxy
  */
-export function mayReachHandler(name, isFromTrustedProxy) {
+function mayReachHandler(name, isFromTrustedProxy) {
   if (!PLAIN_NAME.test(name) || IDENTITY.includes(name) || REWRITES_REQUEST.test(name)) return false;
 
   return isFromTrustedProxy || !SET_BY_PROXY.test(name);
@@ -56,7 +59,9 @@ export function mayReachHandler(name, isFromTrustedProxy) {
  * @param {import('node:http').IncomingHttpHeaders} headers
  * @param {string[]} names
  */
-export function pick(headers, names) {
+function pick(headers, names) {
   const present = names.filter((name) => headers[name]);
   return Object.fromEntries(present.map((name) => [name, String(headers[name])]));
 }
+
+module.exports = { METHOD_OVERRIDES, SUBPROTOCOLS, CHECKED, IDENTITY, RELAYED, mayReachHandler, pick };

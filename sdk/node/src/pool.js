@@ -1,6 +1,6 @@
 // Chooses a node for each attempt, and avoids nodes that have failed.
-import { Connections } from './connections.js';
-import { baseUrl } from './settings.js';
+const { Connections } = require('./connections.js');
+const { baseUrl } = require('./settings.js');
 
 /** @import { ProtectOptions } from '../types.js' */
 /** @import { Reply } from './connections.js' */
@@ -31,7 +31,7 @@ class Node {
   }
 }
 
-export class Pool {
+class Pool {
   #nodes;
   #timeoutMs;
   #warn;
@@ -146,3 +146,5 @@ export class Pool {
     }
   }
 }
+
+module.exports = { Pool };

@@ -5,7 +5,7 @@
  * @param {string} setting
  * @param {string} text
  */
-export function baseUrl(setting, text) {
+function baseUrl(setting, text) {
   const url = URL.parse(text);
   if (!url || !/^https?:$/.test(url.protocol) || url.href !== url.origin + url.pathname) {
     throw new TypeError(`${setting} must be an http or https URL without credentials, query or fragment.`);
@@ -15,10 +15,29 @@ export function baseUrl(setting, text) {
 }
 
 /** @param {string} name */
-export function apiName(name) {
+function apiName(name) {
   if (typeof name !== 'string' || !/^\w[\w.-]*$/.test(name)) {
     throw new TypeError('The API must be given by its declared name, such as "stock".');
   }
 
   return name;
 }
+
+/** @param {readonly string[]} [paths] */
+function probePaths(paths = []) {
+  if (!Array.isArray(paths) || !paths.every((path) => typeof path === 'string' && /^\/[^*?{]*$/.test(path))) {
+    throw new TypeError('probePaths must be a list of exact paths, such as "/livez".');
+  }
+
+  return new Set(paths);
+}
+
+function recheckInterval(milliseconds = 10_000) {
+  if (!Number.isInteger(milliseconds) || milliseconds < 0 || milliseconds > 3_600_000) {
+    throw new TypeError('recheckMs must be an integer from 0 to 3600000.');
+  }
+
+  return milliseconds;
+}
+
+module.exports = { baseUrl, apiName, probePaths, recheckInterval };

@@ -7,10 +7,12 @@ const MAX_TOKENS = 1000;
 const RENEW_AFTER = 0.75;
 const USE_UNTIL = 0.95;
 const PAUSE_AFTER_FAILURE_MS = 1000;
+const OUTDATED_AFTER_MS = 5000;
 
 class CachedToken {
   #request;
   #value = '';
+  #requestedAt = 0;
   #renewAt = 0;
   #usableUntil = 0;
 
@@ -47,6 +49,14 @@ class CachedToken {
     this.#usableUntil = 0;
   }
 
+  /**
+   * A scope may have been granted since this token was issued. If not, the issuer must not get a request for each call.
+   * @param {string} insufficient
+   */
+  discardIfOutdated(insufficient) {
+    if (performance.now() >= this.#requestedAt + OUTDATED_AFTER_MS) this.discard(insufficient);
+  }
+
   /** @param {number} start */
   async #renew(start) {
     this.#nextRequestAt = Infinity;
@@ -55,6 +65,7 @@ class CachedToken {
       const { value, lifetimeMs } = await this.#request();
 
       this.#value = value;
+      this.#requestedAt = start;
       this.#renewAt = start + lifetimeMs * RENEW_AFTER;
       this.#usableUntil = start + lifetimeMs * USE_UNTIL;
       this.#nextRequestAt = 0;
@@ -66,7 +77,7 @@ class CachedToken {
   }
 }
 
-export class TokenCache {
+class TokenCache {
   #endpoint;
   /** @type {Map<string, CachedToken>} The least recently used is the first. */
   #entries = new Map();
@@ -95,3 +106,5 @@ export class TokenCache {
     return entry;
   }
 }
+
+module.exports = { CachedToken, TokenCache };

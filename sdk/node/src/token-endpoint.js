@@ -1,19 +1,22 @@
-// Requests tokens with oauth4webapi.
-import { readFile } from 'node:fs/promises';
-import * as oauth from 'oauth4webapi';
-import { baseUrl } from './settings.js';
+// Requests tokens (RFC 6749 §4.4, RFC 8693), and retries while the issuer is unavailable.
+const { readFile } = process.getBuiltinModule('node:fs/promises');
+const { setTimeout: sleep } = process.getBuiltinModule('node:timers/promises');
+const { baseUrl } = require('./settings.js');
 
 /** @import { TokenSourceOptions } from '../types.js' */
 
 /** @typedef {{ scope: string, subjectToken?: string }} Grant With a subject token, it is an exchange. */
 /** @typedef {{ value: string, lifetimeMs: number }} Token */
+/** @typedef {{ reason: string | number, isTransient: boolean, retryAfterMs?: number }} Failure */
 
 const TIMEOUT_MS = 10_000;
+const MAX_ATTEMPTS = 6;
+const FIRST_WAIT_MS = 250;
 const TOKEN_EXCHANGE = 'urn:ietf:params:oauth:grant-type:token-exchange';
 const ACCESS_TOKEN = 'urn:ietf:params:oauth:token-type:access_token';
 const JWT_ASSERTION = 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer';
 
-export class TokenError extends Error {
+class TokenError extends Error {
   name = 'TokenError';
 
   /**
@@ -26,19 +29,21 @@ export class TokenError extends Error {
   }
 }
 
-export class TokenEndpoint {
-  #server;
-  #client;
-  #authentication;
+class TokenEndpoint {
+  #issuer;
+  #clientId;
+  #secret;
+  #workloadTokenFile;
 
   /** @param {TokenSourceOptions} options */
-  constructor(options) {
-    const issuer = baseUrl('issuer', options.issuer);
-    if (!options.clientId) throw new TypeError('Set clientId.');
+  constructor({ issuer, clientId, secret, workloadTokenFile }) {
+    this.#issuer = baseUrl('issuer', issuer);
+    if (!clientId) throw new TypeError('Set clientId.');
+    if (Boolean(secret) === Boolean(workloadTokenFile)) throw new TypeError('Set either secret or workloadTokenFile.');
 
-    this.#server = { issuer, token_endpoint: `${issuer}/access_token` };
-    this.#client = { client_id: options.clientId };
-    this.#authentication = authentication(options);
+    this.#clientId = clientId;
+    this.#secret = secret;
+    this.#workloadTokenFile = workloadTokenFile;
   }
 
   /**
@@ -46,75 +51,118 @@ export class TokenEndpoint {
    * @returns {Promise<Token>}
    */
   async request(grant) {
-    try {
-      const response = await this.#send(grant);
-      const token = await oauth.processGenericTokenEndpointResponse(this.#server, this.#client, response);
-      return { value: token.access_token, lifetimeMs: (token.expires_in ?? 0) * 1000 };
-    } catch (error) {
-      throw await this.#withoutCredentials(/** @type {Error} */ (error));
-    }
-  }
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const deadline = Date.now() + TIMEOUT_MS;
 
-  /** @param {Grant} grant */
-  #send({ scope, subjectToken }) {
-    const grantType = subjectToken ? TOKEN_EXCHANGE : 'client_credentials';
-    const parameters = new URLSearchParams({ scope });
-    if (subjectToken) {
-      parameters.set('subject_token', subjectToken);
-      parameters.set('subject_token_type', ACCESS_TOKEN);
-    }
+    for (let attempt = 1; ; attempt += 1) {
+      const outcome = await this.#attempt(grant, signal);
+      if ('value' in outcome) return outcome;
 
-    return oauth.genericTokenEndpointRequest(this.#server, this.#client, this.#authentication, grantType, parameters, {
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-      [oauth.allowInsecureRequests]: this.#server.issuer.startsWith('http:'),
-    });
+      const waitMs = outcome.retryAfterMs ?? FIRST_WAIT_MS * 2 ** (attempt - 1);
+      if (!outcome.isTransient || attempt === MAX_ATTEMPTS || Date.now() + waitMs >= deadline) {
+        const description = `${this.#issuer} returned no token (${outcome.reason}). Check the URL, or try again.`;
+        throw new TokenError('unavailable', description);
+      }
+
+      await sleep(waitMs);
+    }
   }
 
   /**
-   * The library's errors can hold a whole token response, so none becomes a `cause`.
-   * @param {Error} error
+   * @param {Grant} grant
+   * @param {AbortSignal} signal
+   * @returns {Promise<Token | Failure>}
    */
-  async #withoutCredentials(error) {
-    if (error instanceof TokenError) return error;
+  async #attempt(grant, signal) {
+    const url = `${this.#issuer}/access_token`;
+    const headers = new Headers({ accept: 'application/json' });
+    const body = parametersOf(grant);
+    await this.#authenticate(headers, body);
 
-    if (error instanceof oauth.ResponseBodyError && error.status !== 429) {
-      return new TokenError(error.error, error.error_description ?? 'The token request was rejected.');
+    try {
+      const response = await fetch(url, { method: 'POST', headers, body, signal, redirect: 'manual' });
+      return readResponse(response, await response.text());
+    } catch (error) {
+      if (error instanceof TokenError) throw error;
+
+      // A message can quote the response with its token, so only the kind of error is kept.
+      const { name, cause } = /** @type {{ name: string, cause?: { code?: string } }} */ (error);
+      return { reason: cause?.code ?? name, isTransient: true };
+    }
+  }
+
+  /**
+   * @param {Headers} headers
+   * @param {URLSearchParams} body
+   */
+  async #authenticate(headers, body) {
+    if (this.#secret) {
+      const credentials = [this.#clientId, this.#secret].map(encodeURIComponent).join(':');
+      headers.set('authorization', `Basic ${btoa(credentials)}`);
     }
 
-    if (error instanceof oauth.WWWAuthenticateChallengeError) {
-      const body = await error.response.json().catch(() => null);
-      return new TokenError('invalid_client', body?.error_description ?? 'Correct the credentials.');
+    if (this.#workloadTokenFile) {
+      body.set('client_id', this.#clientId);
+      body.set('client_assertion_type', JWT_ASSERTION);
+      body.set('client_assertion', await readWorkloadToken(this.#workloadTokenFile));
     }
-
-    const cause = /** @type {{ code?: string, status?: number } | undefined} */ (error.cause);
-    const reason = cause?.status ?? cause?.code ?? error.name;
-    const description = `${this.#server.issuer} returned no token (${reason}). Check the URL, or try again.`;
-    return new TokenError('unavailable', description);
   }
 }
 
-/** @param {TokenSourceOptions} options */
-function authentication({ secret, workloadTokenFile }) {
-  if (secret && !workloadTokenFile) return oauth.ClientSecretBasic(secret);
-  if (workloadTokenFile && !secret) return workloadIdentity(workloadTokenFile);
+/** @param {Grant} grant */
+function parametersOf({ scope, subjectToken }) {
+  if (!subjectToken) return new URLSearchParams({ grant_type: 'client_credentials', scope });
 
-  throw new TypeError('Set either secret or workloadTokenFile.');
+  const subject = { subject_token: subjectToken, subject_token_type: ACCESS_TOKEN };
+  return new URLSearchParams({ grant_type: TOKEN_EXCHANGE, scope, ...subject });
 }
 
 /**
  * The platform replaces the file before its token expires, so it is read for each request.
  * @param {string} file
- * @returns {oauth.ClientAuth}
  */
-function workloadIdentity(file) {
-  return async (_server, client, body) => {
-    const assertion = await readFile(file, 'utf8').catch((error) => {
-      const description = `The workload token cannot be read (${error.code}). Check workloadTokenFile.`;
-      throw new TokenError('unavailable', description);
-    });
+async function readWorkloadToken(file) {
+  const content = await readFile(file, 'utf8').catch((error) => {
+    const description = `The workload token cannot be read (${error.code}). Check workloadTokenFile.`;
+    throw new TokenError('unavailable', description);
+  });
 
-    body.set('client_id', client.client_id);
-    body.set('client_assertion_type', JWT_ASSERTION);
-    body.set('client_assertion', assertion.trim());
-  };
+  return content.trim();
 }
+
+/**
+ * @param {Response} response
+ * @param {string} text
+ * @returns {Token | Failure}
+ */
+function readResponse({ status, headers }, text) {
+  if (status === 429 || status >= 500) {
+    const seconds = headers.get('retry-after') ?? '';
+    const retryAfterMs = /^\d+$/.test(seconds) ? Number(seconds) * 1000 : undefined;
+    return { reason: status, isTransient: true, retryAfterMs };
+  }
+
+  const body = parseObject(text);
+  if (status >= 400 && typeof body.error === 'string') {
+    throw new TokenError(body.error, String(body.error_description ?? 'The token request was rejected.'));
+  }
+
+  const value = body.access_token;
+  const lifetimeMs = Number(body.expires_in ?? 0) * 1000;
+  const isToken = status === 200 && typeof value === 'string' && /^[\x21-\x7e]+$/.test(value) && lifetimeMs >= 0;
+  return isToken ? { value, lifetimeMs } : { reason: status, isTransient: false };
+}
+
+/**
+ * @param {string} text
+ * @returns {Record<string, unknown>}
+ */
+function parseObject(text) {
+  try {
+    return Object(JSON.parse(text));
+  } catch {
+    return {};
+  }
+}
+
+module.exports = { TokenError, TokenEndpoint };

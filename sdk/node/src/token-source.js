@@ -1,7 +1,8 @@
 // Sends requests to an API with a token for it.
-import { apiName, baseUrl } from './settings.js';
-import { TokenCache } from './token-cache.js';
-import { TokenEndpoint, TokenError } from './token-endpoint.js';
+const { hasChallenge } = require('./challenge.js');
+const { apiName, baseUrl } = require('./settings.js');
+const { TokenCache } = require('./token-cache.js');
+const { TokenEndpoint, TokenError } = require('./token-endpoint.js');
 
 /** @import { ApiClient } from '../types.js' */
 /** @import { Grant } from './token-endpoint.js' */
@@ -11,7 +12,7 @@ const DOT_SEGMENT = /(^|[/\\]|%2f|%5c)(\.|%2e){1,2}($|[/\\;]|%2f|%5c)/i;
 const SPACE_OR_CONTROL = /[ \p{Cc}]/gu;
 
 /** @type {typeof import('../types.js').tokenSource} */
-export function tokenSource(options) {
+function tokenSource(options) {
   const cache = new TokenCache(new TokenEndpoint(options));
 
   return {
@@ -34,34 +35,43 @@ export function tokenSource(options) {
  */
 function apiClient(cache, base, grant) {
   /**
-   * @param {URL} url
+   * @param {URL | Request} target
    * @param {RequestInit} init
    */
-  async function send(url, init) {
-    init.signal?.throwIfAborted();
+  async function send(target, init) {
+    const given = target instanceof Request ? target : null;
+    const signal = init.signal ?? given?.signal;
+    signal?.throwIfAborted();
 
     const entry = cache.entry(grant);
-    const token = await unlessAborted(entry.get(), init.signal);
+    const token = await unlessAborted(entry.get(), signal);
 
-    const headers = new Headers(init.headers);
+    const headers = new Headers(init.headers ?? given?.headers);
     headers.set('authorization', `Bearer ${token}`);
 
-    const response = await fetch(url, { ...init, headers, redirect: 'manual' });
-    if (response.status === 401) entry.discard(token);
+    const response = await fetch(target, { ...init, headers, redirect: 'manual' });
+    if (rejectsToken(response)) entry.discard(token);
+    if (hasChallenge(response, 403, 'insufficient_scope')) entry.discardIfOutdated(token);
     return response;
   }
 
   return {
-    async fetch(target, init = {}) {
-      const url = resolveTarget(base, String(target));
-      const response = await send(url, init);
-      if (response.status !== 401 || !canBeSentAgain(init.body)) return response;
+    async fetch(input, init = {}) {
+      const given = input instanceof Request ? input : null;
+      const url = resolveTarget(base, given?.url ?? String(input));
+      const body = init.body ?? (await bufferedBody(given));
+      const isRepeatable = canBeSentAgain(body ?? given?.body);
+
+      const response = await send(given ?? url, { ...init, body });
+      if (!isRepeatable || !rejectsToken(response)) return response;
 
       await response.body?.cancel();
-      return send(url, init);
+      return send(given ?? url, { ...init, body });
     },
 
     token: () => cache.entry(grant).get(),
+
+    discard: (token) => cache.entry(grant).discard(token),
 
     onBehalfOf(caller) {
       // The service's own token must not stand in for an anonymous caller.
@@ -72,6 +82,14 @@ function apiClient(cache, base, grant) {
       return apiClient(cache, base, { scope: grant.scope, subjectToken: caller.token });
     },
   };
+}
+
+/**
+ * Any other 401 can come from a handler that has run.
+ * @param {Response} response
+ */
+function rejectsToken(response) {
+  return hasChallenge(response, 401, 'invalid_token');
 }
 
 /**
@@ -89,6 +107,21 @@ function resolveTarget(base, target) {
   if (url.origin !== origin) throw new TypeError(`This token is only for ${origin}. Use another client for that URL.`);
 
   return url;
+}
+
+/**
+ * Reads the body of a Request, unless it was given as a stream, which may have no end.
+ * @param {Request | null} request
+ */
+function bufferedBody(request) {
+  if (!request?.body) return undefined;
+
+  try {
+    // The Fetch standard shows the difference in only one way: it rejects a stream in this mode.
+    return new Request(request, { method: 'POST', mode: 'no-cors' }).arrayBuffer();
+  } catch {
+    return undefined;
+  }
 }
 
 /**
@@ -117,3 +150,5 @@ function unlessAborted(token, signal) {
     token.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
   });
 }
+
+module.exports = { tokenSource };
