@@ -1,25 +1,19 @@
 """Connects the check to an ASGI application."""
 
-from collections.abc import Awaitable, Callable, MutableMapping, Sequence
+from collections.abc import Sequence
 from ssl import SSLContext
-from typing import Any, NoReturn
+from typing import NoReturn
 from urllib.parse import quote
 
 import httpx2
 
-from ._check import Check, OriginalRequest
-from ._connections import Reply
-from ._headers import decoded, encoded, may_reach_handler
+from ._asgi_stream import Application, Receive, Scope, Send, WatchedCall
+from ._check import PATH_PUNCTUATION, Check, OriginalRequest
+from ._connections import AsyncConnections, Reply
+from ._headers import decoded, encoded, for_handler
 from ._pool import Pool
+from ._subprotocols import SUBPROTOCOLS, without_token
 
-Scope = MutableMapping[str, Any]
-Message = MutableMapping[str, Any]
-Receive = Callable[[], Awaitable[Message]]
-Send = Callable[[Message], Awaitable[None]]
-Application = Callable[[Scope, Receive, Send], Awaitable[None]]
-
-# What a path may contain without an escape (RFC 3986 §3.3).
-PATH_PUNCTUATION = "/:@!$&'()*+,;="
 # The ASGI extension with which an application responds to a handshake by HTTP, and the prefix of its messages.
 HANDSHAKE_RESPONSE = "websocket.http.response"
 
@@ -36,6 +30,8 @@ class Protect:
         timeout_ms: The timeout of one attempt.
         ssl_context: Replaces the trusted CAs for the nodes.
         keep_proxy_headers: Whether the application gets `Forwarded`, `X-Forwarded-*` and `X-Real-IP`.
+        probe_paths: Exact paths, such as `/livez`, at which GET and HEAD skip the check.
+        recheck_ms: The time between the checks of an open stream. 0 turns them off.
     """
 
     def __init__(
@@ -48,14 +44,16 @@ class Protect:
         timeout_ms: int = 2000,
         ssl_context: SSLContext | None = None,
         keep_proxy_headers: bool = False,
+        probe_paths: Sequence[str] = (),
+        recheck_ms: int = 10_000,
     ):
         self._app = app
         self._keep_proxy_headers = keep_proxy_headers
         self._check: Check | Exception
 
         try:
-            pool = Pool(nodes, timeout_ms, ssl_context or httpx2.create_ssl_context())
-            self._check = Check(api, origin, pool)
+            pool = Pool(nodes, timeout_ms, ssl_context or httpx2.create_ssl_context(), AsyncConnections)
+            self._check = Check(api, origin, pool, probe_paths, recheck_ms)
         except (TypeError, ValueError, OSError) as error:
             # Starlette creates middleware during the lifespan call. A server takes an exception there to mean
             # that the application does not support lifespan, and starts anyway.
@@ -78,14 +76,17 @@ class Protect:
             await respond(scope, send, outcome)
             return
 
-        kept = [(name, value) for name, value in request.headers if may_reach_handler(name, self._keep_proxy_headers)]
-
         # Outer middleware reads this scope afterwards. The state is copied, because a server may share it
         # between requests.
-        scope["headers"] = encoded([*kept, *outcome.identity.items()])
+        scope["headers"] = encoded(for_handler(request.headers, outcome.identity, self._keep_proxy_headers))
         scope["state"] = {**scope.get("state", {}), "caller": outcome.caller}
+        if request.is_handshake:
+            scope["subprotocols"] = without_token(scope.get("subprotocols", ()))
 
-        await self._app(scope, receive, send)
+        if outcome.recheck is None:
+            await self._app(scope, receive, send)
+        else:
+            await WatchedCall(outcome.recheck, scope, receive, send).run(self._app)
 
 
 async def reject_settings(error: Exception, scope: Scope, receive: Receive, send: Send) -> NoReturn:
@@ -105,13 +106,18 @@ def original_request(scope: Scope) -> OriginalRequest:
     query = scope.get("query_string", b"").decode("latin-1")
     address, _port = scope.get("client") or ("", 0)
 
+    headers = decoded(scope["headers"])
+    if SUBPROTOCOLS not in dict(headers):
+        # Some servers provide this header only in its parsed form.
+        headers.extend((SUBPROTOCOLS, entry) for entry in scope.get("subprotocols", ()))
+
     return OriginalRequest(
         method="GET" if is_handshake else scope["method"],
         target=f"{path}?{query}" if query else path,
         scheme=scope.get("scheme", "http"),
         is_handshake=is_handshake,
         address=address,
-        headers=decoded(scope["headers"]),
+        headers=headers,
     )
 
 

@@ -37,7 +37,7 @@ class Caller:
     token: Secret
 
 
-def caller_of(identity: Mapping[str, str], authorization: str) -> Caller | None:
+def caller_of(identity: Mapping[str, str], token: str) -> Caller | None:
     """Reads the caller from the headers of a permit. Without a valid token, there is none."""
     subject = identity.get("x-auth-subject")
     if not subject:
@@ -50,7 +50,7 @@ def caller_of(identity: Mapping[str, str], authorization: str) -> Caller | None:
         scopes=items(identity.get("x-auth-scope", ""), " "),
         groups=items(identity.get("x-auth-groups", ""), ","),
         actor=unquote(identity.get("x-auth-actor", "")) or None,
-        token=Secret(authorization.rpartition(" ")[2]),
+        token=Secret(token),
     )
 
 

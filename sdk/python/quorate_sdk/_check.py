@@ -8,14 +8,18 @@ from urllib.parse import urlsplit
 
 from ._caller import Caller, caller_of
 from ._connections import Reply
-from ._headers import CHECKED, IDENTITY, RELAYED, Header, pick
+from ._headers import CHECKED, IDENTITY, METHOD_OVERRIDES, RELAYED, Header, pick
 from ._pool import Pool
-from ._settings import api_name, base_url
+from ._settings import api_name, base_url, exact_paths, recheck_seconds
+from ._streams import Recheck
+from ._subprotocols import SUBPROTOCOLS, entries, offered_token
 
 # A node closes the connection of a much larger request, which would count as its failure.
 MAX_CHECK_BYTES = 96 * 1024
 PATH_AND_QUERY = re.compile(r"/[\x21-\x7e\x80-\xff]*")
 HEADER_VALUE = re.compile(r"[\t\x20-\x7e\x80-\xff]*")
+# What a path may contain without an escape (RFC 3986 §3.3).
+PATH_PUNCTUATION = "/:@!$&'()*+,;="
 # This path becomes part of a URL at the node, so it has no escapes and no dot segments.
 METADATA_PATH = re.compile(r"/\.well-known/oauth-protected-resource(/[\w~:@-][\w.~:@-]{0,127}){0,16}/?", re.ASCII)
 
@@ -31,18 +35,26 @@ class OriginalRequest:
     address: str
     headers: Sequence[Header]
 
+    @property
+    def is_plain_read(self) -> bool:
+        overrides_method = any(name in METHOD_OVERRIDES for name, _ in self.headers)
+        return self.method in ("GET", "HEAD") and not self.is_handshake and not overrides_method
+
 
 @dataclass(frozen=True)
 class Permit:
     caller: Caller | None
     identity: Mapping[str, str]
+    recheck: Recheck | None = None
 
 
 class Check:
-    def __init__(self, api: str, origin: str | None, pool: Pool):
+    def __init__(self, api: str, origin: str | None, pool: Pool, probe_paths: Sequence[str], recheck_ms: int):
         self._api = api_name(api)
         self._origin = None if origin is None else urlsplit(base_url("origin", origin))
         self._pool = pool
+        self._probe_paths = exact_paths(probe_paths)
+        self._recheck_seconds = recheck_seconds(recheck_ms)
 
     async def decide(self, request: OriginalRequest) -> Permit | Reply:
         """Returns a permit, or the response that the caller gets in place of the handler's."""
@@ -51,21 +63,38 @@ class Check:
             return rejection
 
         path = request.target.partition("?")[0]
+        if path in self._probe_paths and request.is_plain_read:
+            return Permit(None, {})
         if request.method == "GET" and METADATA_PATH.fullmatch(path):
             return await self._metadata(path, headers)
 
-        reply = await self._pool.ask(f"/apis/{self._api}/forward-auth", headers, self._is_decision)
+        reply = await self._ask(headers)
         if reply is None or reply.status != 200:
             return relay(reply)
 
         identity = pick(reply.headers, IDENTITY)
-        return Permit(caller_of(identity, headers.get("authorization", "")), identity)
+        token = headers.get("authorization", "").rpartition(" ")[2] or offered_token(headers.get(SUBPROTOCOLS, ""))
+        return Permit(caller_of(identity, token), identity, self._recheck(headers))
+
+    async def _ask(self, headers: Mapping[str, str]) -> Reply | None:
+        return await self._pool.ask(f"/apis/{self._api}/forward-auth", headers, self._is_decision)
+
+    def _recheck(self, headers: Mapping[str, str]) -> Recheck | None:
+        if not self._recheck_seconds:
+            return None
+        if headers.get("authorization", "").lower().startswith("dpop "):
+            return Recheck(self._recheck_seconds, None)
+
+        without_proof = {name: value for name, value in headers.items() if name != "dpop"}
+        return Recheck(self._recheck_seconds, lambda: self._ask(without_proof))
 
     def _describe(self, request: OriginalRequest) -> dict[str, str]:
         scheme = self._origin.scheme if self._origin else request.scheme
+        subprotocols = ", ".join(entries(value for name, value in request.headers if name == SUBPROTOCOLS))
 
         return {
             **{name: value for name, value in request.headers if name in CHECKED},
+            **({SUBPROTOCOLS: subprotocols} if subprotocols else {}),
             "x-forwarded-method": request.method,
             "x-forwarded-uri": request.target,
             "x-forwarded-proto": scheme.replace("http", "ws") if request.is_handshake else scheme,

@@ -1,9 +1,13 @@
 """Which headers reach the check, the handler and the caller. All names are in lower case."""
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
+
+from ._subprotocols import SUBPROTOCOLS, without_token
 
 Header = tuple[str, str]
+
+METHOD_OVERRIDES = ("x-http-method-override", "x-http-method", "x-method-override")
 
 # The caller's headers that the check gets. A node may trust others, such as that of a client certificate.
 CHECKED = (
@@ -11,9 +15,7 @@ CHECKED = (
     "dpop",
     "origin",
     "access-control-request-method",
-    "x-http-method-override",
-    "x-http-method",
-    "x-method-override",
+    *METHOD_OVERRIDES,
     "sec-websocket-key",
     "sec-websocket-version",
 )
@@ -50,6 +52,16 @@ def may_reach_handler(name: str, keep_proxy_headers: bool) -> bool:
         return False
 
     return keep_proxy_headers or not SET_BY_PROXY.fullmatch(name)
+
+
+def for_handler(headers: Sequence[Header], identity: Mapping[str, str], keep_proxy_headers: bool) -> list[Header]:
+    others = [(name, value) for name, value in headers if name != SUBPROTOCOLS]
+    kept = [(name, value) for name, value in others if may_reach_handler(name, keep_proxy_headers)]
+
+    if subprotocols := without_token(value for name, value in headers if name == SUBPROTOCOLS):
+        kept.append((SUBPROTOCOLS, ", ".join(subprotocols)))
+
+    return [*kept, *identity.items()]
 
 
 def pick(headers: Mapping[str, str], names: Iterable[str]) -> dict[str, str]:

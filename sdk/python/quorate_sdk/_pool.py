@@ -1,9 +1,9 @@
 """Chooses a node for each attempt, and avoids nodes that have failed."""
 
-import asyncio
 import logging
 from collections.abc import Callable, Mapping, Sequence
 from ssl import SSLContext
+from threading import Lock
 from time import monotonic
 
 import httpx2
@@ -20,27 +20,31 @@ logger = logging.getLogger("quorate_sdk")
 
 
 class Node:
-    def __init__(self, url: str, ssl_context: SSLContext):
+    def __init__(self, url: str, connections: Connections):
         self.pending = 0
         self.last_used = 0.0
         self.has_failed = False
 
         self._last_warned = 0.0
         self._url = url
-        self._ssl_context = ssl_context
-        self._connections: Connections | None = None
+        self._connections = connections
+        self._pending_lock = Lock()
 
     @property
     def is_avoided(self) -> bool:
         """A failed node gets one request in each period, to find out whether it is back."""
         return self.has_failed and monotonic() < self.last_used + AVOID_SECONDS
 
-    def connections(self) -> Connections:
-        # Test clients run each request in a new event loop.
-        if self._connections is None or self._connections.loop is not asyncio.get_running_loop():
-            self._connections = Connections(self._url, self._ssl_context)
+    async def get(self, path: str, headers: Mapping[str, str], timeout_seconds: float) -> Reply:
+        self.last_used = monotonic()
+        with self._pending_lock:
+            self.pending += 1
 
-        return self._connections
+        try:
+            return await self._connections.get(self._url + path, headers, timeout_seconds)
+        finally:
+            with self._pending_lock:
+                self.pending -= 1
 
     def mark_failed(self, cause: str) -> None:
         now = monotonic()
@@ -53,13 +57,13 @@ class Node:
 
 
 class Pool:
-    def __init__(self, nodes: Sequence[str], timeout_ms: int, ssl_context: SSLContext):
+    def __init__(self, nodes: Sequence[str], timeout_ms: int, ssl_context: SSLContext, connections: type[Connections]):
         if isinstance(nodes, str) or not nodes:
             raise ValueError("nodes must be a list of at least one URL.")
         if not isinstance(timeout_ms, int) or not 500 <= timeout_ms <= 30_000:
             raise ValueError("timeout_ms must be an integer from 500 to 30000.")
 
-        self._nodes = [Node(base_url("Each node", url), ssl_context) for url in nodes]
+        self._nodes = [Node(base_url("Each node", url), connections(ssl_context)) for url in nodes]
         self._timeout_ms = timeout_ms
 
     async def ask(self, path: str, headers: Mapping[str, str], is_expected: Callable[[Reply], bool]) -> Reply | None:
@@ -91,19 +95,14 @@ class Pool:
         return min(self._nodes, key=lambda node: (node.is_avoided, tried.count(node), node.pending, node.last_used))
 
     async def _attempt(self, node: Node, path: str, headers: Mapping[str, str]) -> Reply | None:
-        connections = node.connections()
-        node.last_used = monotonic()
-        node.pending += 1
+        with_timeout = {**headers, "x-quorate-timeout-ms": str(self._timeout_ms)}
 
         try:
-            async with asyncio.timeout(self._timeout_ms / 1000):
-                return await connections.get(path, {**headers, "x-quorate-timeout-ms": str(self._timeout_ms)})
+            return await node.get(path, with_timeout, self._timeout_ms / 1000)
         except httpx2.ConnectError as error:
             node.mark_failed(str(error))
         except (httpx2.TransportError, OSError) as error:
             # The text of a protocol error can quote a header.
             node.mark_failed(type(error).__name__)
-        finally:
-            node.pending -= 1
 
         return None
