@@ -1,82 +1,141 @@
-"""Keeps one token for each grant, and renews it with one request at a time."""
+"""Keeps one token for each grant, and renews it with one request at a time.
+
+Each request has its own thread, so the cache belongs to no event loop.
+"""
 
 import asyncio
+import os
 from collections import OrderedDict
+from concurrent.futures import Future
+from threading import Lock, Thread
 from time import monotonic
 
-from ._token_endpoint import Grant, TokenEndpoint, TokenError
+from ._token_endpoint import TIMEOUT_SECONDS, Grant, TokenEndpoint, TokenError
 
 MAX_TOKENS = 1000
 # Fractions of a token's lifetime.
 RENEW_AFTER = 0.75
 USE_UNTIL = 0.95
 PAUSE_AFTER_FAILURE_SECONDS = 1
+OUTDATED_AFTER_SECONDS = 5
+
+# An error is a result, because a shared exception would collect the tracebacks of all callers.
+Renewal = Future[str | TokenError]
 
 
 class CachedToken:
     def __init__(self, endpoint: TokenEndpoint, grant: Grant):
         self._endpoint = endpoint
         self._grant = grant
+        self._lock = Lock()
 
         self._value = ""
+        self._requested_at = 0.0
         self._renew_at = 0.0
         self._usable_until = 0.0
 
         # The latest request. Callers share its result while it is in flight, and for a moment after it has failed.
-        self._renewal: asyncio.Task[str | TokenError] | None = None
+        self._renewal: Renewal | None = None
         self._next_request_at = 0.0
 
     async def get(self) -> str:
-        """Waits only if there is no usable token, so a short outage of the issuer delays nothing."""
-        now = monotonic()
-        is_due = now >= self._renew_at and now >= self._next_request_at
+        current = self._current()
+        if isinstance(current, str):
+            return current
 
-        if self._renewal is None or (is_due and self._renewal.done()):
-            self._renewal = asyncio.create_task(self._renew(now))
+        try:
+            async with asyncio.timeout(TIMEOUT_SECONDS):
+                return unwrap(await asyncio.wrap_future(current))
+        except TimeoutError:
+            raise self._endpoint.unavailable("timeout") from None
 
-        if now < self._usable_until:
-            return self._value
+    def get_blocking(self) -> str:
+        current = self._current()
+        if isinstance(current, str):
+            return current
 
-        # If this caller is cancelled, the request goes on for the others.
-        result = await asyncio.shield(self._renewal)
-        if isinstance(result, TokenError):
-            # A shared exception would collect the tracebacks of all callers.
-            raise TokenError(result.code, result.description)
-
-        return result
+        try:
+            return unwrap(current.result(TIMEOUT_SECONDS))
+        except TimeoutError:
+            raise self._endpoint.unavailable("timeout") from None
 
     def discard(self, rejected: str) -> None:
         """Discards a token that an API has rejected, unless it has been replaced since."""
-        if rejected == self._value:
-            self._renew_at = 0
-            self._usable_until = 0
+        with self._lock:
+            if rejected == self._value:
+                self._renew_at = 0
+                self._usable_until = 0
 
-    async def _renew(self, start: float) -> str | TokenError:
-        """Returns its error, because there may be no caller that waits for it."""
+    def discard_if_outdated(self, insufficient: str) -> None:
+        """A scope may have been granted since. If not, the issuer must not get a request for each call."""
+        if monotonic() >= self._requested_at + OUTDATED_AFTER_SECONDS:
+            self.discard(insufficient)
+
+    def _current(self) -> str | Renewal:
+        """A caller waits only if there is no usable token, so a short outage of the issuer delays nothing."""
+        with self._lock:
+            now = monotonic()
+            is_due = now >= self._renew_at and now >= self._next_request_at
+
+            if self._renewal is None or (is_due and self._renewal.done()):
+                self._renewal = self._start_renewal(now)
+
+            return self._value if now < self._usable_until else self._renewal
+
+    def _start_renewal(self, now: float) -> Renewal:
+        renewal = Renewal()
+        # No caller can cancel a running future, so the request goes on for the others.
+        renewal.set_running_or_notify_cancel()
+
+        Thread(target=self._renew, args=(renewal, now), name="quorate-token", daemon=True).start()
+        return renewal
+
+    def _renew(self, renewal: Renewal, start: float) -> None:
         try:
-            token = await self._endpoint.request(self._grant)
+            token = self._endpoint.request(self._grant)
         except TokenError as error:
-            self._next_request_at = monotonic() + PAUSE_AFTER_FAILURE_SECONDS
-            return error
+            with self._lock:
+                self._next_request_at = monotonic() + PAUSE_AFTER_FAILURE_SECONDS
+                renewal.set_result(error)
+            return
 
-        self._value = token.value
-        self._renew_at = start + token.lifetime_seconds * RENEW_AFTER
-        self._usable_until = start + token.lifetime_seconds * USE_UNTIL
-        return token.value
+        with self._lock:
+            self._value = token.value
+            self._requested_at = start
+            self._renew_at = start + token.lifetime_seconds * RENEW_AFTER
+            self._usable_until = start + token.lifetime_seconds * USE_UNTIL
+            renewal.set_result(token.value)
+
+
+def unwrap(result: str | TokenError) -> str:
+    if isinstance(result, TokenError):
+        raise TokenError(result.code, result.description)
+
+    return result
 
 
 class TokenCache:
     def __init__(self, endpoint: TokenEndpoint):
         self._endpoint = endpoint
+        self._reset()
+
+    def _reset(self) -> None:
+        self._lock = Lock()
         # The least recently used is the first.
         self._entries: OrderedDict[Grant, CachedToken] = OrderedDict()
+        self._process = os.getpid()
 
     def entry(self, grant: Grant) -> CachedToken:
         """An exchanged token ends with its subject token, so the key is that token, not its user."""
-        entry = self._entries.pop(grant, None) or CachedToken(self._endpoint, grant)
-        self._entries[grant] = entry
+        # A forked worker lacks the threads that would finish the pending renewals.
+        if self._process != os.getpid():
+            self._reset()
 
-        if len(self._entries) > MAX_TOKENS:
-            self._entries.popitem(last=False)
+        with self._lock:
+            entry = self._entries.pop(grant, None) or CachedToken(self._endpoint, grant)
+            self._entries[grant] = entry
+
+            if len(self._entries) > MAX_TOKENS:
+                self._entries.popitem(last=False)
 
         return entry

@@ -1,16 +1,20 @@
-"""Requests tokens with Authlib."""
+"""Requests tokens with Authlib, and retries while the issuer is unavailable."""
 
-import asyncio
 from dataclasses import dataclass, field
 from pathlib import Path
 from ssl import SSLContext
+from time import monotonic, sleep
 from typing import Any
 
 import httpx2
 from authlib.integrations.base_client import OAuthError
-from authlib.integrations.httpx_client import AsyncOAuth2Client
+from authlib.integrations.httpx_client import OAuth2Client
+
+from ._connections import require_time_left
 
 TIMEOUT_SECONDS = 10
+MAX_ATTEMPTS = 6
+FIRST_WAIT_SECONDS = 0.25
 TOKEN_EXCHANGE = "urn:ietf:params:oauth:grant-type:token-exchange"
 ACCESS_TOKEN = "urn:ietf:params:oauth:token-type:access_token"
 JWT_ASSERTION = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
@@ -48,6 +52,13 @@ class Token:
     lifetime_seconds: float
 
 
+@dataclass(frozen=True)
+class Failure:
+    reason: str
+    is_transient: bool
+    retry_after: str = ""
+
+
 @dataclass(frozen=True, repr=False)
 class TokenEndpoint:
     issuer: str
@@ -56,40 +67,65 @@ class TokenEndpoint:
     workload_token_file: str | Path | None
     ssl_context: SSLContext
 
-    async def request(self, grant: Grant) -> Token:
+    def request(self, grant: Grant) -> Token:
+        deadline = monotonic() + TIMEOUT_SECONDS
+
+        for attempt in range(1, MAX_ATTEMPTS + 1):
+            outcome = self._attempt(grant, deadline)
+            if isinstance(outcome, Token):
+                return outcome
+
+            reason = outcome.reason
+            backoff = FIRST_WAIT_SECONDS * 2 ** (attempt - 1)
+            wait = float(outcome.retry_after) if outcome.retry_after.isdecimal() else backoff
+            if not outcome.is_transient or attempt == MAX_ATTEMPTS or monotonic() + wait >= deadline:
+                break
+
+            sleep(wait)
+
+        raise self.unavailable(reason)
+
+    def unavailable(self, reason: str) -> TokenError:
+        return TokenError("unavailable", f"{self.issuer} returned no token ({reason}). Check the URL, or try again.")
+
+    def _attempt(self, grant: Grant, deadline: float) -> Token | Failure:
         """The libraries' errors hold the request with its credentials, so none becomes a cause."""
         try:
-            async with asyncio.timeout(TIMEOUT_SECONDS):
-                return await self._send(grant)
+            return self._send(grant, require_time_left(deadline))
+        except TokenError:
+            raise
         except OAuthError as error:
             raise TokenError(str(error.error), error.description or "The token request was rejected.") from None
         except httpx2.HTTPStatusError as error:
-            reason = str(error.response.status_code)
-        except (httpx2.HTTPError, OSError, KeyError, TypeError, ValueError) as error:
-            reason = type(error).__name__
+            status = error.response.status_code
+            is_transient = status == 429 or status >= 500
+            return Failure(str(status), is_transient, error.response.headers.get("Retry-After", ""))
+        except (httpx2.HTTPError, OSError) as error:
+            return Failure(type(error).__name__, is_transient=True)
+        except Exception as error:
+            # Authlib raises many types for a body that is not a token response.
+            return Failure(type(error).__name__, is_transient=False)
 
-        raise TokenError("unavailable", f"{self.issuer} returned no token ({reason}). Check the URL, or try again.")
-
-    async def _send(self, grant: Grant) -> Token:
-        assertion = await self._client_assertion()
+    def _send(self, grant: Grant, timeout: float) -> Token:
+        assertion = self._client_assertion()
         parameters: dict[str, Any] = {**grant.parameters(), **assertion}
 
         # Authlib's client holds one token, so concurrent grants cannot share it.
-        client = AsyncOAuth2Client(self.client_id, self.secret, verify=self.ssl_context, trust_env=False, timeout=None)
+        client = OAuth2Client(self.client_id, self.secret, verify=self.ssl_context, trust_env=False, timeout=timeout)
         client.register_compliance_hook("access_token_response", raise_if_rate_limited)
 
-        async with client:
-            token = await client.fetch_token(f"{self.issuer}/access_token", **parameters)
+        with client:
+            token = client.fetch_token(f"{self.issuer}/access_token", **parameters)
 
         return Token(token["access_token"], float(token.get("expires_in", 0)))
 
-    async def _client_assertion(self) -> dict[str, str]:
+    def _client_assertion(self) -> dict[str, str]:
         """The platform replaces the file before its token expires, so it is read for each request."""
         if not self.workload_token_file:
             return {}
 
         try:
-            assertion = await asyncio.to_thread(Path(self.workload_token_file).read_text, "utf-8")
+            assertion = Path(self.workload_token_file).read_text("utf-8")
         except OSError as error:
             description = f"The workload token cannot be read ({error.strerror}). Check workload_token_file."
             raise TokenError("unavailable", description) from None

@@ -1,8 +1,7 @@
 """Sends requests to an API with a token for it."""
 
 import re
-from collections.abc import AsyncGenerator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Sequence
 from http.cookiejar import CookieJar, DefaultCookiePolicy
 from pathlib import Path
 from ssl import SSLContext
@@ -11,86 +10,81 @@ from urllib.parse import unquote
 
 import httpx2
 
+from ._auth import BearerAuth
 from ._caller import Caller
 from ._settings import api_name, base_url
 from ._token_cache import TokenCache
-from ._token_endpoint import Grant, TokenEndpoint, TokenError
+from ._token_endpoint import Grant, TokenEndpoint
+from ._transport import PerLoopTransport
 
 # Longer than the API's check takes while a node fails.
 TIMEOUT_SECONDS = 30
 DOT_SEGMENT = re.compile(r"(^|[/\\])\.{1,2}($|[/\\;])")
 
 
-@dataclass(frozen=True)
-class BearerAuth(httpx2.Auth):
-    cache: TokenCache
-    url: httpx2.URL
-    grant: Grant
+class WithBearer:
+    """What both clients have in common."""
 
-    async def token(self) -> str:
-        return await self.cache.entry(self.grant).get()
+    _bearer: BearerAuth
 
-    async def async_auth_flow(self, request: httpx2.Request) -> AsyncGenerator[httpx2.Request, httpx2.Response]:
-        if request.url.origin != self.url.origin:
-            raise ValueError(f"This token is only for {self.url}. Use another client for that URL.")
+    def discard(self, token: str) -> None:
+        """Reports that the API has rejected this token, so that the next call gets a new one."""
+        self._bearer.discard(token)
 
-        # The first request consumes a stream or a file.
-        attempts = 2 if isinstance(request.stream, httpx2.ByteStream) else 1
-        entry = self.cache.entry(self.grant)
-
-        for _ in range(attempts):
-            token = await entry.get()
-            request.headers["Authorization"] = f"Bearer {token}"
-
-            response = yield request
-            # After a redirect, the API has accepted the request, so it must not get it again.
-            if response.status_code != 401 or response.request is not request:
-                return
-
-            entry.discard(token)
+    def on_behalf_of(self, caller: Caller | None) -> BearerAuth:
+        """Returns the `auth` for a request that exchanges the caller's token."""
+        return self._bearer.on_behalf_of(caller)
 
 
-class ApiClient(httpx2.AsyncClient):
-    """An HTTP client that sends a token, and retries once after a 401. `TokenSource.api` creates it."""
+class ApiClient(httpx2.AsyncClient, WithBearer):
+    """An HTTP client with a `BearerAuth`, for any event loop. `TokenSource.api` creates it."""
 
     def __init__(self, auth: BearerAuth, ssl_context: SSLContext):
-        # One client serves all users, so it must not send one user's cookie for the next.
-        no_cookies = CookieJar(DefaultCookiePolicy(allowed_domains=[]))
+        transport = PerLoopTransport(lambda: httpx2.AsyncHTTPTransport(verify=ssl_context))
 
-        super().__init__(
-            base_url=auth.url,
-            auth=auth,
-            cookies=no_cookies,
-            verify=ssl_context,
-            timeout=TIMEOUT_SECONDS,
-            trust_env=False,
-        )
+        super().__init__(transport=transport, **client_options(auth))
         self._bearer = auth
 
     def build_request(self, method: str, url: httpx2.URL | str, **options: Any) -> httpx2.Request:
-        """Rejects dot segments before they are resolved: they would send the token to another route."""
-        path = re.split(r"[?#]", str(url))[0]
-        if DOT_SEGMENT.search(unquote(path)):
-            raise ValueError('The path has a dot segment. Encode its parameters, and reject "." and "..".')
-
+        reject_dot_segments(url)
         return super().build_request(method, url, **options)
 
     async def token(self) -> str:
         """Returns the service's current token, for another HTTP or gRPC client."""
         return await self._bearer.token()
 
-    def on_behalf_of(self, caller: Caller | None) -> BearerAuth:
-        """Returns the `auth` for a request that exchanges the caller's token."""
-        # The service's own token must not stand in for an anonymous caller.
-        if caller is None:
-            raise TokenError("no_caller", "The request has no caller. Require a token for its route.")
 
-        grant = Grant(self._bearer.grant.scope, caller.token.reveal())
-        return replace(self._bearer, grant=grant)
+class SyncApiClient(httpx2.Client, WithBearer):
+    """An HTTP client with a `BearerAuth`, for any thread. `TokenSource.sync_api` creates it."""
+
+    def __init__(self, auth: BearerAuth, ssl_context: SSLContext):
+        super().__init__(verify=ssl_context, **client_options(auth))
+        self._bearer = auth
+
+    def build_request(self, method: str, url: httpx2.URL | str, **options: Any) -> httpx2.Request:
+        reject_dot_segments(url)
+        return super().build_request(method, url, **options)
+
+    def token(self) -> str:
+        """Returns the service's current token, for another HTTP or gRPC client."""
+        return self._bearer.sync_token()
+
+
+def client_options(auth: BearerAuth) -> dict[str, Any]:
+    # One client serves all users, so it must not send one user's cookie for the next.
+    no_cookies = CookieJar(DefaultCookiePolicy(allowed_domains=[]))
+    return {"base_url": auth.url, "auth": auth, "cookies": no_cookies, "timeout": TIMEOUT_SECONDS, "trust_env": False}
+
+
+def reject_dot_segments(url: httpx2.URL | str) -> None:
+    """Rejects dot segments before they are resolved: they would send the token to another route."""
+    path = re.split(r"[?#]", str(url))[0]
+    if DOT_SEGMENT.search(unquote(path)):
+        raise ValueError('The path has a dot segment. Encode its parameters, and reject "." and "..".')
 
 
 class TokenSource:
-    """A source of cached tokens for one client. Create it once, and use it in one event loop.
+    """A source of cached tokens for one client. Create it once, and use it in any thread or event loop.
 
     Args:
         issuer: The realm's issuer URL, such as `https://login.example.com/am/oauth2`.
@@ -120,9 +114,16 @@ class TokenSource:
 
     def api(self, name: str, url: str, scopes: Sequence[str] = (".default",)) -> ApiClient:
         """Returns a client for the API at `url`. Without `scopes`, its tokens have all that are allowed."""
+        return ApiClient(self.auth(name, url, scopes), self._ssl_context)
+
+    def sync_api(self, name: str, url: str, scopes: Sequence[str] = (".default",)) -> SyncApiClient:
+        """Like `api`, but the client is synchronous."""
+        return SyncApiClient(self.auth(name, url, scopes), self._ssl_context)
+
+    def auth(self, name: str, url: str, scopes: Sequence[str] = (".default",)) -> BearerAuth:
+        """Like `api`, but returns the `auth` for your own `httpx2.Client` or `httpx2.AsyncClient`."""
         if isinstance(scopes, str) or not scopes:
             raise ValueError("List at least one scope, or omit scopes to get all that are allowed.")
 
         grant = Grant(" ".join(f"api://{api_name(name)}/{scope}" for scope in sorted(scopes)))
-        auth = BearerAuth(self._cache, httpx2.URL(base_url("The API's URL", url)), grant)
-        return ApiClient(auth, self._ssl_context)
+        return BearerAuth(self._cache, httpx2.URL(base_url("The API's URL", url)), grant)

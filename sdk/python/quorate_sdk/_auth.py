@@ -1,0 +1,90 @@
+"""Adds a token to the requests of a synchronous or asynchronous client."""
+
+import re
+from collections.abc import AsyncGenerator, Generator
+from dataclasses import dataclass, replace
+from typing import Self
+
+import httpx2
+
+from ._caller import Caller
+from ._token_cache import TokenCache
+from ._token_endpoint import Grant, TokenError
+
+# Quoted values are matched whole, so that text inside them is not read as a parameter.
+CHALLENGE_PARAMETER = re.compile(r'(?<![\w-])([\w-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,"]*))')
+
+
+@dataclass(frozen=True)
+class BearerAuth(httpx2.Auth):
+    """Sends a token, and retries once after the challenge `invalid_token`. `TokenSource.auth` creates it."""
+
+    cache: TokenCache
+    url: httpx2.URL
+    grant: Grant
+
+    async def token(self) -> str:
+        """Returns the current token, for another HTTP or gRPC client."""
+        return await self.cache.entry(self.grant).get()
+
+    def sync_token(self) -> str:
+        return self.cache.entry(self.grant).get_blocking()
+
+    def discard(self, token: str) -> None:
+        """Reports that the API has rejected this token, so that the next call gets a new one."""
+        self.cache.entry(self.grant).discard(token)
+
+    def on_behalf_of(self, caller: Caller | None) -> Self:
+        """Returns the `auth` for a request that exchanges the caller's token."""
+        # The service's own token must not stand in for an anonymous caller.
+        if caller is None:
+            raise TokenError("no_caller", "The request has no caller. Require a token for its route.")
+
+        return replace(self, grant=Grant(self.grant.scope, caller.token.reveal()))
+
+    def sync_auth_flow(self, request: httpx2.Request) -> Generator[httpx2.Request, httpx2.Response, None]:
+        for _ in self._attempts(request):
+            token = self.sync_token()
+            request.headers["Authorization"] = f"Bearer {token}"
+
+            response = yield request
+            if not self._handle_challenge(request, response, token):
+                return
+
+    async def async_auth_flow(self, request: httpx2.Request) -> AsyncGenerator[httpx2.Request, httpx2.Response]:
+        for _ in self._attempts(request):
+            token = await self.token()
+            request.headers["Authorization"] = f"Bearer {token}"
+
+            response = yield request
+            if not self._handle_challenge(request, response, token):
+                return
+
+    def _attempts(self, request: httpx2.Request) -> range:
+        if request.url.origin != self.url.origin:
+            raise ValueError(f"This token is only for {self.url}. Use another client for that URL.")
+
+        # The first request consumes a stream or a file.
+        return range(2 if isinstance(request.stream, httpx2.ByteStream) else 1)
+
+    def _handle_challenge(self, request: httpx2.Request, response: httpx2.Response, token: str) -> bool:
+        """Discards a token that cannot work, and returns whether to send the request again."""
+        # After a redirect, the API has accepted the request, so it must not get it again.
+        if response.request is not request:
+            return False
+
+        if has_challenge(response, 403, "insufficient_scope"):
+            self.cache.entry(self.grant).discard_if_outdated(token)
+
+        # Any other 401 can come from a handler that has run.
+        if not has_challenge(response, 401, "invalid_token"):
+            return False
+
+        self.discard(token)
+        return True
+
+
+def has_challenge(response: httpx2.Response, status: int, error: str) -> bool:
+    parameters = CHALLENGE_PARAMETER.findall(response.headers.get("WWW-Authenticate", ""))
+    errors = [quoted or plain for name, quoted, plain in parameters if name.lower() == "error"]
+    return response.status_code == status and error in errors
