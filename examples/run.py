@@ -171,10 +171,9 @@ class Shop:
             time.sleep(0.1)
 
     def is_ready(self, name: str) -> bool:
-        """The shop's services reject this request, which shows that they work."""
         with suppress(OSError), closing(HTTPConnection(self.address(name), timeout=10)) as connection:
-            connection.request("GET", "/readyz")
-            return connection.getresponse().status < 500
+            connection.request("GET", "/readyz" if name == "quorate" else "/livez")
+            return connection.getresponse().status == 200
 
         return False
 

@@ -15,7 +15,7 @@ tokens = TokenSource(ISSUER, "orders", secret=os.environ["CLIENT_SECRET"])
 stock = tokens.api("stock", os.environ["STOCK_URL"])
 
 app = FastAPI()
-app.add_middleware(Protect, api="orders", nodes=[ISSUER])
+app.add_middleware(Protect, api="orders", nodes=[ISSUER], probe_paths=["/livez"])
 
 Reservation = dict[str, str]
 reservations: defaultdict[str, list[Reservation]] = defaultdict(list)
@@ -23,6 +23,11 @@ reservations: defaultdict[str, list[Reservation]] = defaultdict(list)
 
 class Order(BaseModel):
     item: str
+
+
+@app.get("/livez")
+async def probe() -> str:
+    return "alive"
 
 
 # The route in shop.yaml has already compared `user` with the caller.
@@ -51,4 +56,5 @@ async def report_token_error(_request: Request, error: TokenError) -> JSONRespon
     return JSONResponse({"detail": f"orders got no token for stock: {error.code}"}, 502)
 
 
-uvicorn.run(app, host="127.0.0.1", port=int(os.environ["PORT"]))
+if __name__ == "__main__":
+    uvicorn.run(app, host="127.0.0.1", port=int(os.environ["PORT"]))

@@ -6,7 +6,9 @@ const { ISSUER = '', PORT } = process.env;
 const counts = new Map(Object.entries({ apples: 12, pears: 3 }));
 
 const app = express();
-app.use(protect({ api: 'stock', nodes: [ISSUER] }));
+app.use(protect({ api: 'stock', nodes: [ISSUER], probePaths: ['/livez'] }));
+
+app.get('/livez', (_request, response) => response.end());
 
 app.get('/items', (_request, response) => {
   response.json(Object.fromEntries(counts));
@@ -24,4 +26,4 @@ app.post('/reservations', express.json(), ({ body, caller }, response) => {
   response.status(201).json({ item, reservedFor: caller?.subject, reservedBy: caller?.client });
 });
 
-app.listen(Number(PORT), '127.0.0.1');
+export const server = app.listen(Number(PORT), '127.0.0.1');

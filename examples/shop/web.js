@@ -32,6 +32,7 @@ async function show(response, result) {
 }
 
 const app = express();
+app.get('/livez', (_request, response) => response.end());
 app.use(await requireLogin({ ...client, origin: `http://127.0.0.1:${PORT}`, scope: 'openid api://orders/order' }));
 
 app.get('/', (_request, response) => response.send(PAGE));
