@@ -3,16 +3,14 @@
 import json
 import select
 import subprocess
-import sys
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from tests.harness.node import TIMEOUT_SECONDS, environment
 
+from .registry import CALLERS
 from .service import unusable_proxy
-
-CALLERS = {"node": ["node", "caller.js"], "python": [sys.executable, "caller.py"]}
 
 
 @dataclass(frozen=True)
@@ -22,6 +20,7 @@ class Result:
     code: str | None = None
     # All that a log would show.
     error: str = ""
+    token: str | None = None
 
 
 class Driver:
@@ -53,14 +52,23 @@ class Driver:
         failure = self.command("configure", {"issuer": issuer, "clientId": "orders", **credentials})
         return Result(**(failure or {}))
 
+    def with_defaults(self, call: dict[str, object]) -> dict[str, object]:
+        return {"api": "stock", "url": self.api_url, "target": "/items", **call}
+
     def start(self, **call: object) -> int:
-        return int(self.command("start", {"api": "stock", "url": self.api_url, "target": "/items", **call}))
+        return int(self.command("start", self.with_defaults(call)))
 
     def finish(self, number: int) -> Result:
         return Result(**self.command("finish", number))
 
     def call(self, **call: object) -> Result:
         return self.finish(self.start(**call))
+
+    def token(self, **call: object) -> Result:
+        return Result(**self.command("token", self.with_defaults(call)))
+
+    def discard(self, **call: object) -> None:
+        assert self.command("discard", self.with_defaults(call)) is None
 
     def cancel(self, number: int) -> None:
         self.command("cancel", number)

@@ -4,11 +4,11 @@ import json
 import threading
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from email.message import Message
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from ssl import SSLContext
-from typing import Literal
+from typing import Literal, Self
 from urllib.parse import parse_qsl
 
 from tests.harness.node import TIMEOUT_SECONDS, free_ports
@@ -21,6 +21,14 @@ class Reply:
     body: object = None
     # `hang` waits for `release` before the headers, and `stall` before the body.
     fault: Literal["close", "hang", "stall"] | None = None
+
+    def held(self) -> Self:
+        """Returns this reply, to be sent only after `release`."""
+        return replace(self, fault="hang")
+
+
+PERMIT = Reply(200, {"X-Auth-Api": "stock", "X-Auth-Subject": "orders", "X-Auth-Client": "orders"})
+DENIAL = Reply(401, {"WWW-Authenticate": "Bearer"})
 
 
 @dataclass(frozen=True)

@@ -12,11 +12,7 @@ NPM_OPTIONS = ["--omit=dev", "--prefer-offline", "--ignore-scripts", "--no-audit
 
 def install_packages(directory: Path) -> Path:
     """Creates and returns `directory`. Programs in it import the installed packages."""
-    shutil.copytree(Path(__file__).with_name("programs"), directory)
-
-    # The example's lock file pins Express and the package's dependency.
-    for name in ("package.json", "package-lock.json"):
-        shutil.copy(ROOT / "examples/shop" / name, directory)
+    shutil.copytree(Path(__file__).with_name("programs"), directory, ignore=shutil.ignore_patterns("node_modules"))
 
     archive = run(["npm", "pack", "--silent", ROOT / "sdk/node"], directory).strip()
     run(["npm", "install", *NPM_OPTIONS, f"./{archive}"], directory)

@@ -2,6 +2,7 @@
 
 from base64 import b64encode
 from dataclasses import dataclass
+from typing import Any
 from urllib.parse import quote
 
 from tests.harness.node import Node
@@ -27,9 +28,16 @@ class Realm:
         assert status in (200, 201), response
 
     def token(self, scope: str) -> str:
+        response = self.post_as_client("access_token", {"grant_type": "client_credentials", "scope": scope})
+        return str(response["access_token"])
+
+    def revoke(self, token: str) -> None:
+        self.post_as_client("token/revoke", {"token": token})
+
+    def post_as_client(self, endpoint: str, form: dict[str, str]) -> Any:
         credentials = b64encode(f"orders:{quote(SECRET, safe='')}".encode()).decode()
         headers = {"Authorization": f"Basic {credentials}"}
-        form = {"grant_type": "client_credentials", "scope": scope}
 
-        _, response = self.node.request("POST", "/am/oauth2/access_token", headers, form=form)
-        return str(response["access_token"])
+        status, response = self.node.request("POST", f"/am/oauth2/{endpoint}", headers, form=form)
+        assert status == 200, response
+        return response

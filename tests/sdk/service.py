@@ -1,20 +1,22 @@
 """Runs a service with the middleware, in the shape of a gateway, so that the checks of gateways apply to it."""
 
 import json
+import signal
 import subprocess
-import sys
 from collections.abc import Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Self
 
 from tests.gateways.expectations import wait_until
 from tests.gateways.gateway import Gateway, Headers, Response
-from tests.harness.node import environment, free_ports
+from tests.harness.node import TIMEOUT_SECONDS, environment, free_ports
 
 from .packages import install_packages
+from .registry import SERVICES
 
-COMMANDS = {"express": ["node", "express-service.js"], "asgi": [sys.executable, "asgi_service.py"]}
+# These services have further settings and handlers, for the tests of gateways and test_middleware.py.
+FRAMEWORKS = ("express", "asgi")
 # For tests that count attempts, and must not get another one from a slow machine.
 LONG_TIMEOUT_MS = 30_000
 HANDSHAKE = [("Sec-WebSocket-Key", "MDEyMzQ1Njc4OWFiY2RlZg=="), ("Sec-WebSocket-Version", "13")]
@@ -36,11 +38,14 @@ class Service(Gateway):
         self.log = packages / f"{name}-{self.port}.log"
 
         nodes = [f"http://127.0.0.1:{port}/am/oauth2" for port in node_ports]
-        command = [*COMMANDS[name], json.dumps({"port": self.port, "nodes": nodes, "api": "stock", **settings})]
+        command = [*self.command(), json.dumps({"port": self.port, "nodes": nodes, "api": "stock", **settings})]
         variables = environment(unusable_proxy())
 
         with self.log.open("wb") as log:
             self.process = subprocess.Popen(command, cwd=packages, env=variables, stdout=log, stderr=log)
+
+    def command(self) -> Sequence[str]:
+        return SERVICES[self.name]
 
     def __enter__(self) -> Self:
         try:
@@ -50,6 +55,15 @@ class Service(Gateway):
             self.stop()
             raise
         return self
+
+    def stop(self) -> None:
+        # A killed gunicorn would leave its worker running.
+        if self.name == "wsgi":
+            self.process.send_signal(signal.SIGQUIT)
+            with suppress(subprocess.TimeoutExpired):
+                self.process.wait(TIMEOUT_SECONDS)
+
+        super().stop()
 
     def send(self, method: str, target: str, headers: Headers = (), body: bytes | None = None) -> Response:
         """Completes a WebSocket handshake, because a real server receives it."""
@@ -63,4 +77,4 @@ def start_services(stack: ExitStack, directory: Path, node_ports: Sequence[int],
     """Starts one service with each middleware."""
     packages = install_packages(directory / "packages")
     stream = f"http://127.0.0.1:{sample_port}/items/stream"
-    return [stack.enter_context(Service(name, packages, node_ports, stream=stream)) for name in COMMANDS]
+    return [stack.enter_context(Service(name, packages, node_ports, stream=stream)) for name in FRAMEWORKS]

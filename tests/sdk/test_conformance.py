@@ -1,9 +1,7 @@
 """Runs sdk/conformance/cases.json against each middleware, as docs/reference/check.md describes."""
 
 import json
-from collections.abc import Iterator
 from operator import itemgetter
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,30 +12,13 @@ from tests.gateways.gateway import Response
 from .mock_server import MockServer, Reply, mock_server
 from .packages import ROOT
 from .realm import CONFORMANCE, Realm
-from .service import LONG_TIMEOUT_MS, Service
+from .registry import Installed
+from .service import Service
 
 Case = dict[str, Any]
 CASES: dict[str, list[Case]] = json.loads((CONFORMANCE / "cases.json").read_text("utf-8"))
 TIMEOUT_CASES = [case for case in CASES["nodes"] if case["replies"][0].get("fault") in ("hang", "stall")]
 IMMEDIATE_CASES = [case for case in CASES["nodes"] if case not in TIMEOUT_CASES]
-
-
-@pytest.fixture(scope="module")
-def service(framework: str, packages: Path, realm: Realm) -> Iterator[Service]:
-    with Service(framework, packages, [realm.node.port], timeoutMs=LONG_TIMEOUT_MS) as started:
-        yield started
-
-
-@pytest.fixture(scope="module")
-def mock() -> Iterator[MockServer]:
-    with mock_server() as started:
-        yield started
-
-
-@pytest.fixture(scope="module")
-def service_with_mock(framework: str, packages: Path, mock: MockServer) -> Iterator[Service]:
-    with Service(framework, packages, [mock.server_port], timeoutMs=LONG_TIMEOUT_MS) as started:
-        yield started
 
 
 def expect_result(case: Case, response: Response) -> None:
@@ -71,10 +52,10 @@ def test_node(case: Case, service_with_mock: Service, mock: MockServer) -> None:
     expect_attempts(case, service_with_mock, mock)
 
 
-def test_node_that_exceeds_the_default_timeout(framework: str, packages: Path) -> None:
+def test_node_that_exceeds_the_default_timeout(service_name: str, installed: Installed) -> None:
     assert TIMEOUT_CASES
 
-    with mock_server() as mock, Service(framework, packages, [mock.server_port]) as service:
+    with mock_server() as mock, Service(service_name, installed(service_name), [mock.server_port]) as service:
         # The first check loads modules, which could take a slow machine longer than one attempt.
         service.send("GET", "/items/7")
 

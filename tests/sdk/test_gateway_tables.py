@@ -22,7 +22,7 @@ from tests.harness.node import Node
 from tests.harness.seed import seeds
 
 from .realm import PASSWORD
-from .service import COMMANDS, LONG_TIMEOUT_MS, Service
+from .service import FRAMEWORKS, LONG_TIMEOUT_MS, Service
 
 ROUTE_TABLES = 5
 
@@ -60,7 +60,7 @@ def test_the_middleware_passes_the_tests_of_headers_and_retries(framework: str, 
 def test_the_middleware_passes_the_tests_of_timeouts(packages: Path) -> None:
     # Side by side, because they mostly wait.
     with ThreadPoolExecutor() as pool:
-        list(pool.map(lambda framework: run_tests(TIMEOUT_TESTS, framework, packages), COMMANDS))
+        list(pool.map(lambda framework: run_tests(TIMEOUT_TESTS, framework, packages), FRAMEWORKS))
 
 
 def wait_for_all_nodes(service: Service, script: Script) -> None:

@@ -11,12 +11,10 @@ import pytest
 from tests.gateways.expectations import bearer, expect, wait_until
 from tests.harness.node import run
 
-from .mock_server import MockServer, Reply, mock_server
+from .mock_server import DENIAL, PERMIT, MockServer, Reply, mock_server
 from .service import LONG_TIMEOUT_MS, Service
+from .streams import SOCKET, UPGRADE, open_stream
 
-PERMIT = Reply(200, {"X-Auth-Api": "stock", "X-Auth-Subject": "orders", "X-Auth-Client": "orders"})
-DENIAL = Reply(401, {"WWW-Authenticate": "Bearer"})
-UPGRADE = [("Connection", "Upgrade"), ("Upgrade", "websocket")]
 FORWARDED = [("X-Forwarded-Proto", "https"), ("X-Forwarded-For", "192.0.2.1")]
 
 
@@ -189,3 +187,15 @@ def test_outer_middleware_sees_the_caller_and_shared_state_does_not(packages: Pa
     assert seen["route"] == "/items/{item}"
     assert seen["state"] == {"database": "open", "caller": "orders", "item": "7"}
     assert seen["shared"] == ["database"]
+
+
+def test_a_caller_cannot_choose_the_mount_path_of_gunicorn(packages: Path, node: MockServer) -> None:
+    with start("wsgi", packages, node) as service:
+        expect(service.send("GET", "/public/admin", [("SCRIPT_NAME", "/public")]), 400, "a mount path")
+
+
+def test_an_asgi_handler_learns_that_its_websocket_has_ended(packages: Path, node: MockServer) -> None:
+    node.play(PERMIT, DENIAL)
+
+    with start("asgi", packages, node, recheckMs=50) as service, open_stream(service.port, SOCKET, []):
+        wait_until("the handler ends", lambda: "'websocket.disconnect', 'code': 1008" in service.log.read_text())

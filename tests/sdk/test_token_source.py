@@ -1,10 +1,13 @@
 """The token source of each package."""
 
+import json
 import time
 from collections.abc import Iterator
 from contextlib import closing
 from dataclasses import replace
+from operator import itemgetter
 from pathlib import Path
+from typing import Any
 
 import pytest
 from jwcrypto.jwk import JWK
@@ -12,12 +15,17 @@ from jwcrypto.jwt import JWT
 
 from tests.gateways.expectations import wait_until
 
-from .driver import CALLERS, Driver, Result
+from .driver import Driver, Result
 from .mock_server import MockServer, Reply, mock_server
-from .realm import SECRET, Realm
+from .realm import CONFORMANCE, SECRET, Realm
+from .registry import CALLERS, Installed
 
 OK = Result(200)
 MAX_TOKENS = 1000
+MAX_ATTEMPTS = 6
+INVALID_TOKEN = Reply(401, {"WWW-Authenticate": 'Bearer error="invalid_token"'})
+RETRY_AT_ONCE = Reply(503, {"Retry-After": "0"})
+CASES = json.loads((CONFORMANCE / "token-sources.json").read_text("utf-8"))
 
 
 def issued(token: str) -> Reply:
@@ -29,8 +37,8 @@ def tokens_at(api: MockServer) -> str:
 
 
 @pytest.fixture(scope="module", params=CALLERS)
-def program(request: pytest.FixtureRequest, packages: Path) -> Iterator[Driver]:
-    with closing(Driver(request.param, packages)) as started:
+def program(request: pytest.FixtureRequest, installed: Installed) -> Iterator[Driver]:
+    with closing(Driver(request.param, installed(request.param))) as started:
         yield started
 
 
@@ -53,6 +61,34 @@ def driver(program: Driver, issuer: MockServer, api: MockServer) -> Driver:
     program.api_url = f"{api.url}/v1"
     assert program.configure(issuer.url, secret="hidden-secret") == Result()
     return program
+
+
+def run_step(driver: Driver, step: dict[str, Any]) -> None:
+    match step:
+        case {"call": call, "result": expected}:
+            result = driver.call(**call)
+            assert replace(result, error="") == Result(**expected), result.error
+        case {"token": call, "result": expected}:
+            assert driver.token(**call) == Result(**expected)
+        case {"discard": call}:
+            driver.discard(**call)
+        case _:
+            driver.advance(step["advance"])
+
+
+@pytest.mark.parametrize("case", CASES, ids=itemgetter("name"))
+def test_case(case: dict[str, Any], driver: Driver, issuer: MockServer, api: MockServer) -> None:
+    if "issuer" in case:
+        issuer.play(*(issued(reply) if isinstance(reply, str) else Reply(**reply) for reply in case["issuer"]))
+    if "api" in case:
+        api.play(*(Reply(**reply) for reply in case["api"]))
+
+    for step in case["steps"]:
+        run_step(driver, step)
+
+    assert list(tokens_at(api)) == case["sent"]
+    assert len(issuer.requests) == case["tokenRequests"]
+    assert all(request.body == "body" for request in api.requests)
 
 
 def test_each_api_set_of_scopes_and_caller_has_one_token(driver: Driver, issuer: MockServer, api: MockServer) -> None:
@@ -79,7 +115,7 @@ def test_each_api_set_of_scopes_and_caller_has_one_token(driver: Driver, issuer:
 
 def test_no_caller_and_no_scopes_do_not_mean_all_access(driver: Driver, issuer: MockServer) -> None:
     assert driver.call(caller=None).code == "no_caller"
-    assert "at least one scope" in driver.call(scopes=[]).error
+    assert "at least one scope" in driver.call(scopes=[]).error.lower()
     assert not issuer.requests
 
 
@@ -112,7 +148,7 @@ def test_a_token_is_renewed_early_and_nobody_waits(driver: Driver, issuer: MockS
 
 
 def test_an_outage_of_the_issuer_matters_only_after_expiry(driver: Driver, issuer: MockServer) -> None:
-    issuer.play(issued("A"), Reply(503))
+    issuer.play(issued("A"), Reply(503, {"Retry-After": "60"}))
     driver.call()
 
     driver.advance(80)
@@ -129,17 +165,8 @@ def test_an_outage_of_the_issuer_matters_only_after_expiry(driver: Driver, issue
     assert driver.call() == OK
 
 
-@pytest.mark.parametrize(("statuses", "tokens"), [([401, 200], "AB"), ([401, 401], "AB"), ([403], "A"), ([503], "A")])
-def test_only_a_401_is_retried_and_only_once(driver: Driver, api: MockServer, statuses: list[int], tokens: str) -> None:
-    api.play(*map(Reply, statuses))
-
-    assert driver.call() == Result(statuses[-1])
-    assert tokens_at(api) == tokens
-    assert {request.body for request in api.requests} == {"body"}
-
-
 def test_a_late_401_does_not_discard_the_next_token(driver: Driver, api: MockServer) -> None:
-    api.play(Reply(401, fault="hang"), Reply(401), Reply(200))
+    api.play(INVALID_TOKEN.held(), INVALID_TOKEN, Reply(200))
     late = driver.start()
     wait_until("the API has the request", lambda: api.requests)
     driver.call()
@@ -149,16 +176,9 @@ def test_a_late_401_does_not_discard_the_next_token(driver: Driver, api: MockSer
     assert tokens_at(api) == "AABB"
 
 
-def test_a_stream_is_not_sent_again_but_its_token_is_replaced(driver: Driver, api: MockServer) -> None:
-    api.play(Reply(401), Reply(200))
-
-    assert [driver.call(stream=True) for _ in range(2)] == [Result(401), OK]
-    assert tokens_at(api) == "AB"
-
-
 def test_no_credential_reaches_another_origin(driver: Driver, issuer: MockServer, api: MockServer) -> None:
     with mock_server() as other:
-        assert "This token is only for" in driver.call(target=other.url).error
+        assert "token is only for" in driver.call(target=other.url).error.lower()
         driver.call(target=other.url.removeprefix("http:"))
 
         api.play(Reply(307, {"Location": other.url}))
@@ -173,7 +193,7 @@ def test_no_credential_reaches_another_origin(driver: Driver, issuer: MockServer
 def test_a_parameter_cannot_lead_to_another_route(driver: Driver, api: MockServer) -> None:
     for parameter in ("../clients", ".", "..?a", "..#a", "%2e%2E/x", ".%2e", "..%2Fx", "a%5c..", "..\\x", "..;/x"):
         for prefix in ("", "/items/", f"{api.url}/items/"):
-            assert "has a dot segment" in driver.call(target=prefix + parameter).error, prefix + parameter
+            assert "has a dot segment" in driver.call(target=prefix + parameter).error.lower(), prefix + parameter
 
     assert driver.call(target="/items/.\t./clients").error
     assert not api.requests
@@ -203,7 +223,7 @@ def test_a_full_cache_drops_the_least_recently_used(
     # Without the file, these fill the cache without any HTTP request.
     file.unlink()
     for number in range(MAX_TOKENS - 1):
-        assert "workload token cannot be read" in driver.call(caller=f"user{number}").error
+        assert "workload token cannot be read" in driver.call(caller=f"user{number}").error.lower()
 
     file.write_text("workload")
     for caller in ("ada", "bob"):
@@ -224,7 +244,7 @@ def test_a_full_cache_drops_the_least_recently_used(
     ],
 )
 def test_an_error_has_a_code_and_no_credential(driver: Driver, issuer: MockServer, reply: Reply, code: str) -> None:
-    issuer.play(reply)
+    issuer.play(*[RETRY_AT_ONCE] * (MAX_ATTEMPTS - 1), reply)
     result = driver.call(caller="hidden-subject")
 
     assert result.code == code, result.error
@@ -233,11 +253,11 @@ def test_an_error_has_a_code_and_no_credential(driver: Driver, issuer: MockServe
 
 
 def test_invalid_settings_are_rejected_at_once(driver: Driver, issuer: MockServer) -> None:
-    assert "Set either" in driver.configure(issuer.url, secret="").error
-    assert "Set either" in driver.configure(issuer.url, secret="a", workloadTokenFile="b").error
+    assert "set either" in driver.configure(issuer.url, secret="").error.lower()
+    assert "set either" in driver.configure(issuer.url, secret="a", workloadTokenFile="b").error.lower()
 
     error = driver.configure(issuer.url.replace("//", "//orders:hidden@"), secret="a").error
-    assert "without credentials" in error
+    assert "without credentials" in error.lower()
     assert "hidden" not in error
 
 

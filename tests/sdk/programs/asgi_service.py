@@ -1,5 +1,6 @@
 """The counterpart of express-service.js, with FastAPI. It also has the settings `rootPath` and `lifespan`."""
 
+import asyncio
 import json
 import ssl
 import sys
@@ -24,6 +25,8 @@ app.add_middleware(
     timeout_ms=settings.get("timeoutMs", 2000),
     ssl_context=ssl.create_default_context(cadata=settings["ca"]) if "ca" in settings else None,
     keep_proxy_headers=behind_proxy,
+    recheck_ms=settings.get("recheckMs", 10_000),
+    probe_paths=settings.get("probePaths", []),
 )
 
 
@@ -44,6 +47,32 @@ async def stream() -> Response:
                 yield chunk
 
     return StreamingResponse(events())
+
+
+@app.get("/items/events")
+async def idle_events() -> Response:
+    async def chunks() -> AsyncIterator[str]:
+        yield "data: open\n\n"
+        await asyncio.Event().wait()
+
+    return StreamingResponse(chunks(), media_type="text/event-stream")
+
+
+@app.get("/items/download")
+async def download() -> Response:
+    async def chunks() -> AsyncIterator[str]:
+        yield "a"
+        await asyncio.sleep(0.5)
+        yield "b"
+
+    return StreamingResponse(chunks(), media_type="text/plain")
+
+
+@app.websocket("/items/socket")
+@app.websocket("/browser")
+async def idle_socket(socket: WebSocket) -> None:
+    await socket.accept(next(iter(socket.scope["subprotocols"]), None))
+    print("the handler got", await socket.receive(), flush=True)
 
 
 @app.websocket("/{path:path}")
@@ -77,6 +106,7 @@ uvicorn.run(
     host="127.0.0.1",
     port=settings["port"],
     http="h11",
+    ws_ping_interval=None,
     log_level="error",
     lifespan=settings.get("lifespan", "auto"),
     proxy_headers=behind_proxy,

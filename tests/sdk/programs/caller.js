@@ -14,18 +14,21 @@ let source;
 /** @type {{ result: Promise<object>, controller: AbortController }[]} */
 const calls = [];
 
+/** @param {Call} call */
+function clientFor({ api, url, scopes, caller }) {
+  const own = source.api(api, url, scopes);
+  return caller === undefined ? own : own.onBehalfOf(caller ? { token: caller } : null);
+}
+
 /**
  * @param {Call} call
  * @param {AbortSignal} signal
  */
-async function send({ api, url, scopes, target, caller, stream }, signal) {
-  const own = source.api(api, url, scopes);
-  const client = caller === undefined ? own : own.onBehalfOf(caller ? { token: caller } : null);
-
-  const body = stream ? new Blob(['body']).stream() : 'body';
+async function send(call, signal) {
+  const body = call.stream ? new Blob(['body']).stream() : 'body';
   const init = { method: 'POST', headers: { 'content-length': '4' }, body, duplex: 'half', signal };
 
-  const response = await client.fetch(target, init);
+  const response = await clientFor(call).fetch(call.target, init);
   await response.text();
   return { status: response.status };
 }
@@ -46,6 +49,8 @@ const commands = {
   },
   finish: (number) => calls[number].result,
   cancel: (number) => calls[number].controller.abort(),
+  token: async (call) => ({ token: await clientFor(call).token() }),
+  discard: (call) => clientFor(call).discard(call.token),
   advance: (seconds) => (now += seconds * 1000),
 };
 

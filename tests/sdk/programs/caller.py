@@ -1,15 +1,18 @@
-"""The counterpart of caller.js."""
+"""The counterpart of caller.js. With --sync, it uses the synchronous client in threads."""
 
 import asyncio
 import json
 import sys
 import traceback
 from collections.abc import AsyncIterator
+from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from typing import Any
 from unittest.mock import patch
 
-from quorate_sdk import Caller, Secret, TokenError, TokenSource
+from quorate_sdk import ApiClient, BearerAuth, Caller, Secret, SyncApiClient, TokenError, TokenSource
+
+IS_SYNC = "--sync" in sys.argv
 
 
 async def streamed_body() -> AsyncIterator[bytes]:
@@ -28,7 +31,7 @@ class Commands:
             secret=options.get("secret"),
             workload_token_file=options.get("workloadTokenFile"),
         )
-        self.client = cache(source.api)
+        self.client = cache(source.sync_api if IS_SYNC else source.api)
 
     async def start(self, call: dict[str, Any]) -> int:
         self.calls.append(asyncio.create_task(self.send(call)))
@@ -43,20 +46,48 @@ class Commands:
     async def advance(self, seconds: float) -> None:
         self.now += seconds
 
-    async def send(self, call: dict[str, Any]) -> object:
+    async def token(self, call: dict[str, Any]) -> object:
+        auth = self.auth_for(call)
+        return {"token": auth.sync_token() if IS_SYNC else await auth.token()}
+
+    async def discard(self, call: dict[str, Any]) -> None:
+        owner = self.auth_for(call) if "caller" in call else self.client_for(call)
+        owner.discard(call["token"])
+
+    def client_for(self, call: dict[str, Any]) -> ApiClient | SyncApiClient:
         scopes = [tuple(call["scopes"])] if "scopes" in call else []
         client = self.client(call["api"], call["url"], *scopes)
 
-        options: dict[str, Any] = {"content": streamed_body() if call.get("stream") else b"body"}
-        if "caller" in call:
-            caller = call["caller"] and Caller("ada", "user", "web", (), (), None, Secret(call["caller"]))
-            options["auth"] = client.on_behalf_of(caller)
+        assert isinstance(client, ApiClient | SyncApiClient)
+        return client
 
-        response = await client.post(call["target"], headers={"Content-Length": "4"}, **options)
+    def auth_for(self, call: dict[str, Any]) -> BearerAuth:
+        client = self.client_for(call)
+        if "caller" not in call:
+            assert isinstance(client.auth, BearerAuth)
+            return client.auth
+
+        caller = call["caller"] and Caller("ada", "user", "web", (), (), None, Secret(call["caller"]))
+        return client.on_behalf_of(caller)
+
+    async def send(self, call: dict[str, Any]) -> object:
+        client = self.client_for(call)
+        options: dict[str, Any] = {"content": b"body", "headers": {"Content-Length": "4"}, "auth": self.auth_for(call)}
+        if call.get("stream"):
+            options["content"] = iter([b"body"]) if IS_SYNC else streamed_body()
+
+        if isinstance(client, SyncApiClient):
+            response = await asyncio.to_thread(client.post, call["target"], **options)
+        else:
+            response = await client.post(call["target"], **options)
+
         return {"status": response.status_code}
 
 
 async def main(commands: Commands) -> None:
+    # Enough for all waiting calls and the next command.
+    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(16))
+
     while line := await asyncio.to_thread(sys.stdin.readline):
         name, argument = json.loads(line)
         try:

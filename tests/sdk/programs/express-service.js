@@ -1,6 +1,7 @@
 // A protected service that responds with the request and its caller, as tests/gateways/sample_api.py does.
 //
-// The argument is JSON with `port`, the middleware's options, and optionally:
+// With --protect-server, it uses `protectServer` in place of the middleware.
+// The last argument is JSON with `port`, the middleware's options, and optionally:
 //   stream       the URL whose events /items/stream passes on
 //   mount        the path at which the protected application is mounted
 //   behindProxy  whether to trust X-Forwarded-*
@@ -10,14 +11,21 @@ import assert from 'node:assert/strict';
 import { createServer, get } from 'node:http';
 import { text } from 'node:stream/consumers';
 import express from 'express';
-import { protect } from 'quorate-sdk';
+import { protect, protectServer } from 'quorate-sdk';
+import { WebSocketServer } from 'ws';
 
-const settings = JSON.parse(process.argv[2]);
+const protectsServer = process.argv.includes('--protect-server');
+const settings = JSON.parse(process.argv.at(-1) ?? '');
 const { port, stream, mount = '/', behindProxy = false, upgrades, brokenLogger, ...options } = settings;
 const middleware = protect({ ...options, warn: brokenLogger ? () => assert.fail('no logger') : undefined });
 
 /** @param {import('node:http').IncomingMessage} request */
-function acceptWebSocket({ socket, caller }) {
+function acceptWebSocket(request) {
+  const { socket, caller, url } = request;
+  if (url === '/items/socket' || url === '/browser') {
+    return new WebSocketServer({ noServer: true }).handleUpgrade(request, socket, Buffer.alloc(0), () => {});
+  }
+
   socket.end(`HTTP/1.1 101 Switching Protocols\r\nX-Client: ${caller?.client}\r\n\r\n`);
 }
 
@@ -38,10 +46,19 @@ router.use((request, response, next) => {
   next();
 });
 // Ignores the promise, as Express 4 does.
-router.use((request, response, next) => void middleware(request, response, next));
+if (!protectsServer) router.use((request, response, next) => void middleware(request, response, next));
 
 router.get('/items/stream', (_request, response) => {
   get(stream, (events) => events.pipe(response));
+});
+
+router.get('/items/events', (_request, response) => {
+  response.writeHead(200, { 'Content-Type': 'text/event-stream' }).write('data: open\n\n');
+});
+
+router.get('/items/download', (_request, response) => {
+  response.type('text').write('a');
+  setTimeout(() => response.end('b'), 500);
 });
 
 router.use(async (request, response) => {
@@ -59,9 +76,12 @@ router.use(async (request, response) => {
 
 const app = express();
 app.set('trust proxy', behindProxy);
+// Without any earlier header, `getHeader` lacks those of `writeHead`.
+app.set('x-powered-by', !protectsServer);
 app.use(mount, router);
 
 // The limit is so high that oversized requests reach the middleware.
 const server = createServer({ maxHeaderSize: 256 * 1024, keepAliveTimeout: 600_000 }, app);
 if (upgrades) server.on('upgrade', middleware.upgrade(acceptWebSocket));
+if (protectsServer) protectServer(server, options).on('upgrade', acceptWebSocket);
 server.listen(port, '127.0.0.1');
