@@ -1,0 +1,84 @@
+"""Uses the package as a project does. test_projects.py runs these tests with the URLs of its mocks."""
+
+import asyncio
+import os
+from concurrent.futures import ThreadPoolExecutor
+
+import flask
+import httpx2
+import pytest
+from quorate_sdk import Protect, ProtectWSGI, TokenSource
+from quorate_sdk.testing import mock_caller, mock_no_caller
+from starlette.applications import Starlette
+from starlette.requests import Request
+from starlette.responses import JSONResponse, Response
+from starlette.testclient import TestClient
+from werkzeug.test import Client
+
+API = os.environ["API"]
+NODES = [os.environ["DENYING_NODE"]]
+
+tokens = TokenSource(os.environ["ISSUER"], "orders", secret="secret")
+stock = tokens.api("stock", API)
+
+
+@pytest.mark.parametrize("threads", [1, 4])
+def test_one_client_works_in_any_loop(threads: int) -> None:
+    with ThreadPoolExecutor(threads) as pool:
+        responses = pool.map(lambda _: asyncio.run(stock.post("/loops")), range(4))
+
+    assert [response.status_code for response in responses] == [200] * 4
+
+
+def test_the_auth_works_in_own_clients() -> None:
+    auth = tokens.auth("stock", API)
+
+    async def call() -> httpx2.Response:
+        async with httpx2.AsyncClient(auth=auth, trust_env=False, timeout=60) as client:
+            return await client.get(API)
+
+    for response in (asyncio.run(call()), httpx2.get(API, auth=auth, trust_env=False, timeout=60)):
+        assert response.request.headers["Authorization"] == "Bearer A"
+
+
+def test_the_double_replaces_the_nodes_in_asgi() -> None:
+    async def handler(request: Request) -> Response:
+        caller = request.state.caller
+        return JSONResponse(caller and [caller.subject, *caller.groups, await stock.token()])
+
+    app = Starlette()
+    app.add_route("/", handler)
+    client = TestClient(Protect(app, api="stock", nodes=NODES))
+
+    with mock_caller(groups=["a,%b"]):
+        assert client.get("/").json() == ["test-user", "a,%b", "test-token"]
+    with mock_no_caller():
+        assert client.get("/").json() is None
+
+    assert client.get("/").status_code == 401
+
+
+def test_the_double_replaces_the_nodes_in_wsgi() -> None:
+    app = flask.Flask(__name__)
+    app.add_url_rule("/", view_func=lambda: flask.request.environ["quorate.caller"].subject)
+    client = Client(ProtectWSGI(app, api="stock", nodes=NODES))
+
+    with mock_caller("ada"):
+        assert client.get("/").text == "ada"
+        assert tokens.sync_api("stock", API).token() == "test-token"
+
+    assert client.get("/").status_code == 401
+
+
+def test_wsgi_checks_the_path_that_is_served() -> None:
+    client = Client(ProtectWSGI(flask.Flask(__name__), api="stock", nodes=NODES, probe_paths=["/livez"]))
+
+    assert client.get("/livez").status_code == 404
+    assert client.get("/livez", environ_overrides={"PATH_INFO": "/admin"}).status_code == 401
+    assert client.get("/livez", environ_overrides={"SCRIPT_NAME": "/admin"}).status_code == 401
+
+
+@pytest.mark.parametrize("paths", ["/", ["/health/*"], ["livez"]])
+def test_a_probe_is_an_exact_path(paths: list[str]) -> None:
+    with pytest.raises(ValueError, match="exact paths"):
+        ProtectWSGI(flask.Flask(__name__), api="stock", nodes=NODES, probe_paths=paths)
