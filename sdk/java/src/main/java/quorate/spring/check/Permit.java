@@ -1,0 +1,48 @@
+package quorate.spring.check;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.springframework.util.StringUtils;
+import org.springframework.web.util.UriUtils;
+import quorate.spring.Caller;
+import quorate.spring.CallerAuthentication;
+import quorate.spring.http.Reply;
+
+/**
+ * The handler may run.
+ *
+ * @param authentication the caller, or null if the request passes without a valid token
+ * @param identity the {@code X-Auth-*} headers for the handler
+ */
+public record Permit(CallerAuthentication authentication, Map<String, String> identity) implements Decision {
+    static final Permit PROBE = new Permit(null, Map.of());
+
+    static Permit of(Reply reply, CheckRequest request) {
+        Map<String, String> identity = reply.pick(Headers.IDENTITY);
+        if (!identity.containsKey("x-auth-subject")) {
+            return new Permit(null, identity);
+        }
+
+        String actor = decode(reply.header("x-auth-actor"));
+        var caller = new Caller(
+                decode(reply.header("x-auth-subject")),
+                reply.header("x-auth-subject-type").equals("user") ? "user" : "client",
+                decode(reply.header("x-auth-client")),
+                decodeList(reply.header("x-auth-scope"), " "),
+                decodeList(reply.header("x-auth-groups"), ","),
+                actor.isEmpty() ? null : actor);
+
+        return new Permit(new CallerAuthentication(caller, request.token()), identity);
+    }
+
+    private static List<String> decodeList(String values, String separator) {
+        String[] encoded = StringUtils.delimitedListToStringArray(values, separator);
+        return Arrays.stream(encoded).map(Permit::decode).toList();
+    }
+
+    private static String decode(String value) {
+        return UriUtils.decode(value, StandardCharsets.UTF_8);
+    }
+}
