@@ -1,0 +1,77 @@
+package quorate.spring.token;
+
+import java.io.IOException;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpRequest;
+import org.springframework.http.client.ClientHttpRequestExecution;
+import org.springframework.http.client.ClientHttpRequestInterceptor;
+import org.springframework.http.client.ClientHttpResponse;
+import org.springframework.util.Assert;
+
+/** Adds a token to the requests of Spring's HTTP clients, and repeats one whose token was invalid. */
+final class TokenInterceptor implements ClientHttpRequestInterceptor {
+    private static final Pattern DOT_SEGMENT = Pattern.compile("(^|[/\\\\])\\.{1,2}($|[/\\\\;])");
+
+    private final ApiTokens tokens;
+    private final String origin;
+
+    TokenInterceptor(ApiTokens tokens, URI url) {
+        this.tokens = tokens;
+        this.origin = originOf(url);
+    }
+
+    @Override
+    public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
+            throws IOException {
+        requireOwnUrl(request.getURI());
+
+        Attempt first = send(request, body, execution);
+        if (!first.hadInvalidToken()) {
+            return first.response();
+        }
+
+        first.response().close();
+        return send(request, body, execution).response();
+    }
+
+    private record Attempt(ClientHttpResponse response, boolean hadInvalidToken) {}
+
+    private Attempt send(HttpRequest request, byte[] body, ClientHttpRequestExecution execution) throws IOException {
+        String token = tokens.token();
+        request.getHeaders().setBearerAuth(token);
+
+        ClientHttpResponse response = execution.execute(request, body);
+        int status = response.getStatusCode().value();
+        return new Attempt(response, tokens.report(token, status, challengesOf(response)));
+    }
+
+    private void requireOwnUrl(URI url) {
+        Assert.isTrue(
+                origin.equalsIgnoreCase(originOf(url)),
+                () -> "This token is only for " + origin + ". Use another client for that URL.");
+        Assert.isTrue(
+                !DOT_SEGMENT.matcher(url.getPath()).find(),
+                "The path has a dot segment. Reject \".\" and \"..\" in its parameters.");
+    }
+
+    /** {@code HttpHeaders.get} is not binary compatible between Spring 6 and 7. */
+    private static List<String> challengesOf(ClientHttpResponse response) {
+        List<String> challenges = new ArrayList<>();
+        response.getHeaders().forEach((name, values) -> {
+            if (name.equalsIgnoreCase(HttpHeaders.WWW_AUTHENTICATE)) {
+                challenges.addAll(values);
+            }
+        });
+
+        return challenges;
+    }
+
+    private static String originOf(URI url) {
+        int defaultPort = "https".equalsIgnoreCase(url.getScheme()) ? 443 : 80;
+        return url.getScheme() + "://" + url.getHost() + ":" + (url.getPort() < 0 ? defaultPort : url.getPort());
+    }
+}
