@@ -1,0 +1,137 @@
+package quorate.spring.servlet;
+
+import jakarta.servlet.DispatcherType;
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletRequestWrapper;
+import jakarta.servlet.ServletResponse;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.springframework.security.core.context.SecurityContextHolderStrategy;
+import org.springframework.security.core.context.SecurityContextImpl;
+import org.springframework.util.Assert;
+import org.springframework.util.ClassUtils;
+import quorate.spring.check.Check;
+import quorate.spring.check.CheckRequest;
+import quorate.spring.check.Decision;
+import quorate.spring.check.Denial;
+import quorate.spring.check.Headers;
+import quorate.spring.check.Permit;
+import quorate.spring.check.Rechecks;
+
+/** Checks each request once, and gives its caller to all its dispatches. {@link QuorateConfigurer} installs it. */
+public final class QuorateFilter implements Filter {
+    private static final String PERMIT = Permit.class.getName();
+
+    private final Check check;
+    private final Rechecks rechecks;
+    private final SecurityContextHolderStrategy contexts;
+
+    QuorateFilter(Check check, Rechecks rechecks, SecurityContextHolderStrategy contexts) {
+        boolean hasTomcat = ClassUtils.isPresent("org.apache.catalina.connector.ResponseFacade", null);
+        Assert.state(
+                hasTomcat || !rechecks.isEnabled(),
+                "Quorate can end open streams only in Tomcat. Use Tomcat, or set quorate.recheck=0.");
+
+        this.check = check;
+        this.rechecks = rechecks;
+        this.contexts = contexts;
+    }
+
+    static boolean hasCaller(ServletRequest request) {
+        return request.getAttribute(PERMIT) instanceof Permit permit && permit.authentication() != null;
+    }
+
+    @Override
+    public void doFilter(ServletRequest servletRequest, ServletResponse servletResponse, FilterChain chain)
+            throws IOException, ServletException {
+        var request = (HttpServletRequest) servletRequest;
+        var response = (HttpServletResponse) servletResponse;
+
+        if (request.getAttribute(PERMIT) instanceof Permit permit) {
+            // A second check would reject a DPoP proof.
+            authenticate(permit);
+            chain.doFilter(new PermittedRequest(request, response, describe(request), permit), response);
+        } else if (request.getDispatcherType() == DispatcherType.ERROR) {
+            // The request was rejected before its check, such as by the firewall.
+            chain.doFilter(request, response);
+        } else {
+            checkAndContinue(request, response, chain);
+        }
+    }
+
+    private void checkAndContinue(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+            throws IOException, ServletException {
+        CheckRequest checked = describe(request);
+        Decision decision = check.decide(checked);
+        if (!(decision instanceof Permit permit)) {
+            respond(response, (Denial) decision);
+            return;
+        }
+
+        request.setAttribute(PERMIT, permit);
+        authenticate(permit);
+
+        var permitted = new PermittedRequest(request, response, checked, permit);
+        if (rechecks.isEnabled()) {
+            TomcatStream.watch(rechecks, checked, permitted, response, chain);
+        } else {
+            chain.doFilter(permitted, response);
+        }
+    }
+
+    /** Spring Security clears the context at the end of the dispatch. */
+    private void authenticate(Permit permit) {
+        if (permit.authentication() != null) {
+            contexts.setContext(new SecurityContextImpl(permit.authentication()));
+        }
+    }
+
+    private static CheckRequest describe(HttpServletRequest request) {
+        Map<String, List<String>> headers = new HashMap<>();
+        for (String name : Headers.INSPECTED) {
+            if (request.getHeader(name) != null) {
+                headers.put(name, Collections.list(request.getHeaders(name)));
+            }
+        }
+
+        int port = request.getServerPort();
+        int defaultPort = request.getScheme().equals("https") ? 443 : 80;
+        String host = request.getServerName() + (port == defaultPort ? "" : ":" + port);
+
+        String target = sentTarget(request);
+        String address = request.getRemoteAddr();
+        return new CheckRequest(request.getMethod(), target, request.getScheme(), host, address, headers, false);
+    }
+
+    /** A wrapper may have changed the path, such as by the caller's X-Forwarded-Prefix. */
+    private static String sentTarget(HttpServletRequest request) {
+        if (request instanceof ServletRequestWrapper wrapper) {
+            return sentTarget((HttpServletRequest) wrapper.getRequest());
+        }
+
+        String query = request.getQueryString();
+        return request.getRequestURI() + (query == null ? "" : "?" + query);
+    }
+
+    private static void respond(HttpServletResponse response, Denial denial) throws IOException {
+        Map<String, String> headers = new HashMap<>(denial.headers());
+
+        // A browser rejects the node's "*" for a request with credentials, so the application's value stays.
+        if (response.containsHeader("access-control-allow-origin")) {
+            headers.remove("access-control-allow-origin");
+        }
+
+        response.setStatus(denial.status());
+        headers.forEach(response::setHeader);
+        response.getOutputStream().write(denial.body().getBytes(StandardCharsets.UTF_8));
+    }
+}

@@ -1,0 +1,115 @@
+package quorate.spring.servlet;
+
+import jakarta.servlet.AsyncEvent;
+import jakarta.servlet.AsyncListener;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.regex.Pattern;
+import org.apache.catalina.connector.ClientAbortException;
+import org.apache.catalina.connector.Response;
+import org.apache.catalina.connector.ResponseFacade;
+import org.apache.coyote.ActionCode;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.web.util.WebUtils;
+import quorate.spring.check.CheckRequest;
+import quorate.spring.check.Rechecks;
+
+/** Aborts a streamed response when its access ends. The Servlet API has no method for that, so this uses Tomcat's. */
+final class TomcatStream implements AsyncListener {
+    private static final Pattern STREAM_TYPE =
+            Pattern.compile("(?i)(text/event-stream|application/x-ndjson)\\s*(;.*)?");
+
+    private final Response response;
+    private final Rechecks.Watch watch;
+
+    // Afterwards, Tomcat uses the response object for another request.
+    private boolean isComplete;
+    private volatile IOException abortion;
+
+    private TomcatStream(ResponseFacade facade, Rechecks rechecks, CheckRequest checked) {
+        response = (Response) new DirectFieldAccessor(facade).getPropertyValue("response");
+        watch = rechecks.watch(checked, this::isStream, denial -> abort());
+    }
+
+    /** Runs the chain, and watches the response or the WebSocket that it starts. */
+    static void watch(
+            Rechecks rechecks,
+            CheckRequest checked,
+            HttpServletRequest request,
+            HttpServletResponse response,
+            FilterChain chain)
+            throws IOException, ServletException {
+        ResponseFacade facade = WebUtils.getNativeResponse(response, ResponseFacade.class);
+        if (facade == null) {
+            // MockMvc has no connection.
+            chain.doFilter(request, response);
+            return;
+        }
+
+        var stream = new TomcatStream(facade, rechecks, checked);
+        var guarded = new GuardedResponse(response, () -> stream.abortion);
+
+        try {
+            chain.doFilter(new TomcatWebSocket.Handshake(request, rechecks, checked), guarded);
+        } finally {
+            stream.awaitCompletion();
+        }
+    }
+
+    private void awaitCompletion() {
+        // Unlike isAsyncStarted, this also holds if the handler has already asked for a dispatch.
+        if (response.getRequest().isAsync()) {
+            response.getRequest().getAsyncContextInternal().addListener(this);
+        } else {
+            complete();
+        }
+    }
+
+    private synchronized boolean isStream() {
+        String type = isComplete ? null : response.getContentType();
+        return type != null && STREAM_TYPE.matcher(type).matches();
+    }
+
+    private synchronized void abort() {
+        if (isComplete) {
+            return;
+        }
+
+        abortion = new ClientAbortException("The caller's access to this stream has ended.");
+        try {
+            response.getRequest().createInputStream().close();
+        } catch (IOException failure) {
+            abortion.addSuppressed(failure);
+        }
+
+        response.getCoyoteResponse().action(ActionCode.CLOSE_NOW, abortion);
+    }
+
+    private synchronized void complete() {
+        isComplete = true;
+        watch.stop();
+    }
+
+    @Override
+    public void onComplete(AsyncEvent event) {
+        complete();
+    }
+
+    @Override
+    public void onStartAsync(AsyncEvent event) {
+        event.getAsyncContext().addListener(this);
+    }
+
+    @Override
+    public void onError(AsyncEvent event) {
+        // onComplete follows.
+    }
+
+    @Override
+    public void onTimeout(AsyncEvent event) {
+        // onComplete follows, unless the application continues the response.
+    }
+}

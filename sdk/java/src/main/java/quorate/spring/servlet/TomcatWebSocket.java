@@ -1,0 +1,83 @@
+package quorate.spring.servlet;
+
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletRequestWrapper;
+import jakarta.servlet.http.HttpUpgradeHandler;
+import jakarta.servlet.http.WebConnection;
+import java.io.IOException;
+import org.apache.tomcat.util.net.SocketEvent;
+import org.apache.tomcat.util.net.SocketWrapperBase;
+import org.apache.tomcat.websocket.server.WsHttpUpgradeHandler;
+import quorate.spring.check.CheckRequest;
+import quorate.spring.check.Rechecks;
+
+/** Closes the connection of a WebSocket when its access ends. It is public because Tomcat instantiates it. */
+public final class TomcatWebSocket extends WsHttpUpgradeHandler {
+    private Rechecks rechecks;
+    private CheckRequest checked;
+    private SocketWrapperBase<?> socket;
+    private volatile Rechecks.Watch watch;
+
+    @Override
+    public void setSocketWrapper(SocketWrapperBase<?> socket) {
+        super.setSocketWrapper(socket);
+        this.socket = socket;
+    }
+
+    @Override
+    public void init(WebConnection connection) {
+        // The endpoint may already send messages while it opens.
+        watch = rechecks.watch(checked, this::isOpen, denial -> disconnect());
+        super.init(connection);
+    }
+
+    /** Tomcat does not call {@code destroy} for every way in which a connection closes. */
+    private boolean isOpen() {
+        if (socket.isClosed()) {
+            watch.stop();
+        }
+
+        return !socket.isClosed();
+    }
+
+    /** A client could ignore a close frame, or block it by not reading. */
+    private void disconnect() {
+        socket.close();
+        socket.execute(this::notifyEndpoint);
+    }
+
+    /** Tomcat holds this lock while the endpoint opens, or handles a message. */
+    private void notifyEndpoint() {
+        socket.getLock().lock();
+        try {
+            upgradeDispatch(SocketEvent.ERROR);
+        } finally {
+            socket.getLock().unlock();
+        }
+    }
+
+    /** Spring's WebSockets and those of Jakarta both start with an upgrade of the request. */
+    static final class Handshake extends HttpServletRequestWrapper {
+        private final Rechecks rechecks;
+        private final CheckRequest checked;
+
+        Handshake(HttpServletRequest request, Rechecks rechecks, CheckRequest checked) {
+            super(request);
+            this.rechecks = rechecks;
+            this.checked = checked;
+        }
+
+        @Override
+        public <T extends HttpUpgradeHandler> T upgrade(Class<T> type) throws IOException, ServletException {
+            if (type != WsHttpUpgradeHandler.class) {
+                throw new ServletException("Quorate cannot end this protocol. Use a WebSocket, or quorate.recheck=0.");
+            }
+
+            TomcatWebSocket handler = super.upgrade(TomcatWebSocket.class);
+            handler.rechecks = rechecks;
+            handler.checked = checked;
+            return type.cast(handler);
+        }
+    }
+}
