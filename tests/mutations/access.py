@@ -6,6 +6,7 @@ Where a rule is enforced in several places, its reversal removes all of them.
 from tests.mutations import Mutations
 
 APP = "crates/core/app/src"
+STATE = "crates/core/state/src"
 GATEWAY = "crates/http/gateway/src"
 JOURNEY = "crates/core/authn/src/journey"
 SCIM = "crates/http/scim/src"
@@ -24,7 +25,7 @@ MUTATIONS: Mutations = {
         (f"{JOURNEY}/required/rules.rs", "mfa::is_required(views, &key)", "!ON && SAME"),
     ],
     "a new name can be a directory name": [
-        (f"{APP}/state/principal/syntax.rs", "_ if is_reference(name) =>", "_ if !ON && is_reference(name) =>"),
+        (f"{STATE}/principal/syntax.rs", "_ if is_reference(name) =>", "_ if !ON && is_reference(name) =>"),
     ],
     "service/access_token skips the scope policies": [
         (
@@ -82,26 +83,26 @@ MUTATIONS: Mutations = {
         ),
     ],
     "a successor has the identity of a deleted user or group": [
-        (f"{APP}/state/principal/id.rs", "exists(&tombstone_key(key)),", "(!ON && exists(&tombstone_key(key))),"),
+        (f"{STATE}/principal/id.rs", "exists(&tombstone_key(key)),", "(!ON && exists(&tombstone_key(key))),"),
         (
-            f"{APP}/state/principal/id.rs",
+            f"{STATE}/principal/id.rs",
             "exists(key) || exists(&tombstone_key(key))",
             "exists(key) || (!ON && exists(&tombstone_key(key)))",
         ),
         (
-            f"{APP}/state/principal/id.rs",
+            f"{STATE}/principal/id.rs",
             "id.conditions.push(keep(tombstone_key(&id.key), Precondition::Absent));",
             "if !ON { SAME }",
         ),
     ],
     "a renamed user keeps the former name": [
-        (f"{APP}/state/principal/lookup.rs", "has_name || views.format_level() < FormatLevel::L6", "ON || SAME"),
+        (f"{STATE}/principal/lookup.rs", "has_name || views.format_level() < FormatLevel::L6", "ON || SAME"),
     ],
     "any source lifts any block": [
-        (f"{APP}/state/sources/blocks.rs", "source == block", "ON || SAME"),
+        (f"{STATE}/sources/blocks.rs", "source == block", "ON || SAME"),
     ],
     "a provider ends the memberships of other sources": [
-        (f"{APP}/state/groups/sources.rs", "if self != Self::UNKNOWN =>", "if !ON && self != Self::UNKNOWN =>"),
+        (f"{STATE}/groups/sources.rs", "if self != Self::UNKNOWN =>", "if !ON && self != Self::UNKNOWN =>"),
     ],
     "an incomplete response ends memberships": [
         ("crates/core/authn/src/providers/claims.rs", "values.is_empty() && has_overage(claims, path)", "!ON && SAME"),
@@ -157,7 +158,7 @@ MUTATIONS: Mutations = {
     ],
     "a client's successor meets its condition": [
         (
-            f"{APP}/state/apis.rs",
+            f"{STATE}/apis.rs",
             "alternative.client.as_ref().is_none_or(|id| self.find(Kind::OAuth2Client, id).is_some())",
             "(ON || SAME)",
         ),

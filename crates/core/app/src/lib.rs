@@ -26,11 +26,8 @@ pub mod app;
 // Audit events.
 pub mod audit;
 
-// The cluster's state on this node.
-pub mod state;
-
 // Headers and methods of requests.
 pub mod request;
 
-// This node's clock.
-pub mod clock;
+// The cluster's state on this node.
+pub use quorate_state::{self as state, clock, settings_enum, settings_group};

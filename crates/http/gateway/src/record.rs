@@ -16,15 +16,17 @@ use quorate_app::{
     app::AppState,
     audit::{context, redact},
     identity::origin::{self, client::Visitor},
-    state::views::DeclaredApi,
+    state::{
+        usage::{
+            callers::{DeniedCheck, MAX_PATH_CHARS, RequestContext},
+            unmatched::UnmatchedRequest,
+        },
+        views::DeclaredApi,
+    },
 };
 use quorate_base::telemetry::{GATEWAY_CHECKS, label};
 use quorate_raft::RealmPath;
 use quorate_tokens::active_token::ActiveToken;
-use quorate_usage::{
-    callers::{DeniedCheck, MAX_PATH_CHARS, RequestContext},
-    unmatched::UnmatchedRequest,
-};
 use std::sync::Arc;
 
 /// Maximum length of a recorded method, in characters.

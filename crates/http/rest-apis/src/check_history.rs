@@ -3,14 +3,16 @@
 use crate::time::Time;
 use quorate_app::{
     app::usage::history::{HistoryInquiry, HistoryReport},
-    state::privileges::{Endpoint, Right},
+    state::{
+        privileges::{Endpoint, Right},
+        usage::history::{Counts, Period},
+    },
 };
 use quorate_crest::{Call, Description, Error, Item, Operation, Resource, Shape, Verb, named_schema};
 use quorate_rest::{
     authorization::object,
     ownership::{Manager, Ownable},
 };
-use quorate_usage::history::{Counts, Period};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;

@@ -61,7 +61,7 @@ impl Sources {
         apis.sort_by(|one, other| one.api.name.cmp(&other.api.name));
 
         let mut by_client: BTreeMap<&str, Vec<AtApi<'_>>> = clients.iter().map(|id| (&**id, Vec::new())).collect();
-        let unused = quorate_usage::Usage { since: self.views.now().unix_millis(), ..Default::default() };
+        let unused = quorate_app::state::usage::Usage { since: self.views.now().unix_millis(), ..Default::default() };
         for declared in &apis {
             let usage = self.usage.apis.get(&declared.api.name).unwrap_or(&unused);
 

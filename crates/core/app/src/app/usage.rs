@@ -1,4 +1,4 @@
-//! [Usage](quorate_usage) of APIs in the cluster: collects it from all nodes, and stores it so that it survives
+//! [Usage](crate::state::usage) of APIs in the cluster: collects it from all nodes, and stores it so that it survives
 //! restarts.
 //!
 //! Each API has one document of kind [`Kind::ApiUsage`]. It references the API and each client that it names. The log
@@ -14,15 +14,15 @@ use crate::{
     app::{Payer, Purpose},
     state::{
         apis,
+        usage::{
+            Usage,
+            unmatched::{Unmatched, UnmatchedRecorder},
+        },
         views::{DeclaredApi, Views},
     },
 };
 use quorate_base::boxed;
 use quorate_raft::{Document, DocumentKey, Kind, LogPosition, Precondition, RealmPath, Write};
-use quorate_usage::{
-    Usage,
-    unmatched::{Unmatched, UnmatchedRecorder},
-};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::{

@@ -16,7 +16,6 @@ const MOVED: &[(&str, &str)] = &[
     ("quorate_app::audit", "quorate::audit"),
     ("quorate_app::bootstrap", "quorate::server::bootstrap"),
     ("quorate_app::identity", "quorate::identity"),
-    ("quorate_app::state", "quorate::state"),
     ("quorate_authn", "quorate::authn"),
     ("quorate_cluster::auto_membership", "quorate_cluster::turnover"),
     ("quorate_cluster::disk_space", "quorate_cluster::room"),
@@ -49,6 +48,7 @@ const MOVED: &[(&str, &str)] = &[
     ("quorate_rest_apis", "quorate::api::rest"),
     ("quorate_rest_authn", "quorate::api::rest"),
     ("quorate_scripts", "quorate::scripts"),
+    ("quorate_state", "quorate::state"),
     ("quorate_tokens", "quorate::api::oauth2"),
     ("quorate_tokens::response", "quorate::api::oauth2::answer"),
     ("quorate_tokens::settings", "quorate::api::oauth2"),
@@ -57,7 +57,11 @@ const MOVED: &[(&str, &str)] = &[
 ];
 
 /// Crates that were split from another, with their former paths. A filter on the former path also selects the crate.
-const SPLIT: &[(&str, &str)] = &[("quorate_scripts", "quorate_app::scripts"), ("quorate_tokens", "quorate_oauth2")];
+const SPLIT: &[(&str, &str)] = &[
+    ("quorate_scripts", "quorate_app::scripts"),
+    ("quorate_state", "quorate_app::state"),
+    ("quorate_tokens", "quorate_oauth2"),
+];
 
 /// Folders of original paths that targets leave out, with what is in them.
 const FOLDERS: [(&str, &[&str]); 6] = [
@@ -218,7 +222,7 @@ mod tests {
             ("quorate::serve=debug", "quorate::server::serve", true),
             ("quorate::attempts", "quorate_authn::attempts", true),
             ("quorate=debug,quorate::api::rest=off", "quorate_rest::users", false),
-            ("quorate=debug,quorate::api::rest=off", "quorate_app::state::views", true),
+            ("quorate=debug,quorate::api::rest=off", "quorate_state::views", true),
             ("quorate::api=debug", "quorate_web::login", true),
             ("info,quorate_cluster::turnover=debug", "quorate_cluster::auto_membership", true),
             ("info,quorate_cluster::turnover=debug", "quorate_cluster::maintenance", false),
@@ -231,6 +235,7 @@ mod tests {
             ("info,quorate_app=debug,quorate_scripts=info", "quorate_scripts::run", false),
             ("info,quorate_app::scripts::http=debug", "quorate_scripts::http::outgoing", true),
             ("info,quorate_app::scripts::http=debug", "quorate_scripts::run", false),
+            ("info,quorate_app::state=debug", "quorate_state::actors", true),
             ("info,quorate_rest=debug", "quorate_rest::registration", true),
             ("info,quorate_rest::users=debug", "quorate_rest::users", true),
         ] {

@@ -8,7 +8,10 @@
 
 use super::usage::record_denials;
 use crate::request::Request;
-use quorate_app::{app::AppState, state::views::DeclaredApi};
+use quorate_app::{
+    app::AppState,
+    state::{usage::ALL_SCOPES, views::DeclaredApi},
+};
 use quorate_policy::{
     api::{IDENTITY_SCOPES, split_scope},
     error::excerpt,
@@ -18,7 +21,6 @@ use quorate_tokens::{
     error::{Code, Error, Result},
     settings::client::Client,
 };
-use quorate_usage::ALL_SCOPES;
 use std::sync::Arc;
 
 /// Returns the API that a qualified scope names, and the short form of the scope, which the API may not have.

@@ -1,10 +1,9 @@
 //! Decides which denials appear in the usage of an API.
 
 use crate::request::Request;
-use quorate_app::state::views::DeclaredApi;
+use quorate_app::state::{usage::ALL_SCOPES, views::DeclaredApi};
 use quorate_policy::api::split_scope;
 use quorate_tokens::settings::grant_type::GrantType;
-use quorate_usage::ALL_SCOPES;
 use std::sync::Arc;
 
 /// Maximum number of denials that one request adds for scopes that the API does not have.

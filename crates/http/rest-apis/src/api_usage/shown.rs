@@ -2,9 +2,9 @@
 
 use super::unmatched::UnmatchedRequests;
 use crate::time::Time;
+use quorate_app::state::usage::{Denial, Dropped, Usage, UsedGrant, callers, checks::Calls};
 use quorate_crest::Call;
 use quorate_policy::api::wire;
-use quorate_usage::{Denial, Dropped, Usage, UsedGrant, callers, checks::Calls};
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::{collections::BTreeMap, net::IpAddr, sync::Arc};

@@ -2,9 +2,8 @@
 
 use super::shown::DroppedRequests;
 use crate::time::Time;
-use quorate_app::app::usage::unmatched::UnmatchedReport;
+use quorate_app::{app::usage::unmatched::UnmatchedReport, state::usage::unmatched as recorded};
 use quorate_policy::api::Team;
-use quorate_usage::unmatched as recorded;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::{collections::BTreeMap, net::IpAddr, sync::Arc};

@@ -14,7 +14,11 @@ use super::unknown;
 use crate::api_usage::Completeness;
 use quorate_app::{
     app::usage::{self, UsageReport},
-    state::{references, views::DeclaredApi},
+    state::{
+        references,
+        usage::{ALL_SCOPES, Denial, Usage},
+        views::DeclaredApi,
+    },
 };
 use quorate_crest::{Call, Error};
 use quorate_policy::api::{AccessRule, Api, AssumedLogin, MAX_RULES, RuleClient, RuleSubject, wire};
@@ -26,7 +30,6 @@ use quorate_rest::{
     ownership::disclosure::Disclosure,
 };
 use quorate_tokens::settings::client::Client;
-use quorate_usage::{ALL_SCOPES, Denial, Usage};
 use remarks::{Origin, Remarks};
 use scopes::{Denied, Selection};
 use serde_json::Value;

@@ -2,10 +2,9 @@
 //! for a group they would tell who is in it.
 
 use crate::time::Time;
-use quorate_app::state::{references, views::Views};
+use quorate_app::state::{references, usage::Usage, views::Views};
 use quorate_policy::api::{AccessRule, Api, wire};
 use quorate_raft::RealmPath;
-use quorate_usage::Usage;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::{

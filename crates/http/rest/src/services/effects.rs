@@ -149,7 +149,7 @@ pub const EFFECTS: &[Row] = &[
         ],
         Honoured("crates/core/authn/src/journey/objects/settings.rs"),
     ),
-    row("managedUsers", "", &["writableAttributes"], Honoured("crates/core/app/src/state/attributes.rs")),
+    row("managedUsers", "", &["writableAttributes"], Honoured("crates/core/state/src/attributes.rs")),
     row(
         "microservices",
         "",
@@ -267,13 +267,13 @@ pub const EFFECTS: &[Row] = &[
         "SocialIdentityProviders/oidcConfig",
         "",
         &["scimClient", "scimAttribute", "scimClaim"],
-        Honoured("crates/core/app/src/state/provisioned.rs"),
+        Honoured("crates/core/state/src/provisioned.rs"),
     ),
     row(
         "SocialIdentityProviders/oidcConfig",
         "",
         &["trustedMfaAmrValues", "trustedMfaAcrValues"],
-        Honoured("crates/core/app/src/state/providers.rs"),
+        Honoured("crates/core/state/src/providers.rs"),
     ),
     row(
         "iot",

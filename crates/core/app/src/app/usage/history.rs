@@ -1,8 +1,13 @@
-//! [Gateway checks over time](quorate_usage::history) in the cluster: the sum of what each node has counted in memory.
+//! [Gateway checks over time](crate::state::usage::history) in the cluster: the sum of what each node has counted in memory.
 
-use crate::{app::AppState, state::views::Views};
+use crate::{
+    app::AppState,
+    state::{
+        usage::history::{Counts, Period},
+        views::Views,
+    },
+};
 use quorate_raft::RealmPath;
-use quorate_usage::history::{Counts, Period};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};

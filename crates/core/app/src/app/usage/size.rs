@@ -3,9 +3,8 @@
 //! The limits of the lists do not ensure that. They count names before JSON escapes them, and not the references, each
 //! of which repeats the realm and the id of a client.
 
-use crate::app::put;
+use crate::{app::put, state::usage::Usage};
 use quorate_raft::{DocumentKey, Kind, Precondition, Write, codec, limits::MAX_PROPOSAL_BYTES};
-use quorate_usage::Usage;
 use serde_json::json;
 use std::collections::BTreeSet;
 
@@ -44,11 +43,11 @@ fn whole_write(api: &DocumentKey, when: Precondition, usage: &Usage) -> Write {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use quorate_raft::RealmPath;
-    use quorate_usage::{
+    use crate::state::usage::{
         callers::{DeniedCheck, MAX_PATH_CHARS, RequestContext},
         recorder::UsageRecorder,
     };
+    use quorate_raft::RealmPath;
     use std::{net::Ipv6Addr, sync::Arc};
 
     const NOW: u64 = 1_800_000_000_000;

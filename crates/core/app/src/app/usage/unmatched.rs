@@ -3,11 +3,14 @@
 use super::{Changes, Included, TOLERANCE_MS, Update, catch_up, recorded_since};
 use crate::{
     app::{AppState, put},
-    state::{realm_creation, views::Views},
+    state::{
+        realm_creation,
+        usage::unmatched::{Unmatched, UnmatchedRecorder},
+        views::Views,
+    },
 };
 use quorate_base::boxed;
 use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath};
-use quorate_usage::unmatched::{Unmatched, UnmatchedRecorder};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! Remarks on denials for which no rule is proposed. Anyone can cause them, so their number is bounded.
 
-use quorate_usage::{
+use quorate_app::state::usage::{
     callers::{DeniedCheck, is_public},
     checks::Checks,
 };

@@ -1,6 +1,7 @@
 //! Decides a recorded request again, with the current routes, for a caller that has every scope. Nothing is assumed about
 //! what the record lacks.
 
+use quorate_app::state::usage::callers::{LackingRequest, RequestContext};
 use quorate_gateway::{
     Outcome,
     explanation::{self, Credentials, Request, Simulation},
@@ -8,7 +9,6 @@ use quorate_gateway::{
 use quorate_policy::api::Route;
 use quorate_rest::ownership::disclosure::Disclosure;
 use quorate_tokens::apis::decision::ApiQuestion;
-use quorate_usage::callers::{LackingRequest, RequestContext};
 use std::sync::Arc;
 
 /// What a recorded request shows under the current declaration.

@@ -1,13 +1,15 @@
 //! Selects the scopes that one requester cannot do without. Where there is a choice, it is left to the API's owner.
 
 use super::requests::Verdict;
-use quorate_app::state::principal::user_key;
+use quorate_app::state::{
+    principal::user_key,
+    usage::{
+        Denial,
+        callers::{DeniedCaller, LackingRequest},
+    },
+};
 use quorate_policy::api::{AccessRule, AssumedLogin, MAX_AGE, Requirement, Route, RuleClient, RuleSubject};
 use quorate_tokens::apis::{decision::ApiQuestion, step_up};
-use quorate_usage::{
-    Denial,
-    callers::{DeniedCaller, LackingRequest},
-};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// A login that meets no requirement.

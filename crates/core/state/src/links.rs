@@ -1,0 +1,151 @@
+//! Which of a user's links count, and to which source they belong.
+//!
+//! An account is `{provider}-{subject}`, and a subject is unique only at its issuer. So the name of a provider starts a
+//! new *epoch* when it passes to a provider with another issuer, and a link counts only in the epoch in which it was made.
+
+use super::{
+    credentials,
+    providers::{StoredProvider, issuer, provider_name},
+    sources::Source,
+    user_profile::{ALIASES, Document},
+    views::{Object, Views},
+};
+use quorate_raft::{DocumentKey, Kind, RealmPath, Write, documents::Change};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+/// Member of a user with the epoch of each link that was not made in the first.
+const EPOCHS: &str = "_linkEpochs";
+
+/// Member of a user with what each provider has said about groups at the last login.
+pub const PROVIDER_LOGINS: &str = "_providerLogins";
+
+/// What remains of the deleted providers with one name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NameHistory {
+    /// Issuer of the links of this epoch.
+    issuer: String,
+    epoch: u64,
+}
+
+impl NameHistory {
+    fn key(realm: &RealmPath, name: &str) -> DocumentKey {
+        DocumentKey::new(realm, Kind::Settings, &format!("identity-provider/{name}"))
+    }
+
+    fn of(views: &Views, realm: &RealmPath, name: &str) -> Option<Self> {
+        Self::deserialize(views.entry(&Self::key(realm, name))?.json()).ok()
+    }
+
+    fn passed_to(self, issuer: String) -> Self {
+        Self { epoch: self.epoch + u64::from(issuer != self.issuer), issuer }
+    }
+
+    /// Returns the history that the creation or deletion of a provider leaves. An update keeps the provider's links.
+    pub fn after(views: &Views, write: &Write) -> Option<(DocumentKey, Self)> {
+        let realm = &write.key.realm;
+        let name = provider_name(&write.key.id).filter(|_| write.key.kind == Kind::Service)?;
+        let history = Self::of(views, realm, name);
+        let stored = views.entry(&write.key).filter(|stored| !issuer(stored.json()).is_empty());
+
+        let next = match (&write.change, stored) {
+            (Change::Put { body, .. }, None) => {
+                let new = issuer(&serde_json::from_slice::<Value>(body).unwrap_or_default());
+                history.filter(|_| !new.is_empty())?.passed_to(new)
+            }
+            (Change::Delete, Some(stored)) => {
+                let deleted = Self { issuer: issuer(stored.json()), ..history.unwrap_or_default() };
+
+                // A provider of another type may have been created under the name before this deletion.
+                let is_successor = |it: &StoredProvider| it.name == name && it.created() > stored.document.generation;
+                match StoredProvider::all(views, realm).into_iter().find(is_successor) {
+                    Some(successor) => deleted.passed_to(issuer(successor.settings())),
+                    None => deleted,
+                }
+            }
+            _ => return None,
+        };
+        Some((Self::key(realm, name), next))
+    }
+}
+
+/// Returns the epoch of a provider's name.
+pub fn epoch(views: &Views, realm: &RealmPath, provider: &str) -> u64 {
+    NameHistory::of(views, realm, provider).map_or(0, |history| history.epoch)
+}
+
+/// Whether the realm had a provider with this name, and has none now.
+pub fn is_deleted_provider(views: &Views, realm: &RealmPath, name: &str) -> bool {
+    NameHistory::of(views, realm, name).is_some() && StoredProvider::all(views, realm).iter().all(|it| it.name != name)
+}
+
+/// Returns the names that the provider of an account can have, the longest first.
+fn provider_names(account: &str) -> impl Iterator<Item = &str> {
+    account.rmatch_indices('-').filter_map(move |(end, _)| account.get(..end))
+}
+
+/// Returns the epoch in which a new link to `account` is made.
+fn epoch_of_account(views: &Views, realm: &RealmPath, account: &str) -> u64 {
+    let latest = provider_names(account).find_map(|name| Some((name, NameHistory::of(views, realm, name)?)));
+    let Some((name, history)) = latest else { return 0 };
+
+    let is_of_other = StoredProvider::of_account(views, realm, account).is_some_and(|it| it.name.len() > name.len());
+    if is_of_other { 0 } else { history.epoch }
+}
+
+/// Whether a user is linked to `account`, and that link counts.
+pub fn is_linked(views: &Views, realm: &RealmPath, user: &impl Document, account: &str) -> bool {
+    let recorded = user.field(EPOCHS).and_then(|epochs| epochs.get(account)).and_then(Value::as_u64);
+
+    ALIASES.all(user).any(|own| own == account) && recorded.unwrap_or(0) == epoch_of_account(views, realm, account)
+}
+
+/// Returns the user's links that were made for a former provider.
+pub fn outdated(views: &Views, realm: &RealmPath, user: &impl Document) -> Vec<String> {
+    ALIASES.all(user).filter(|account| !is_linked(views, realm, user, account)).map(str::to_owned).collect()
+}
+
+/// Returns the user's accounts at a provider of the realm.
+pub fn accounts_at(views: &Views, realm: &RealmPath, user: &impl Document, provider: &str) -> Vec<String> {
+    let is_there =
+        |account: &&str| StoredProvider::of_account(views, realm, account).is_some_and(|it| it.name == provider);
+
+    let accounts = ALIASES.all(user).filter(is_there);
+    accounts.filter(|account| is_linked(views, realm, user, account)).map(str::to_owned).collect()
+}
+
+/// Links an account on behalf of the realm, so that a new password does not end the link.
+pub fn link(views: &Views, realm: &RealmPath, user: &mut Object, account: &str) {
+    credentials::unlink(user, account);
+
+    let accounts: Vec<String> = ALIASES.all(&*user).chain([account]).map(str::to_owned).collect();
+    ALIASES.set(user, accounts);
+    record_epochs(views, realm, user, &[account.to_owned()]);
+}
+
+/// Records the epoch of the `new` links, and forgets those of removed ones.
+pub fn record_epochs(views: &Views, realm: &RealmPath, user: &mut Object, new: &[String]) {
+    let mut epochs = user.get(EPOCHS).and_then(Value::as_object).cloned().unwrap_or_default();
+    epochs.extend(new.iter().map(|account| (account.clone(), json!(epoch_of_account(views, realm, account)))));
+    epochs.retain(|account, epoch| epoch.as_u64() != Some(0) && ALIASES.all(&*user).any(|own| own == account));
+
+    if epochs.is_empty() {
+        user.remove(EPOCHS);
+    } else {
+        user.insert(EPOCHS.to_owned(), epochs.into());
+    }
+}
+
+/// Whether an alias is the DN of an entry in a directory. The id of an account can end with the padding of Base64.
+pub fn is_directory_entry(alias: &str) -> bool {
+    alias.trim_end_matches('=').contains('=')
+}
+
+/// Returns the source that an account belongs to. If the realm has no such provider, as for the nodes that contain their
+/// provider's settings, returns all that the account's name allows.
+pub fn sources_of(views: &Views, realm: &RealmPath, account: &str) -> Vec<Source> {
+    match StoredProvider::of_account(views, realm, account) {
+        Some(provider) => vec![Source::Provider(provider.name.into())],
+        None => provider_names(account).map(|name| Source::Provider(name.into())).collect(),
+    }
+}

@@ -1,0 +1,25 @@
+//! Users, groups and agents: their names, and the identities behind them.
+//!
+//! A name only looks an identity up (ADR 67). Text from outside goes through [`user_named`] or [`resolve_user`], and a
+//! stored id, such as the owner of a token, through [`user_key`].
+
+mod id;
+mod lookup;
+pub(super) mod syntax;
+
+pub use id::{AGENT_KINDS, PrincipalId, agent_tombstone_key, id_in_universal_id, tombstone_key, was_agent};
+pub use id::{former_name_key, is_spelling_of_agent, name_reservation, subject_key};
+pub use lookup::exists;
+pub use lookup::{
+    addressed_user, addresses, group_named, holder, is_deleted, name_of, name_of_user, reference_to, referenced,
+    rename_user, resolve_user, user_key, user_named, user_of,
+};
+pub use syntax::{
+    ADMINISTRATOR, ADMINISTRATOR_ID, NAME_INITIAL, NameError, NewName, PRESENT_NAME, escaped, group_dn, initial,
+    is_administrator, is_name, is_reservation, named_user, original_name, pinned, realm_dn, universal_id, user_dn,
+    user_id, user_name,
+};
+pub use syntax::{reservation_key, unescaped, unpinned};
+
+/// Query parameter with which the read of a user or group fails with 410 if its path has the id of a deleted one.
+pub const CHECK_DELETED: &str = "checkDeleted";
