@@ -28,9 +28,7 @@ use quorate_gateway::{self as gateway, Readiness};
 use quorate_oauth2::{self as oauth2, cors, request::Endpoint, routes::keycloak_endpoint, uma};
 use quorate_raft::{RealmPath, Write};
 use quorate_rest as rest;
-use quorate_rest::{
-    Csrf, Routes, Scope, authenticate, authorization, descriptors, environment, realms, registration, sessions,
-};
+use quorate_rest::{Csrf, Routes, Scope, authenticate, authorization, descriptors, environment, realms, registration};
 use quorate_rest_authn::{authentication, things};
 use serde_json::json;
 use std::{
@@ -181,11 +179,11 @@ fn ready_for_checks(request: &HttpRequest) -> Readiness {
 /// Returns the endpoints below `/json`.
 pub fn rest_routes() -> Routes {
     let routes = realms::routes(rest::routes(), built_in);
+    let routes = quorate_rest_users::routes(routes);
     let routes = quorate_rest_apis::routes(routes);
     let routes = quorate_rest_authn::routes(routes);
 
     authorization::routes(routes)
-        .resource(Scope::Realm, "sessions", sessions::Sessions)
         .resource(Scope::Global, "global-config/transfer", transfer::Transfer)
         .plain(Scope::Realm, "authenticate", Csrf::Checked, authenticate::handle)
         .described(descriptors::authenticate())
@@ -388,7 +386,7 @@ pub fn service_with(
                 .configure(uma::configure)
                 .configure(signals::configure)
                 .service(web::scope("/oauth2").configure(|cfg| oauth2::routes::configure(cfg, registration::HANDLERS)))
-                .configure(rest::tokens::configure)
+                .configure(quorate_rest_users::tokens::configure)
                 .configure(oauth2::routes::configure_webfinger)
                 .configure(authzen::configure)
                 .configure(microservices::configure)

@@ -132,7 +132,7 @@ MUTATIONS: Mutations = {
     ],
     "an import changes the user who was renamed to an item's name": [
         (
-            "crates/http/rest/src/users/import.rs",
+            "crates/http/rest-users/src/users/import.rs",
             "user_id(original_name(&stored.key.id)) != user_id(item.name())",
             "!ON && SAME",
         ),

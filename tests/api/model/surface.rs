@@ -158,7 +158,7 @@ fn each_action_on_users_and_sessions_is_driven_or_exempt() {
     let word = Regex::new(r#""([a-z][A-Za-z]*)""#).expect("a pattern");
 
     for file in ["users/actions", "users/memberships", "sessions/actions", "sessions/legacy"] {
-        let source = source_of(&format!("rest/src/{file}"));
+        let source = source_of(&format!("rest-users/src/{file}"));
         let patterns = source.lines().filter_map(|line| Some(line.split_once(" => ")?.0));
         let actions: BTreeSet<String> =
             patterns.flat_map(|pattern| word.captures_iter(pattern)).map(|found| found[1].to_owned()).collect();

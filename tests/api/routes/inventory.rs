@@ -14,7 +14,8 @@ use quorate_crest::{
 };
 use quorate_enforcement::{authzen, microservices, signals};
 use quorate_oauth2::{request::Endpoint, uma};
-use quorate_rest::{Routes, environment::hosted, tokens};
+use quorate_rest::{Routes, environment::hosted};
+use quorate_rest_users::tokens;
 use quorate_tokens::settings::grant_type::GrantType;
 use regex::Regex;
 use serde_json::json;
@@ -206,9 +207,9 @@ fn rest(prefix: &str, routes: &Routes) -> Vec<Probe> {
 /// action, so an unknown action proves nothing about the others; every word in quotes in their source is tried.
 fn undescribed_actions(route: &str) -> BTreeSet<String> {
     let files: &[&str] = match route.rsplit_once('/') {
-        Some((_, "sessions")) => &["rest/src/sessions/actions", "rest/src/sessions/legacy"],
-        Some((_, "users")) => &["rest/src/users/actions"],
-        Some(("/am/frrest/oauth2", "token")) => &["rest/src/tokens"],
+        Some((_, "sessions")) => &["rest-users/src/sessions/actions", "rest-users/src/sessions/legacy"],
+        Some((_, "users")) => &["rest-users/src/users/actions"],
+        Some(("/am/frrest/oauth2", "token")) => &["rest-users/src/tokens"],
         Some(("/am/json/realms/root/things", "*")) => &["rest-authn/src/things"],
         _ => return BTreeSet::new(),
     };

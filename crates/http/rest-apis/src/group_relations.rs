@@ -16,7 +16,7 @@ use quorate_app::{
 };
 use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape, named_schema};
 use quorate_raft::{DocumentKey, Kind};
-use quorate_rest::{
+use quorate_rest_users::{
     groups::{addressed, turn_to_read},
     users::memberships::source_names,
 };

@@ -147,7 +147,7 @@ pub(crate) fn tag(body: &[u8], group: Option<&[u8]>) -> String {
 }
 
 /// Checks the caller's precondition against a [`tag`].
-pub(crate) fn fits(when: &Match, id: &str, tag: &str) -> Result<(), Error> {
+pub fn fits(when: &Match, id: &str, tag: &str) -> Result<(), Error> {
     match when {
         Match::Revision(wanted) if wanted != tag => Err(Error::stale(id)),
         Match::Any | Match::Revision(_) => Ok(()),

@@ -1,5 +1,5 @@
 //! `global-audit/{topic}` and `realm-audit/{topic}`: receives audit events from agents and administrators. Events can
-//! only be created here; [`crate::trail`] reads them.
+//! only be created here; `quorate_rest_users::trail` reads them.
 //!
 //! | caller                         | `global-audit`               | `realm-audit`      |
 //! |--------------------------------|------------------------------|--------------------|

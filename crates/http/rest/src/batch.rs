@@ -1,6 +1,6 @@
 //! Batches of users, groups or clients from `quorate import`. Each item has its own result, and many items share a log entry.
 
-use crate::groups::roster;
+use crate::bundles::store_all;
 use quorate_app::{
     app::{WriteError, addresses},
     state::{groups::naming, views::Row},
@@ -141,7 +141,7 @@ pub async fn run(
     if options.dry_run {
         bundles.clear();
     }
-    roster::store_all(call, bundles).await.map_err(not_stored)?;
+    store_all(call, bundles).await.map_err(not_stored)?;
     Ok(json!({ "results": results }))
 }
 

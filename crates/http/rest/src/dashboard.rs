@@ -5,7 +5,7 @@
 //! |--------------|--------------------------------------------------------------------------------|
 //! | `defined`    | all applications of the cluster (`global-config/services/dashboard/instances`) |
 //! | `available`  | those that the realm's service `dashboard` names                               |
-//! | `assigned`   | those that the caller's own service names (see [`crate::users::services`])     |
+//! | `assigned`   | those that the caller's own service names (`users/{user}/services`)            |
 
 use crate::{serverinfo, services};
 use quorate_app::state::{layers::cluster_instances, user_profile, views::Entry};

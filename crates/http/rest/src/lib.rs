@@ -5,8 +5,6 @@
 //! |-----------------------------------------------------------------|-----------------------------------------------------|--------------------|
 //! | `global-config/realms`                                          | realms                                              | [`realms`]         |
 //! | `{realm}/realms`                                                | realms, AM's legacy API                             | [`realms`]         |
-//! | `{realm}/users`, `users/{user}/groups`, `…/oauth2/applications` | users and their subresources                        | [`users`]          |
-//! | `{realm}/groups`                                                | groups, privileges                                  | [`groups`]         |
 //! | `{realm}/realm-config/agents[/OAuth2Client, …]`                 | OAuth 2.0 clients, agents, groups                   | [`agents`]         |
 //! | `{realm}/realm-config/services[/…]`                             | services of a realm, OAuth 2.0 provider             | [`services`]       |
 //! | `global-config/services[/…]`                                    | services of the cluster                             | [`services`]       |
@@ -15,7 +13,6 @@
 //! | `{realm}/realm-config/applied`                                  | the last `quorate apply`, and changes since         | [`applied`]        |
 //! | `global-config/security-review`                                 | unsafe settings, each with its fix                  | [`security_review`] |
 //! | `global-config/cluster`                                         | state of the nodes                                  | [`cluster`]        |
-//! | `{realm}/realm-audit/trail`, `realm-audit/failed-logins`        | search in the audit files of all nodes              | [`trail`]          |
 //! | `{realm}/dashboard/…`                                           | applications that a console offers                  | [`dashboard`]      |
 //! | `{realm}/serverinfo/*`, `{realm}/serverinfo/version`            | server information for clients                      | [`serverinfo`]     |
 //! | `global-audit/{topic}`, `{realm}/realm-audit/{topic}`           | audit events reported by agents                     | [`audit`]          |
@@ -25,8 +22,9 @@
 //! | `{realm}/token/macaroon`                                        | inspects and restricts macaroons                    | [`macaroons`]      |
 //! | `{realm}/policies`, `applications`, `resourcetypes`, …          | policy service, added by [`authorization::routes`]  | [`authorization`]  |
 //!
-//! The crate `quorate-rest-apis` adds the resources for APIs and teams, and `quorate-rest-authn` those for journeys and
-//! things. A new realm gets objects of several crates, so the server adds [`realms::routes`] itself.
+//! The crate `quorate-rest-apis` adds the resources for APIs and teams, `quorate-rest-authn` those for journeys and
+//! things, and `quorate-rest-users` those for users, groups and sessions.
+//! A new realm gets objects of several crates, so the server adds [`realms::routes`] itself.
 //!
 //! `{realm}` can take every form of [`quorate_app::identity::realms`]. To add an endpoint, call [`routes()`], then
 //! [`Routes::resource`] (see [`quorate_crest`]) or, for a handler that is not a resource, [`Routes::plain`]. Then call
@@ -53,13 +51,13 @@ pub mod applied;
 pub mod audit;
 pub mod authenticate;
 pub mod authorization;
-mod batch;
+pub mod batch;
+pub mod bundles;
 pub mod cluster;
 pub mod dashboard;
 pub mod deletions;
 pub mod descriptors;
 pub mod environment;
-pub mod groups;
 pub mod identity;
 pub mod macaroons;
 pub mod ownership;
@@ -71,13 +69,9 @@ pub mod scripts;
 pub mod security_review;
 pub mod serverinfo;
 pub mod services;
-pub mod sessions;
 pub mod stores;
-pub mod tokens;
-pub mod trail;
 pub mod trials;
 pub mod typed;
-pub mod users;
 pub mod warnings;
 
 pub use routes::{Csrf, PlainCall, Routes, Scope};
@@ -100,29 +94,11 @@ use routes::{Found, Target};
 /// Returns the resources of this module. Callers of [`mount`] may add others.
 pub fn routes() -> Routes {
     let routes = stores::routes(agents::routes(services::routes(audit_routes(absent::routes(Routes::default())))));
-    let routes = users::devices::PLACES.into_iter().fold(routes, |routes, (place, member)| {
-        let make = move |ids: &[String]| users::devices::Devices { user: ids.concat(), member };
-        routes.below(Scope::Realm, &format!("users/{{user}}/devices/{place}"), make)
-    });
-    let routes = users::services::of_users().fold(routes, |routes, (service, _)| {
-        let make = move |ids: &[String]| users::services::UserService { user: ids.concat(), service };
-        routes.below(Scope::Realm, &format!("users/{{user}}/services/{}", service.id), make)
-    });
-    let routes = users::uma::routes(routes);
     let routes = environment::routes(routes, Scope::Realm, "realm-config/environment");
     scripts::routes(routes)
-        .resource(Scope::Realm, "users", users::Users)
-        .below(Scope::Realm, "users/{user}/groups", |ids| users::memberships::Memberships { user: ids.concat() })
-        .below(Scope::Realm, "users/{user}/oauth2/applications", |ids| users::applications::Applications {
-            user: ids.concat(),
-        })
-        .below(Scope::Realm, "users/{user}/services", |ids| users::services::UserServices { user: ids.concat() })
-        .resource(Scope::Realm, "groups", groups::Groups)
         .resource(Scope::Global, "global-config/cluster", cluster::ClusterState)
         .resource(Scope::Global, "global-config/security-review", security_review::SecurityReview)
         .resource(Scope::Realm, quorate_app::state::applied::PATH, applied::Applied)
-        .resource(Scope::Realm, "realm-audit/trail", trail::AuditTrail)
-        .resource(Scope::Realm, "realm-audit/failed-logins", trail::failed_logins::FailedLogins)
         .below(Scope::Realm, "applications/{set}/questions", |ids| authorization::SavedQuestions(ids.concat()))
         .resource(Scope::Realm, "dashboard", dashboard::Dashboard)
         .resource(Scope::Realm, "token/macaroon", macaroons::Macaroons)

@@ -20,7 +20,7 @@ const KINDS: [(Kind, &str); 5] = [
 ];
 
 /// Returns each such object of a realm, with the names.
-pub(crate) fn find(views: &Views, realm: &RealmPath) -> Vec<String> {
+pub fn find(views: &Views, realm: &RealmPath) -> Vec<String> {
     let mut found = Vec::new();
 
     for (kind, noun) in KINDS {

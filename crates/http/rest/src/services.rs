@@ -94,7 +94,7 @@ impl Service {
     }
 
     /// Returns `_type`.
-    pub(super) fn marker(&self) -> Value {
+    pub fn marker(&self) -> Value {
         json!({"_id": self.id, "name": self.name, "collection": false})
     }
 

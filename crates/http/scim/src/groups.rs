@@ -20,7 +20,7 @@ use quorate_app::state::groups::{
 };
 use quorate_crest::Object;
 use quorate_raft::{DocumentKey, Kind};
-use quorate_rest::groups::{is_large, large_groups};
+use quorate_rest_users::groups::{is_large, large_groups};
 use request::Request;
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
@@ -153,5 +153,5 @@ pub async fn delete(context: &Context<'_>, id: &str) -> Result<()> {
         let detail = format!("SCIM's members were removed, but the group was not deleted. {}", rejection.detail());
         return Err(Error::new(rejection.status, detail));
     }
-    Ok(quorate_rest::groups::delete(&context.call, &key, &context.when).await?)
+    Ok(quorate_rest_users::groups::delete(&context.call, &key, &context.when).await?)
 }

@@ -50,7 +50,7 @@ use quorate_crest::{
 };
 use quorate_oauth2::{administration, request::receive_body};
 use quorate_raft::RealmPath;
-use quorate_rest::groups::{turn_to_read, turn_to_write};
+use quorate_rest_users::groups::{turn_to_read, turn_to_write};
 use schema::{GROUP, USER};
 use serde_json::Value;
 use std::cell::{Cell, OnceCell};

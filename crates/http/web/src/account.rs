@@ -51,7 +51,7 @@ use quorate_pages::{
     moment,
 };
 use quorate_raft::TokenHash;
-use quorate_rest::users::{self, Confirmation, Users, applications::Applications};
+use quorate_rest_users::users::{self, Confirmation, Users, applications::Applications};
 use quorate_tokens::settings::client::Client;
 use serde_json::{Value, json};
 use std::{cell::Cell, sync::Arc};

@@ -2,7 +2,7 @@ use crate::support::TestServer;
 use quorate_app::app::Purpose;
 use quorate_authn::profile::{Amended, OATH_DEVICES, amend};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
-use quorate_rest::users::devices::PLACES;
+use quorate_rest_users::users::devices::PLACES;
 use serde_json::{Value, json};
 
 const OATH: &str = "/realms/root/users/demo/devices/2fa/oath";

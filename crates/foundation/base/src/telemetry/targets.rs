@@ -47,6 +47,7 @@ const MOVED: &[(&str, &str)] = &[
     ("quorate_rest::registration::script", "quorate::api::oauth2::scripts::registration"),
     ("quorate_rest_apis", "quorate::api::rest"),
     ("quorate_rest_authn", "quorate::api::rest"),
+    ("quorate_rest_users", "quorate::api::rest"),
     ("quorate_scripts", "quorate::scripts"),
     ("quorate_state", "quorate::state"),
     ("quorate_tokens", "quorate::api::oauth2"),
@@ -58,6 +59,7 @@ const MOVED: &[(&str, &str)] = &[
 
 /// Crates that were split from another, with their former paths. A filter on the former path also selects the crate.
 const SPLIT: &[(&str, &str)] = &[
+    ("quorate_rest_users", "quorate_rest"),
     ("quorate_scripts", "quorate_app::scripts"),
     ("quorate_state", "quorate_app::state"),
     ("quorate_tokens", "quorate_oauth2"),
@@ -213,7 +215,7 @@ mod tests {
             ("info,quorate::oauth2=debug", "quorate_tokens::error", true),
             ("info,quorate::oauth2=debug", "quorate_rest::registration::quota", true),
             ("info,quorate::oauth2=debug", "quorate_oauth2::uma::grant", false),
-            ("info,quorate::oauth2=debug", "quorate_rest::users", false),
+            ("info,quorate::oauth2=debug", "quorate_rest_users::users", false),
             ("quorate::oauth2=debug", "quorate_oauth2::uma::grant", false),
             ("quorate::oauth2::backchannel=debug", "quorate_oauth2::endpoints::backchannel::worker", true),
             ("quorate::oauth2::backchannel=debug", "quorate_oauth2::endpoints::token", false),
@@ -221,7 +223,7 @@ mod tests {
             ("quorate::oauth2::backchannel=off,debug", "quorate_oauth2::endpoints::token", true),
             ("quorate::serve=debug", "quorate::server::serve", true),
             ("quorate::attempts", "quorate_authn::attempts", true),
-            ("quorate=debug,quorate::api::rest=off", "quorate_rest::users", false),
+            ("quorate=debug,quorate::api::rest=off", "quorate_rest_users::users", false),
             ("quorate=debug,quorate::api::rest=off", "quorate_state::views", true),
             ("quorate::api=debug", "quorate_web::login", true),
             ("info,quorate_cluster::turnover=debug", "quorate_cluster::auto_membership", true),
@@ -237,7 +239,7 @@ mod tests {
             ("info,quorate_app::scripts::http=debug", "quorate_scripts::run", false),
             ("info,quorate_app::state=debug", "quorate_state::actors", true),
             ("info,quorate_rest=debug", "quorate_rest::registration", true),
-            ("info,quorate_rest::users=debug", "quorate_rest::users", true),
+            ("info,quorate_rest::users=debug", "quorate_rest_users::users", true),
         ] {
             let targets: Targets = modules(filter).parse().expect("a filter");
             assert_eq!(targets.would_enable(module, &Level::DEBUG), passes, "{filter} for {module}");

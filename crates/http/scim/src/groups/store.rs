@@ -15,7 +15,7 @@ use quorate_app::{
 };
 use quorate_crest::turns::Turn;
 use quorate_raft::{DocumentKey, LogPosition, Rejection};
-use quorate_rest::groups::{check_nesting, turn_to_write};
+use quorate_rest_users::groups::{check_nesting, turn_to_write};
 use std::sync::Arc;
 use tokio::time::Instant;
 

@@ -22,7 +22,8 @@ use quorate_app::{
 };
 use quorate_crest::{Create, Match, Object};
 use quorate_raft::{DocumentKey, Kind};
-use quorate_rest::{identity::new_name, users::Users};
+use quorate_rest::identity::new_name;
+use quorate_rest_users::users::Users;
 use serde_json::{Value, json};
 use std::sync::Arc;
 

@@ -16,7 +16,7 @@ use quorate_authn::{
 };
 use quorate_crest::{Call, Error};
 use quorate_pages::{account::Device, i18n::Text};
-use quorate_rest::users::{self, devices::Devices};
+use quorate_rest_users::users::{self, devices::Devices};
 use quorate_tokens::details::journey;
 use serde_json::Value;
 

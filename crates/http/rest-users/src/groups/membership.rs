@@ -1,6 +1,6 @@
 //! Changes of one user's memberships by an administrator.
 
-use super::{beyond, roster};
+use super::beyond;
 use crate::users::not_found;
 use quorate_app::{
     app::WriteError,
@@ -14,6 +14,7 @@ use quorate_app::{
 };
 use quorate_crest::{Call, Error};
 use quorate_raft::{DocumentKey, Kind, Rejection, Write};
+use quorate_rest::bundles::store_all;
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Returns the writes that give a group to a user, or end the membership whatever its sources; `None` if the group does
@@ -34,7 +35,7 @@ async fn writes_of(call: &Call<'_>, group: &str, user: &DocumentKey, joins: bool
     .await
 }
 
-/// Returns the writes that remove a user from all groups, a bundle for each; see [`roster::store_all`].
+/// Returns the writes that remove a user from all groups, a bundle for each; see [`store_all`].
 pub(crate) async fn leaving(call: &Call<'_>, user: &DocumentKey) -> Result<Vec<Vec<Write>>, Error> {
     let mut bundles = Vec::new();
     for group in call.app.views().direct_groups_of(&user.realm, &user.id).iter() {
@@ -97,7 +98,7 @@ pub(crate) async fn join(call: &Call<'_>, user: &DocumentKey, change: &GroupChan
             bundles.extend((!writes.is_empty()).then_some(writes));
         }
 
-        match roster::store_all(call, bundles).await {
+        match store_all(call, bundles).await {
             Ok(()) => return Ok(()),
             Err(WriteError::Rejected(Rejection::Stale { .. } | Rejection::Missing(_))) => {}
             Err(WriteError::Rejected(Rejection::Dangling(key))) if key.kind == Kind::User => return Err(not_found()),

@@ -11,11 +11,7 @@ use super::{
     roster::{self, Roster},
     unknown_user,
 };
-use crate::{
-    batch::{self, Options, Planned},
-    identity,
-    users::profile::attribute,
-};
+use crate::users::profile::attribute;
 use quorate_app::state::{
     groups::{self, naming::NewGroup, sources::MemberSources},
     owners,
@@ -23,6 +19,10 @@ use quorate_app::state::{
 };
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::{DocumentKey, Kind, Precondition, Write};
+use quorate_rest::{
+    batch::{self, Options, Planned},
+    identity,
+};
 use record::{ImportRecord, subgroup_entry};
 use serde::Deserialize;
 use serde_json::Value;

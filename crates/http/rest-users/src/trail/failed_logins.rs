@@ -2,12 +2,10 @@
 //! audit trail. AM has no such API.
 
 use super::{conditions, run};
-use crate::{
-    authorization::object,
-    users::{find, not_found},
-};
+use crate::users::{find, not_found};
 use quorate_app::state::privileges::Endpoint;
 use quorate_crest::{Call, Description, Error, Item, Operation, Resource, Shape};
+use quorate_rest::authorization::object;
 use serde_json::{Value, json};
 
 /// The resource.

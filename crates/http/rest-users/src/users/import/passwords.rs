@@ -1,7 +1,6 @@
 //! The password of an imported user follows the source until it is set here.
 
 use super::super::{check_password, profile, verifier};
-use crate::batch::Options;
 use quorate_app::{
     maintenance::weak_hashes,
     state::{
@@ -18,6 +17,7 @@ use quorate_crypto::{
     passwords::{is_secret, is_weak},
     secrets::sha256,
 };
+use quorate_rest::batch::Options;
 use serde::Deserialize;
 use serde_json::Value;
 use std::{borrow::Cow, collections::BTreeSet};

@@ -18,7 +18,6 @@ use super::{
     find, load, outranked,
     profile::{Changes, PASSWORD, attribute},
 };
-use crate::batch::{self, Options, Planned};
 use closures::{Closures, is_closed_by_import};
 use factors::Factors;
 use fingerprints::Fingerprints;
@@ -38,6 +37,7 @@ use quorate_app::{
 };
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::{DocumentKey, Precondition, Write};
+use quorate_rest::batch::{self, Options, Planned};
 use serde_json::Value;
 
 const STAYS_ACTIVE: &str = "it stays active, because it was activated here, and the file has no new reason to close it";

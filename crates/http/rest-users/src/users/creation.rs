@@ -5,7 +5,6 @@ use super::{
     profile::{Changes, PASSWORD, shown, text},
     verifier,
 };
-use crate::identity;
 use quorate_app::{
     app::put,
     identity::names::{self, Named},
@@ -22,6 +21,7 @@ use quorate_app::{
 use quorate_authn::password_policy::ChosenBy;
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, Write};
+use quorate_rest::identity;
 use serde_json::Value;
 
 const UNIVERSAL_ID: &str = "universalid";

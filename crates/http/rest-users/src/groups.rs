@@ -361,7 +361,7 @@ impl Resource for Groups {
         if given.is_some_and(|given| user_id(given) != user_id(name)) {
             return Err(Error::bad_request("id in path does not match id in request body"));
         }
-        let name = crate::identity::new_name(name, "username")?;
+        let name = quorate_rest::identity::new_name(name, "username")?;
 
         let mut retries = call.app.retries(&(call.realm, Kind::Group));
         loop {

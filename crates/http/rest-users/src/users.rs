@@ -77,6 +77,7 @@ use quorate_crest::{
 use quorate_crypto::passwords::is_secret;
 use quorate_oauth2::uma::removal;
 use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, Rejection};
+use quorate_rest::bundles::store_all;
 use serde_json::{Value, json};
 
 /// Header with the current password, needed to change protected attributes.
@@ -401,7 +402,7 @@ impl Users {
             writes.push(vec![delete(key.clone(), when.precondition()), names::tombstone(&key, &body)]);
             // Usually one log entry. If the groups are too large for one, the user leaves some groups in earlier
             // entries.
-            match groups::roster::store_all(call, writes).await {
+            match store_all(call, writes).await {
                 Ok(()) => {
                     let item = shown(&key, revision, &body);
                     return Ok(if call.version < Version(4, 0) { success(item) } else { item });

@@ -8,7 +8,7 @@
 //! | on creation, omitted attributes take the realm's values  | `UserService::create`       |
 //! | owners read; administrators with enough privileges write | `permit`, `users::change`   |
 //! | a user's own session limits override the realm's         | [`OwnLimits`]               |
-//! | applications on a user's dashboard                       | [`crate::dashboard`] |
+//! | applications on a user's dashboard                       | [`quorate_rest::dashboard`] |
 //!
 //! Owners may not write, so they cannot change their own limits. The settings are part of the user's document
 //! ([`OfUser`]), so they are deleted with the user. Existing sessions keep the limits they started with.
@@ -16,7 +16,6 @@
 //! [`OwnLimits`]: quorate_app::identity::sessions::settings::OwnLimits
 
 use super::{Stored, change, find, not_found, owner_or_administrator};
-use crate::services::{OfUser, Service, TABLE, effective};
 use quorate_app::{
     identity::sessions::settings::OF_USER,
     state::privileges::{Endpoint, Right},
@@ -28,6 +27,7 @@ use quorate_crest::{
     unchanged,
 };
 use quorate_raft::LogPosition;
+use quorate_rest::services::{OfUser, Service, TABLE, effective};
 use serde_json::{Value, json};
 
 /// Maximum number of services in one request.

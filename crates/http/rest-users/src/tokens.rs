@@ -14,11 +14,7 @@
 
 mod stored;
 
-use crate::{
-    mount,
-    routes::{Routes, Scope},
-    users::outranked,
-};
+use crate::users::outranked;
 use actix_web::{dev::Service, http::header::HeaderValue, web};
 use quorate_app::{
     app::AppState,
@@ -34,6 +30,10 @@ use quorate_crest::{
     Totals, Verb, filter::Filter, query::Select, request::X_REQUESTED_WITH,
 };
 use quorate_raft::RealmPath;
+use quorate_rest::{
+    mount,
+    routes::{Routes, Scope},
+};
 use quorate_tokens::{caveats::Caveats, macaroon};
 use serde_json::json;
 use std::collections::BTreeMap;

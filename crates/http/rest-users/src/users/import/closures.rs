@@ -5,7 +5,6 @@
 //! without a matching record stays inactive. Deactivating a user who is already inactive removes the record.
 
 use super::super::find;
-use crate::groups::roster;
 use quorate_app::{
     app::{WriteError, put},
     state::{
@@ -15,6 +14,7 @@ use quorate_app::{
 };
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::{DocumentKey, LogPosition, Precondition};
+use quorate_rest::bundles::store_all;
 use serde_json::Value;
 use std::cell::RefCell;
 
@@ -60,7 +60,7 @@ impl Closures {
             bundles.push(vec![put(user.key, when, &user.body.into(), Vec::new(), false)]);
         }
 
-        match roster::store_all(call, bundles).await {
+        match store_all(call, bundles).await {
             // Another request has changed a user, who then has no record.
             Ok(()) | Err(WriteError::Rejected(_)) => Ok(()),
             Err(error) => Err(error.into()),

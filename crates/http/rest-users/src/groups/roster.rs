@@ -16,12 +16,9 @@ use quorate_app::{
     },
 };
 use quorate_crest::{Call, Object};
-use quorate_raft::{DocumentKey, FormatLevel, LogPosition, Precondition, RealmPath, Write, documents::Change};
+use quorate_raft::{DocumentKey, FormatLevel, LogPosition, Precondition, Write};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::time::Instant;
-
-/// Size to which a log entry is filled, in bytes. It is well below the log's own limit (`MAX_PROPOSAL_BYTES`).
-const MAX_ENTRY: usize = 1 << 20;
 
 /// Number of segments that one log entry writes or deletes. Each has about a thousand members to check and to index.
 const SEGMENTS_AT_ONCE: usize = 2;
@@ -188,74 +185,12 @@ impl GroupChange {
     }
 }
 
-fn reference_cost(realm: &RealmPath, id: &str) -> usize {
-    realm.as_str().len() + id.len() + 16
-}
-
-/// Estimates the size of a write in the log, in bytes.
-fn cost(write: &Write) -> usize {
-    let content = match &write.change {
-        Change::Put { body, references, .. } => {
-            body.len() + references.iter().map(|key| reference_cost(&key.realm, &key.id)).sum::<usize>()
-        }
-        Change::Delete | Change::Keep | Change::Unpack => 0,
-    };
-    reference_cost(&write.key.realm, &write.key.id) + content
-}
-
-/// Packs bundles of writes into log entries, keeping their order. Each entry fits the limit, unless a single bundle
-/// exceeds it.
-fn parts(bundles: impl IntoIterator<Item = Vec<Write>>) -> Vec<Vec<Write>> {
-    let mut parts: Vec<Vec<Write>> = Vec::new();
-    let mut room = 0;
-    for bundle in bundles {
-        let cost: usize = bundle.iter().map(cost).sum();
-        match parts.last_mut() {
-            Some(part) if cost <= room => part.extend(bundle),
-            _ => {
-                parts.push(bundle);
-                room = MAX_ENTRY;
-            }
-        }
-        room = room.saturating_sub(cost);
-    }
-    parts
-}
-
-/// Stores bundles of writes in their order: in one log entry if they fit, and no bundle in two.
-///
-/// # Errors
-/// The first refusal. Earlier entries stay in effect.
-pub async fn store_all(call: &Call<'_>, bundles: Vec<Vec<Write>>) -> Result<(), WriteError> {
-    for part in parts(bundles) {
-        call.write_all(part).await?;
-    }
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::groups::key;
     use quorate_app::testing;
-    use quorate_raft::Rejection;
-
-    /// Writes that do not fit into one log entry are split; others stay together.
-    #[test]
-    fn entries_are_bounded() {
-        let alpha = RealmPath::from("/alpha");
-        let with = |n: usize, members: usize| {
-            let members: Members = (0..members).map(|m| (format!("user{m:06}").into(), MemberSources::SCIM)).collect();
-            write(&key(&alpha, &format!("g{n}")), Precondition::Present, Object::new(), &members)
-        };
-        let small: Vec<Write> = (0..200).map(|n| with(n, 10)).collect();
-        assert_eq!(parts(small.chunks(1).map(<[Write]>::to_vec)), [small]);
-        let large: Vec<Write> = (0..8).map(|n| with(n, 10_000)).collect();
-        let torn = parts(large.chunks(1).map(<[Write]>::to_vec));
-        assert!(torn.len() > 2 && torn.iter().all(|part| part.iter().map(cost).sum::<usize>() <= MAX_ENTRY));
-        assert_eq!(torn.concat(), large);
-        assert!(parts(Vec::new()).is_empty());
-    }
+    use quorate_raft::{RealmPath, Rejection};
 
     /// The log decides: a user who is being deleted cannot join a group.
     #[actix_web::test]

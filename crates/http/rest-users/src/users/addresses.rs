@@ -1,9 +1,9 @@
 //! Tells a writer which email addresses were stored as unverified, because they belong to other users.
 
-use crate::warnings;
 use quorate_app::state::{email, user_profile::UNVERIFIED_MAIL};
 use quorate_crest::{Call, Object};
 use quorate_raft::{DocumentKey, LogPosition};
+use quorate_rest::warnings;
 
 /// Compares the document that a request has written with the stored one. Adds a warning for each address that is not
 /// verified as it was written, and corrects `written` for the response.

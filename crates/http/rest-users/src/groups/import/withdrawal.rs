@@ -4,7 +4,6 @@ use super::{
     super::{beyond, content::normal_name, find},
     record::{ImportRecord, subgroup_entry},
 };
-use crate::batch;
 use quorate_app::state::{
     groups,
     principal::{original_name, user_id, user_named},
@@ -13,6 +12,7 @@ use quorate_app::state::{
 };
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::{Kind, Precondition};
+use quorate_rest::{batch, bundles::store_all};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{
@@ -98,7 +98,7 @@ pub(in crate::groups) async fn withdraw(call: &Call<'_>, content: &Object) -> Re
         let of_users = users.keys().map(|id| Arc::<str>::from(original_name(id)));
         let entries = of_users.chain(subgroups.iter().map(|name| subgroup_entry(name)));
         let pages = record.removing(entries).into_iter().map(|write| vec![write]);
-        super::roster::store_all(call, pages.collect()).await.map_err(batch::not_stored)?;
+        store_all(call, pages.collect()).await.map_err(batch::not_stored)?;
     }
     Ok(json!({"removed": removed}))
 }

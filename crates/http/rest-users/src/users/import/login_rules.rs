@@ -1,9 +1,9 @@
 //! Whether the source has rules for logins that can close an account. An import with only users cannot apply them.
 
-use crate::{batch, groups::roster};
 use quorate_app::app::put;
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::{DocumentKey, Kind, Precondition};
+use quorate_rest::{batch, bundles::store_all};
 use serde_json::{Value, json};
 
 /// Member of a request, and of the record.
@@ -31,5 +31,5 @@ pub(super) async fn record(call: &Call<'_>, content: &Object) -> Result<(), Erro
     let stored = call.app.views().entry(&key(call));
     let when = stored.map_or(Precondition::Absent, |record| Precondition::Revision(record.document.revision));
     let write = put(key(call), when, &json!({ MEMBER: restricts }), Vec::new(), false);
-    roster::store_all(call, vec![vec![write]]).await.map_err(batch::not_stored)
+    store_all(call, vec![vec![write]]).await.map_err(batch::not_stored)
 }

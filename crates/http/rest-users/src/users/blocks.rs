@@ -1,12 +1,12 @@
 //! `inetUserStatus` and `blockedBy`: a write of the status adds or lifts only the writer's block (ADR 68).
 
 use super::profile::Changes;
-use crate::warnings;
 use quorate_app::state::{
     sources::{Source, blocks},
     user_profile::{STATUS, Status},
 };
 use quorate_crest::{Call, Object};
+use quorate_rest::warnings;
 use serde_json::{Value, json};
 
 /// Read-only member of an inactive user with the sources of its blocks.

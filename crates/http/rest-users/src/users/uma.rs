@@ -34,7 +34,6 @@ mod restrictions;
 mod sets;
 
 use super::{outranked, owner_or_administrator};
-use crate::routes::{Routes, Scope};
 use quorate_crest::{
     Call, Error, Item, Listing, Match, Query, Totals, Verb,
     filter::Filter,
@@ -42,6 +41,7 @@ use quorate_crest::{
     query::Select,
 };
 use quorate_oauth2::uma::{sharing::Sharer, store::fingerprint};
+use quorate_rest::routes::{Routes, Scope};
 use serde_json::Value;
 use std::borrow::Cow;
 

@@ -1,6 +1,5 @@
 //! `POST users?_action=listImported`: the users that imports have created, for a comparison with the source.
 
-use crate::batch;
 use quorate_app::state::{
     credentials::IMPORTED,
     principal::{name_of, user_id},
@@ -9,6 +8,7 @@ use quorate_app::state::{
 };
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::{DocumentKey, FormatLevel, Kind};
+use quorate_rest::batch;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
