@@ -8,6 +8,7 @@ use quorate::server::{
 };
 use quorate_base::exit::Exit;
 use quorate_js::{self as javascript, worker};
+use quorate_migrate::users::format_of_file;
 use std::{
     panic::{self, AssertUnwindSafe, PanicHookInfo},
     process::ExitCode,
@@ -70,12 +71,12 @@ fn run(command: Command) -> Exit {
         Command::Doctor(doctor) => doctor.run(),
         Command::ResetPassword(reset) => cli::reset_password::run(&reset),
         Command::Import(import) => quorate_migrate::import::run(&import),
-        Command::Export(export) => quorate_migrate::export::run(&export),
-        Command::Plan(plan) => quorate_migrate::plan::plan(&plan),
-        Command::Apply(plan) => quorate_migrate::plan::apply(&plan),
-        Command::Drift(directory) => quorate_migrate::plan::drift(&directory),
+        Command::Export(export) => quorate_commands::export::run(&export),
+        Command::Plan(plan) => quorate_commands::plan::plan(&plan, format_of_file),
+        Command::Apply(plan) => quorate_commands::plan::apply(&plan, format_of_file),
+        Command::Drift(directory) => quorate_commands::plan::drift(&directory, format_of_file),
         Command::AccessRequest(request) => request.run(),
-        Command::Api(api) => quorate_migrate::api::run(&api),
+        Command::Api(api) => quorate_commands::api::run(&api),
         Command::Holds(holds) => holds.run(),
         Command::Login(login) => login.run(),
         Command::Logout(logout) => logout.run(),

@@ -3,10 +3,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate_migrate::{
-    api::{Settings, WEAKER_THAN_DOCUMENT, declaration_from_openapi},
-    transfer::yaml,
-};
+use quorate_commands::{api::{Settings, WEAKER_THAN_DOCUMENT, declaration_from_openapi}, transfer::yaml};
 use quorate_policy::api::Api;
 
 fuzz_target!(|input: &[u8]| {

@@ -53,12 +53,12 @@ pub use quorate_commands::{
     mapping::MappingCommand,
     user_command::UserCommand,
 };
-pub use quorate_migrate::{
+pub use quorate_commands::{
     api::ApiCommand,
     export::Export,
-    import::Import,
     plan::{Directory, Plan, Preview},
 };
+pub use quorate_migrate::import::Import;
 pub use script::Script;
 
 use crate::server::config::{

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use quorate_base::exit::Exit;
-use quorate_migrate::admin::{Admin, Session};
+use quorate_commands::admin::{Admin, Session};
 use serde_json::Value;
 
 /// Arguments of `quorate doctor`.

@@ -2,8 +2,8 @@
 
 use super::Exit;
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
+use quorate_commands::transfer::report::printable;
 use quorate_js::{Engine, Failure, Launch};
-use quorate_migrate::transfer::report::printable;
 use quorate_raft::RealmPath;
 use quorate_scripts::{
     contexts::{self, CONTEXTS, FORBIDDEN},

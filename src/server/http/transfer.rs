@@ -10,8 +10,7 @@ use actix_http::{
 use actix_service::Service;
 use actix_web::{HttpMessage, HttpRequest, body::to_bytes, rt, web};
 use quorate_app::identity::{base_url::BaseUrl, origin::transaction::TransactionId};
-use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
-use quorate_migrate::{
+use quorate_commands::{
     admin::{
         Session, Unreachable,
         remote::Response,
@@ -24,6 +23,7 @@ use quorate_migrate::{
         report::{Entry, Verdict},
     },
 };
+use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
 use quorate_scripts::http::{HttpClient, home::Application};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -71,7 +71,8 @@ fn imported(session: Session, order: Order) -> Result<Value, String> {
         });
         Ok(Some(entry))
     };
-    let report = import::apply(session, Sources::uploaded(files)?, &realm, dry_run, &mut step, &mut |_: &Entry| {});
+    let sources = Sources::uploaded(files, quorate_migrate::users::format_of_text)?;
+    let report = import::apply(session, sources, &realm, dry_run, &mut step, &mut |_: &Entry| {});
     let mut report = report.map_err(|stopped| stopped.to_string())?.to_json();
     for (entry, detail) in report["objects"].as_array_mut().into_iter().flatten().zip(details) {
         if let (Some(entry), Value::Object(detail)) = (entry.as_object_mut(), detail) {

@@ -5,7 +5,7 @@ use crate::support::{
     TestServer,
     journeys::{PASSWORD, named},
 };
-use quorate_migrate::transfer::frodo;
+use quorate_commands::transfer::frodo;
 use quorate_outbound::mail::mock_smtp::MockSmtpServer;
 use quorate_raft::Kind;
 use serde_json::{Value, json};

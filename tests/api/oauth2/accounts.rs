@@ -33,8 +33,8 @@ use crate::support::{
     journeys::{PASSWORD, filled_in, named, output, token},
     oath::{from_base32, totp, uri_parameter},
 };
+use quorate_commands::transfer::frodo;
 use quorate_crypto::keys::Algorithm;
-use quorate_migrate::transfer::frodo;
 use quorate_outbound::mail::mock_smtp::MockSmtpServer;
 use quorate_tokens::settings::grant_type::GrantType;
 

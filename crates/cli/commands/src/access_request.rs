@@ -1,12 +1,12 @@
 //! `quorate access-request`: requests for an access rule of another team's API, and their decisions.
 
-use clap::{Args, Subcommand, builder::NonEmptyStringValueParser};
-use quorate_base::{exit::Exit, text::percent};
-use quorate_migrate::{
+use crate::{
     admin::Access,
     in_realm::{InRealm, RealmClient},
     output::{Output, cell, table},
 };
+use clap::{Args, Subcommand, builder::NonEmptyStringValueParser};
+use quorate_base::{exit::Exit, text::percent};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::error::Error;

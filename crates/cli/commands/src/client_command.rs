@@ -1,13 +1,13 @@
 //! `quorate client`: single changes of an OAuth 2.0 client. The report of an import from Keycloak proposes them.
 
-use clap::{ArgGroup, Args, Subcommand};
-use quorate_base::{exit::Exit, text::percent};
-use quorate_migrate::{
+use crate::{
     admin::{self, Access},
     in_realm::{InRealm, RealmClient},
     output::Output,
     transfer::compare,
 };
+use clap::{ArgGroup, Args, Subcommand};
+use quorate_base::{exit::Exit, text::percent};
 use serde_json::{Value, json};
 use std::{error::Error, path::PathBuf};
 

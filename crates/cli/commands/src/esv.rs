@@ -3,13 +3,13 @@
 //! The value of a secret is read from a file, from standard input or from the terminal. It is never a command line
 //! argument, which all users of the machine can read.
 
-use base64::{Engine, engine::general_purpose::STANDARD};
-use clap::{Args, Subcommand};
-use quorate_base::{exit::Exit, secret::Secret};
-use quorate_migrate::{
+use crate::{
     admin::{self, Access, Admin, Reply, Session, Unreachable},
     transfer::{realm_named, realm_path, report::printable},
 };
+use base64::{Engine, engine::general_purpose::STANDARD};
+use clap::{Args, Subcommand};
+use quorate_base::{exit::Exit, secret::Secret};
 use serde_json::{Value, json};
 use std::{
     io::{self, IsTerminal},

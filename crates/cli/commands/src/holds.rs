@@ -1,12 +1,12 @@
 //! `quorate holds`: what administrators have tightened or removed in an API or a client, and its owners cannot undo.
 
-use clap::{ArgGroup, Args, Subcommand, builder::NonEmptyStringValueParser};
-use quorate_base::{exit::Exit, text::percent};
-use quorate_migrate::{
+use crate::{
     admin::Access,
     in_realm::{InRealm, RealmClient},
     output::{Output, table},
 };
+use clap::{ArgGroup, Args, Subcommand, builder::NonEmptyStringValueParser};
+use quorate_base::{exit::Exit, text::percent};
 use serde_json::{Value, json};
 use std::error::Error;
 

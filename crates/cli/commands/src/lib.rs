@@ -1,11 +1,19 @@
-//! Commands for single tasks on a running server: logins, access requests, holds, clients, users, mappings and variables.
+//! Commands that work on a running server, such as `login`, `plan`, `apply`, `export` and `api`.
 //!
-//! They are clients of the REST API, and connect as the commands of `quorate_migrate` do.
+//! They are clients of the REST API ([`admin`]), and call no handler. [`transfer`] reads and writes their files.
 
 pub mod access_request;
+pub mod admin;
+pub mod api;
 pub mod client_command;
 pub mod esv;
+pub mod export;
 pub mod holds;
+pub mod import;
+pub mod in_realm;
 pub mod login;
 pub mod mapping;
+pub mod output;
+pub mod plan;
+pub mod transfer;
 pub mod user_command;

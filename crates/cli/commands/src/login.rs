@@ -9,11 +9,7 @@ pub mod status;
 pub mod token;
 pub mod whoami;
 
-use clap::Args;
-use context_name::{ContextSource, Named};
-use quorate_app::state::cli_client;
-use quorate_base::exit::Exit;
-use quorate_migrate::{
+use crate::{
     admin::{
         Access, Admin, Reply, Session, Unreachable,
         contexts::{Contexts, Login as StoredLogin, Proof},
@@ -22,6 +18,10 @@ use quorate_migrate::{
     output::{self, Output},
     transfer::realm_path,
 };
+use clap::Args;
+use context_name::{ContextSource, Named};
+use quorate_app::state::cli_client;
+use quorate_base::exit::Exit;
 use quorate_policy::api::{READ_SCOPE, WRITE_SCOPE};
 use serde_json::{Value, json};
 use std::{

@@ -1,13 +1,13 @@
 //! `quorate mapping`: tries the `groupMappings` of an identity provider or a directory.
 
-use clap::{ArgGroup, Args, Subcommand};
-use quorate_app::state::sources::Source;
-use quorate_base::exit::Exit;
-use quorate_migrate::{
+use crate::{
     admin::Access,
     in_realm::{InRealm, RealmClient},
     output::{Output, cell, table},
 };
+use clap::{ArgGroup, Args, Subcommand};
+use quorate_app::state::sources::Source;
+use quorate_base::exit::Exit;
 use serde_json::{Map, Value, json};
 use std::{
     error::Error,

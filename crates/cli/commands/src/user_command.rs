@@ -1,13 +1,13 @@
 //! `quorate user`: everyday changes of one account.
 
-use clap::{Args, Subcommand};
-use quorate_app::state::user_profile::{STATUS, Status};
-use quorate_base::{exit::Exit, text::percent};
-use quorate_migrate::{
+use crate::{
     admin::Access,
     in_realm::{InRealm, RealmClient},
     output::Output,
 };
+use clap::{Args, Subcommand};
+use quorate_app::state::user_profile::{STATUS, Status};
+use quorate_base::{exit::Exit, text::percent};
 use serde_json::json;
 use std::error::Error;
 

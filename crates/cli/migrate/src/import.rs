@@ -1,46 +1,30 @@
-//! `quorate import`: imports objects from files into a running node, over REST, as an administrator.
-//!
-//! | step                                                          | where        |
-//! |---------------------------------------------------------------|--------------|
-//! | all files and directories are read before anything is written | [`sources`]  |
-//! | referenced objects are imported first                         | [`order`]    |
-//! | each object is compared with the server's version and written | [`work`]     |
-//! | journeys that cannot run are reported                         | [`journeys`] |
-//!
-//! Files with the users of other systems follow the other objects; see [`users`].
-//!
-//! Nothing is deleted. If an object fails, the others are still imported. Each object has an entry in the report,
-//! printed as soon as its result is known. A second run finds nothing to do.
-//!
-//! `--dry-run` does the same on a temporary copy of the server's documents ([`quorate_app::app::staging_copy`]).
-
-pub mod identities;
-pub mod journeys;
-pub mod order;
-pub mod sources;
-pub mod work;
+//! `quorate import`: writes the objects of the files with [`quorate_commands::import`], and then their [`users`].
 
 use crate::{
-    admin::{Access, Admin, Session, Unreachable},
-    transfer::{
-        Contents, Item, Realm, Shape,
-        frodo::path_of_realm,
-        realm_named,
-        report::{Entry, Report, Unfinished, printable},
-    },
-    users::{self, Applications, Clients, KeycloakOptions, Target, UserOptions},
+    user_files,
+    users::{self, Applications, Clients, ImportedClient, KeycloakOptions, Target, UserOptions},
 };
 use clap::Args;
-use identities::Identities;
 use quorate_app::app::staging_copy::Purpose;
 use quorate_base::exit::Exit;
-use serde_json::Value;
-use sources::{FileOptions, Sources};
+use quorate_commands::{
+    admin::{Access, Admin, Session},
+    import::{
+        Stopped,
+        identities::Identities,
+        import_all, prepare,
+        sources::{self, FileOptions},
+        work::Work,
+    },
+    transfer::{
+        Item, realm_named,
+        report::{Entry, Report, Unfinished},
+    },
+};
 use std::{
     io::{self, Write},
     path::PathBuf,
 };
-use work::Work;
 
 /// `quorate import`
 #[derive(Clone, Debug, Args)]
@@ -69,24 +53,6 @@ pub struct Import {
     /// Print the report as JSON
     #[arg(long)]
     pub json: bool,
-}
-
-/// Reason why nothing was imported.
-#[derive(Debug, thiserror::Error)]
-pub enum Stopped {
-    /// The server cannot be used.
-    #[error(transparent)]
-    Unreachable(#[from] Unreachable),
-    /// Files have mistakes.
-    #[error("{}", .0.iter().map(|mistake| printable(mistake)).collect::<Vec<_>>().join("\n"))]
-    Unreadable(Vec<String>),
-    /// `--prune` might delete objects that are still in the files.
-    #[error(
-        "nothing was changed or deleted: --prune cannot tell which objects were removed from the files.\n{}\n\
-         Correct these files or move them out of the directory, or run the command without --prune.",
-        .0.join("\n")
-    )]
-    Incomplete(Vec<String>),
 }
 
 /// Runs the command and prints the report.
@@ -126,8 +92,9 @@ pub fn run(import: &Import) -> Exit {
 
 /// Runs the import; calls `tell` with the result of each object.
 fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<(Report, Applications), Stopped> {
-    let mut found = sources::collect(&import.files, &import.options).map_err(Stopped::Unreadable)?;
-    let mut user_files = found.take_user_files(&import.users).map_err(Stopped::Unreadable)?;
+    let mut found =
+        sources::collect(&import.files, &import.options, users::format_of_file).map_err(Stopped::Unreadable)?;
+    let mut user_files = user_files::take(&mut found, &import.users).map_err(Stopped::Unreadable)?;
     let mut keycloak =
         users::take_keycloak_export(&mut user_files).map_err(|error| Stopped::Unreadable(vec![error]))?;
     let realm = realm_named(&import.options.realm);
@@ -137,7 +104,9 @@ fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<(Repor
     let mut clients = Clients::default();
     if let Some(export) = &mut keycloak {
         clients = export.clients_for(&mut target(&mut session, &realm, import))?;
-        found.add_clients(&export.path, clients.to_write);
+        for ImportedClient { id, body, notes, expected, .. } in clients.to_write {
+            found.add_client(&export.path, id, body, notes, expected);
+        }
     }
     let mut applications = clients.applications;
     if import.dry_run && !found.is_empty() {
@@ -190,73 +159,4 @@ fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<(Repor
 
 const fn target<'t>(session: &'t mut Session, realm: &'t str, import: &Import) -> Target<'t> {
     Target { session, realm, dry_run: import.dry_run, restore_deleted: import.users.restore_deleted }
-}
-
-/// Imports files that were read. `step` imports one object, or leaves it out.
-///
-/// # Errors
-/// If the import cannot begin.
-pub fn apply(
-    mut session: Session,
-    found: Sources,
-    realm: &str,
-    dry_run: bool,
-    step: &mut impl FnMut(&mut Work, &Item) -> Result<Option<Entry>, Unreachable>,
-    tell: &mut dyn FnMut(&Entry),
-) -> Result<Report, Stopped> {
-    if dry_run {
-        session.try_out(Purpose::DryRun)?;
-    }
-    let (mut work, contents) = prepare(session, found, realm)?;
-    *work.identities() = Identities::of_import(false);
-    Ok(import_all(&mut work, contents, dry_run, step, tell))
-}
-
-fn import_all(
-    work: &mut Work,
-    Contents { items, left, .. }: Contents,
-    dry_run: bool,
-    step: &mut impl FnMut(&mut Work, &Item) -> Result<Option<Entry>, Unreachable>,
-    tell: &mut dyn FnMut(&Entry),
-) -> Report {
-    let mut report = Report { dry_run, ..Report::default() };
-    let mut items = items.into_iter();
-    while let Some(item) = items.next() {
-        match step(work, &item) {
-            Ok(None) => {}
-            Ok(Some(entry)) => {
-                tell(&entry);
-                report.entries.push(entry);
-            }
-            Err(error) => {
-                let remaining = std::iter::once(item).chain(items.by_ref()).map(|item| item.to_string()).collect();
-                report.unfinished = Some(Unfinished { why: error.to_string(), remaining });
-            }
-        }
-    }
-    for entry in left.iter().map(Entry::from) {
-        tell(&entry);
-        report.entries.push(entry);
-    }
-    report
-}
-
-/// Returns the state of an import, and the contents of the files with their objects in the order of import.
-///
-/// # Errors
-/// If the import cannot begin.
-pub fn prepare(mut session: Session, found: Sources, realm: &str) -> Result<(Work, Contents), Stopped> {
-    let known = realms(&mut session)?;
-    let contents = found.contents(&realm_named(realm), &known).map_err(Stopped::Unreadable)?;
-    let of_file = contents.items.iter().filter(|item| item.kind.shape == Shape::Realm);
-    let realms = of_file.filter_map(|item| path_of_realm(&Value::Object(item.body.clone()))).chain(known).collect();
-    let work = Work::new(session, realms, &contents.left);
-    Ok((work, Contents { items: order::ordered(contents.items), ..contents }))
-}
-
-fn realms(session: &mut Session) -> Result<Vec<Realm>, Stopped> {
-    let listed = session.list_realms()?;
-    let realms: Vec<Realm> = listed.json["result"].as_array().into_iter().flatten().filter_map(path_of_realm).collect();
-    // Owners may not list realms, and work only in their own.
-    Ok(if realms.is_empty() { vec![session.realm().to_owned()] } else { realms })
 }

@@ -1,14 +1,7 @@
-//! Commands that work on a running server: `import`, `export`, `plan`, `apply`, `drift` and `api`. `quorate_commands` has the
-//! others.
+//! `quorate import`, and its readers for LDIF, CSV, and exports of Keycloak and Auth0.
 //!
-//! They are clients of the REST API, and call no handler.
+//! Quorate exports in AM's format, so the readers of that format are in [`quorate_commands::transfer`].
 
-pub mod admin;
-pub mod api;
-pub mod export;
 pub mod import;
-pub mod in_realm;
-pub mod output;
-pub mod plan;
-pub mod transfer;
+mod user_files;
 pub mod users;

@@ -2,7 +2,7 @@
 //!
 //! | step                                               | where                                  |
 //! |----------------------------------------------------|----------------------------------------|
-//! | the format of a file is detected                   | [`Format`]                             |
+//! | the format of a file is detected                   | [`format_of_file`]                     |
 //! | bytes become text, with a limit for each record    | `input`                                |
 //! | text becomes records with named fields             | `ldif`, `csv`, `auth0`, `keycloak`     |
 //! | fields become the attributes of a user             | `fields`                               |
@@ -24,17 +24,18 @@ mod keycloak;
 mod ldif;
 mod placeholders;
 mod upload;
-pub(crate) mod variables;
 
-pub use format::Format;
+pub use format::{format_of_file, format_of_text};
 pub use keycloak::KeycloakOptions;
 pub(crate) use keycloak::{Applications, Clients, Export as KeycloakExport, ImportedClient, Target};
+pub use quorate_commands::transfer::user_format::Format;
 pub(crate) use upload::upload;
 
 use clap::Args;
 use encoding_rs::Encoding;
 use fields::Fields;
 use input::Input;
+use quorate_commands::transfer::variables;
 use quorate_crest::Object;
 use std::{
     fs::File,

@@ -3,7 +3,7 @@
 use super::{PUSH_CLASS, Stage};
 use crate::{model::ops::Way, support::journeys::Plan};
 use quorate_authn::journey::model::{FAILURE, SUCCESS};
-use quorate_migrate::transfer::frodo;
+use quorate_commands::transfer::frodo;
 use serde_json::{Map, Value, json};
 
 const TREES: &str = "realm-config/authentication/authenticationtrees";

@@ -4,7 +4,7 @@ use super::{
     device,
     loopback::{self, Start},
 };
-use quorate_migrate::admin::{Session, contexts::Proof};
+use crate::admin::{Session, contexts::Proof};
 use std::error::Error;
 
 /// Logs in with a loopback redirect, or with the device grant if the options or the client's settings call for it.

@@ -1,7 +1,7 @@
 //! The name under which a new login is stored. A context keeps its server and realm unless `--context` names it.
 
+use crate::admin::{contexts::Contexts, options::Target};
 use clap::{ArgMatches, Args, Command, FromArgMatches, parser::ValueSource};
-use quorate_migrate::admin::{contexts::Contexts, options::Target};
 use std::io;
 
 const DEFAULT: &str = "default";
@@ -94,7 +94,7 @@ fn default_name(contexts: &Contexts, target: &Target) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use quorate_migrate::admin::{
+    use crate::admin::{
         contexts::{Login, Proof},
         remote::TlsOptions,
     };

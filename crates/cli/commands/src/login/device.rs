@@ -1,7 +1,7 @@
 //! Login in a browser, on this machine or another one, by the device authorization grant (RFC 8628).
 
 use super::Login;
-use quorate_migrate::{
+use crate::{
     admin::{Reply, RetryTimer, Session, Unreachable, contexts::Proof},
     transfer::report::printable,
 };

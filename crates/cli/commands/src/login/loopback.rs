@@ -2,13 +2,13 @@
 //! of the browser, so a link that a stranger has sent gives the stranger nothing.
 
 use super::{Login, callback::Listener};
-use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_base::{host, secret::Secret};
-use quorate_crypto::secrets;
-use quorate_migrate::{
+use crate::{
     admin::{Session, contexts::Proof},
     transfer::report::printable,
 };
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_base::{host, secret::Secret};
+use quorate_crypto::secrets;
 use serde::Deserialize;
 use std::error::Error;
 use url::Url;

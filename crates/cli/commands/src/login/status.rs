@@ -1,9 +1,7 @@
 //! `quorate status`: whether the server and the login work, and what the caller has there.
 
 use super::whoami::{self, Destination, Identity};
-use clap::Args;
-use quorate_base::exit::Exit;
-use quorate_migrate::{
+use crate::{
     admin::{
         Admin, Session,
         options::{Credentials, Target},
@@ -12,6 +10,8 @@ use quorate_migrate::{
     output::{self, Output},
     transfer::realm_path,
 };
+use clap::Args;
+use quorate_base::exit::Exit;
 use serde::{
     Deserialize, Serialize,
     de::{DeserializeOwned, IgnoredAny},

@@ -1,10 +1,7 @@
 //! `quorate token`: a token for other programs, such as `curl`.
 
 use super::who;
-use base64::{Engine, engine::general_purpose::STANDARD};
-use clap::Args;
-use quorate_base::{exit::Exit, secret::Secret, text::percent};
-use quorate_migrate::{
+use crate::{
     admin::{
         Access, Admin, Session,
         contexts::Contexts,
@@ -14,6 +11,9 @@ use quorate_migrate::{
     },
     output::{self, Output},
 };
+use base64::{Engine, engine::general_purpose::STANDARD};
+use clap::Args;
+use quorate_base::{exit::Exit, secret::Secret, text::percent};
 use serde_json::json;
 use std::{error::Error, path::PathBuf};
 

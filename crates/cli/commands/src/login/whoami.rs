@@ -1,9 +1,6 @@
 //! `quorate whoami`: as whom commands act, and what that identity may do.
 
-use clap::Args;
-use quorate_app::state::privileges::Privilege;
-use quorate_base::exit::Exit;
-use quorate_migrate::{
+use crate::{
     admin::{
         Access, Admin, Session,
         options::{Credentials, Target},
@@ -11,6 +8,9 @@ use quorate_migrate::{
     output::{self, Output},
     transfer::realm_path,
 };
+use clap::Args;
+use quorate_app::state::privileges::Privilege;
+use quorate_base::exit::Exit;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::error::Error;

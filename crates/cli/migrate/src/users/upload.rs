@@ -11,19 +11,19 @@ use super::{
     index::Index,
     keycloak::{LoginRules, UsersInFiles, Withdrawals},
 };
-use crate::{
-    admin::{RetryTimer, Session},
-    transfer::{
-        realm_path,
-        report::{Entry, Verdict},
-    },
-};
 use groups::Groups;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use merged_records::MergedRecords;
 use quorate_app::state::{
     principal::user_id,
     user_profile::{SUBJECT, USERNAME},
+};
+use quorate_commands::{
+    admin::{RetryTimer, Session},
+    transfer::{
+        realm_path,
+        report::{Entry, Verdict},
+    },
 };
 use serde_json::{Value, json};
 use shared_passwords::SharedPasswords;

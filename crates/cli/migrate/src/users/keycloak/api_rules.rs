@@ -5,12 +5,12 @@ use super::{
     client_records::Source,
     target::Target,
 };
-use crate::{
+use crate::users::json::{list, text};
+use quorate_base::text::percent;
+use quorate_commands::{
     admin::{Expected, Unreachable},
     transfer::report::{Entry, Verdict},
-    users::json::{list, text},
 };
-use quorate_base::text::percent;
 use quorate_policy::api::audience_key;
 use quorate_tokens::keycloak::mapper::Mapper;
 use serde_json::{Value, json};

@@ -14,12 +14,10 @@ use super::{
     unknown,
     uris::Uris,
 };
-use crate::{
-    admin::Expected,
-    users::json::{is_blank, list, text},
-};
+use crate::users::json::{is_blank, list, text};
 use jiff::Timestamp;
 use quorate_app::identity::mfa;
+use quorate_commands::admin::Expected;
 use quorate_crest::Object;
 use quorate_crypto::password_schemes::is_mask;
 use quorate_tokens::settings::checks::SIGNATURES;

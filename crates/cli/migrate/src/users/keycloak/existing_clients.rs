@@ -13,7 +13,9 @@ use super::{
     roles::BUILT_IN_CLIENTS,
     target::{Resource, Target},
 };
-use crate::{
+use crate::users::json::{list, text};
+use quorate_base::text::percent;
+use quorate_commands::{
     admin::{Expected, Unreachable},
     transfer::{
         Kind,
@@ -21,9 +23,7 @@ use crate::{
         placeholders,
         report::{Entry, Verdict},
     },
-    users::json::{list, text},
 };
-use quorate_base::text::percent;
 use quorate_crest::Object;
 use quorate_tokens::keycloak::roles::{Role, RoleScope};
 use serde_json::{Value, json};

@@ -9,13 +9,13 @@ use super::{
     settings,
     target::{Resource, Settings, Target},
 };
-use crate::{
-    admin::Unreachable,
-    transfer::report::{Entry, Verdict},
-    users::json::list,
-};
+use crate::users::json::list;
 use quorate_app::identity::keycloak_issuer;
 use quorate_base::text::percent;
+use quorate_commands::{
+    admin::Unreachable,
+    transfer::report::{Entry, Verdict},
+};
 use std::io;
 
 /// Result of carrying the settings over.

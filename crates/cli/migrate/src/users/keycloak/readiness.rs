@@ -10,12 +10,12 @@ use super::{
     target::{Resource, Target},
     uris::{has_any_port, is_exact, needs_switch},
 };
-use crate::{
+use crate::users::json::{list, text};
+use quorate_app::identity::keycloak_issuer;
+use quorate_commands::{
     admin::Unreachable,
     transfer::report::{Report, Verdict, printable},
-    users::json::{list, text},
 };
-use quorate_app::identity::keycloak_issuer;
 use quorate_policy::api::IDENTITY_SCOPES;
 use serde::Serialize;
 use serde_json::{Value, json};

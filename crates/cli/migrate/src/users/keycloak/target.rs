@@ -1,6 +1,6 @@
 //! The realm that receives an import.
 
-use crate::{
+use quorate_commands::{
     admin::{Expected, Reply, RetryTimer, Session, Unreachable},
     transfer::{
         realm_path,

@@ -1,6 +1,6 @@
 use super::{Export, ImportedClient, LoginRules, Part, settings, target};
-use crate::admin::Reply;
 use crate::users::{Record, UserOptions, fields::User, input::Input};
+use quorate_commands::admin::Reply;
 use serde_json::{Value, json};
 
 const CORE: &str = "coreOAuth2ClientConfig";

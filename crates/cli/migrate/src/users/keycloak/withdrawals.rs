@@ -4,12 +4,12 @@
 //! group or client that has no record is only reported, because the files may be a part of the realm.
 
 use super::{client_records::CLIENTS, export::Export, target::Target};
-use crate::{
+use crate::users::index::Index;
+use quorate_app::state::principal::user_id;
+use quorate_commands::{
     admin::Unreachable,
     transfer::report::{Entry, Verdict},
-    users::index::Index,
 };
-use quorate_app::state::principal::user_id;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::json;
 use std::{

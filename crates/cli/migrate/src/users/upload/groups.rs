@@ -1,11 +1,9 @@
 //! Groups of an import. Memberships are collected and sent together, because each request rewrites a part of the group.
 
 use super::{BATCH_BYTES, BATCH_ITEMS, Imported, Server, normalized};
-use crate::{
-    transfer::report::{Entry, Verdict},
-    users::{Group, Member, fields::User, index::Index, keycloak::GroupsInFiles},
-};
+use crate::users::{Group, Member, fields::User, index::Index, keycloak::GroupsInFiles};
 use quorate_app::state::principal::user_id;
+use quorate_commands::transfer::report::{Entry, Verdict};
 use serde_json::json;
 use std::{
     collections::{BTreeMap, BTreeSet},

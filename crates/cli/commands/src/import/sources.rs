@@ -9,9 +9,9 @@ use crate::{
         self, Contents, DefaultRealm, Item, Kind, Realm, SkippedObject, Unreadable, amster,
         declarations::{self, InvalidField, detection},
         microservices, placeholders, realm_named, realm_of_key, references, scripts,
+        user_format::{self, DetectUsers},
         yaml::{self, Node},
     },
-    users::{self, ImportedClient, UserFile, UserOptions},
 };
 use clap::Args;
 use quorate_base::text::file;
@@ -73,9 +73,9 @@ pub struct Sources {
     files: Vec<Source>,
     left: Vec<SkippedObject>,
     /// Entries of directories that were not read, because they are hidden, unrelated, or neither JSON nor YAML.
-    unread: Vec<PathBuf>,
+    pub unread: Vec<PathBuf>,
     /// Files with the users of other systems. They are not read yet.
-    user_files: Vec<(PathBuf, users::Format)>,
+    pub user_files: Vec<(PathBuf, user_format::Format)>,
     options: FileOptions,
     /// Whether references to secrets get a random value instead of theirs, for a read-only plan.
     pub(crate) skips_secrets: bool,
@@ -87,12 +87,12 @@ pub struct Sources {
 ///
 /// # Errors
 /// The mistakes in all files named on the command line.
-pub fn collect(named: &[PathBuf], options: &FileOptions) -> Result<Sources, Vec<String>> {
+pub fn collect(named: &[PathBuf], options: &FileOptions, detect: DetectUsers) -> Result<Sources, Vec<String>> {
     let (mut sources, mut bad) = (Sources { options: options.clone(), ..Sources::default() }, Vec::new());
     for path in named {
         let collected = match path.is_dir() {
-            true => sources.directory(path, 0).map_err(|error| error.to_string()),
-            false => match users::Format::of_file(path) {
+            true => sources.directory(path, 0, detect).map_err(|error| error.to_string()),
+            false => match detect(path) {
                 Some(format) => {
                     sources.user_files.push((path.clone(), format));
                     Ok(())
@@ -167,7 +167,7 @@ fn left(path: &Path, broken: bool, why: impl ToString) -> SkippedObject {
     }
 }
 
-fn needs_import(format: users::Format) -> String {
+fn needs_import(format: user_format::Format) -> String {
     format!("is {format} with users, which only `quorate import FILE` reads")
 }
 
@@ -184,64 +184,28 @@ fn is_accessory(path: &Path) -> bool {
 
 impl Sources {
     /// Whether there are no objects other than users of other systems.
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.files.is_empty()
     }
 
-    /// Checks and returns the files with users.
-    pub(crate) fn take_user_files(&mut self, options: &UserOptions) -> Result<Vec<UserFile>, Vec<String>> {
-        let named = std::mem::take(&mut self.user_files).into_iter().map(|(path, format)| (path, format, true));
-        let found = self.unread.iter().filter(|path| is_user_file(path));
-        let found: Vec<_> =
-            found.filter_map(|path| Some((path.clone(), users::Format::of_file(path)?, false))).collect();
-        let (mut checked, mut empty) = (Vec::new(), None);
-        for (path, format, is_named) in named.chain(found) {
-            let file = match UserFile::check(&path, format, options) {
-                // A directory may have tables about other things.
-                Err(_) if !is_named && format == users::Format::Csv => continue,
-                checked => checked.map_err(|error| vec![format!("{}: {error}", path.display())])?,
-            };
-            self.unread.retain(|unread| *unread != path);
-            if file.is_empty() {
-                let error = vec![format!("{}: has no users or groups", path.display())];
-                if is_named && format != users::Format::Ldif {
-                    return Err(error);
-                }
-                empty = empty.or(is_named.then_some(error));
-                continue;
-            }
-            checked.push(file);
-        }
-        if let Some(error) = empty.filter(|_| checked.is_empty()) {
-            return Err(error);
-        }
-        users::check_one_realm(&checked).map_err(|error| vec![error])?;
-        Ok(checked)
-    }
+    /// Adds a client of another system. It is imported as those of any export.
+    pub fn add_client(&mut self, path: &Path, id: String, body: Object, notes: Vec<String>, expected: Expected) {
+        let object = Object::from_iter([("application".to_owned(), json!({ id: body }))]);
 
-    /// Adds the clients of another system. They are imported as those of any export.
-    pub(crate) fn add_clients(&mut self, path: &Path, clients: Vec<ImportedClient>) {
-        for ImportedClient { id, body, notes, expected, .. } in clients {
-            let object = Object::from_iter([("application".to_owned(), json!({ id: body }))]);
-            self.files.push(Source {
-                path: path.to_owned(),
-                named: true,
-                object,
-                format: Format::Export,
-                notes,
-                expected,
-            });
-        }
+        self.files.push(Source { path: path.to_owned(), named: true, object, format: Format::Export, notes, expected });
     }
 
     /// Reads texts by file name. Those that end with `.js` are scripts that the others refer to.
     ///
     /// # Errors
     /// The mistake in the first file that is no export.
-    pub fn uploaded(texts: BTreeMap<String, String>) -> Result<Self, String> {
+    pub fn uploaded(
+        texts: BTreeMap<String, String>,
+        detect: fn(&Path, &str) -> Option<user_format::Format>,
+    ) -> Result<Self, String> {
         let mut files = Vec::new();
         for (name, text) in texts.iter().filter(|(name, _)| !name.ends_with(".js")) {
-            if let Some(format) = users::Format::of_text(Path::new(name), text) {
+            if let Some(format) = detect(Path::new(name), text) {
                 return Err(format!("{name}: {}", needs_import(format)));
             }
             files.extend(parsed(Path::new(name), true, text).map_err(|error| format!("{name}: {error}"))?);
@@ -249,7 +213,7 @@ impl Sources {
         Ok(Self { files, uploaded: Some(texts), ..Self::default() })
     }
 
-    fn directory(&mut self, directory: &Path, depth: usize) -> io::Result<()> {
+    fn directory(&mut self, directory: &Path, depth: usize, detect: DetectUsers) -> io::Result<()> {
         if depth > MAX_DEPTH {
             return Err(io::Error::other(format!("{} is more than {MAX_DEPTH} levels deep", directory.display())));
         }
@@ -260,8 +224,8 @@ impl Sources {
             if is_hidden(&path) {
                 self.unread.push(path);
             } else if path.is_dir() {
-                self.directory(&path, depth + 1)?;
-            } else if let Some(format) = json_with_users(&path) {
+                self.directory(&path, depth + 1, detect)?;
+            } else if let Some(format) = json_with_users(&path, detect) {
                 self.user_files.push((path, format));
             } else if is_json(&path) || (is_yaml(&path) && is_declaration(&path)) {
                 match read(&path, false) {
@@ -395,7 +359,8 @@ impl Sources {
 }
 
 /// Whether a directory entry is hidden, as those of version control and file managers are.
-fn is_hidden(path: &Path) -> bool {
+/// Whether the name of a file starts with a dot.
+pub fn is_hidden(path: &Path) -> bool {
     path.file_name().is_none_or(|name| name.as_encoded_bytes().starts_with(b"."))
 }
 
@@ -419,18 +384,11 @@ fn has_export(path: &Path, depth: usize) -> bool {
 }
 
 /// Returns the format of a JSON file in a directory, if it has users. A single object with `email` may be about anything.
-fn json_with_users(path: &Path) -> Option<users::Format> {
-    let format = is_json(path).then(|| users::Format::of_file(path)).flatten()?;
-    let has_users = format == users::Format::Keycloak || read(path, false).is_err();
+fn json_with_users(path: &Path, detect: DetectUsers) -> Option<user_format::Format> {
+    let format = is_json(path).then(|| detect(path)).flatten()?;
+    let has_users = format == user_format::Format::Keycloak || read(path, false).is_err();
 
     has_users.then_some(format)
-}
-
-/// Whether the name of a file in a directory says that it has users.
-fn is_user_file(path: &Path) -> bool {
-    let extension = path.extension().unwrap_or_default();
-    !is_hidden(path)
-        && ["ldif", "ldf", "ndjson", "jsonl", "csv", "tsv"].iter().any(|own| extension.eq_ignore_ascii_case(own))
 }
 
 fn is_json(path: &Path) -> bool {
@@ -601,7 +559,7 @@ mod tests {
     }
 
     fn contents(named: &[PathBuf]) -> Result<Contents, Vec<String>> {
-        collect(named, &FileOptions::default())?.contents("/", &["/".to_owned()])
+        collect(named, &FileOptions::default(), |_| None)?.contents("/", &["/".to_owned()])
     }
 
     #[test]
@@ -687,21 +645,12 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_may_hold_lines_of_users_in_a_json_file() {
-        let directory = tempfile::tempdir().expect("a directory");
-        let user = "{\"email\": \"ann@example.com\"}\n";
-        written(directory.path(), &[("author.json", user.as_bytes()), ("users.json", user.repeat(2).as_bytes())]);
-
-        let found = collect(&[directory.path().to_owned()], &FileOptions::default()).expect("sources");
-        assert_eq!(found.user_files, [(directory.path().join("users.json"), users::Format::Auth0)]);
-    }
-
-    #[test]
     fn ids_may_be_placeholders() {
         let directory = tempfile::tempdir().expect("a directory");
         written(directory.path(), &[("client.json", br#"{"application": {"&{client}": {"_id": "&{client}"}}}"#)]);
         let options = FileOptions { values: vec![("client".into(), "shop".into())], ..FileOptions::default() };
-        let found = collect(&[directory.path().to_owned()], &options).and_then(|found| found.contents("/", &[]));
+        let found =
+            collect(&[directory.path().to_owned()], &options, |_| None).and_then(|found| found.contents("/", &[]));
         let item = found.expect("contents").items.remove(0);
         assert_eq!((item.id.as_str(), &item.body["_id"]), ("shop", &json!("shop")));
     }

@@ -473,7 +473,7 @@ impl Session {
     }
 
     /// Ends the trial, if there is one. A trial that cannot be ended now expires by itself.
-    pub(crate) fn end_trial(&mut self) {
+    pub fn end_trial(&mut self) {
         let trial = std::mem::take(&mut self.trial);
         if !trial.is_empty() {
             drop(self.send_once("DELETE", &trial, "resource=1.0", None, &Expected::Any));

@@ -29,12 +29,12 @@ const PROMPTS: [&str; 7] =
     ["placeholder", "changeme", "replaceme", "redacted", "yoursecret", "yourclientsecret", "secrethere"];
 
 /// Whether a text is or contains a variable of a template.
-pub(crate) fn is_variable(text: &str) -> bool {
+pub fn is_variable(text: &str) -> bool {
     VARIABLES.as_ref().is_none_or(|forms| forms.is_match(text.trim()))
 }
 
 /// Whether a text stands for the secret of a client.
-pub(super) fn is_no_secret(text: &str) -> bool {
+pub fn is_no_secret(text: &str) -> bool {
     let letters: String = text.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect();
     text.trim().is_empty() || is_mask(text) || is_variable(text) || PROMPTS.iter().any(|word| letters.contains(word))
 }

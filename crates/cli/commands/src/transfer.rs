@@ -27,6 +27,8 @@ pub mod references;
 pub mod report;
 pub mod scripts;
 mod uma;
+pub mod user_format;
+pub mod variables;
 pub mod yaml;
 
 pub use kinds::{KINDS, Kind, Shape, Subtype};
@@ -226,7 +228,7 @@ pub fn read(object: &Object, place: &DefaultRealm, known: &[Realm]) -> Result<Co
 }
 
 #[cfg(test)]
-pub(crate) mod tests {
+pub mod tests {
     use super::*;
 
     /// Creates an object of the top-level realm.

@@ -1,8 +1,7 @@
 //! Short form of an OAuth 2.0 client. It sets only what it names, so an existing client keeps its other settings.
 
 use super::{InvalidField, invalid};
-use crate::transfer::{Item, compare};
-use crate::users::variables::is_variable;
+use crate::transfer::{Item, compare, variables::is_variable};
 use quorate_app::state::owners::OWNERS;
 use quorate_crest::Object;
 use quorate_policy::api::{Owner, WORKLOADS, WorkloadSelector, boolean_in_file};

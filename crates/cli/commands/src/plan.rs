@@ -29,7 +29,7 @@ use crate::{
         self, Stopped,
         sources::{self, FileOptions},
     },
-    transfer::{Contents, Realm, Shape, frodo::path_of_realm, realm_named},
+    transfer::{Contents, Realm, Shape, frodo::path_of_realm, realm_named, user_format::DetectUsers},
 };
 use clap::{Args, builder::NonEmptyStringValueParser};
 use quorate_app::app::staging_copy::Purpose;
@@ -131,23 +131,23 @@ impl Plan {
 }
 
 /// Runs `quorate plan`.
-pub fn plan(Preview { plan, markdown }: &Preview) -> Exit {
+pub fn plan(Preview { plan, markdown }: &Preview, detect: DetectUsers) -> Exit {
     if let Some(problem) = markdown.as_deref().and_then(|file| misuse(file, plan.directory.json)) {
         eprintln!("quorate: {problem}");
         return Exit::Misused;
     }
 
-    run(&plan.directory, plan.choices(Mode::Plan), markdown.as_deref())
+    run(&plan.directory, plan.choices(Mode::Plan), markdown.as_deref(), detect)
 }
 
 /// Runs `quorate apply`.
-pub fn apply(plan: &Plan) -> Exit {
-    run(&plan.directory, plan.choices(Mode::Apply), None)
+pub fn apply(plan: &Plan, detect: DetectUsers) -> Exit {
+    run(&plan.directory, plan.choices(Mode::Apply), None, detect)
 }
 
 /// Runs `quorate drift`.
-pub fn drift(directory: &Directory) -> Exit {
-    run(directory, Choices { mode: Mode::Drift, removal: Removal::Keep, strict: false, take_over: true }, None)
+pub fn drift(directory: &Directory, detect: DetectUsers) -> Exit {
+    run(directory, Choices { mode: Mode::Drift, removal: Removal::Keep, strict: false, take_over: true }, None, detect)
 }
 
 fn is_standard_output(file: &Path) -> bool {
@@ -171,11 +171,11 @@ fn write_markdown(file: &Path, reports: &[RealmReport], stopped: Option<&Stopped
     if is_standard_output(file) { io::stdout().write_all(text.as_bytes()) } else { fs::write(file, text) }
 }
 
-fn run(directory: &Directory, choices: Choices, markdown: Option<&Path>) -> Exit {
+fn run(directory: &Directory, choices: Choices, markdown: Option<&Path>, detect: DetectUsers) -> Exit {
     // An apply continues even if standard output is closed.
     let say = |text: String| drop(writeln!(io::stdout(), "{text}"));
     let mut reports: Vec<RealmReport> = Vec::new();
-    let done = perform(directory, choices, &mut |report| {
+    let done = perform(directory, choices, detect, &mut |report| {
         if !directory.json && !markdown.is_some_and(is_standard_output) {
             say(report.to_text(choices.mode, directory.verbose));
         }
@@ -205,8 +205,13 @@ fn run(directory: &Directory, choices: Choices, markdown: Option<&Path>) -> Exit
 }
 
 /// Works through the realms, parents first, and calls `tell` with the result of each.
-fn perform(directory: &Directory, choices: Choices, tell: &mut dyn FnMut(RealmReport)) -> Result<(), Stopped> {
-    let found = sources::collect(&directory.paths, &directory.options);
+fn perform(
+    directory: &Directory,
+    choices: Choices,
+    detect: DetectUsers,
+    tell: &mut dyn FnMut(RealmReport),
+) -> Result<(), Stopped> {
+    let found = sources::collect(&directory.paths, &directory.options, detect);
     let mut found = found.map_err(Stopped::Unreadable)?;
     let misplaced = (choices.removal == Removal::Prune).then(|| found.misplaced(&directory.paths));
 
