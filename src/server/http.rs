@@ -187,7 +187,7 @@ pub fn rest_routes() -> Routes {
         .resource(Scope::Global, "global-config/transfer", transfer::Transfer)
         .plain(Scope::Realm, "authenticate", Csrf::Checked, authenticate::handle)
         .described(descriptors::authenticate())
-        .completed_by(quorate_openapi::complete)
+        .completed_by(quorate_rest_apis::openapi::complete)
 }
 
 /// Returns the writes that create the built-in policy objects, journeys and chains of a new realm.

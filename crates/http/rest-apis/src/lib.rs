@@ -13,6 +13,8 @@
 //! | `access-requests`                   | requests for access rules, and their approval     | [`access_requests`]  |
 //! | `workload-issuers`                  | platforms whose tokens authenticate clients       | [`workload_issuers`] |
 //!
+//! [`openapi`] completes the OpenAPI document of the whole server.
+//!
 //! Clients have owners too, so the rules of ownership are in [`quorate_rest::ownership`].
 
 pub mod access_requests;
@@ -23,6 +25,7 @@ pub mod check_history;
 pub mod client_access;
 pub mod group_relations;
 pub mod holds;
+pub mod openapi;
 pub mod teams;
 mod time;
 pub mod workload_issuers;

@@ -1,6 +1,6 @@
 //! The endpoints for gateways in OpenAPI. Their realm is in the path, because a gateway's caller controls the query.
 
-use crate::object;
+use super::object;
 use quorate_crest::{error::reason, named_schema::reference};
 use quorate_gateway::{IDENTITY_HEADERS, METADATA_PATH, TIMEOUT_HEADER};
 use serde_json::{Map, Value, json};

@@ -1,6 +1,6 @@
 //! The OAuth 2.0 and OpenID Connect endpoints in OpenAPI.
 
-use crate::object;
+use super::object;
 use quorate_crest::named_schema::reference;
 use quorate_oauth2::request::Endpoint;
 use serde_json::{Map, Value, json};

@@ -3,7 +3,7 @@
 //! Generated clients rename the members that a schema declares, and drop the others. If only the request declared the
 //! settings of a client, writing back what was read would silently lose those with another spelling.
 
-use crate::operations;
+use super::operations;
 use serde_json::{Map, Value, json};
 
 const SCHEMA: &str = "/content/application~1json/schema";

@@ -1,6 +1,6 @@
 //! Types of policies in OpenAPI. Subjects and conditions come from the catalogue of the policy engine.
 
-use crate::object;
+use super::object;
 use quorate_crest::{named_schema::reference, openapi::for_openapi};
 use quorate_policy::catalogue::{self, Item};
 use serde_json::{Value, json};
