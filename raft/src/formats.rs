@@ -36,11 +36,13 @@ pub enum FormatLevel {
     L5 = 5,
     /// Release 0.5: the record of the master key, and expiry and the removal of references in steps.
     L6 = 6,
+    /// Release 0.6: the record of a restore, and routes that accept a token in a WebSocket subprotocol.
+    L7 = 7,
 }
 
 impl FormatLevel {
     /// Highest level that this build supports.
-    pub const LATEST: Self = Self::L6;
+    pub const LATEST: Self = Self::L7;
 
     /// Returns how records expire under commands that are applied at this level.
     pub fn expiry(self) -> Expiry {
@@ -84,6 +86,7 @@ impl TryFrom<u16> for FormatLevel {
             4 => Ok(Self::L4),
             5 => Ok(Self::L5),
             6 => Ok(Self::L6),
+            7 => Ok(Self::L7),
             other => Err(UnsupportedLevel(other)),
         }
     }
