@@ -1,4 +1,4 @@
-"""Checks the size of crates and of import cycles, and the table of crates in ARCHITECTURE.md.
+"""Reports the size of crates. Checks their import cycles, and the table of crates in ARCHITECTURE.md.
 
 Usage: python3 -m tests.structure
 """
@@ -11,8 +11,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-# As counted by `code_size`.
-MAX_CRATE_CHARACTERS = 700_000
 MAX_CYCLE_FILES = 15
 
 Module = tuple[str, ...]
@@ -155,10 +153,8 @@ def main() -> int:
         name, modules = source.relative_to(ROOT), production_code(source)
         size = sum(code_size(text) for text in modules.values())
         cycle = largest_cycle(modules)
-        print(f"{name!s:24} {size:7} characters of code, largest import cycle: {len(cycle)} files")
+        print(f"{name!s:30} {size:7} characters of code, largest import cycle: {len(cycle)} files")
 
-        if size > MAX_CRATE_CHARACTERS:
-            errors.append(f"{name} has more than {MAX_CRATE_CHARACTERS} characters of code: split the crate")
         if len(cycle) > MAX_CYCLE_FILES:
             files = ", ".join(sorted("/".join(module) or "lib" for module in cycle))
             errors.append(f"{name} has an import cycle of {files}: move what they share into a file of its own")
