@@ -1,0 +1,65 @@
+package check
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"time"
+)
+
+const (
+	// A stream outlasts an election, but not a long outage.
+	maxUndecided = 3
+	// A DPoP proof is accepted only once, so its stream has a fixed duration in place of further checks.
+	dpopIntervals = 30
+)
+
+// Watch repeats the check of an open stream. It returns the reply that ends the stream, or nil when ctx is done.
+func (p *Permit) Watch(ctx context.Context) *Reply {
+	interval := p.checker.config.Recheck
+	scheme, _, _ := strings.Cut(p.sent.Get("Authorization"), " ")
+
+	switch {
+	case p.sent == nil || interval < 0:
+		<-ctx.Done()
+	case !strings.EqualFold(scheme, "DPoP"):
+		return p.repeatCheck(ctx, interval)
+	case sleep(ctx, dpopIntervals*interval):
+		return errorReply(http.StatusUnauthorized, "invalid_dpop_proof", "Open the stream again with a new proof.")
+	}
+	return nil
+}
+
+func (p *Permit) repeatCheck(ctx context.Context, interval time.Duration) *Reply {
+	header := p.sent.Clone()
+	header.Del("Dpop")
+
+	for undecided := 0; undecided < maxUndecided; {
+		if !sleep(ctx, interval) {
+			return nil
+		}
+
+		reply := p.checker.ask(ctx, header)
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case reply.Status == http.StatusOK:
+			undecided = 0
+		case reply.Status == http.StatusServiceUnavailable:
+			undecided++
+		default:
+			return reply.relayed()
+		}
+	}
+	return noDecision()
+}
+
+// sleep returns false if ctx is done first.
+func sleep(ctx context.Context, duration time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(duration):
+		return true
+	}
+}
