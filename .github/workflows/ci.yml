@@ -34,6 +34,11 @@ jobs:
 
       - uses: ./.github/actions/debian-tools
 
+      - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
+        with:
+          go-version: "1.26"
+          cache: false
+
       # Without these privileges, .ci/run would pass and leave tests out.
       - name: Check that namespaces and mounts work
         run: |
