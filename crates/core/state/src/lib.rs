@@ -35,6 +35,7 @@ pub mod privileges;
 pub mod providers;
 pub mod provisioned;
 pub mod realm_creation;
+pub mod records;
 pub mod references;
 pub mod reused_names;
 pub mod scim_problems;
