@@ -19,7 +19,7 @@ import quorate.spring.check.Denial;
 import quorate.spring.check.Permit;
 import quorate.spring.check.Rechecks;
 
-/** Checks each call as {@code POST /package.Service/Method}. It blocks, so the server must not use a direct executor. */
+/** Checks each call as {@code POST /package.Service/Method}. It blocks, so do not use a direct executor. */
 public final class QuorateServerInterceptor implements ServerInterceptor {
     private final Check check;
     private final Rechecks rechecks;
