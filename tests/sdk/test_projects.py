@@ -8,7 +8,7 @@ import pytest
 
 from tests.harness.node import run
 
-from .mock_server import DENIAL, Reply, mock_server
+from .mock_server import DENIAL, MockServer, Reply, mock_server
 from .packages import NPM_OPTIONS, ROOT
 
 TYPESCRIPT = """
@@ -39,12 +39,12 @@ def test_jest_and_typescript(packages: Path, tmp_path: Path) -> None:
         run(["node_modules/.bin/tsc", *options, file], project)
 
 
-def test_a_project_in_python(packages: Path) -> None:
+def test_a_project_in_python(packages: Path, mock: MockServer) -> None:
     with mock_server() as issuer, mock_server() as api, mock_server() as node:
         issuer.play(Reply(body={"access_token": "A", "token_type": "Bearer", "expires_in": 3600}))
         node.play(DENIAL)
 
-        urls = {"ISSUER": issuer.url, "API": api.url, "DENYING_NODE": node.url}
+        urls = {"ISSUER": issuer.url, "API": api.url, "DENYING_NODE": node.url, "PERMITTING_NODE": mock.url}
         run([sys.executable, "-m", "pytest", "python_project.py"], packages, urls)
 
     assert len(issuer.requests) == 1

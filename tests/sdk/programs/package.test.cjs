@@ -53,6 +53,16 @@ test('the double replaces the nodes until it is reset', async () => {
   await assert.rejects(stock.token(), { name: 'TokenError' });
 });
 
+test('a token from a subprotocol is that of the caller', async () => {
+  const permit = { 'x-auth-api': 'stock', 'x-auth-subject': 'ada' };
+  const node = await serve((_request, response) => response.writeHead(200, permit).end());
+  const middleware = protect({ api: 'stock', nodes: [node], timeoutMs: 30_000 });
+  const url = await serve((request, reply) => middleware(request, reply, () => reply.end(request.caller?.token)));
+
+  const response = await fetch(url, { headers: { 'sec-websocket-protocol': 'a, base64url.bearer.quorate.c2VudA' } });
+  assert.equal(await response.text(), 'sent');
+});
+
 test('fetch sends a Request as it is, and repeats it unless its body is a stream', async () => {
   /** @type {string[]} */
   const received = [];

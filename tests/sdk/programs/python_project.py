@@ -70,6 +70,14 @@ def test_the_double_replaces_the_nodes_in_wsgi() -> None:
     assert client.get("/").status_code == 401
 
 
+def test_a_token_from_a_subprotocol_is_that_of_the_caller() -> None:
+    app = flask.Flask(__name__)
+    app.add_url_rule("/", view_func=lambda: flask.request.environ["quorate.caller"].token.reveal())
+    client = Client(ProtectWSGI(app, api="stock", nodes=[os.environ["PERMITTING_NODE"]]))
+
+    assert client.get("/", headers={"Sec-WebSocket-Protocol": "a, base64url.bearer.quorate.c2VudA"}).text == "sent"
+
+
 def test_wsgi_checks_the_path_that_is_served() -> None:
     client = Client(ProtectWSGI(flask.Flask(__name__), api="stock", nodes=NODES, probe_paths=["/livez"]))
 

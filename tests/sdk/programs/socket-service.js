@@ -15,7 +15,9 @@ function addExpressWs() {
 }
 
 function addSocketIo() {
-  return new Server(server).on('connection', (socket) => socket.send(socket.request.caller?.client));
+  const io = new Server(server);
+  io.on('connection', (socket) => socket.send(socket.request.caller?.client));
+  return io;
 }
 
 /** @type {Record<string, () => void>} */
