@@ -250,7 +250,8 @@ CLIENTS = {
     },
     "redirect URI removed": Case(wiki(redirectUris=[CALLBACK]), lambda realm: realm.tokens("openid", OTHER_CALLBACK)),
     "logout URI removed": Case(
-        wiki(attributes={}),
+        # Without the attribute, Keycloak accepts the redirect URIs.
+        wiki(attributes={"post.logout.redirect.uris": "-"}),
         has_setting("postLogoutRedirectUri", CALLBACK),
         grant=wiki(attributes={"post.logout.redirect.uris": "+"}),
     ),
@@ -265,7 +266,7 @@ CLIENTS = {
     "role mappers removed": Case(wiki(protocolMappers=[]), has_role("direct")),
     "group mapper removed": Case(
         lambda export: export.wiki["protocolMappers"].pop(),
-        lambda realm: realm.tokens("openid groups") and realm.claims("openid groups").get("groups"),
+        lambda realm: realm.claims().get("groups"),
     ),
     "full scope turned off": Case(wiki(fullScopeAllowed=False), has_role("direct")),
 }
@@ -348,6 +349,16 @@ def test_nothing_ends_or_is_reported_without_a_withdrawal(realm: Realm) -> None:
     assert realm.is_valid(session)
     assert "access_token" in realm.as_wiki("access_token", grant_type="refresh_token", refresh_token=refresh_token)
     assert len(realm.roles()) == 6 and has_clearance(realm) and has_verified_address(realm) and realm.service_token()
+
+
+def test_without_the_token_profile_the_scope_groups_ends_with_its_mapper(realm: Realm) -> None:
+    export = Export()
+    realm.run_import(export, "--no-token-profile")
+    assert realm.claims("openid groups")["groups"] == ["sales"]
+
+    export.wiki["protocolMappers"].pop()
+    report = realm.run_import(export)
+    assert not realm.tokens("openid groups") and "groups" not in realm.claims(), report.text
 
 
 def test_links_to_identity_providers_are_never_imported(realm: Realm) -> None:
