@@ -37,6 +37,10 @@ def test_request(case: Case, service: Service, realm: Realm) -> None:
     tokens = {"read": realm.token("api://stock/read"), "wiki": realm.token("api://wiki/read")}
     headers = [(name, value.format(**tokens)) for name, value in case["headers"]]
 
+    # See the case's note.
+    if service.name in case.get("statusOf", {}):
+        case = {**case, "status": case["statusOf"][service.name]}
+
     expect_result(case, service.send(case["method"], case["target"], headers))
 
 
