@@ -117,7 +117,7 @@ def test_every_file_has_a_correct_checksum(release: Path) -> None:
     assert checked == [
         f"{name}: OK" for name in sorted(path.name for path in release.iterdir()) if name != "SHA256SUMS"
     ]
-    assert len(checked) == 9
+    assert len(checked) == 11
 
 
 def test_the_archive_has_licenses_man_pages_and_completions(archive: Path) -> None:
@@ -147,6 +147,7 @@ def test_a_later_package_is_an_upgrade() -> None:
         f"{PLATFORM_NAME}.tar.gz",
         f"quorate-{VERSION}.tgz",
         f"quorate-sdk-{VERSION}.tgz",
+        f"quorate-go-{VERSION}.tar.gz",
         f"quorate-{VERSION}-manual.tar.gz",
     ],
 )
@@ -190,10 +191,13 @@ def test_the_chart_names_the_image_of_the_release(release: Path) -> None:
 def test_the_sdk_packages_have_their_code(release: Path) -> None:
     sdist = only(release, "quorate_sdk-*.tar.gz")
 
+    assert f"quorate-go-{VERSION}/quorategrpc/go.mod" in names_in(release / f"quorate-go-{VERSION}.tar.gz")
     assert "package/src/index.js" in names_in(release / f"quorate-sdk-{VERSION}.tgz")
     assert f"{sdist.name.removesuffix('.tar.gz')}/quorate_sdk/__init__.py" in names_in(sdist)
     with zipfile.ZipFile(only(release, "quorate_sdk-*.whl")) as wheel:
         assert "quorate_sdk/__init__.py" in wheel.namelist()
+    with zipfile.ZipFile(release / f"quorate-spring-boot-starter-{VERSION}.jar") as jar:
+        assert {"quorate/spring/Caller.class", "META-INF/LICENSE"} <= set(jar.namelist())
 
 
 def test_the_site_has_the_manual(release: Path) -> None:
@@ -228,7 +232,13 @@ def test_all_missing_tools_are_named(binary: Path, tmp_path: Path) -> None:
 
 
 def test_all_versions_must_agree(binary: Path, tmp_path: Path) -> None:
-    others = ["sdk/node/package.json", "sdk/python/pyproject.toml", "deploy/helm/quorate/Chart.yaml", "CHANGELOG.md"]
+    others = [
+        "sdk/java/pom.xml",
+        "sdk/node/package.json",
+        "sdk/python/pyproject.toml",
+        "deploy/helm/quorate/Chart.yaml",
+        "CHANGELOG.md",
+    ]
     run(["cp", "--parents", "deploy/release", *others, tmp_path], ROOT)
     (tmp_path / "Cargo.toml").write_text('version = "99.0.0"\n')
     git = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgSign=false"]
