@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from random import Random
 
-from . import tables
+from . import golang, spring, tables
 from .packages import HERE, install_packages
 from .tables import Route
 
@@ -39,4 +39,6 @@ EXPRESS = Framework("Express", lambda: node("express-router.js"), EXPRESS_ROUTER
 FRAMEWORKS = [
     Framework("FastAPI", lambda: [sys.executable, "-m", "tests.frameworks.fastapi_router"], {"FastAPI": {}}),
     Framework("Fastify", lambda: node("fastify-router.js"), FASTIFY_ROUTERS, tables.by_specificity("v{}", "{}.pdf")),
+    *(Framework(it, golang.command, {it: {"X-Router": it}}, golang.tables_for(it)) for it in golang.TEMPLATES),
+    Framework("Spring", spring.command, {"Tomcat with Spring MVC": {}}, spring.table),
 ]
