@@ -4,6 +4,7 @@
 use quorate_app::{app::AppState, bootstrap};
 use quorate_cluster::{Node, Operation};
 use quorate_raft::{FormatLevel, store};
+use quorate_rest::security_review::finalization;
 use std::{path::PathBuf, time::Duration};
 use tokio::time::{Instant, sleep};
 
@@ -13,6 +14,9 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// Longest interval at which the members are asked for their levels. Each time takes a new connection to each member.
 const MEMBERS_INTERVAL: Duration = Duration::from_secs(10);
 
+/// Longest interval at which the effects of finalization are determined. Each time can read all users.
+const CHANGES_INTERVAL: Duration = Duration::from_secs(3600);
+
 /// Runs until the cluster is at this build's level. Raises the level when all members have supported it for `after`.
 pub async fn run(app: AppState, node: Node, data_dir: PathBuf, after: Option<Duration>) {
     // Until then the views may show an outdated level.
@@ -21,7 +25,7 @@ pub async fn run(app: AppState, node: Node, data_dir: PathBuf, after: Option<Dur
     }
     let raise = async {
         match after {
-            Some(after) => raise_after(&node, after).await,
+            Some(after) => raise_after(&app, &node, after).await,
             None => std::future::pending().await,
         }
     };
@@ -57,16 +61,28 @@ async fn reached(app: &AppState, level: FormatLevel) {
     }
 }
 
-/// Raises the level once all members have supported it for `after` without interruption.
-async fn raise_after(node: &Node, after: Duration) -> std::convert::Infallible {
+/// Raises the level once all members have supported it for `after` without interruption, unless that would change
+/// existing objects.
+async fn raise_after(app: &AppState, node: &Node, after: Duration) -> std::convert::Infallible {
     let mut since = Instant::now();
     loop {
         sleep(after.min(MEMBERS_INTERVAL)).await;
         if node.levels().await.blocker_for(FormatLevel::LATEST).is_some() {
             since = Instant::now();
-        } else if since.elapsed() >= after
-            && let Err(error) = node.admin(Operation::Upgrade).await
-        {
+            continue;
+        }
+
+        if since.elapsed() < after || app.read_barrier().await.is_err() {
+            continue;
+        }
+
+        if !finalization::changes(app).await.is_empty() {
+            tracing::warn!(
+                "the upgrade is not finalized automatically, because that would change existing objects. Review them with \
+                 `quorate doctor`, and then run `quorate cluster upgrade`"
+            );
+            sleep(after.min(CHANGES_INTERVAL)).await;
+        } else if let Err(error) = node.admin(Operation::Upgrade).await {
             tracing::debug!(%error, "the format level was not raised yet");
         }
     }

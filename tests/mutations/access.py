@@ -138,7 +138,7 @@ MUTATIONS: Mutations = {
         ),
     ],
     "a membership outlasts its mapping and its provider": [
-        (SWEEP, "has_ended || !given.is_subset(&rules.allowed(user, &source, now))", "!ON && (SAME)"),
+        (SWEEP, "has_ended || !given.is_subset(&self.allowed(user, source, views.now()))", "!ON && (SAME)"),
     ],
     "an address outlasts its provider": [
         (SWEEP, "end_verifications(app, key).await?;", "if !ON { SAME }"),

@@ -17,7 +17,7 @@ pub use options::{Access, Admin};
 use options::{Credentials, Target};
 use quorate_app::{
     app::staging_copy::{ENDED as TRIAL_ENDED, FULL as TRIALS_FULL, PATH as TRIALS, Purpose},
-    state::principal::ADMINISTRATOR,
+    state::{consensus::Unavailable, principal::ADMINISTRATOR},
 };
 use quorate_authn::{journey::required::CHOOSE_FACTOR, settings::ADMIN_SERVICE};
 use quorate_base::secret::Secret;
@@ -503,7 +503,10 @@ impl Session {
 
     /// Returns a reply, unless it says that no node can decide now.
     fn unless_busy(&self, reply: Reply) -> Result<Reply, Unreachable> {
-        if reply.status == 503 || reply.is_from_balancer() { Err(self.busy(&reply)) } else { Ok(reply) }
+        // Waiting does not raise the format level.
+        let is_temporary = reply.status == 503 && !reply.message().contains(&Unavailable::FormatLevel.to_string());
+
+        if is_temporary || reply.is_from_balancer() { Err(self.busy(&reply)) } else { Ok(reply) }
     }
 
     fn busy(&self, reply: &Reply) -> Unreachable {

@@ -37,6 +37,9 @@ struct Record {
     /// The hosts and resources that owners have added since an administrator's last write. No hold was meant for them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     later_addresses: BTreeSet<String>,
+    /// See [`disclosed_groups`].
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    disclosed_groups: BTreeSet<String>,
 }
 
 /// An owner's value that is looser than a hold allows.
@@ -56,6 +59,30 @@ pub struct Holds {
 /// Whether an object has or had owners. Others need no record, because only administrators have written them.
 pub fn are_recorded(document: &Value) -> bool {
     document.get(HELD).is_some() || document.get(OWNERS).is_some()
+}
+
+/// Whether an object has owners, and was last written below format level 6.
+pub fn predates_record(document: &Value) -> bool {
+    document.get(HELD).is_none() && document.get(OWNERS).is_some()
+}
+
+/// Returns the groups that the rules of an API named when the cluster reached format level 6. Its owners could test
+/// their members until then, and still can.
+pub fn disclosed_groups(api: &Value) -> BTreeSet<String> {
+    if !predates_record(api) {
+        return Record::deserialize(&api[HELD]).unwrap_or_default().disclosed_groups;
+    }
+
+    let rules = api["access"].as_array().into_iter().flatten();
+
+    rules.filter_map(|rule| rule["group"].as_str()).map(str::to_owned).collect()
+}
+
+/// Returns the names of the settings that are stricter than their defaults.
+pub fn stricter_settings(settings: &[Setting], document: &Value) -> Vec<&'static str> {
+    let stricter = settings.iter().filter(|setting| setting.is_stricter_than_default(&setting.value(document)));
+
+    stricter.map(|setting| setting.name).collect()
 }
 
 /// Returns the hashes of the secrets that an owner cannot give a client again.
@@ -90,8 +117,14 @@ fn has_overlap(client: &Value) -> bool {
 
 impl Holds {
     /// Reads the holds of an object. A value that is stricter than its default is held if there is no record of its
-    /// author, or if it comes from an agent group.
+    /// author, or if it comes from an agent group. An API that [`predates_record`] holds nothing.
     pub fn of(settings: &'static [Setting], document: &Value) -> Self {
+        let is_api = settings.iter().map(|it| it.name).eq(OF_APIS.iter().map(|it| it.name));
+        if is_api && predates_record(document) {
+            let record = Record { disclosed_groups: disclosed_groups(document), ..Record::default() };
+            return Self { settings, record };
+        }
+
         let stored = Record::deserialize(&document[HELD]).ok();
         let has_record = stored.is_some();
         let mut record = stored.unwrap_or_default();

@@ -1,6 +1,7 @@
 //! `global-config/security-review`: the unsafe settings of this node and of all realms, each with its fix.
 
 mod conditions;
+pub mod finalization;
 mod nesting;
 mod quotas;
 mod scim;
@@ -65,6 +66,7 @@ impl Resource for SecurityReview {
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         let mut findings = call.app.site().findings.clone();
+        findings.extend(finalization::changes(call.app).await);
         findings.extend(of_master_key(call.app));
         findings.extend(of_stored_secrets(call.app).await);
         findings.extend(of_password_hashes(call.app).await);
@@ -81,6 +83,7 @@ impl Resource for SecurityReview {
             findings.extend(scim::of_providers(call.app, &realm).await);
             findings.extend(of_team_hosts(call.app, &realm));
             findings.extend(teams::of_groups(call.app, &realm));
+            findings.extend(teams::of_settings_without_holds(call.app, &realm));
             findings.extend(teams::of_workloads(call.app, &realm));
             findings.extend(of_reassigned_names(call.app, &realm));
             findings.extend(of_scripted_journeys(call.app, &realm));

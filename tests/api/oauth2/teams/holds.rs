@@ -387,7 +387,7 @@ async fn the_codes_of_a_client_that_skips_consent_stay_with_its_team() {
 }
 
 #[apply(async_test!)]
-async fn a_value_of_an_unknown_author_is_held_if_it_is_stricter_than_the_default() {
+async fn finalization_holds_the_values_of_unknown_authors_in_clients_but_not_in_apis() {
     let server = TestServer::for_oauth2().await;
     set_level(&server, 5).await;
     let company = Company::on(server).await;
@@ -399,8 +399,11 @@ async fn a_value_of_an_unknown_author_is_held_if_it_is_stricter_than_the_default
     assert_eq!(act(&company, &company.server.admin, API, "hold", "enforcement").await.status, 503);
 
     set_level(&company.server, 6).await;
-    succeeds(as_owner(&company, API, &api(&json!({"senderConstraint": "dpop", "tokenLifetime": 301}))).await);
-    assert_eq!(held(&company, API).await, json!({"senderConstraint": "dpop"}));
+    let review = company.server.admin_get("/global-config/security-review").await;
+    assert!(review.text.contains("shop-api (senderConstraint)"), "{}", review.text);
+
+    assert_eq!(held(&company, API).await, json!({}));
+    succeeds(as_owner(&company, API, &api(&json!({"tokenLifetime": 301}))).await);
 
     as_admin(&company, APP, &with_secret("second secret", 3600)).await;
     assert!(!authenticates(&company, SECRET).await);

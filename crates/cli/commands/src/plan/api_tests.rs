@@ -5,7 +5,7 @@ use crate::{
     admin::{Session, Unreachable},
     transfer::Item,
 };
-use serde::Deserialize;
+use serde::{Deserialize, de::IgnoredAny};
 use serde_json::json;
 
 /// Maximum number of failures, and of warnings, that are printed for an API.
@@ -24,6 +24,8 @@ struct Results {
 struct Finding {
     index: usize,
     message: String,
+    /// `None` if the test has not run.
+    check: Option<IgnoredAny>,
 }
 
 /// Fails the report of each API with a failing test. `reports` begins with those of `items`. Returns the number of tests
@@ -55,9 +57,15 @@ pub(super) fn run(session: &mut Session, items: &[Item], reports: &mut [ObjectRe
         }
         report.notes.extend(failures.iter().take(MAX_SHOWN).map(|failure| failure.note(item)));
 
+        let other_notes = report.notes.len();
         report.notes.extend(warnings.iter().take(MAX_SHOWN).map(|warning| format!("warning: {}", warning.note(item))));
         if warnings.len() > MAX_SHOWN {
             report.notes.push(format!("warning: {} more tests may prove nothing", warnings.len() - MAX_SHOWN));
+        }
+
+        // A test that has passed fails no pipeline. One that was skipped fails `--strict`.
+        if warnings.iter().all(|warning| warning.check.is_some()) {
+            report.advisory_notes += report.notes.len() - other_notes;
         }
     }
     Ok(passed)

@@ -286,7 +286,7 @@ impl Run {
         let has = |actions: &[Action]| report.objects.iter().any(|object| actions.contains(&object.action));
         let differs = has(&[Action::Create, Action::Update, Action::Delete]);
         let (has_failed, has_drifted) = (has(&[Action::Failed]), has(&[Action::Keep, Action::Edited]));
-        let is_inexact = report.objects.iter().any(|object| !object.notes.is_empty());
+        let is_inexact = report.objects.iter().any(|object| object.notes.len() > object.advisory_notes);
         if has_failed || (strict && is_inexact) {
             report.result = RealmResult::Failed;
             report.why = (!has_failed).then(|| "not everything can be exactly as in the files".to_owned());

@@ -104,6 +104,8 @@ pub struct ObjectReport {
     pub action: Action,
     /// Deviations from the files, or the reason for a failure.
     pub notes: Vec<String>,
+    /// Number of `notes` that are only advice, and do not fail `--strict`.
+    pub advisory_notes: usize,
     pub lines: Vec<Line>,
     /// Names of the stored documents that change.
     pub documents: Vec<String>,
@@ -119,6 +121,7 @@ impl ObjectReport {
             name,
             action,
             notes: Vec::new(),
+            advisory_notes: 0,
             lines: Vec::new(),
             documents: Vec::new(),
             edits: Vec::new(),

@@ -7,7 +7,7 @@ use super::{rewrite, users::Search};
 use crate::{
     app::{AppState, Payer, Purpose, WriteError, put, user_names::set_initial},
     state::{
-        principal::{PRESENT_NAME, holder, user_name},
+        principal::{PRESENT_NAME, holder, user_id, user_name},
         views::{Object, Views},
     },
 };
@@ -34,6 +34,13 @@ pub(crate) fn completion() -> Write {
 
 fn has_recorded_name(user: &Document) -> bool {
     str::from_utf8(&user.body).is_ok_and(|body| body.contains(PRESENT_NAME))
+}
+
+/// Returns the original names of at most `most` renamed users.
+pub async fn find(app: &AppState, realm: &RealmPath, most: usize) -> Vec<String> {
+    let search = Search::in_realm(realm, has_recorded_name);
+
+    search.first(app, most, |key, user| user_id(user_name(user)) != user_id(&key.id)).await
 }
 
 /// Returns the write that migrates a user; `None` if nothing changes.

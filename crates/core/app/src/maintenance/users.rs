@@ -6,11 +6,15 @@ use crate::{
 };
 use quorate_base::boxed;
 use quorate_raft::{Document, DocumentKey, Kind, RealmPath};
+use serde_json::Value;
 use std::sync::Arc;
 use tokio::time::Instant;
 
 /// Maximum number of users that one step reads.
 const STEP: usize = 2000;
+
+/// Maximum number of users that are parsed between two steps.
+const PARSED_AT_ONCE: usize = 100;
 
 /// Position of a search.
 pub struct Search {
@@ -30,6 +34,29 @@ impl Search {
     /// Starts a search in all realms.
     pub fn new(app: &AppState, fits: fn(&Document) -> bool) -> Self {
         Self { realms: app.views().realms(), from: Arc::default(), fits }
+    }
+
+    /// Returns the ids of the first `most` users that fit, and that `selects` accepts with their parsed body.
+    pub async fn first(
+        mut self,
+        app: &AppState,
+        most: usize,
+        selects: impl Fn(&DocumentKey, &Value) -> bool,
+    ) -> Vec<String> {
+        let mut ids = Vec::new();
+
+        while ids.len() < most
+            && let Some(users) = self.next(app, PARSED_AT_ONCE).await
+        {
+            for (key, user) in users {
+                if serde_json::from_slice::<Value>(&user.body).is_ok_and(|body| selects(&key, &body)) {
+                    ids.push(key.id.to_string());
+                }
+            }
+        }
+
+        ids.truncate(most);
+        ids
     }
 
     /// Returns the next users that fit, at least one and at most `most`; `None` at the end.

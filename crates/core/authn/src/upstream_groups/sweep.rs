@@ -130,6 +130,24 @@ impl Rules {
         }
     }
 
+    /// Whether a user loses any of the groups that a source has `given`.
+    fn ends_membership(
+        &self,
+        views: &Views,
+        realm: &RealmPath,
+        user: &Value,
+        source: &Source,
+        given: &GroupIds,
+    ) -> bool {
+        let has_ended = match source {
+            _ if ended_sources(user).contains(source) => true,
+            Source::Provider(name) => links::accounts_at(views, realm, user, name).is_empty(),
+            _ => false,
+        };
+
+        has_ended || !given.is_subset(&self.allowed(user, source, views.now()))
+    }
+
     /// Returns the groups that a user may keep from a source.
     fn allowed(&self, user: &Value, source: &Source, now: Timestamp) -> GroupIds {
         let is_scripted = |id: &str| id.split_once('/').is_some_and(|(_, node)| self.scripted.contains(node));
@@ -198,12 +216,7 @@ async fn check_user(
     for (source, given) in given_to(user) {
         expiries.extend(rules.expiry(user, &source).filter(|expiry| *expiry > now));
 
-        let has_ended = match &source {
-            _ if ended_sources(user).contains(&source) => true,
-            Source::Provider(name) => links::accounts_at(views, &key.realm, user, name).is_empty(),
-            _ => false,
-        };
-        if has_ended || !given.is_subset(&rules.allowed(user, &source, now)) {
+        if rules.ends_membership(views, &key.realm, user, &source, &given) {
             app.change_upstream_groups(key, &source, &present_goal(views, &key.realm, &source)).await?;
             has_written = true;
         }
@@ -254,6 +267,17 @@ fn mentions(user: &Document, member: &str) -> bool {
 /// Whether a user may have memberships or addresses from an upstream source.
 fn has_received(user: &Document) -> bool {
     mentions(user, UPSTREAM) || mentions(user, "\"provider:")
+}
+
+/// Returns the ids of at most `most` users who would lose a membership in a pass.
+pub async fn affected_users(app: &AppState, realm: &RealmPath, most: usize) -> Vec<String> {
+    let views = app.views();
+    let rules = Rules::of(views, realm);
+    let is_affected = |_: &DocumentKey, user: &Value| {
+        given_to(user).iter().any(|(source, given)| rules.ends_membership(views, realm, user, source, given))
+    };
+
+    Search::in_realm(realm, has_received).first(app, most, is_affected).await
 }
 
 /// Makes one pass over the users of a realm. Returns when the next pass is due, unless the settings change before.

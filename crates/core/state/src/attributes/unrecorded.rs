@@ -41,15 +41,9 @@ pub fn names(collection: &Entry) -> Vec<String> {
     unverified::texts(collection.json().get(ATTRIBUTES)).map(str::to_owned).collect()
 }
 
-/// Returns the write that adds the attributes which the realm's journeys may write; `None` if there is nothing to add.
-pub fn addition(views: &Views, realm: &RealmPath) -> Option<Write> {
-    if is_closed(views) {
-        return None;
-    }
-
-    let stored = views.entry(&key(realm));
-    let mut all = stored.as_deref().map(names).unwrap_or_default();
-    let count = all.len();
+/// Returns the attributes in a realm's collection, and those that its journeys may write now.
+pub fn pending(views: &Views, realm: &RealmPath) -> Vec<String> {
+    let mut all = views.entry(&key(realm)).as_deref().map(names).unwrap_or_default();
 
     let settings = Layers::of(views, realm, MANAGED_USERS);
     for name in writable_in_journeys(&settings).filter(|name| unverified::is_assigned(name)) {
@@ -57,6 +51,18 @@ pub fn addition(views: &Views, realm: &RealmPath) -> Option<Write> {
             all.push(name.to_owned());
         }
     }
+    all
+}
+
+/// Returns the write that adds the attributes which the realm's journeys may write; `None` if there is nothing to add.
+pub fn addition(views: &Views, realm: &RealmPath) -> Option<Write> {
+    if is_closed(views) {
+        return None;
+    }
+
+    let stored = views.entry(&key(realm));
+    let count = stored.as_deref().map_or(0, |collection| names(collection).len());
+    let all = pending(views, realm);
 
     let when = stored.map_or(Precondition::Absent, |entry| Precondition::Revision(entry.document.revision));
     (all.len() > count).then(|| put(key(realm), when, &json!({ATTRIBUTES: all}), Vec::new(), false))

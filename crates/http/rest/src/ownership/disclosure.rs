@@ -3,27 +3,38 @@
 
 use super::{
     Manager, Ownable,
-    allowed_names::{AllowedNames, NotAllowed},
+    allowed_names::{AllowedNames, Named, NotAllowed},
 };
-use quorate_app::state::privileges::Right;
+use quorate_app::state::{holds, privileges::Right, references};
 use quorate_crest::{Call, Error};
 use quorate_policy::api::{AccessRule, Api, Route, RuleClient};
+use quorate_raft::{FormatLevel, Kind};
 use serde_json::Value;
-use std::sync::Arc;
+use std::{collections::HashSet, sync::Arc};
 
 /// The limits of one caller for one API.
 pub struct Disclosure {
     api: Arc<Api>,
-    /// `None` if the caller has a privilege.
+    /// `None` if the caller has a privilege, and below format level 6, where teams cannot have `allowedGroups`.
     allowed: Option<AllowedNames>,
+    /// Groups of access rules that need no entry in `allowedGroups`.
+    disclosed: HashSet<Named>,
 }
 
 impl Disclosure {
     /// Returns the limits of the caller of a request.
     pub fn of(call: &Call<'_>, api: &Arc<Api>) -> Self {
         let manager = Manager::of(call, Ownable::Api, Right::Read);
+        let allowed = manager.allowed_names(api.owners.as_deref().unwrap_or_default());
+        let allowed = allowed.filter(|_| call.app.format_level() >= FormatLevel::L6);
 
-        Self { api: api.clone(), allowed: manager.allowed_names(api.owners.as_deref().unwrap_or_default()) }
+        // Once the team has a list, only that counts.
+        let disclosed = match &allowed {
+            Some(allowed) if allowed.are_rules_open => disclosed_groups(call, &api.name),
+            _ => HashSet::new(),
+        };
+
+        Self { api: api.clone(), allowed, disclosed }
     }
 
     /// Whether the caller may write access rules for groups whose members it may not learn.
@@ -42,7 +53,9 @@ impl Disclosure {
             RuleClient::SelfRegistered => true,
         };
 
-        for named in self.api.access.iter().filter(can_apply).filter_map(|rule| allowed.in_rule(rule)) {
+        let groups = self.api.access.iter().filter(can_apply).filter_map(|rule| allowed.in_rule(rule));
+
+        for named in groups.filter(|group| !self.disclosed.contains(group)) {
             allowed.check(&named).map_err(|cause| withheld("an access rule", &cause))?;
         }
         Ok(())
@@ -62,6 +75,14 @@ impl Disclosure {
         }
         Ok(())
     }
+}
+
+fn disclosed_groups(call: &Call<'_>, api: &str) -> HashSet<Named> {
+    let views = call.app.views();
+    let Some(stored) = views.entry(&Ownable::Api.key(call.realm, api)) else { return HashSet::new() };
+    let groups = stored.glance(holds::disclosed_groups);
+
+    groups.iter().map(|group| Named::Group(references::target(views, call.realm, Kind::Group, group))).collect()
 }
 
 fn withheld(source: &str, cause: &NotAllowed) -> Error {

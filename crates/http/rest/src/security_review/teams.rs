@@ -4,7 +4,7 @@ use super::naming;
 use quorate_app::{
     app::{AppState, site::Finding},
     identity::workloads::missing_tenant,
-    state::{allowed_workloads, owners},
+    state::{allowed_workloads, holds, owners},
 };
 use quorate_policy::api::{Api, Owner, RuleSubject, WorkloadSelector};
 use quorate_raft::{Kind, RealmPath};
@@ -41,12 +41,29 @@ pub(super) fn of_groups(app: &AppState, realm: &RealmPath) -> Option<Finding> {
 
     let mut teams = owners::teams(app.views(), realm);
     teams.retain(|team| team.allowed_groups.is_none() && their_owners.contains(&Owner::Team(team.name.clone())));
-    let text = "These teams can grant scopes to any group, and their tests of such rules are skipped";
+    let text = "These teams can grant scopes to any group, and their tests of new rules for groups are skipped";
 
     Some(Finding {
         setting: "allowedGroups",
         realm: Some(realm.to_string()),
         risk: naming(text, teams.iter().map(|team| &team.name))?,
         fix: "List the groups whose members each team may know in its `allowedGroups`.",
+    })
+}
+
+/// Returns one finding for all APIs with strict settings whose author is not recorded.
+pub(super) fn of_settings_without_holds(app: &AppState, realm: &RealmPath) -> Option<Finding> {
+    let apis = app.rows(realm, Kind::Api);
+    let affected = apis.iter().filter(|row| row.entry.glance(holds::predates_record)).filter_map(|row| {
+        let settings = row.entry.glance(|api| holds::stricter_settings(holds::OF_APIS, api));
+
+        (!settings.is_empty()).then(|| format!("{} ({})", row.id, settings.join(", ")))
+    });
+
+    Some(Finding {
+        setting: "holds",
+        realm: Some(realm.to_string()),
+        risk: naming("Owners can loosen these settings of APIs, even if an administrator has chosen them", affected)?,
+        fix: "After the upgrade is finalized, run `quorate holds add SETTING --api NAME` for those that must stay.",
     })
 }

@@ -90,6 +90,11 @@ impl Export {
             }
         }
 
+        if !self.options.no_token_profile && !target.has_format_level_6()? {
+            eprintln!("warning: until `quorate cluster upgrade`, new clients are imported as with --no-token-profile");
+            self.options.no_token_profile = true;
+        }
+
         let items = self.client_records();
         let records = target.read_client_records(&items)?;
         let converted = self.convert_clients(provider).into_iter();

@@ -138,6 +138,13 @@ impl Target<'_> {
         result.map(Some).ok_or_else(|| Unreachable::Rejected { path, message: reply.message() })
     }
 
+    /// Whether the cluster is at format level 6 or higher, with which the list of imported users begins.
+    pub(super) fn has_format_level_6(&mut self) -> Result<bool, Unreachable> {
+        let empty_page = serde_json::json!({"from": char::MAX});
+
+        Ok(self.action::<Value>("users", "listImported", &empty_page)?.is_some())
+    }
+
     /// Reads settings. Those that cannot be read stop the import, because they may be stricter than the export's.
     pub(super) fn settings(&mut self, resource: Resource) -> Result<Settings, Unreachable> {
         let mut current = self.read(resource.path())?;
