@@ -8,6 +8,7 @@ mod expiry;
 mod groups;
 mod later_rules;
 mod requests;
+mod several;
 mod withdrawal;
 
 use super::{

@@ -77,8 +77,7 @@ pub async fn for_apis(
     let text = keycloak::scope::parameter(request, client);
     let text = text.as_deref();
     let Ok(requested) = text.map(parse).transpose() else { return Ok(None) };
-    let requester = (!matches!(purpose, Purpose::Authorization)).then_some(client.0);
-    let Some(scope) = targets.scope(request, client.1, requester, &requested.unwrap_or_default())? else {
+    let Some(scope) = targets.scope(request, client, purpose, &requested.unwrap_or_default())? else {
         let is_valid =
             || request.script_of(&settings.validate_scope).is_some() || resolve(text, client.1, settings).is_ok();
         return targets.check_known(request, client, is_valid).map(|()| None);

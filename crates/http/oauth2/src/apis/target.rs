@@ -7,7 +7,7 @@
 //! ```
 
 use super::usage::record_denials;
-use crate::request::Request;
+use crate::{request::Request, scripts::scope::Purpose};
 use quorate_app::{
     app::AppState,
     state::{usage::ALL_SCOPES, views::DeclaredApi},
@@ -76,16 +76,16 @@ impl<'r> Targets<'r> {
 
     /// Returns the scope of a request that names APIs: their scopes in qualified form, and those of the client's profile.
     /// Returns `None` if it names no API. Scopes that an API lacks stay, and are denied later like any other.
-    /// Denials are recorded for `requester`, the client's id, unless anyone could have sent the request in its name.
+    /// Scopes of an API that does not exist are left out, so that its deletion stops nothing that a denial would not.
     ///
     /// # Errors
-    /// `invalid_target` for an audience that is no API; `invalid_scope` if an API has none of the scopes, or if the client
-    /// may not request another scope.
+    /// `invalid_target` for an audience that is no API, and `invalid_scope` if an API has none of the scopes, unless an
+    /// authorization can go on with another API. Also `invalid_scope` if the client may not request another scope.
     pub fn scope(
         &self,
         request: &Request<'_>,
-        client: &Client,
-        requester: Option<&str>,
+        (id, client): (&str, &Client),
+        purpose: Purpose,
         requested: &[&str],
     ) -> Result<Option<Vec<Arc<str>>>> {
         let mut apis = self.apis.clone();
@@ -93,7 +93,13 @@ impl<'r> Targets<'r> {
         if apis.is_empty() {
             return Ok(None);
         }
-        self.reject_others()?;
+
+        // An authorization may be for several APIs. A token is for one.
+        let is_authorization = matches!(purpose, Purpose::Authorization | Purpose::Backchannel);
+        if !(is_authorization && self.name_api()) {
+            self.reject_others()?;
+        }
+
         let mut scope: Vec<Arc<str>> = Vec::new();
         let mut unknown = Vec::new();
         for &value in requested {
@@ -103,20 +109,21 @@ impl<'r> Targets<'r> {
                 Some(own) => scope.push(own.clone()),
                 // Many libraries add it by themselves; the client's grant types decide on refresh tokens.
                 None if value == "offline_access" || crate::scope::is_left_out(client.is_self_registered, value) => {}
-                None if IDENTITY_SCOPES.contains(&value) || value.starts_with("api://") => {
-                    return Err(Error::new(Code::InvalidScope, not_in_profile(value)));
-                }
+                None if split_scope(value).is_some() => {}
+                None if IDENTITY_SCOPES.contains(&value) => return Err(not_in_profile(value)),
                 None => unknown.push(value),
             }
         }
         let names_only_identity = requested.iter().all(|value| IDENTITY_SCOPES.contains(value));
+        let has_other_api = is_authorization && !apis_in(request.app, &request.realm, &scope).is_empty();
         for api in &apis {
             if names_only_identity {
                 scope.extend(all_scopes(api));
-            } else if !scope.iter().any(|scope| short_form(api, scope).is_some()) {
+            } else if !has_other_api && !scope.iter().any(|scope| short_form(api, scope).is_some()) {
                 let lacking = requested.iter().filter(|value| !IDENTITY_SCOPES.contains(value));
                 let lacking: Vec<&str> = lacking.copied().collect();
-                if let Some(id) = requester {
+                // Anyone can send an authorization request in the client's name.
+                if purpose != Purpose::Authorization {
                     record_denials(request, api, (id, None), &lacking, &[]);
                 }
                 return Err(denied(api, "has no such scope", lacking.into_iter()));
@@ -232,11 +239,8 @@ pub fn denied<'s>(api: &DeclaredApi, reason: &str, scopes: impl Iterator<Item = 
     Error::new(Code::InvalidScope, format!("The API {} {reason}: [{}]", api.api.name, list.join(", ")))
 }
 
-fn not_in_profile(scope: &str) -> String {
-    match scope.starts_with("api://") {
-        true => format!("A token has one audience, but [{}] is not a scope of the requested API", excerpt(scope)),
-        false => format!("Unknown/invalid scope(s): [{scope}]. Add it to the scopes of the client."),
-    }
+fn not_in_profile(scope: &str) -> Error {
+    Error::new(Code::InvalidScope, format!("Unknown/invalid scope(s): [{scope}]. Add it to the scopes of the client."))
 }
 
 fn unknown_target(value: &str) -> Error {

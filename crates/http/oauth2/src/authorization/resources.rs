@@ -7,7 +7,7 @@
 //! | 8707 §2.2 | a token request names a part of them                         | [`of_token`]   |
 //! | 8693 §2.1 | an exchange also names them by `audience`                    | [`Parameter`]  |
 
-use crate::{request::Request, tokens::admission::TokenRequest};
+use crate::{apis::target::Targets, request::Request, tokens::admission::TokenRequest};
 use quorate_policy::api::audience_key;
 use quorate_tokens::{
     error::{Code, Error, Result},
@@ -52,9 +52,14 @@ pub fn named(
     settings: &TokenSettings,
     by: &[Parameter],
 ) -> Result<Vec<Arc<str>>> {
-    let mut named = of_apis(request);
+    // `Targets::scope` has rejected the other audiences of such a request, or left them out.
+    if Targets::of(request).name_api() {
+        return Ok(of_apis(request));
+    }
+
+    let mut named = Vec::new();
     for parameter in by.iter().filter(|_| !settings.ignores_audience) {
-        for value in request.params.all(parameter.name()).filter(|value| !is_api(request, value)) {
+        for value in request.params.all(parameter.name()) {
             let known = client.exchange.audiences.iter().find(|known| ***known == *value);
             named.push(known.ok_or_else(|| parameter.refusal())?.clone());
         }

@@ -13,7 +13,7 @@
 //! | RFC 8705 §4      | the key of a public client                                    | [`Binding::refreshed`]      |
 
 use crate::{
-    apis::target::Targets,
+    apis::target::{Targets, apis_in},
     client_auth,
     grants::redeem,
     keycloak,
@@ -29,11 +29,13 @@ use crate::{
     },
 };
 use quorate_app::audit::authentication::FailureReason;
+use quorate_policy::api::{IDENTITY_SCOPES, split_scope};
 use quorate_raft::{
     Outcome, Rejection,
     grant_sets::{redemption::Redemption, refresh::Refresh},
 };
 use quorate_tokens::{
+    basis::Basis,
     details::ParsedAuthorization,
     error::{Code, Error, Result, unexpected},
     macaroon::{self, Unwrapped},
@@ -76,7 +78,7 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
     let prepared = async {
         let parsed = ParsedAuthorization::parse(authorization.clone()).map_err(|_| refused(asked, UNREADABLE))?;
         let user = user_tokens::owner(asked, &parsed).await.map_err(|cause| refused(asked, cause))?;
-        let scope = scope_of(asked, &caveats.scope(&parsed.scope)).await?;
+        let scope = scope_of(asked, &parsed.details().basis, &caveats.scope(&parsed.scope)).await?;
         let mut tokens = UserTokens::prepare(asked, &parsed, user, scope).await?;
         tokens.add_claims_of(&token)?;
         Ok::<_, Error>((parsed, tokens))
@@ -133,16 +135,22 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
 }
 
 /// Returns the scope of the new access token. A script that validates scope sees what would be granted without it.
-async fn scope_of(asked: &TokenRequest<'_>, authorized: &[Arc<str>]) -> Result<Vec<Arc<str>>> {
+async fn scope_of(asked: &TokenRequest<'_>, basis: &Basis, authorized: &[Arc<str>]) -> Result<Vec<Arc<str>>> {
     let TokenRequest { http: request, client, settings, .. } = asked;
-    let scope = narrowed(request, authorized, &client.client)?;
+    let mut scope = narrowed(request, authorized, &client.client)?;
+
+    // The script has never seen the scopes of a deleted API, and might reject the whole request for them.
+    if !apis_in(request.app, &request.realm, &scope).is_empty() {
+        scope.retain(|scope| !basis.is_of_deleted_api(request.app, &request.realm, scope));
+    }
+
     let profile = (client.id.as_str(), &*client.client);
     scope::validated(request, profile, settings, Purpose::RefreshToken, scope, authorized).await
 }
 
 /// Returns the requested part of the authorized scope, or all of it. Scopes of a declared API that were not authorized
 /// are left out like denied ones, unless no scope of an API remains. So are those that the first request has
-/// left out, such as `offline_access`.
+/// left out, such as `offline_access` and the scopes of an API that does not exist.
 fn narrowed(request: &Request<'_>, authorized: &[Arc<str>], client: &Client) -> Result<Vec<Arc<str>>> {
     let is_self_registered = client.is_self_registered;
     let Some(requested) = request.params.get("scope") else { return Ok(authorized.to_vec()) };
@@ -171,7 +179,14 @@ fn narrowed(request: &Request<'_>, authorized: &[Arc<str>], client: &Client) -> 
     if is_for_api || (is_self_registered && !granted.is_empty()) {
         unknown.retain(|value| *value != scope::OFFLINE_ACCESS && !scope::is_left_out(is_self_registered, value));
     }
-    unknown.extend(unauthorized.into_iter().filter(|_| !is_for_api));
+
+    if is_for_api {
+        let is_clients_own = |value: &str| split_scope(value).is_none() && client.scope(value).is_some();
+        unknown.retain(|value| IDENTITY_SCOPES.contains(value) || is_clients_own(value));
+    } else {
+        unknown.extend(unauthorized);
+    }
+
     if unknown.is_empty() { Ok(granted) } else { Err(scope::invalid_scope(&unknown)) }
 }
 

@@ -7,6 +7,7 @@ use crate::{
 use quorate_app::state::views::DeclaredApi;
 use quorate_policy::api::{Api, RuleSubject, split_scope};
 use quorate_tokens::{
+    error::{Code, Error, Result},
     keycloak::KeycloakProfile,
     settings::{client::Client, grant_type::GrantType},
 };
@@ -70,6 +71,7 @@ fn has_rule(api: &Api, (client, is_for_itself): (&str, bool), scope: &str) -> bo
 }
 
 /// Qualifies the scopes that belong to a declared API. A token has one audience, so this needs exactly one API.
+/// Otherwise the token is for none of them, and gets its scope from [`without_apis`].
 fn with_api(scope: &[Addressed<'_>]) -> Vec<String> {
     let apis = scope.iter().filter_map(|(_, declared)| declared.as_ref());
     let names = BTreeSet::from_iter(apis.map(|declared| &declared.api.name));
@@ -79,6 +81,25 @@ fn with_api(scope: &[Addressed<'_>]) -> Vec<String> {
         _ => (*scope).to_owned(),
     });
     qualified.collect()
+}
+
+/// Returns the scope of a token that is for no API, without the scopes whose mappers name a declared API. Only the rules of
+/// that API grant them, and some services check nothing but `scope`.
+///
+/// # Errors
+/// `invalid_scope` if there are no other scopes.
+pub fn without_apis(request: &Request<'_>, client: &Client, mut scope: Vec<Arc<str>>) -> Result<Vec<Arc<str>>> {
+    let Some(profile) = &client.keycloak else { return Ok(scope) };
+
+    let had_scope = !scope.is_empty();
+    scope.retain(|scope| api_of(request, (client, profile), scope).is_none());
+
+    if had_scope && scope.is_empty() {
+        let description =
+            "These scopes belong to declared APIs. Request one token for each API, and name it in `audience`.";
+        return Err(Error::new(Code::InvalidScope, description));
+    }
+    Ok(scope)
 }
 
 /// Returns the client's default scopes among those that were `authorized`. With the profile, a refresh keeps them.

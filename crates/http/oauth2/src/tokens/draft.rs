@@ -128,8 +128,10 @@ impl AccessTokenDraft<'_> {
     }
 
     /// Lets a plugin decide on scope and fields, if one is configured.
-    async fn decide(self) -> Result<Content> {
+    async fn decide(mut self) -> Result<Content> {
         let (id, client) = self.client;
+        self.scope = keycloak::scope::without_apis(self.request, client, self.scope)?;
+
         if let Some(script) = self.request.script_of(&self.settings.modify_access) {
             return scripts::access_token::modify(&self, script).await;
         }
