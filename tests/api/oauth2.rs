@@ -36,6 +36,7 @@ mod openid;
 mod overrides;
 mod par;
 mod password;
+mod paths;
 mod plugins;
 pub(crate) mod proof_of_possession;
 mod provider_settings;

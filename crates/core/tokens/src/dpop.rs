@@ -57,7 +57,7 @@ impl ProofTarget for OwnRequest<'_> {
     }
 
     fn has_url(&self, htu: &Url) -> bool {
-        BaseUrl::path_here(self.app, self.realm, htu).as_deref() == Some(self.http.uri().path())
+        BaseUrl::leads_to(self.app, self.realm, htu, self.http.uri().path())
     }
 }
 

@@ -17,6 +17,8 @@
 //! [`realms::knows`]) and its port is that of the base URL or the default port of its scheme. A header therefore cannot
 //! make an issuer or a link point to another site.
 
+mod own_urls;
+
 use crate::{
     app::AppState,
     identity::{
@@ -25,37 +27,22 @@ use crate::{
         realms::{self, InPath},
     },
     request::single_header,
-    state::layers::Layers,
+    state::{
+        layers::Layers,
+        records::cluster::{CLUSTER_SETTINGS, ClusterSettings},
+    },
 };
 use actix_web::HttpRequest;
 use quorate_base::text::{
     percent,
     web::{Origin, is_context_path},
 };
-use quorate_raft::{DocumentKey, Kind, RealmPath};
-use serde::{Deserialize, Serialize};
+use quorate_raft::RealmPath;
 use serde_json::Value;
-use std::sync::{Arc, LazyLock};
-use url::Url;
-
-/// Id of the document that holds [`ClusterSettings`].
-pub const SETTINGS: &str = "cluster";
+use std::sync::Arc;
 
 /// Id of the realm's service.
 pub const SERVICE: &str = "baseurl";
-
-/// Key of the settings document. Kept, because almost every request needs it.
-static KEY: LazyLock<DocumentKey> = LazyLock::new(|| DocumentKey::new(&RealmPath::root(), Kind::Settings, SETTINGS));
-
-/// Cluster-wide settings, written once at bootstrap.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct ClusterSettings {
-    /// Scheme, host and port, without a trailing slash and without the context path.
-    pub base_url: String,
-    /// Path of the API: `/am`.
-    pub context_path: String,
-}
 
 /// Deployment URL: `base_url` with the context path.
 #[derive(Clone, Debug)]
@@ -150,10 +137,8 @@ fn split(fixed: &str) -> Option<(&str, &str)> {
 impl BaseUrl {
     /// Returns the cluster's base URL.
     pub fn of(app: &AppState) -> Self {
-        let settings = app.views().entry(&KEY);
-        Self(settings.map_or_else(Arc::default, |entry| {
-            entry.typed(|json| ClusterSettings::deserialize(json).unwrap_or_default())
-        }))
+        // A node does not become ready while they are missing or unreadable.
+        Self(app.views().cached(&CLUSTER_SETTINGS).ok().flatten().unwrap_or_default())
     }
 
     /// Returns the fixed base URL of `realm`, if it has one.
@@ -187,25 +172,6 @@ impl BaseUrl {
         cluster.with(origin, said.text("contextPath"))
     }
 
-    /// Returns the path and query that a request to `url` has on this server. `None` if another server may answer it:
-    /// if neither the base URL of `realm` nor a known name of this server (see [`realms::knows`]) leads there, or if
-    /// its path is not below the context path. The scheme does not matter, because a proxy may change it.
-    pub fn path_here(app: &AppState, realm: &RealmPath, url: &Url) -> Option<String> {
-        let named = Named::new(url.scheme(), url.authority())?;
-        let below = |context_path: &str| {
-            let rest = url.path().strip_prefix(context_path)?;
-            (rest.is_empty() || rest.starts_with('/')).then_some(rest)
-        };
-        let fixed =
-            Self::fixed(app, realm).filter(|base| Named::parse(base.origin()).is_some_and(|own| own.is_at(&named)));
-        let rest = fixed.and_then(|base| below(&base.0.context_path)).or_else(|| {
-            let is_ours = named.is_ours(app, &Self::of(app));
-            is_ours.then(|| below(&app.site().context_path)).flatten()
-        })?;
-        let query = url.query().map(|query| format!("?{query}")).unwrap_or_default();
-        Some(format!("{}{rest}{query}", app.site().context_path))
-    }
-
     /// Whether pages of `origin` are those of `realm` on this server: the realm's or the cluster's base URL leads there,
     /// or a known name of this server (see [`realms::knows`]) that is not the alias of an unrelated realm.
     pub fn has_origin(app: &AppState, realm: &RealmPath, origin: &str) -> bool {
@@ -216,45 +182,6 @@ impl BaseUrl {
         leads_there(&cluster)
             || Self::fixed(app, realm).is_some_and(|base| leads_there(&base))
             || named.is_ours(app, &cluster) && owner().is_none_or(|owner| realm.is_within(&owner))
-    }
-
-    /// Whether `realm` may have issued tokens as `issuer`: the cluster's issuer, or any that the realm's service
-    /// allows. The current request does not matter.
-    pub fn has_issued(app: &AppState, realm: &RealmPath, issuer: &str) -> bool {
-        // Earlier releases did not encode the names of realms.
-        let issuer = percent::encode_non_ascii(issuer);
-        [RealmForm::Long, RealmForm::Short].into_iter().any(|form| Self::has_issued_as(app, realm, form, &issuer))
-            || Self::has_issued_as_keycloak(app, realm, &issuer)
-    }
-
-    fn has_issued_as_keycloak(app: &AppState, realm: &RealmPath, issuer: &str) -> bool {
-        let origin = keycloak_issuer::path_of(app, realm).and_then(|path| issuer.strip_suffix(&path));
-        let Some(named) = origin.and_then(Named::parse) else { return false };
-        let is_origin_of = |base: &Self| Named::parse(base.origin()).as_ref() == Some(&named);
-
-        let cluster = Self::of(app);
-        let is_by_request = || app.site().base_url_from_request && named.is_ours(app, &cluster);
-        is_origin_of(&cluster) || Self::fixed(app, realm).map_or_else(is_by_request, |fixed| is_origin_of(&fixed))
-    }
-
-    fn has_issued_as(app: &AppState, realm: &RealmPath, form: RealmForm, issuer: &str) -> bool {
-        let cluster = Self::of(app);
-        if cluster.issuer(realm, form) == issuer {
-            return true;
-        }
-        let said = BaseUrlSource::of(app, realm);
-        if let Some(fixed) = Self::fixed(app, realm) {
-            return fixed.issuer(realm, form) == issuer;
-        }
-        let below = cluster.clone().with(Some(String::new()), said.text("contextPath")).issuer(realm, form);
-        let Some(origin) = issuer.strip_suffix(below.as_str()) else { return false };
-        match Source::of(&said) {
-            Some(source) if source != Source::Fixed && app.site().base_url_from_request => {
-                let named = Named::parse(origin);
-                origin == cluster.origin() || named.is_some_and(|named| named.is_ours(app, &cluster))
-            }
-            Some(_) | None => origin == cluster.origin(),
-        }
     }
 
     /// Whether `url` is a base URL that `realm` has for some request, ignoring scheme, letter case of the host and
