@@ -7,8 +7,9 @@ A GATEWAY is nginx, caddy, traefik, envoy or envoy-grpc, from the PATH, or NAME=
 Each round of a fault starts a new cluster, because a node whose lease was released takes none for a while. All gateways
 face the same fault at the same time, and each runs twice: in front of all three nodes, and in front of only the two
 others. The second instance measures requests "at other nodes", since a request that is first sent to a hanging node
-waits for the gateway's timeout whatever Quorate does. Logins go to the two other nodes directly. The gateways' own logs
-say which nodes have left their pools. The exit status is 1 if a limit is missed.
+waits for the gateway's timeout whatever Quorate does. Logins go to the two other nodes directly, and so do the logouts
+of another user, which may wait but must succeed. The gateways' own logs say which nodes have left their pools.
+The exit status is 1 if a limit is missed.
 """
 
 import argparse
@@ -27,7 +28,7 @@ from pathlib import Path
 from tests.gateways.cluster import ApiCluster
 from tests.gateways.expectations import wait_for_service
 from tests.gateways.gateway import KINDS, Gateway, installed_gateway
-from tests.gateways.load import PATH, Load, Sample, Stream, Tokens, checks, logins
+from tests.gateways.load import PATH, Load, Sample, Stream, Tokens, checks, logins, logouts
 from tests.gateways.pool import PoolWatch, log_pool
 from tests.gateways.sample_api import SampleApi
 from tests.harness.api_checks import wait_for_leases
@@ -38,6 +39,7 @@ VALID_PER_SECOND = 10
 INVALID_PER_SECOND = 2
 # For each of the two other nodes.
 LOGINS_PER_SECOND = 2
+LOGOUTS_PER_SECOND = 1
 
 WARM_UP_SECONDS = 1
 QUIET_SECONDS = 3
@@ -77,7 +79,7 @@ class Result:
 
     # The slowest denial or login at the other nodes, minus the median of its kind before the fault.
     added_seconds: float = 0
-    # Valid requests and logins.
+    # Valid requests, logins and logouts.
     valid: int = 0
     failed: int = 0
     # Requests with an invalid token that did not get 401.
@@ -202,10 +204,12 @@ def run_round(
         at_all = [callers_of(gateway, tokens) for gateway in all_nodes]
         at_others = [callers_of(gateway, tokens) for gateway in other_nodes]
         users = [logins(cluster, cluster.nodes[index], LOGINS_PER_SECOND) for index in others]
+        leavers = [logouts(cluster, cluster.nodes[index], LOGOUTS_PER_SECOND) for index in others]
         streams = [stream for callers in (*at_all, *at_others) for stream in callers.streams]
-        timeline = run_load([*streams, *users], cluster, fault, lost)
+        timeline = run_load([*streams, *users, *leavers], cluster, fault, lost)
 
         timeline.add_logins(results[LOGINS], users)
+        timeline.add_valid(results[LOGINS], leavers)
         for name, first, second in zip(programs, at_all, at_others, strict=True):
             timeline.add_gateway(results[name], first, second, lost)
 

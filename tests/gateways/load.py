@@ -19,6 +19,7 @@ from .expectations import READ, bearer
 from .gateway import Gateway
 
 USER = "ada"
+LEAVING_USER = "bob"
 # Requires the scope `read`.
 PATH = "/items/1"
 # The status of a request that got no response.
@@ -60,6 +61,21 @@ def logins(cluster: ApiCluster, node: Node, per_second: float) -> Stream:
     return Stream(per_second, lambda: node.request("POST", AUTHENTICATE, headers, {})[0])
 
 
+def logouts(cluster: ApiCluster, node: Node, per_second: float) -> Stream:
+    """Another user than that of `logins` starts a session, and ends it."""
+    credentials = {**VERSION, "X-OpenAM-Username": LEAVING_USER, "X-OpenAM-Password": cluster.password}
+
+    def send() -> int:
+        status, body = node.request("POST", AUTHENTICATE, credentials, {})
+        if status != 200:
+            return status
+
+        session = {"iPlanetDirectoryPro": body["tokenId"], "Accept-API-Version": "resource=5.1"}
+        return node.request("POST", "/am/json/sessions?_action=logout", session, {})[0]
+
+    return Stream(per_second, send)
+
+
 @dataclass(frozen=True)
 class Tokens:
     valid: str
@@ -68,8 +84,9 @@ class Tokens:
 
     @classmethod
     def prepare(cls, cluster: ApiCluster) -> Self:
-        """Also creates the user for `logins`."""
-        cluster.put(f"users/{USER}", {"userpassword": cluster.password})
+        """Also creates the users for `logins` and `logouts`."""
+        for user in (USER, LEAVING_USER):
+            cluster.put(f"users/{user}", {"userpassword": cluster.password})
 
         cluster.declare("stock", more={"tokenLifetime": 1})
         expired = cluster.token(READ)

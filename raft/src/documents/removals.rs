@@ -1,6 +1,6 @@
 //! Which changes of documents are [removals](crate::removal).
 
-use super::{Document, DocumentKey, Documents, Kind};
+use super::{Change, Document, DocumentKey, Documents, Kind, Precondition, Write};
 use crate::removal::{LOGIN_RECORDS, Removal};
 use serde_json::{Map, Value};
 
@@ -8,6 +8,23 @@ impl Documents {
     /// Records the change of one document for [`take_removal`](crate::ActorState::take_removal).
     pub(super) fn note_removal(&mut self, key: &DocumentKey, former: Option<&Document>, next: Option<&Document>) {
         self.removal = self.removal.max(classify(key, former, next));
+    }
+}
+
+impl Write {
+    /// Whether this write may be a removal. `stored` is the document as the proposer knows it.
+    pub fn may_remove(&self, stored: Option<&Document>) -> bool {
+        let stored = stored.filter(|stored| self.when == Precondition::Revision(stored.revision));
+
+        match (&self.change, stored) {
+            (Change::Keep, _) => false,
+            (Change::Unpack, _) => true,
+            (Change::Put { body, references, new_generation: false }, Some(stored)) => {
+                let next = Document { body: body.clone(), references: references.clone(), ..*stored };
+                classify(&self.key, Some(stored), Some(&next)).is_some()
+            }
+            (Change::Put { .. } | Change::Delete, _) => classify(&self.key, None, None).is_some(),
+        }
     }
 }
 

@@ -19,8 +19,15 @@ pub(super) async fn hold_back<B: MessageBody + 'static>(
     request: ServiceRequest,
     next: Next<B>,
 ) -> Result<ServiceResponse<EitherBody<B>>, Error> {
-    let response = settling::before_waiting(async { next.call(request).await }).await?;
-    let is_exempt = || response.status() == StatusCode::SERVICE_UNAVAILABLE || settling::is_exempt(response.response());
+    let (response, is_login) = settling::login::observe(async || next.call(request).await).await;
+    let response = response?;
+
+    let status = response.status();
+    let is_exempt = || {
+        (is_login && status < StatusCode::BAD_REQUEST)
+            || status == StatusCode::SERVICE_UNAVAILABLE
+            || settling::is_exempt(response.response())
+    };
     if !app.is_settled() && !is_exempt() && Box::pin(app.settled()).await.is_err() {
         return Ok(response.into_response(unavailable()).map_into_right_body());
     }

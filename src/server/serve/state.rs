@@ -18,6 +18,7 @@ use quorate_app::{
         login_limits::{ClientCertificates, LoginLimits},
         retries::RetryQueues,
         rules::EvaluationState,
+        settling,
         site::{CookieSecure, SiteSettings},
     },
     audit::Audit,
@@ -88,7 +89,7 @@ pub(super) fn egress(config: &Config, node: &Node) -> Result<Egress, ServeError>
     let node = node.clone();
     let gate = Gate::new(move || {
         let node = node.clone();
-        async move { node.settled().await.is_ok() }
+        async move { settling::login::is_exempt() || node.settled().await.is_ok() }
     });
     Ok(Egress { gate, ..egress.during("reading CA certificates (outbound.ca, scripts.ca)")? })
 }

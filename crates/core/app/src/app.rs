@@ -7,6 +7,7 @@
 pub mod account_changes;
 pub mod addresses;
 pub mod client_documents;
+pub mod closed;
 pub mod consistent;
 pub mod denial;
 pub mod difference;
@@ -44,6 +45,7 @@ use crate::{
         },
         consensus::{Consensus, Isolation, Unavailable},
         master_key,
+        records::Unreadable,
         views::{Entry, Ordered, Views},
     },
 };
@@ -142,6 +144,12 @@ pub enum WriteError {
     /// No decision.
     #[error(transparent)]
     Unavailable(#[from] Unavailable),
+}
+
+impl From<Unreadable> for WriteError {
+    fn from(unreadable: Unreadable) -> Self {
+        Unavailable::from(unreadable).into()
+    }
 }
 
 impl AppState {
@@ -300,6 +308,7 @@ impl AppState {
         let pending = self.0.audit.observe(&self.0.views, &command).map_err(|_| Unavailable::Overloaded)?;
         let account_changes = self.0.account_changes.of(&self.0.views, &command);
         let (command, admitted) = self.apply_limits(command, payer, purpose)?;
+        settling::login::note_proposal(&self.0.views, &command);
         let outcome = self.settle_limits(admitted, payer, self.0.consensus.propose(command).await)?;
         if let Some(pending) = pending {
             pending.record(&outcome);
@@ -402,6 +411,7 @@ impl AppState {
         payer: &Payer,
         purpose: Purpose,
     ) -> Result<Vec<LogPosition>, WriteError> {
+        closed::check_writes(self.views(), &writes)?;
         let deleted = reference_purge::before_write(self, &writes).await?;
 
         match self.propose(Command::WriteDocuments(WriteDocuments(writes)), payer, purpose).await? {

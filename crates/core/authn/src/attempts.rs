@@ -29,7 +29,7 @@
 use crate::{lockout, settings::AuthenticationSettings};
 use actix_web::rt::time::sleep_until;
 use quorate_app::{
-    app::{AppState, Payer, Purpose, WriteError, consistent::Consistent, login_limits::AttemptLimits},
+    app::{AppState, Payer, Purpose, WriteError, consistent::Consistent, login_limits::AttemptLimits, settling},
     identity::{origin, sessions},
     state::{consensus::Unavailable, principal::is_administrator},
 };
@@ -389,6 +389,9 @@ pub async fn guarded(
 ) -> Result<bool, AttemptError> {
     let start = Instant::now();
     let decided = decide(&state, attempt, verify).await;
+    if !matches!(decided, Ok(true)) {
+        settling::login::note_rejection();
+    }
     if matches!(decided, Err(AttemptError::Paused(_))) {
         sleep_until(start + TURNED_AWAY_AFTER).await;
     }

@@ -75,7 +75,7 @@ use self::{
 use crate::settings::AuthenticationSettings;
 use actix_web::HttpRequest;
 use quorate_app::{
-    app::{AppState, consistent::Consistent},
+    app::{AppState, closed, consistent::Consistent, settling},
     identity::{
         caller::{Accept, Caller},
         mfa,
@@ -104,7 +104,14 @@ pub async fn authenticate(
     body: &Object,
 ) -> Result<Reply, Failure> {
     let state = app.read_barrier().await?.with_caller(request).await;
-    handle(state, realm, request, JourneyRequest::of(state, realm, request, params), body).await
+    let reply = handle(state, realm, request, JourneyRequest::of(state, realm, request, params), body).await;
+
+    match &reply {
+        Ok(Reply::Success(_) | Reply::Kept(_)) => settling::login::note_success(),
+        Ok(Reply::Step { .. } | Reply::Suspended(_)) => {}
+        Ok(Reply::Unconfirmed(_)) | Err(_) => settling::login::note_rejection(),
+    }
+    reply
 }
 
 /// Asks the current step of an enrolment again, with the same key. A browser that reloads a page needs that.
@@ -394,15 +401,15 @@ async fn proceed(
     mut given: Vec<CallbackResponse>,
 ) -> Result<Halt, NodeError> {
     if journey.required_step.is_some() {
-        match Box::pin(required::run(context, journey, std::mem::take(&mut given))).await? {
+        match closed::in_journey(Box::pin(required::run(context, journey, std::mem::take(&mut given)))).await? {
             Some(prompt) => return Ok(Halt::Asks(prompt)),
             None if journey.at.is_empty() => return Ok(Halt::Ends(true)),
             None => {}
         }
     }
     match journey.service {
-        Service::Tree(_) => engine::run(context, journey, given).await,
-        Service::Chain(_) | Service::Module(_) => chain::run(context, journey, given).await,
+        Service::Tree(_) => closed::in_journey(engine::run(context, journey, given)).await,
+        Service::Chain(_) | Service::Module(_) => closed::in_journey(chain::run(context, journey, given)).await,
     }
 }
 
@@ -421,6 +428,12 @@ async fn conclude(
         let prompt = Box::pin(required::run(context, &mut journey, Vec::new())).await;
         halt = prompt.map(|prompt| prompt.map_or(Halt::Ends(true), Halt::Asks));
     }
+
+    // A step can tell the user so, without a failure of the journey.
+    if finish::names_blocked_account(context, &journey) {
+        settling::login::note_rejection();
+    }
+
     match halt {
         Ok(Halt::Asks(prompt)) => ask(context, journey, prompt),
         Ok(Halt::Suspended(prompt)) => Ok(Reply::Suspended(prompt)),

@@ -184,6 +184,19 @@ impl Endpoint {
         matches!(self, Self::Authorize | Self::DeviceUser | Self::CheckSession | Self::CookieProbe)
     }
 
+    /// Whether a user's login at an application goes through the endpoint, beside the token endpoint.
+    pub(crate) const fn is_step_of_login(self) -> bool {
+        matches!(
+            self,
+            Self::Authorize
+                | Self::PushedRequest
+                | Self::DeviceCode
+                | Self::DeviceUser
+                | Self::Backchannel
+                | Self::UserInfo
+        )
+    }
+
     /// Whether the endpoint serves public metadata, which involves no security decision.
     pub(crate) const fn is_metadata(self) -> bool {
         matches!(

@@ -192,8 +192,12 @@ async fn serve_address(
     }
 }
 
-/// New tokens and public metadata report no removal, so they do not wait until removals are settled (G16).
+/// Logins, new tokens and public metadata report no removal, so they do not wait until removals are settled (G16).
 fn succeed(endpoint: Endpoint, response: HttpResponse) -> HttpResponse {
+    if endpoint.is_step_of_login() {
+        settling::login::note_step();
+    }
+
     let has_tokens = endpoint == Endpoint::AccessToken && response.status().is_success();
     if has_tokens || endpoint.is_metadata() { settling::exempted(response) } else { response }
 }

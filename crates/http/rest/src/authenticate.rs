@@ -16,7 +16,7 @@ use actix_web::{
     http::{Method, StatusCode, header::CONTENT_TYPE},
 };
 use metrics::counter;
-use quorate_app::identity::sessions::cookies;
+use quorate_app::{app::settling, identity::sessions::cookies};
 use quorate_authn::journey::{
     self, callback,
     failure::Failure,
@@ -54,6 +54,7 @@ pub async fn handle(call: PlainCall) -> HttpResponse {
         Ok(selected) => selected,
         Err(error) => return response::fail(&error, ResponseFormat::default()),
     };
+    settling::login::note_step();
     let reply = attempt(&call).await;
     count(&call.realm, &reply);
     let mut answered = respond(&call, version, reply);

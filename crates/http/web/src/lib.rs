@@ -141,6 +141,9 @@ async fn logo(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
     let Some(logo) = realm.and_then(|realm| Logo::of(&app, &realm, edition, query.get("client"))) else {
         return HttpResponse::NotFound().finish();
     };
+
+    // A browser leaves the page after a login only when its logo has loaded.
+    settling::login::note_step();
     HttpResponse::Ok()
         .insert_header((header::CONTENT_TYPE, logo.media_type))
         .insert_header((header::CACHE_CONTROL, cache))

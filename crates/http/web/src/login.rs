@@ -23,7 +23,7 @@ use actix_web::{
 };
 use page::Step;
 use quorate_app::{
-    app::{AppState, consistent::Consistent},
+    app::{AppState, consistent::Consistent, settling},
     identity::{
         caller::Accept,
         mfa,
@@ -170,6 +170,7 @@ struct Login<'a> {
 
 impl<'a> Login<'a> {
     async fn of(app: &'a web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
+        settling::login::note_step();
         http.extensions_mut().insert(BrowserLogin);
         let mut visit = Visit::of(app.clone(), http).await?;
         let state = app

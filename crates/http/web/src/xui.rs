@@ -3,11 +3,13 @@
 
 use super::{Visit, login::social_login};
 use actix_web::{HttpRequest, HttpResponse, web};
-use quorate_app::app::AppState;
+use quorate_app::app::{AppState, settling};
 use quorate_pages::{self as pages, i18n::Text};
 
 /// Returns the page that forwards a bookmark, with links for browsers without script.
 pub async fn forward(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
+    settling::login::note_step();
+
     if let Some(response) = social_login::forward(&app, &http) {
         return response;
     }

@@ -1,8 +1,10 @@
 //! Nothing leaves this node before the removals that it may report are settled (G16, ADR 62).
 //!
 //! A denial, a 404 and a repeated revocation report a removal as well as its acknowledgement does. So every response
-//! waits, unless its handler marks it as [`exempt`]. A wait in the read barrier would not be enough, because the views
-//! keep changing while a handler runs. Outside of a request, each proposal waits instead.
+//! waits, unless its handler marks it as [`exempt`] or as a step of a [`login`]. A wait in the read barrier would not be
+//! enough, because the views keep changing while a handler runs. Outside of a request, each proposal waits instead.
+
+pub mod login;
 
 use super::AppState;
 use crate::state::consensus::Unavailable;
@@ -10,15 +12,6 @@ use actix_web::HttpResponse;
 use quorate_raft::removal::Removal;
 
 struct Exempt;
-
-tokio::task_local! {
-    static RESPONSE_WAITS: ();
-}
-
-/// Runs a handler whose response will wait, so that its proposals need not.
-pub async fn before_waiting<T>(handler: impl Future<Output = T>) -> T {
-    RESPONSE_WAITS.scope((), handler).await
-}
 
 /// Lets a response leave at once. Only for permits, new tokens, and responses that have waited or pass no read barrier.
 /// `tests/api/routes/unsettled.txt` lists them, each with its reason.
@@ -61,6 +54,6 @@ impl AppState {
 
     /// Ends a proposal. Its caller may report the outcome in any way, unless a response waits for it.
     pub(super) async fn settled_after_proposal(&self) -> Result<(), Unavailable> {
-        if RESPONSE_WAITS.try_with(|()| ()).is_ok() { Ok(()) } else { self.settled().await }
+        if login::is_observed() { Ok(()) } else { self.settled().await }
     }
 }

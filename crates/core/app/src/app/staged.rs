@@ -2,15 +2,16 @@
 //!
 //! They are stored in parts, as documents that mean nothing to anybody. One last entry unpacks all parts.
 
-use super::{AppState, Payer, Purpose, WriteError, delete, reference_purge};
-use crate::state::consensus::Unavailable;
+use super::{AppState, Payer, Purpose, WriteError, reference_purge, settling};
+use crate::state::{
+    consensus::Unavailable,
+    records::{Key, cluster::StagedPart},
+};
 use quorate_base::host;
 use quorate_raft::{
-    Command, DocumentKey, FormatLevel, Kind, Outcome, Precondition, RealmPath, Write, codec,
+    Command, FormatLevel, Outcome, Precondition, RealmPath, Write, codec,
     documents::{Change, WriteDocuments},
 };
-
-const FOLDER: &str = "staged/";
 
 /// Size to which a part is filled, in bytes. Heartbeats wait while a node stores a large entry.
 const PART_BYTES: usize = 128 << 10;
@@ -55,19 +56,17 @@ impl AppState {
         }
         let deleted = reference_purge::before_write(self, &writes).await?;
         let admitted = self.apply_limits_to_writes(&writes, payer, purpose)?;
-        let name = format!("{FOLDER}{}/{:032x}", self.views().now().unix_secs(), host::random_id());
-        let key = |n: usize| DocumentKey::new(&RealmPath::root(), Kind::Settings, &format!("{name}/{n}"));
-        let keys: Vec<DocumentKey> = (0..parts.len()).map(key).collect();
+        let name = format!("{}/{:032x}", self.views().now().unix_secs(), host::random_id());
+        let keys: Vec<_> = (0..parts.len()).map(|number| StagedPart::key(&name, number)).collect();
         let written = async {
             for (key, part) in keys.iter().zip(&parts) {
-                let body = codec::encode(*part).map_err(|_| Unavailable::TooLarge)?.into();
-                let change = Change::Put { body, references: Vec::new(), new_generation: false };
-                self.unrecorded(vec![Write { key: key.clone(), when: Precondition::Absent, change }]).await?;
+                let write = StagedPart::write(key, part).ok_or(Unavailable::TooLarge)?;
+                self.unrecorded(vec![write]).await?;
             }
             let meant = Command::WriteDocuments(WriteDocuments(writes.clone()));
+            settling::login::note_proposal(self.views(), &meant);
             let pending = self.audit().observe(self.views(), &meant).map_err(|_| Unavailable::Overloaded)?;
-            let unpack =
-                |key: &DocumentKey| Write { key: key.clone(), when: Precondition::Any, change: Change::Unpack };
+            let unpack = |key: &Key<StagedPart>| Write { change: Change::Unpack, ..key.require(Precondition::Any) };
             let outcome = self.unrecorded(keys.iter().map(unpack).collect()).await?;
             if let Some(pending) = pending {
                 pending.record(&outcome);
@@ -96,17 +95,15 @@ impl AppState {
 
     async fn remove_abandoned(&self) {
         let now = self.views().now().unix_secs();
-        let since = |id: &str| id.split('/').nth(1)?.parse::<u64>().ok();
+        let since = |id: &str| id.split('/').next()?.parse::<u64>().ok();
         self.remove_parts(|id| since(id).is_some_and(|since| since + ABANDONED_SECS < now)).await;
     }
 
-    /// Deletes the parts with such ids. Those that cannot be deleted now are removed by a later write.
+    /// Deletes the parts with such names. Those that cannot be deleted now are removed by a later write.
     async fn remove_parts(&self, is_meant: impl Fn(&str) -> bool) {
-        let root = RealmPath::root();
-        let rows = self.rows(&root, Kind::Settings);
-        let own = rows.since(FOLDER).take_while(|row| row.id.starts_with(FOLDER)).filter(|row| is_meant(&row.id));
-        let writes: Vec<Write> =
-            own.map(|row| delete(DocumentKey::new(&root, Kind::Settings, &row.id), Precondition::Any)).collect();
+        let parts = self.views().list::<StagedPart>(&RealmPath::root());
+        let meant = parts.iter().filter(|(key, _)| is_meant(key.name()));
+        let writes: Vec<Write> = meant.map(|(key, _)| key.delete(Precondition::Any)).collect();
         if !writes.is_empty() {
             drop(self.unrecorded(writes).await);
         }
@@ -117,7 +114,7 @@ impl AppState {
 mod tests {
     use super::*;
     use crate::{app::put, testing};
-    use quorate_raft::Rejection;
+    use quorate_raft::{DocumentKey, Kind, Rejection};
     use serde_json::json;
 
     fn key(id: &str) -> DocumentKey {
@@ -130,7 +127,7 @@ mod tests {
         let large = |id: &str, when| put(key(id), when, &json!("x".repeat(PART_BYTES * 2 / 3)), Vec::new(), false);
         let found = || {
             let rows = app.rows(&RealmPath::root(), Kind::Settings);
-            let own = rows.iter().filter(|row| row.id.len() == 1 || row.id.starts_with(FOLDER));
+            let own = rows.iter().filter(|row| row.id.len() == 1 || row.id.starts_with("staged/"));
             own.map(|row| (row.id.to_string(), row.entry.document.revision)).collect::<Vec<_>>()
         };
         testing::write(&app, vec![large("staged/1/of-a-dead-node/0", Precondition::Absent)]).await.expect("written");

@@ -11,7 +11,7 @@
 //! ```
 
 use crate::{
-    app::{AppState, Payer, Purpose, consistent::Consistent},
+    app::{AppState, Payer, Purpose, consistent::Consistent, settling},
     audit::context,
     identity::{
         access_token::TokenRights,
@@ -364,15 +364,22 @@ impl Consistent<'_> {
     /// Like [`lookup_session`](Self::lookup_session), even if the session lacks the second factor that the realm
     /// requires. Use it only to upgrade, describe or end the session.
     pub fn lookup_incomplete_session(self, token: &str) -> Option<Caller> {
-        let (hash, session, kept) = self.open_session(token)?;
-        self.caller(hash, session, kept, None).filter(is_unbound)
+        self.session_owner(token).filter(is_unbound)
     }
 
     /// Like [`lookup_session`](Self::lookup_session), even if the session is bound to a key. Use it to find the key
     /// that must have signed the request, then authenticate with [`Accept::SignedSession`].
     pub fn lookup_bound_session(self, token: &str) -> Option<Caller> {
-        let (hash, session, kept) = self.open_session(token)?;
-        self.caller(hash, session, kept, None).filter(|caller| mfa::is_satisfied(self.views(), &caller.session.data))
+        self.session_owner(token).filter(|caller| mfa::is_satisfied(self.views(), &caller.session.data))
+    }
+
+    /// Returns the caller with the session of a token. Without one, even a login page reports that the session has ended.
+    fn session_owner(self, token: &str) -> Option<Caller> {
+        let owner = self.open_session(token).and_then(|(hash, session, kept)| self.caller(hash, session, kept, None));
+        if owner.is_none() {
+            settling::login::note_rejection();
+        }
+        owner
     }
 
     /// Returns the caller with this session, if its subject is unchanged and active.

@@ -48,7 +48,7 @@ use quorate_raft::{
     events::{Ending, Event, Fact, Revocation, Whose},
     formats::FormatLevel,
     limits::MAX_PROPERTY_BYTES,
-    sessions::{DestroySession, DestroySessionsOf, FIRST_SESSION, StartSession},
+    sessions::{DestroySession, DestroySessionsOf, Exceeded, FIRST_SESSION, Quota, StartSession},
 };
 use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
 
@@ -197,7 +197,7 @@ pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
         data: Arc::new(data),
     };
     let payer = Payer::of_sessions(app.views(), &new.subject);
-    match app.propose(Command::StartSession(command), &payer, Purpose::SignIn).await? {
+    match propose_start(app, command, &payer).await? {
         Outcome::Issued { .. } => {}
         Outcome::Rejected(Rejection::Quota) => return Err(NotStarted::Quota),
         Outcome::Rejected(Rejection::UnknownSession) => return Err(NotStarted::Ended),
@@ -216,6 +216,20 @@ pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
         None => {}
     }
     Ok(Started { token: minted.reveal() })
+}
+
+/// Proposes a session. The first attempt ends no other session for the quota, because a login that may have ended one waits
+/// until removals are settled (G16).
+async fn propose_start(app: &AppState, start: StartSession, payer: &Payer) -> Result<Outcome, Unavailable> {
+    let quota = start.quota.map(|quota| Quota { exceeded: Exceeded::DenyAccess, ..quota });
+    let within_quota = StartSession { quota, ..start.clone() };
+
+    let outcome = app.propose(Command::StartSession(within_quota), payer, Purpose::SignIn).await?;
+    if outcome != Outcome::Rejected(Rejection::Quota) || quota == start.quota {
+        return Ok(outcome);
+    }
+
+    app.propose(Command::StartSession(start), payer, Purpose::SignIn).await
 }
 
 /// Creates a token that contains the session. The session starts in log time (G6) like any other. Log time stands still

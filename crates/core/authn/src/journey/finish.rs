@@ -29,7 +29,7 @@ use crate::{
 use actix_web::HttpMessage;
 use futures_util::future::join;
 use quorate_app::{
-    app::Purpose,
+    app::{Purpose, closed},
     identity::{
         caller::{self, Accept, Caller},
         proof::{Factor, Proofs},
@@ -135,6 +135,18 @@ fn properties(context: &JourneyContext<'_>, journey: &Journey, url: &str) -> BTr
     all
 }
 
+fn is_blocked(context: &JourneyContext<'_>, key: &DocumentKey, entry: &Entry) -> bool {
+    !caller::account_state(context.app.views(), key, entry).active || lockout::is_locked(entry, context.now)
+}
+
+/// Whether the journey is about an account that is inactive or locked.
+pub(super) fn names_blocked_account(context: &JourneyContext<'_>, journey: &Journey) -> bool {
+    let views = context.app.views();
+    let Some(key) = journey.identity(views, context.realm) else { return false };
+
+    views.entry(&key).is_some_and(|entry| is_blocked(context, &key, &entry))
+}
+
 /// Returns the identity after a successful journey, if it exists and is active.
 ///
 /// # Errors
@@ -155,10 +167,12 @@ pub fn identified(context: &JourneyContext<'_>, journey: &Journey) -> Result<(Do
         record(context.app, context.realm, AuthenticationEvent::Fault { service, node, cause });
         reject(context, journey, base(journey))
     })?;
+    closed::check_subject(context.app.views(), &key)?;
+
     let Some(entry) = context.app.views().entry(&key) else {
         return Err(reject(context, journey, Failure::coded(Code::ProfileRequired)));
     };
-    if !caller::account_state(context.app.views(), &key, &entry).active || lockout::is_locked(&entry, context.now) {
+    if is_blocked(context, &key, &entry) {
         let mut failure = Failure::coded(if journey.service.is_chain() { Code::NotActive } else { Code::Locked });
         if let Some(message) = journey.state.text("lockoutMessage") {
             failure.message = message.to_owned();

@@ -8,10 +8,11 @@ use super::{
 };
 use crate::{oidc::signer::Signer, request::Request};
 use actix_web::{HttpResponse, http::Method};
+use quorate_app::app::settling;
 use quorate_pages::form_post::form_post;
 use quorate_raft::LogPosition;
 use quorate_tokens::{
-    error::{Error, Result},
+    error::{Code, Error, Result},
     settings::{
         algorithms::JwtKind,
         client::Client,
@@ -129,6 +130,11 @@ impl<'r> AuthorizeRequest<'r> {
 
     /// Sends an error to the client (RFC 6749 §4.1.2.1).
     pub(crate) fn reject(&self, error: &Error) -> Result<HttpResponse> {
+        // Applications begin a login with `prompt=none`. The lookup of an ended session has recorded its own rejection.
+        if error.code() != Code::LoginRequired {
+            settling::login::note_rejection();
+        }
+
         let parameters = [
             ("error_description", Some(error.description()).filter(|description| !description.is_empty())),
             ("iss", Some(&*self.issuer)),

@@ -28,7 +28,7 @@ use actix_web::{
     http::{Method, StatusCode},
 };
 use quorate_app::{
-    app::{AppState, consistent::Consistent},
+    app::{AppState, consistent::Consistent, settling},
     identity::{
         caller::{Accept, Caller},
         login::Login,
@@ -102,6 +102,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let client_id = device.request.client.as_str();
     let client = Client::find(app, &request.realm, client_id);
     let Some((client, _)) = client.filter(|(_, generation)| *generation == device.request.client_generation) else {
+        settling::login::note_rejection();
         return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
     };
     let Some(mut wishes) = DeviceParameters::of(&device.request) else {

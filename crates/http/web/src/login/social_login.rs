@@ -18,7 +18,7 @@ use actix_web::{
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
-    app::AppState,
+    app::{AppState, settling},
     identity::{realms, request_filter::PARKED_COOKIE_PREFIX, sessions::cookies},
 };
 use quorate_authn::{
@@ -94,6 +94,7 @@ pub fn forward(app: &AppState, http: &HttpRequest) -> Option<HttpResponse> {
     }
 
     let address = awaited(app, http, &query)?.address;
+    settling::login::note_step();
     Some(response::redirect(StatusCode::FOUND, &response::with_query(address, said.chain([(BACK, "true")]))))
 }
 
@@ -105,6 +106,8 @@ pub async fn receive(
     path: web::Path<(String, String)>,
     payload: web::Payload,
 ) -> HttpResponse {
+    settling::login::note_step();
+
     let (in_path, name) = path.into_inner();
     let form = Fields::receive(payload).await;
     let text = |name: &str| form.get(name).filter(|text| text.len() <= MAX_PART).map(str::to_owned);
