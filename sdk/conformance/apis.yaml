@@ -12,6 +12,7 @@ apis:
       - {path: /items/costs, scopes: [write]}
       - {methods: [GET], path: /items/*, scopes: [read]}
       - {methods: [DELETE], path: /items/*, scopes: [write]}
+      - {path: /browser, scopes: [read], websocketToken: true}
       - {path: /socket.io, scopes: [read]}
       - {path: /socket.io/*, scopes: [read]}
       - path: /clients/{client}

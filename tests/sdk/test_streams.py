@@ -9,7 +9,7 @@ from tests.gateways.expectations import READ, bearer, expect
 from .mock_server import DENIAL, PERMIT, MockServer, Reply
 from .realm import Realm
 from .service import Service
-from .streams import EVENTS, SOCKET, expect_end, open_stream
+from .streams import EVENTS, SOCKET, UPGRADE, expect_end, open_stream
 
 FORBIDDEN = Reply(403, {"WWW-Authenticate": "Bearer"})
 # The attempts of one check.
@@ -83,6 +83,19 @@ def test_a_token_in_a_subprotocol_is_checked_and_never_selected(service_with_moc
 
     assert stream.headers.get_all(PROTOCOL) == ["chat"]
     assert [check.headers[PROTOCOL] for check in mock.requests] == [f"{entry}, chat"] * 2
+
+
+def test_a_browser_connects_where_its_route_accepts_the_subprotocol(service: Service, realm: Realm) -> None:
+    token = realm.token(READ)
+    offered = [(PROTOCOL, f"{token_entry(token)}, chat")]
+
+    expect(service.send("GET", SOCKET, [*UPGRADE, *offered]), 401, "a route without websocketToken")
+
+    with open_stream(service.port, "/browser", offered) as stream:
+        assert stream.headers.get_all(PROTOCOL) == ["chat"]
+
+        realm.revoke(token)
+        expect_end(stream)
 
 
 @pytest.mark.parametrize("other", [None, "chat"])
