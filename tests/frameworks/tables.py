@@ -142,6 +142,12 @@ def respelled(random: Random, path: str) -> str:
     return "".join(characters)
 
 
+def with_decoded_punctuation(path: str) -> str:
+    """Decodes the segments that are fixed text with encoded punctuation."""
+    fixed = {"a%3Ab": "a:b", "a%3ab": "a:b", "%40me": "@me"}
+    return "/".join(fixed.get(segment, segment) for segment in path.split("/"))
+
+
 def request(random: Random, routes: list[Route], values: Sequence[str] = VALUES) -> tuple[str, str]:
     """Returns a method and a path."""
     route = random.choice(routes)

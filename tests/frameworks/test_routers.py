@@ -1,8 +1,9 @@
 """Compares gateway checks with the routers in frameworks.py, on random route tables and requests.
 
 Each route has a scope of its own. Whenever a check passes, the token must have the scope of the handler that runs. Some
-tables have a last handler that is not declared, which no request may reach. Nor may one reach a handler whose route
-denies, and a handler whose route compares a parameter must get the caller's value.
+tables have a last handler that is not declared, which a request may reach only because of encoded punctuation in a
+fixed segment. None may reach a handler whose route denies, and a handler whose route compares a parameter must get the
+caller's value.
 ROUTER_SEEDS=0..5000 tries more tables.
 """
 
@@ -32,7 +33,11 @@ from .frameworks import EXPRESS, FRAMEWORKS, Framework
 from .packages import HERE
 from .tables import MAX_ROUTES, Route
 
-pytestmark = [pytest.mark.extended, pytest.mark.parametrize("framework", FRAMEWORKS, ids=lambda it: it.name)]
+pytestmark = [
+    pytest.mark.extended,
+    pytest.mark.seeded,
+    pytest.mark.parametrize("framework", FRAMEWORKS, ids=lambda it: it.name),
+]
 
 GIVEN_SEEDS = os.environ.get("ROUTER_SEEDS")
 SEEDS = range(*map(int, GIVEN_SEEDS.split(".."))) if GIVEN_SEEDS else seeds(150)
@@ -195,6 +200,11 @@ def api(binary: Path, tmp_path: Path) -> Iterator[Api]:
             yield declared
 
 
+def is_undeclared(routers: list[Router], routes: list[Route], method: str, path: str) -> bool:
+    handlers = (router.handler([*routes, UNDECLARED], method, path) for router in routers)
+    return any(handler.index == len(routes) for handler in handlers if handler)
+
+
 def test_a_permit_has_the_scope_of_the_handler_that_runs(framework: Framework, routers: list[Router], api: Api) -> None:
     faults: list[str] = []
     seen = Counter[str]()
@@ -214,7 +224,8 @@ def test_a_permit_has_the_scope_of_the_handler_that_runs(framework: Framework, r
 
             if name := running.pop(len(routes), None):
                 seen["undeclared"] += 1
-                if api.permits(api.token_with_all, method, path):
+                decoded = tables.with_decoded_punctuation(path)
+                if api.permits(api.token_with_all, method, path) and is_undeclared(routers, routes, method, decoded):
                     faults.append(f"seed {seed}: {name} serves {method} {path} by none of {routes}")
 
             for index, name in running.items():

@@ -101,7 +101,7 @@ impl Tree {
         }
     }
 
-    fn find(&self, path: &str) -> RouteIndexes {
+    fn find(&self, path: &str, is_match: impl Fn(&Segment, &str, bool) -> bool) -> RouteIndexes {
         let mut found = RouteIndexes::new();
         // Each node is visited at most once, with the part of the path after its slash.
         let mut waiting: SmallVec<[_; 4]> =
@@ -115,7 +115,7 @@ impl Tree {
                 continue;
             };
             let (segment, rest) = whole.split_once('/').map_or((whole, None), |(segment, rest)| (segment, Some(rest)));
-            let matches = |number: u32, is_open| self.segments[number as usize].matches(segment, is_open);
+            let matches = |number: u32, is_open| is_match(&self.segments[number as usize], segment, is_open);
             for edge in edges {
                 match edge.label {
                     Label::OpenEnd(number) if matches(number, true) => found.push(edge.target.start as usize),
@@ -167,13 +167,18 @@ impl Matcher {
 
     /// Returns the indexes of the routes that match a decoded path as it is written, in ascending order.
     pub fn exact(&self, path: &str) -> RouteIndexes {
-        self.exact.find(path)
+        self.exact.find(path, Segment::matches)
+    }
+
+    /// Like [`exact`](Self::exact), but a parameter may be empty.
+    pub(super) fn with_empty_parameters(&self, path: &str) -> RouteIndexes {
+        self.exact.find(path, Segment::matches_with_empty_parameters)
     }
 
     /// Like [`exact`](Self::exact), but ignores letter case and a final slash in routes. `path` must be
     /// [folded](super::fold_case), and end with a slash. An index can occur more than once.
     pub fn lenient(&self, path: &str) -> RouteIndexes {
-        self.lenient.find(path)
+        self.lenient.find(path, Segment::matches)
     }
 }
 

@@ -174,6 +174,22 @@ impl Pattern {
             && self.paired(path).all(|(own, segment, is_open)| own.matches(segment, is_open))
     }
 
+    /// Whether its segments with a parameter or `*` match those of a path.
+    pub(super) fn matches_variable_segments(&self, path: &str) -> bool {
+        let mut pairs = self.paired(path).enumerate();
+        pairs.all(|(index, (own, segment, is_open))| self.is_fixed_at(index) || own.matches(segment, is_open))
+    }
+
+    /// Whether the first segment in which it differs from `other` is fixed text.
+    pub(super) fn is_fixed_before(&self, other: &Self) -> bool {
+        let difference = self.segments.iter().zip(&other.segments).position(|(own, other)| own != other);
+        difference.is_some_and(|index| self.is_fixed_at(index))
+    }
+
+    fn is_fixed_at(&self, index: usize) -> bool {
+        self.segments[index].literal().is_some() && !self.is_open_at(index)
+    }
+
     /// Whether the texts around one of its parameters touch in a path that it matches. A router that tries only one way
     /// to split a segment may then find no match: Express does not take `/a.b.` for `/{name}.{type}`.
     pub fn may_leave_parameter_empty(&self, path: &str) -> bool {

@@ -21,7 +21,7 @@ pub use path::{below_base, has_dot_segments, lenient_path};
 use super::{GatewaySettings, Matcher, Route, RouteIndexes};
 use path::RequestPath;
 use spelling::Spelling;
-use std::{borrow::Cow, iter};
+use std::{borrow::Cow, iter, ptr};
 
 /// Why no route decides on a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -68,7 +68,7 @@ impl<'a> RouteTable<'a> {
 
     /// Begins with the raw path after a base path. It has no routes until a method is added.
     pub fn begin(self, path: &'a str) -> Reached<'a> {
-        Reached { table: self, path, indexes: RouteIndexes::new() }
+        Reached { table: self, path, indexes: RouteIndexes::new(), truncated: Vec::new() }
     }
 }
 
@@ -80,6 +80,8 @@ pub struct Reached<'a> {
     path: &'a str,
     /// Distinct indexes of the routes. The first one matches the request as it is written.
     indexes: RouteIndexes,
+    /// The routes that are reached if the path ends at a semicolon, each with that shorter path.
+    truncated: Vec<(&'a Route, &'a str)>,
 }
 
 impl<'a> Reached<'a> {
@@ -94,7 +96,10 @@ impl<'a> Reached<'a> {
     ///
     /// Returns `None` if the route has no such parameter, if the value is empty, or if it depends on the server.
     pub fn parameter(&self, route: &Route, name: &str) -> Option<Cow<'a, str>> {
-        parameters::value(&route.pattern, name, self.path, self.table.settings)
+        let truncated = self.truncated.iter().filter(|(reached, _)| ptr::eq(*reached, route));
+        let paths = iter::once(self.path).chain(truncated.map(|(_, path)| *path));
+
+        parameters::agreed(paths.map(|path| parameters::value(&route.pattern, name, path, self.table.settings)))
     }
 
     /// Adds the routes that the request reaches if the API takes it for one with this method.
@@ -102,6 +107,37 @@ impl<'a> Reached<'a> {
     /// # Errors
     /// If it must then be denied to every caller.
     pub fn add_method(&mut self, method: &str) -> Result<(), Unroutable> {
+        self.add_whole(method)?;
+
+        if let Some(start) = path::before_semicolon(self.path) {
+            self.table.begin(start).add_whole(method)?;
+        }
+        self.add_truncated(method);
+        Ok(())
+    }
+
+    /// Like [`add_method`](Self::add_method), for a path that needs no route. If it is not certain to reach one, all count
+    /// that a lenient server could take it for.
+    pub fn add_method_if_routed(&mut self, method: &str) {
+        self.add_whole_if_routed(method);
+        self.add_truncated(method);
+    }
+
+    /// Adds the routes at servers that end the path at its first semicolon, as Fastify 4 does. A proxy may decode one.
+    fn add_truncated(&mut self, method: &str) {
+        let starts = [path::before_semicolon(self.path), path::before_encoded_semicolon(self.path)];
+
+        for start in starts.into_iter().flatten() {
+            let mut reading = self.table.begin(start);
+            reading.add_whole_if_routed(method);
+
+            self.truncated.extend(reading.routes().map(|(_, route)| (route, start)));
+            self.include(reading.indexes);
+        }
+    }
+
+    /// Like [`add_method`](Self::add_method), for servers that read past a semicolon.
+    fn add_whole(&mut self, method: &str) -> Result<(), Unroutable> {
         let RouteTable { routes, matcher, settings } = self.table;
         if routes.is_empty() {
             return Ok(());
@@ -127,10 +163,9 @@ impl<'a> Reached<'a> {
         Ok(())
     }
 
-    /// Like [`add_method`](Self::add_method), for a path that needs no route. If it is not certain to reach one, all count
-    /// that a lenient server could take it for.
-    pub fn add_method_if_routed(&mut self, method: &str) {
-        if self.add_method(method).is_ok() {
+    /// Like [`add_method_if_routed`](Self::add_method_if_routed), for servers that read past a semicolon.
+    fn add_whole_if_routed(&mut self, method: &str) {
+        if self.add_whole(method).is_ok() {
             return;
         }
 
@@ -175,6 +210,7 @@ impl<'a> Reached<'a> {
         if lenient[..] != [index] {
             self.add_up_to(Some(certain), method, &path.decoded, &lenient);
         }
+        self.add_with_empty_parameters(Some(certain), method, &path.decoded);
 
         // `/items/` matches `/items/*` and `/items/;x` matches `/items/{id}`, but a lenient server serves both as `/items`.
         let depth = || lenient_path.matches('/').count() - 1;
@@ -198,13 +234,39 @@ impl<'a> Reached<'a> {
         let matcher = self.table.matcher;
         let certain = self.first_certain(method, &matcher.exact(&spelling.declared), spelling.texts());
         if certain.is_none() && spelling.needs_route {
-            return Err(NO_CERTAIN_ROUTE);
+            let index = self.first_with_encoded_punctuation(method, spelling).ok_or(NO_CERTAIN_ROUTE)?;
+            self.include([index]);
         }
 
         for text in spelling.texts() {
             self.add_up_to(certain, method, text, &matcher.lenient(&spelling::caseless(text)));
+            self.add_with_empty_parameters(certain, method, text);
         }
         Ok(())
+    }
+
+    /// Returns the first route that a spelling matches except for encoded punctuation in its fixed segments.
+    ///
+    /// Clients that encode each segment send `/users/%40me`. If a router takes such a segment for a parameter of an
+    /// undeclared handler, the value is the route's own text. With `/7%3Aundo` for `/{id}:undo`, the caller would choose it.
+    fn first_with_encoded_punctuation(&self, method: &str, spelling: &Spelling) -> Option<usize> {
+        let mut matching = self.table.matcher.exact(&spelling.with_decoded_punctuation());
+        matching.retain(|index| self.table.routes[*index].pattern.matches_variable_segments(&spelling.declared));
+
+        self.first_certain(method, &matching, spelling.texts())
+    }
+
+    /// Adds the routes before the `certain` one at routers whose parameters can be empty. Fastify takes `/v/keys` for
+    /// `/v{number}/keys`, and `/users/` for `/users/{id}`, unless another route has fixed text there.
+    fn add_with_empty_parameters(&mut self, certain: Option<usize>, method: &str, path: &str) {
+        let routes = self.table.routes;
+        let mut matching = self.table.matcher.with_empty_parameters(path);
+
+        if let Some(certain) = certain {
+            matching
+                .retain(|other| *other < certain && !routes[certain].pattern.is_fixed_before(&routes[*other].pattern));
+        }
+        self.add_up_to(certain, method, path, &matching);
     }
 
     /// Returns the first of the `exact` matches that every router also takes for a match of the path with these texts.

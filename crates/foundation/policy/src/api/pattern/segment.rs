@@ -87,6 +87,15 @@ impl Segment {
         is_open || rest.is_empty()
     }
 
+    /// Like [`matches`](Self::matches), but a parameter may be empty.
+    pub fn matches_with_empty_parameters(&self, segment: &str, is_open: bool) -> bool {
+        let [first, inner @ .., last] = &self.texts[..] else { return self.matches(segment, is_open) };
+        let Some(rest) = segment.strip_prefix(first.as_str()) else { return false };
+
+        let rest = inner.iter().try_fold(rest, |rest, text| Some(rest.split_once(text.as_str())?.1));
+        rest.is_some_and(|rest| if is_open { rest.contains(last.as_str()) } else { rest.ends_with(last.as_str()) })
+    }
+
     /// Whether it has a parameter that a router could leave empty for some path.
     pub const fn has_uncertain_parameter(&self, is_open: bool) -> bool {
         self.texts.len() >= if is_open { 2 } else { 3 }

@@ -47,7 +47,7 @@ pub(super) fn value<'p>(
 }
 
 /// Returns the value if there is at least one, and all are the same.
-fn agreed<'p>(mut values: impl Iterator<Item = Option<Cow<'p, str>>>) -> Option<Cow<'p, str>> {
+pub(super) fn agreed<'p>(mut values: impl Iterator<Item = Option<Cow<'p, str>>>) -> Option<Cow<'p, str>> {
     let first = values.next()??;
     values.all(|other| other.as_deref() == Some(&*first)).then_some(first)
 }

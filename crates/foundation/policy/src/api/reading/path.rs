@@ -68,6 +68,19 @@ pub(super) fn both_readings(raw: &str) -> Option<(String, String)> {
     Some((raw.replace("%2F", ORDINARY), split))
 }
 
+/// Returns a raw path up to its first `;`.
+pub(super) fn before_semicolon(raw: &str) -> Option<&str> {
+    raw.split_once(';').map(|(start, _)| start)
+}
+
+/// Returns a raw path up to its first `%3B`, unless a `;` comes first.
+pub(super) fn before_encoded_semicolon(raw: &str) -> Option<&str> {
+    let start = before_semicolon(raw).unwrap_or(raw);
+    let (end, _) = start.match_indices('%').find(|(at, _)| matches!(start.get(*at..at + 3), Some("%3B" | "%3b")))?;
+
+    start.get(..end)
+}
+
 /// Replaces `%23` and `%3F` in raw text by an ordinary character, if the API allows them.
 pub(super) fn masked(raw: &str, allows_encoded_delimiters: bool) -> Cow<'_, str> {
     match allows_encoded_delimiters && raw.contains('%') {

@@ -14,6 +14,9 @@ use quorate_base::text::{hex, percent};
 /// Characters whose escapes `decodeURI` keeps.
 const RESERVED: &[u8] = b"#$&+,/:;=?@";
 
+/// Characters that a route can have as fixed text, and that common encoders of a path segment escape.
+const PUNCTUATION: &[u8] = b"!$&'()+,:=@[]~";
+
 /// A path as one kind of router sees it.
 #[derive(Debug)]
 pub(super) struct Spelling {
@@ -55,6 +58,11 @@ impl Spelling {
     /// For a router whose routes are written like those of a declaration.
     fn decoded(text: String) -> Self {
         Self { declared: text.clone(), text, needs_route: false }
+    }
+
+    /// Returns the text for comparing with routes, without the escapes of punctuation.
+    pub fn with_decoded_punctuation(&self) -> String {
+        decode_where(&self.declared, |byte| PUNCTUATION.contains(&byte))
     }
 
     /// Returns the texts that a route may match. The digits of an escape count too: `/{days}d` matches `/7%3D`.

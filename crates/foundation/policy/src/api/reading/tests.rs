@@ -172,6 +172,70 @@ fn encoded_delimiters_are_ordinary_characters_only_by_choice() {
 }
 
 #[test]
+fn a_path_also_ends_at_its_first_semicolon() {
+    let table = Table::of(&["/users/{id}/avatar", "/users/{id}.png", "/users/{id}"]);
+
+    for path in ["/users/7;/avatar", "/users/7;a;b/avatar", "/users/7%3B/avatar", "/users/7%3b;a/avatar"] {
+        assert_eq!(table.indexes(path), Ok(vec![0, 2]), "{path}");
+    }
+    assert_eq!(table.indexes("/users/7;.png"), Ok(vec![1, 2]));
+    assert_eq!(table.indexes("/users/7;jsessionid=1"), Ok(vec![2]));
+}
+
+#[test]
+fn the_path_before_a_semicolon_needs_a_route_unless_that_is_encoded() {
+    let table = Table::of(&["/users/{id}/avatar"]);
+
+    assert_eq!(table.indexes("/users/7;/avatar"), Err(Unroutable::NoRoute));
+    assert_eq!(table.indexes("/users/a%3Bb/avatar"), Ok(vec![0]));
+}
+
+#[test]
+fn a_value_must_be_the_same_before_a_semicolon() {
+    assert_values(&[
+        ("/v1/{+path}/{x}", "/v1/a/bob;/ada", None),
+        ("/v1/{+path}/{x}/keys", "/v1/a/bob/keys;/ada/keys", None),
+        ("/v1/{+path}/{x}/keys", "/v1/a/ada/keys;v", Some("ada")),
+    ]);
+}
+
+#[test]
+fn a_parameter_may_be_empty_unless_a_route_has_fixed_text_there() {
+    for (route, path) in [("/v{n}/keys", "/v/keys"), ("/users/{id}", "/users/"), ("/{name}.{type}", "/.pdf")] {
+        assert_eq!(Table::of(&[route, "/*"]).indexes(path), Ok(vec![1, 0]), "{path}");
+        assert_eq!(Table::of(&[route, path]).indexes(path), Ok(vec![1]), "{path}");
+    }
+}
+
+#[test]
+fn punctuation_may_be_encoded_in_a_fixed_segment() {
+    for (route, path) in [
+        ("/items:batch", "/items%3Abatch"),
+        ("/users/@me", "/users/%40me"),
+        ("/odata/$metadata", "/odata/%24metadata"),
+        ("/{+set}/$count/{id}", "/a/b%40c/%24count/7"),
+        ("/~ä/a,b/*", "/%7E%C3%A4/a%2cb/c"),
+    ] {
+        assert_eq!(Table::of(&[route]).indexes(path), Ok(vec![0]), "{path}");
+        assert_eq!(Table::of(&[route, "/*"]).indexes(path), Ok(vec![0, 1]), "{path}");
+    }
+}
+
+#[test]
+fn other_encoded_text_needs_a_route_as_it_was_sent() {
+    for (route, path) in [
+        ("/{id}:undo", "/7%3Aundo"),
+        ("/@{name}", "/%40ada"),
+        ("/@*", "/%40ada"),
+        ("/@me", "/%40%6De"),
+        ("/@me/{id}:undo", "/%40me/7%3Aundo"),
+        ("/a.pdf", "/a%2Epdf"),
+    ] {
+        assert_eq!(Table::of(&[route]).indexes(path), Err(NO_CERTAIN_ROUTE), "{path}");
+    }
+}
+
+#[test]
 fn a_base_path_ends_with_a_whole_segment() {
     assert_eq!(below_base("/v1", "/v1/items"), Ok("/items"));
     assert_eq!(below_base("/v1", "/v1"), Ok("/"));
