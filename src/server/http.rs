@@ -44,13 +44,16 @@ use std::{
 
 pub mod bodies;
 pub mod checks;
+mod closed;
 pub mod connections;
 pub mod files;
 pub mod home;
 pub mod listener;
 pub mod memory;
+pub mod relay;
 mod scrape;
 mod settling;
+pub mod slow_endpoints;
 mod transfer;
 pub mod transport;
 
@@ -360,6 +363,7 @@ pub fn service_with(
         .app_data(web::Data::new(app))
         .app_data(web::Data::new(status))
         .app_data(web::Data::new(measuring))
+        .wrap(from_fn(closed::restrict))
         .wrap(from_fn(settling::hold_back))
         .wrap(from_fn(measure))
         .service(gateway::service(&context, ready_for_checks))

@@ -15,16 +15,23 @@ use crate::server::{
         files,
         home::home,
         listener::{self, Port},
+        relay::Relay,
+        slow_endpoints::SlowEndpoints,
     },
     traces::Tracer,
 };
 use actix_server::ServerHandle;
-use actix_web::{App, web};
+use actix_web::{
+    App,
+    dev::{Service, ServiceResponse},
+    web,
+};
+use futures_util::{FutureExt, TryFutureExt};
 use quorate_app::app::AppState;
 use quorate_base::telemetry::{self, Metrics};
 use quorate_cluster::Node;
 use quorate_scripts::http::{HttpClient, outgoing::Outgoing};
-use std::{sync::Arc, time::Duration};
+use std::{rc::Rc, sync::Arc, time::Duration};
 use tokio::sync::watch;
 
 /// Default maximum number of HTTP connections. An idle one needs about 15 KB in cleartext, so all of them about 150 MB.
@@ -146,17 +153,42 @@ pub(super) fn listen(
     let ext_authz = ext_authz.transpose().during("binding the port of ext_authz.listen")?;
     let (app, status, metrics) = (app.clone(), status.clone(), metrics.clone());
     let served_metrics = config.management.is_none().then(|| metrics.clone());
-    let server = listener::listen(port.clone(), {
-        let (address, limits, status) = (config.http, config.limits, status.clone());
-        let threads = threads.clone();
+    let address = config.http;
+    let limits = config.limits;
+    let application = {
+        let status = status.clone();
         move || {
-            threads.add_current();
             let service = {
                 let (app, status, metrics) = (app.clone(), status.clone(), served_metrics.clone());
                 move || http::service(app.clone(), status.clone(), metrics.clone())
             };
             let scripts = HttpClient::new(outgoing.clone(), home(service.clone(), address, limits));
             service().app_data(scripts)
+        }
+    };
+
+    // At least two, so that the validation of one large API does not delay a withdrawal of access.
+    let relay = Relay::start((workers / 2).max(2), {
+        let application = application.clone();
+        move || home(application.clone(), address, limits)
+    });
+
+    let server = listener::listen(port.clone(), {
+        let threads = threads.clone();
+        let context_path = config.site.context_path.clone();
+        move || {
+            threads.add_current();
+            let slow_endpoints = Rc::new(SlowEndpoints::below(&context_path));
+            let relay = relay.clone();
+
+            application().wrap_fn(move |request, service| {
+                if !slow_endpoints.serve(request.path()) {
+                    return service.call(request).map_ok(ServiceResponse::map_into_left_body).left_future();
+                }
+
+                let response = Box::pin(relay.clone().serve(request));
+                response.map(|response| Ok(response.map_into_right_body())).right_future()
+            })
         }
     });
     let mut handles = vec![server.during("binding the HTTP port")?];

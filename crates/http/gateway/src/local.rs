@@ -22,6 +22,7 @@ pub(crate) async fn permit(
     let lease = app.lease();
     let (realm, api) = address.find_api(app, original).ok()?;
     let state = lease.or_else(|| app.stale(api.api.gateway.max_stale?))?;
+    api.compile().await;
     let caller = Caller::of_leased(state, &realm, &api, original).await;
     let check = Check::decide(app, &realm, &api, original, &caller);
     // A public route or the report mode passes a token that this node does not know yet, but without its identity.

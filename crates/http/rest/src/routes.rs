@@ -254,6 +254,11 @@ impl Routes {
         Ok(found)
     }
 
+    /// Returns a raw path below `/json` decoded and without its realm; `None` if it has no endpoint.
+    pub fn without_realm(&self, path: &str) -> Option<String> {
+        self.find(path).ok().map(|found| found.path)
+    }
+
     /// Like [`find`](Self::find) without the cache; also returns the index in the table.
     fn look(&self, path: &str) -> Result<(usize, Found), Error> {
         let path = Path::parse(path)?;

@@ -46,7 +46,11 @@ impl Home {
         Self { create: Box::new(create), plain: OnceCell::new(), secure: OnceCell::new() }
     }
 
-    pub(super) async fn application(&self, is_secure: bool) -> Result<&Application, Failure> {
+    /// Returns the application, which the first call creates.
+    ///
+    /// # Errors
+    /// If it cannot be created.
+    pub async fn application(&self, is_secure: bool) -> Result<&Application, Failure> {
         let cell = if is_secure { &self.secure } else { &self.plain };
         let create = || async { (self.create)(is_secure).await.ok_or(Failure::NoClient) };
         cell.get_or_try_init(create).await

@@ -8,16 +8,22 @@ use crate::{
 use papaya::HashMap;
 use quorate_policy::{
     PolicySetIndex,
-    api::{Api, ApiHost, Enforcement, MAX_BASE_SEGMENTS, Matcher, RuleClient, audience_key, layout::Claim},
+    api::{
+        Alternative, Api, ApiHost, Enforcement, MAX_BASE_SEGMENTS, Matcher, RuleClient, audience_key, layout::Claim,
+    },
 };
 use quorate_raft::{Kind, LogPosition, RealmPath};
 use std::{
+    collections::BTreeSet,
     iter,
     sync::{Arc, OnceLock},
 };
 
 /// Maximum number of clients per API whose scopes are cached (G8).
 const MAX_CACHED_CLIENTS: usize = 2048;
+
+/// Number of routes that a worker compiles itself, because a switch of threads would save little.
+const FEW_ROUTES: usize = 100;
 
 /// Scopes that a client has for itself, sorted; `None` if they depend on conditions.
 pub type OwnScopes = Option<Arc<[Arc<str>]>>;
@@ -35,8 +41,11 @@ pub struct DeclaredApi {
     pub usage: Arc<UsageRecorder>,
     /// Whether an access rule has `expires`.
     pub has_expiring_rules: bool,
+    compared_attributes: OnceLock<BTreeSet<String>>,
     own_scopes: HashMap<Box<str>, OwnScopes>,
     matcher: OnceLock<Matcher>,
+    /// Lets concurrent checks wait for one compilation.
+    compilation: tokio::sync::OnceCell<()>,
     /// The wildcards that could stand for its exact hosts.
     wildcards: Vec<Arc<str>>,
 }
@@ -53,8 +62,10 @@ impl DeclaredApi {
             generation,
             usage,
             has_expiring_rules,
+            compared_attributes: OnceLock::new(),
             own_scopes: HashMap::new(),
             matcher: OnceLock::new(),
+            compilation: tokio::sync::OnceCell::new(),
             wildcards,
         }
     }
@@ -62,6 +73,27 @@ impl DeclaredApi {
     /// Returns the compiled routes. The first check compiles them, so that applying a log entry does not.
     pub fn matcher(&self) -> &Matcher {
         self.matcher.get_or_init(|| Matcher::new(&self.api.routes))
+    }
+
+    /// Whether a condition of a route compares this attribute of users. Letter case is ignored.
+    pub fn compares(&self, attribute: &str) -> bool {
+        let compared = self.compared_attributes.get_or_init(|| {
+            let alternatives = self.api.routes.iter().flat_map(|route| route.alternatives());
+            alternatives.flat_map(Alternative::attributes).map(ToString::to_string).collect()
+        });
+
+        compared.iter().any(|name| name.eq_ignore_ascii_case(attribute))
+    }
+
+    /// Prepares the [`matcher`](Self::matcher) of a large API on another thread, so that checks of other APIs continue.
+    pub async fn compile(self: &Arc<Self>) {
+        if self.api.routes.len() <= FEW_ROUTES || self.matcher.get().is_some() {
+            return;
+        }
+
+        let declared = self.clone();
+        let compile = async || drop(tokio::task::spawn_blocking(move || _ = declared.matcher()).await);
+        Box::pin(self.compilation.get_or_init(compile)).await;
     }
 
     /// Returns the cached result of `decide`, which must depend only on the client's subject and the policy set.
@@ -297,7 +329,7 @@ impl Apis {
 impl Views {
     /// Returns the recorder of a realm's requests that belong to no API. A realm that is created again has a new one.
     pub fn unmatched(&self, realm: &RealmPath) -> Arc<UnmatchedRecorder> {
-        let key = (realm.clone(), realm_creation::time(self, realm));
+        let key = (realm.clone(), realm_creation::time(self, realm).ok().flatten());
 
         self.apis.unmatched.pin().get_or_insert_with(key, Arc::default).clone()
     }
@@ -308,7 +340,7 @@ impl Views {
         let exists = |realm: &RealmPath| *realm == root || self.document(&root, Kind::Realm, realm.as_str()).is_some();
 
         let all = self.apis.unmatched.pin();
-        all.retain(|(realm, created), _| exists(realm) && *created == realm_creation::time(self, realm));
+        all.retain(|(realm, created), _| exists(realm) && *created == realm_creation::time(self, realm).ok().flatten());
 
         all.iter().map(|((realm, _), recorder)| (realm.clone(), recorder.clone())).collect()
     }

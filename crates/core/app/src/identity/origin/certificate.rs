@@ -119,7 +119,8 @@ pub struct Forwarding {
 /// Returns the client certificate of a request; `None` if there is none.
 pub fn of(app: &AppState, http: &HttpRequest, forwarding: Option<&Forwarding>) -> Option<Certificate> {
     if !app.login_limits().trusts(http.peer_addr()?.ip()) {
-        return http.conn_data::<Certificate>().cloned();
+        // A request that has moved to another thread has the certificate of its connection as an extension.
+        return http.conn_data::<Certificate>().cloned().or_else(|| http.extensions().get().cloned());
     }
     if let Some(Reported(certificate)) = http.extensions().get() {
         return Some(certificate.clone());
