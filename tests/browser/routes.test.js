@@ -28,7 +28,7 @@ const ORDERS = {
       when: [{ params: { user: 'user.subject' } }, { group: GROUP }] },
     { path: '/tenants/{tenant}/{+file}', anyOf: [['read'], ['patient/*.read']], allowUpgrade: false,
       when: [{ params: { tenant: 'user.departmentNumber', file: 'user.name' }, group: 'tenant-{tenant}', client: CLIENT }] },
-    { path: '/jobs/{job}', scopes: [], subjectType: 'client', when: [{ params: { job: 'client.id' } }] },
+    { path: '/jobs/{job}', scopes: [], subjectType: 'client', when: [{ params: { job: 'client.id' } }], websocketToken: true },
     { path: '/closed', scopes: ['read'], when: [] },
   ],
   tests: [

@@ -12,6 +12,7 @@ mod routes;
 mod simulation;
 mod templates;
 mod unmatched;
+mod websockets;
 
 use super::{
     certificates::{self, PROXY, self_signed, with_certificate},

@@ -1,15 +1,15 @@
 //! The sender of the original request, as far as its token proves it.
 
 use crate::{
+    credentials,
     denial::Denial,
     holder::{Holder, Sender},
     original::OriginalRequest,
 };
-use actix_web::{HttpRequest, http::header};
+use actix_web::HttpRequest;
 use quorate_app::{
     app::{AppState, consistent::Consistent, leased::Leased},
     audit::context,
-    request::single_header,
     state::views::DeclaredApi,
 };
 use quorate_policy::api::SenderConstraint;
@@ -18,7 +18,6 @@ use quorate_tokens::{
     active::{self, Standing},
     active_token::ActiveToken,
     apis::step_up,
-    bearer,
     confirmation::Confirmation,
     proof_of_possession,
     settings::provider,
@@ -41,9 +40,14 @@ impl Caller {
         api: &DeclaredApi,
         original: &OriginalRequest<'_>,
     ) -> Self {
-        match examine(state, original.check).await {
-            Ok(found) => Self::presenting(state.app(), realm, api, original, found).await,
-            Err(denial) => Self::Rejected(denial, None),
+        let presented = match credentials::presented(api, original) {
+            Ok(presented) => presented,
+            Err(denial) => return Self::Rejected(denial, None),
+        };
+
+        match active::examine(state, original.check, &presented).await {
+            Ok(standing) => Self::presenting(state.app(), realm, api, original, (&presented, standing)).await,
+            Err(error) => Self::Rejected(Denial::Undecided(error), None),
         }
     }
 
@@ -54,12 +58,12 @@ impl Caller {
         api: &DeclaredApi,
         original: &OriginalRequest<'_>,
     ) -> Self {
-        let presented = match presented(original.check) {
+        let presented = match credentials::presented(api, original) {
             Ok(presented) => presented,
             Err(denial) => return Self::Rejected(denial, None),
         };
-        let standing = active::examine_leased(state, original.check, presented).await;
-        Self::presenting(state.app(), realm, api, original, (presented, standing)).await
+        let standing = active::examine_leased(state, original.check, &presented).await;
+        Self::presenting(state.app(), realm, api, original, (&presented, standing)).await
     }
 
     /// Returns the sender of a request that has presented a token.
@@ -120,10 +124,15 @@ impl Caller {
 
     /// Returns the denial of a request to an API that does not exist.
     pub async fn rejection_without_api(state: Consistent<'_>, http: &HttpRequest) -> Denial {
-        match examine(state, http).await {
-            Ok((_, Standing::Active(_))) => Denial::OtherAudience,
+        let presented = match credentials::in_authorization(http) {
+            Ok(presented) => presented,
+            Err(denial) => return denial,
+        };
+
+        match active::examine(state, http, presented).await {
+            Ok(Standing::Active(_)) => Denial::OtherAudience,
             Ok(_) => Denial::InvalidToken,
-            Err(denial) => denial,
+            Err(error) => Denial::Undecided(error),
         }
     }
 
@@ -152,27 +161,13 @@ impl Caller {
     }
 }
 
-/// Returns the text of a request's token, and what it is.
-async fn examine<'h>(state: Consistent<'_>, http: &'h HttpRequest) -> Result<(&'h str, Standing), Denial> {
-    let presented = presented(http)?;
-    Ok((presented, active::examine(state, http, presented).await.map_err(Denial::Undecided)?))
-}
-
 /// Returns the least kind of removal that the denial of a request may report. Without a usable token, that is still the
 /// end of a public route or of the report mode.
 pub(crate) fn least_reported_removal(app: &AppState, http: &HttpRequest) -> Removal {
-    match presented(http) {
-        Ok(token) if !active::is_never_active(app, http, token) => Removal::OfTokens,
-        Ok(_) | Err(_) => Removal::OfConfiguration,
+    match credentials::offered(http) {
+        Some(token) if !active::is_never_active(app, http, &token) => Removal::OfTokens,
+        Some(_) | None => Removal::OfConfiguration,
     }
-}
-
-/// Returns the text of a request's token.
-fn presented(http: &HttpRequest) -> Result<&str, Denial> {
-    let presented = bearer::from_header(http).ok_or(Denial::NoToken)?;
-    // The API might read another one of several headers.
-    single_header(http.headers(), &header::AUTHORIZATION).ok_or(Denial::InvalidToken)?;
-    Ok(presented)
 }
 
 fn is_bound(token: &ActiveToken, constraint: SenderConstraint) -> bool {

@@ -247,6 +247,7 @@ fn describe(index: usize, route: &Route, is_other_reading: bool) -> String {
         count => format!("if one of its {count} conditions holds"),
     }));
     parts.extend((!route.allows_upgrade).then(|| "without an upgrade".to_owned()));
+    parts.extend(route.accepts_websocket_token.then(|| "also with the token in a WebSocket subprotocol".to_owned()));
 
     let requirement = parts.join(", ");
     match is_other_reading {

@@ -1,19 +1,17 @@
 //! Tells the denials of an API's callers from those of scanners and stray requests, for the alerts. No response depends
 //! on it.
 
+use crate::credentials;
 use actix_web::HttpRequest;
 use metrics::counter;
 use quorate_app::{app::AppState, state::views::DeclaredApi};
 use quorate_base::telemetry::UNMATCHED_CALLER_CHECKS;
 use quorate_policy::api::{AccessRule, RuleClient};
 use quorate_raft::RealmPath;
-use quorate_tokens::{
-    active::{self, Issuance},
-    bearer,
-};
+use quorate_tokens::active::{self, Issuance};
 
 fn issuance(app: &AppState, check: &HttpRequest) -> Option<Issuance> {
-    active::issuance(app, check, bearer::from_header(check)?)
+    active::issuance(app, check, &credentials::offered(check)?)
 }
 
 /// Whether a check has an unexpired token that the realm has issued for the API, or to a client that its rules name. The

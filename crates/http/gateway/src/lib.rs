@@ -6,7 +6,7 @@
 //! | else pass the read barrier (G2), or respond with 503 (G7)  | `decide`           |
 //! | read the request that the gateway received                 | `original`         |
 //! | find the API by the URL of the check, or by host and path  | `address`          |
-//! | find the token, and check its proof of possession          | `caller`           |
+//! | find the token, and check its proof of possession          | `credentials`, `caller` |
 //! | find the routes of every reading of the path               | `routes`, `base_paths` |
 //! | deny what may belong to a nested API                       | `nesting`          |
 //! | decide, as [`explanation`] also does                       | `check`, `decision`, `holder`, `conditions`, `upgrade` |
@@ -25,6 +25,7 @@ mod base_paths;
 mod caller;
 mod check;
 mod conditions;
+mod credentials;
 mod deadline;
 mod decision;
 mod denial;
@@ -121,6 +122,7 @@ async fn decide(app: &AppState, address: &Address<'_>, original: &OriginalReques
         Err(unavailable) => Denial::Undecided(unavailable.into()),
         Ok(state) => match address.find_api(app, original) {
             Ok((realm, api)) => {
+                api.compile().await;
                 let caller = Caller::of(state, &realm, &api, original).await;
                 return Check::decide(app, &realm, &api, original, &caller).respond(Basis::Barrier);
             }

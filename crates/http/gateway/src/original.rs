@@ -45,7 +45,7 @@ static METHOD_OVERRIDES: [HeaderName; 3] = [
 ];
 
 /// Headers of the original request that a check reads, besides those with method, host and path.
-pub const HEADERS: [&str; 10] = [
+pub const HEADERS: [&str; 11] = [
     "authorization",
     "dpop",
     "origin",
@@ -55,6 +55,7 @@ pub const HEADERS: [&str; 10] = [
     "x-method-override",
     "upgrade",
     "sec-websocket-key",
+    "sec-websocket-protocol",
     "sec-websocket-version",
 ];
 

@@ -1,7 +1,7 @@
 //! Recognizes a request to switch to another protocol.
 //!
 //! `Upgrade` is a hop-by-hop header, so few gateways put it into a check. The headers of a WebSocket handshake
-//! (RFC 6455 §4.1) are end-to-end, and servers require them. A caller who forges any of these only gets itself denied.
+//! (RFC 6455 §4.1) are end-to-end, and servers require them. A caller who forges any of these gains no access.
 
 use actix_web::http::header::{self, HeaderMap};
 
@@ -10,14 +10,17 @@ use actix_web::http::header::{self, HeaderMap};
 pub(crate) fn is_requested(headers: &HeaderMap) -> bool {
     let values = |name| headers.get_all(name).map(|value| value.as_bytes().trim_ascii());
 
-    let is_handshake = [header::SEC_WEBSOCKET_KEY, header::SEC_WEBSOCKET_VERSION]
-        .into_iter()
-        .any(|name| values(name).any(|value| !value.is_empty()));
     // Traefik reports the scheme of a WebSocket.
     let has_scheme = values(header::X_FORWARDED_PROTO).any(|scheme| matches!(scheme, b"ws" | b"wss"));
     let has_offer = values(header::UPGRADE).flat_map(|list| list.split(|byte| *byte == b',')).any(leaves_http);
 
-    is_handshake || has_scheme || has_offer
+    has_handshake_header(headers) || has_scheme || has_offer
+}
+
+/// Whether a check has a header that only WebSocket handshakes have. Scripts in a browser cannot set these.
+pub(crate) fn has_handshake_header(headers: &HeaderMap) -> bool {
+    let mut values = headers.get_all(header::SEC_WEBSOCKET_KEY).chain(headers.get_all(header::SEC_WEBSOCKET_VERSION));
+    values.any(|value| !value.as_bytes().trim_ascii().is_empty())
 }
 
 /// Some clients offer HTTP/2 or TLS with every request. Gateways ignore those offers.

@@ -10,7 +10,7 @@ use serde_json::Value;
 pub(super) const MAX_FILE_BYTES: u64 = 16 << 20;
 
 /// Order of the members of rules, routes and conditions.
-const ORDER: [&str; 15] = [
+const ORDER: [&str; 16] = [
     "params",
     "client",
     "user",
@@ -26,6 +26,7 @@ const ORDER: [&str; 15] = [
     "mfa",
     "maxAge",
     "allowUpgrade",
+    "websocketToken",
 ];
 
 /// Returns the key by which members are sorted.

@@ -134,6 +134,7 @@ pub(super) fn show(realm: &mut RealmClient, named: &Named) -> Result<Output> {
         ("MFA", "mfa"),
         ("MAX AGE", "maxAge"),
         ("UPGRADE", "allowUpgrade"),
+        ("WEBSOCKET TOKEN", "websocketToken"),
         ("WHEN", "when"),
     ];
     let mut routes = api["routes"].clone();

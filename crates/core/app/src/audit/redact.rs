@@ -6,7 +6,7 @@
 //! | headers, query parameters | those of `HEADERS`, `PARAMETERS`; more with `audit.whitelist`, never those of `NEVER` |
 //! | cookies, bodies           | none                                                                                  |
 //! | path                      | elements that may be tokens are replaced by `*`                                       |
-//! | users and groups          | attributes of `IDENTITY`; more with `audit.whitelist`                                 |
+//! | users and groups          | attributes of `IDENTITY`, those that routes compare; more with `audit.whitelist`      |
 //! | configuration             | all members except those with secret names and texts that look secret                 |
 //! | scripts                   | only their digest, because scripts may contain passwords                              |
 //! | keys, secret stores       | nothing                                                                               |
@@ -14,13 +14,19 @@
 //! Redacted members still appear in `changedFields`: a new password is shown as changed, without its value.
 
 use super::topic::Topic;
-use crate::state::{user_profile, views::Object};
+use crate::state::{
+    attributes::unverified,
+    principal::PRESENT_NAME,
+    records::is_record,
+    user_profile,
+    views::{DeclaredApi, Object},
+};
 use actix_web::http::header::HeaderMap;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_crypto::secrets::sha256;
 use quorate_raft::Kind;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
 /// Maximum length of a text from a request, in characters.
 const MAX_TEXT: usize = 256;
@@ -98,6 +104,7 @@ const NEVER: &[&str] = &[
     "cookie",
     "dpop",
     "proxy-authorization",
+    "sec-websocket-protocol",
     "set-cookie",
     "location",
     "x-discharge-macaroon",
@@ -146,6 +153,10 @@ const IDENTITY: &[&str] = &[
     user_profile::UID.name,
     "uniqueMember",
     "universalid",
+    unverified::STORED,
+    user_profile::UNVERIFIED_MAIL.name,
+    user_profile::SUBJECT.name,
+    PRESENT_NAME,
     user_profile::USERNAME.name,
 ];
 
@@ -290,7 +301,8 @@ impl Redactor {
         };
         let mut left = MAX_VALUES;
         match kind {
-            Kind::Keys | Kind::Settings | Kind::SecretStore | Kind::SecretMapping => Object::new(),
+            _ if is_record(kind) => Object::new(),
+            Kind::Keys | Kind::SecretStore | Kind::SecretMapping => Object::new(),
             Kind::User | Kind::Group => members
                 .iter()
                 .filter(|(name, _)| {
@@ -322,6 +334,17 @@ impl Redactor {
         }
         members
     }
+}
+
+/// Returns the attributes of a user that conditions of these APIs compare. A change of one can withdraw access, and must
+/// be repeated after a restore.
+pub(super) fn compared_attributes(user: &Value, apis: &[Arc<DeclaredApi>]) -> Object {
+    let mut left = MAX_VALUES;
+    let members = user.as_object().into_iter().flatten();
+    let compared =
+        members.filter(|(name, _)| unverified::is_assigned(name) && apis.iter().any(|api| api.compares(name)));
+
+    compared.filter_map(|(name, value)| Some((name.clone(), visible(name, value, 0, &mut left)?))).collect()
 }
 
 fn remove(members: &mut Object, path: &[String]) {

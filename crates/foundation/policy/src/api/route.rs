@@ -132,6 +132,8 @@ pub struct Route {
     pub when: Option<Conditions>,
     /// Whether a request may switch to another protocol, such as WebSocket. By default it may.
     pub allows_upgrade: bool,
+    /// Whether a WebSocket handshake may have its token in a subprotocol.
+    pub accepts_websocket_token: bool,
     /// Methods and path, such as `GET,HEAD /items/{id}`. Unlike its index, this stays when other routes change.
     pub name: Arc<str>,
 }
@@ -156,6 +158,7 @@ impl Route {
             subject_type: None,
             when: None,
             allows_upgrade: true,
+            accepts_websocket_token: false,
             name,
         })
     }
@@ -190,8 +193,9 @@ impl Route {
         let when = when.map(|field| Conditions::parse(&field, &route.parameter_names())).transpose()?;
         let upgrade = field.restriction("allowUpgrade", "allow upgrades")?.optional();
         let allows_upgrade = upgrade.map(|field| field.flag()).transpose()?.unwrap_or(true);
+        let accepts_websocket_token = field.member("websocketToken").flag()?;
 
-        let route = Self { login, subject_type, when, allows_upgrade, ..route };
+        let route = Self { login, subject_type, when, allows_upgrade, accepts_websocket_token, ..route };
         route.reject_contradictions(field)?;
         Ok(route)
     }
@@ -212,6 +216,11 @@ impl Route {
 
     /// Rejects members that could never apply, or never hold.
     fn reject_contradictions(&self, field: &Field<'_>) -> Result<()> {
+        if self.accepts_websocket_token && !self.allows_upgrade {
+            let problem = "cannot be combined with `allowUpgrade: false`; remove one of the two";
+            return field.member("websocketToken").invalid(problem);
+        }
+
         let login = (!self.login.is_empty()).then_some(if self.login.mfa { "mfa" } else { "maxAge" });
         let about_caller = self.when.as_ref().map(|_| "when").or(self.subject_type.map(|_| "subjectType")).or(login);
 
@@ -260,6 +269,7 @@ impl Route {
             && self.subject_type.is_none()
             && self.when.is_none()
             && self.allows_upgrade
+            && !self.accepts_websocket_token
             && !self.pattern.has_multi_segment_parameter()
     }
 
@@ -297,6 +307,12 @@ impl Route {
             || !keeps_subject_type
             || !keeps_conditions
             || (self.allows_upgrade && !other.allows_upgrade)
+            || (self.accepts_websocket_token && other.needs_authorization_header())
+    }
+
+    /// Whether no request passes it without a token in the header `Authorization`.
+    pub fn needs_authorization_header(&self) -> bool {
+        !self.accepts_websocket_token && self.requirement != Requirement::Public
     }
 
     /// Returns the route as it is declared.
@@ -313,6 +329,7 @@ impl Route {
             mfa: wire::flag(self.login.mfa),
             max_age: self.login.max_age,
             allow_upgrade: (!self.allows_upgrade).then_some(false),
+            websocket_token: wire::flag(self.accepts_websocket_token),
             ..wire::Route::default()
         };
 

@@ -139,6 +139,8 @@ pub struct Route {
     pub max_age: Option<u64>,
     /// Whether a request may switch protocols, as to WebSocket; true if it is left out.
     pub allow_upgrade: Option<bool>,
+    /// Whether a WebSocket handshake may have its bearer token in `Sec-WebSocket-Protocol`.
+    pub websocket_token: Option<bool>,
 }
 
 /// One alternative of a route's `when`. All of its fields must hold.

@@ -38,7 +38,9 @@ pub(super) fn too_large() -> Error {
 
 /// Checks the size of the JSON that would be stored, and that every node can read it.
 pub(super) fn check_storable(call: &Call<'_>, api: &Api, body: &Value) -> Result<(), Error> {
-    let needed = if !api.is_readable_by_release_0_4() {
+    let needed = if api.routes.iter().any(|route| route.accepts_websocket_token) {
+        FormatLevel::L7
+    } else if !api.is_readable_by_release_0_4() {
         FormatLevel::L6
     } else if api.is_readable_by_release_0_3() {
         FormatLevel::L4

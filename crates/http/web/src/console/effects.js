@@ -174,6 +174,7 @@ function droppedRequirements(route, former) {
     former.when && (!route.when || removed(route.when, former.when).length > 0) && 'its present conditions',
     former.subjectType && former.subjectType !== route.subjectType && `acting for a ${former.subjectType}`,
     former.allowUpgrade === false && route.allowUpgrade !== false && 'its ban on upgrades',
+    route.websocketToken && !former.websocketToken && 'the Authorization header for WebSockets',
   ].filter(Boolean);
 }
 

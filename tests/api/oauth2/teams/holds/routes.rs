@@ -17,6 +17,7 @@ async fn requests_that_an_administrator_has_restricted_stay_so() {
     for (before, after) in [
         (json!([plain("/*")]), json!([denied("/export"), plain("/*")])),
         (json!([plain("/export")]), json!([denied("/export")])),
+        (json!([route("/export", json!({"websocketToken": true}))]), json!([plain("/export")])),
         (json!([plain("/export")]), json!([route("/export", json!({"mfa": true}))])),
         (json!([plain("/export")]), json!([route("/export", json!({"scopes": ["write"]}))])),
         (json!([plain("/export"), plain("/items")]), json!([plain("/items")])),

@@ -15,8 +15,20 @@ use std::collections::BTreeSet;
 /// Stands for the name of any hand-written policy.
 const POLICY: &str = "a policy";
 
-const ROUTE_MEMBERS: [&str; 11] =
-    ["index", "methods", "path", "scopes", "anyOf", "public", "deny", "subjectType", "mfa", "maxAge", "allowUpgrade"];
+const ROUTE_MEMBERS: [&str; 12] = [
+    "index",
+    "methods",
+    "path",
+    "scopes",
+    "anyOf",
+    "public",
+    "deny",
+    "subjectType",
+    "mfa",
+    "maxAge",
+    "allowUpgrade",
+    "websocketToken",
+];
 
 /// Whether the caller owns the `client` of a request for an explanation.
 pub(in crate::apis) fn names_own_client(call: &Call<'_>, content: &Object) -> bool {

@@ -88,7 +88,8 @@ export function routeRow(scopeChoice, route) {
     [['', 'All ticked scopes'], ['anyOf', 'One of several sets'], ['public', 'No token'], ['deny', 'Deny everyone']]);
   const scopes = scopeChoice(route?.scopes);
   const anyOf = part(field('Sets', alternatives), () => alternatives.value.split(',').map((all) => all.match(/\S+/g) ?? []));
-  const upgrade = select(route?.allowUpgrade === false ? 'denied' : '', [['', 'Allowed'], ['denied', 'Denied']]);
+  const upgrade = select(route?.allowUpgrade === false ? 'denied' : route?.websocketToken ? 'token' : '',
+    [['', 'Allowed'], ['token', 'Also with a subprotocol token'], ['denied', 'Denied']]);
   const subjectType = optional('Token acts for',
     select(route?.subjectType ?? '', [['', 'Anyone'], ['user', 'A user'], ['client', 'A client itself']]));
   const login = loginFields(route);
@@ -101,7 +102,7 @@ export function routeRow(scopeChoice, route) {
     anyOf,
     subjectType,
     ...login,
-    allowUpgrade: part(field('WebSockets', upgrade), () => (upgrade.value ? false : undefined)),
+    allowUpgrade: part(field('WebSockets', upgrade), () => (upgrade.value === 'denied' ? false : undefined)),
     when,
   });
   const update = () => {
@@ -111,5 +112,9 @@ export function routeRow(scopeChoice, route) {
   };
   update();
   kind.addEventListener('change', update);
-  return part(row.element, (at, places) => ({ ...row.read(at, places), ...(kind.value === 'deny' && { deny: true }) }));
+  return part(row.element, (at, places) => ({
+    ...row.read(at, places),
+    ...(kind.value === 'deny' && { deny: true }),
+    ...(upgrade.value === 'token' && { websocketToken: true }),
+  }));
 }

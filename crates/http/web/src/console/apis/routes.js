@@ -29,6 +29,7 @@ const limits = (route) => [
   ...conditionLines(route.when),
   h('div.hint', loginText(route)),
   route.allowUpgrade === false && h('div.hint', 'No upgrade, such as to WebSocket'),
+  route.websocketToken && h('div.hint', 'Accepts the token in a WebSocket subprotocol'),
 ];
 
 /** @param {Api} api @param {Route} [route] by default a new one */

@@ -9,7 +9,7 @@ import { badge, counted } from '../page.js';
 /** @typedef {{ client?: string, selfRegistered?: boolean, user?: string, group?: string } & Term} Caller */
 /** @typedef {Caller & { scopes: string[] }} Rule */
 /** @typedef {{ scopes?: string[], anyOf?: string[][], public?: boolean, deny?: boolean }} Requirement */
-/** @typedef {{ subjectType?: string, when?: import('./conditions.js').Condition[], allowUpgrade?: boolean }} Limits */
+/** @typedef {{ subjectType?: string, when?: import('./conditions.js').Condition[], allowUpgrade?: boolean, websocketToken?: boolean }} Limits */
 /** @typedef {{ methods?: string[], path: string } & Requirement & Limits & Login} Route */
 /**
  * @typedef {object} Api

@@ -40,6 +40,7 @@ impl Entry {
         self.shape == other.shape
             && self.route.login == other.route.login
             && self.route.allows_upgrade == other.route.allows_upgrade
+            && self.route.accepts_websocket_token == other.route.accepts_websocket_token
             && Access::of_route(&self.route) == Access::of_route(&other.route)
     }
 }
@@ -83,7 +84,7 @@ pub(super) fn merged<'m>(former: &'m [Route], written: &[Value], generated: &[Ro
     for (index, (route, written)) in former.iter().zip(written).enumerate() {
         let is_listed = keep.iter().any(|path| **path == *route.path);
         // Documents do not describe WebSockets.
-        let is_upgrade = boolean_in_file(&written["allowUpgrade"]) == Some(true);
+        let is_upgrade = route.accepts_websocket_token || boolean_in_file(&written["allowUpgrade"]) == Some(true);
         merge.keep_or_remove(index, &generated, is_listed, is_upgrade);
     }
     added.into_iter().for_each(|entry| merge.add(entry));
@@ -153,7 +154,12 @@ impl Merge<'_> {
             return Route { methods: generated.methods.clone(), ..former.clone() };
         }
 
-        let mut route = Route { login: former.login, allows_upgrade: former.allows_upgrade, ..generated.clone() };
+        let mut route = Route {
+            login: former.login,
+            allows_upgrade: former.allows_upgrade,
+            accepts_websocket_token: former.accepts_websocket_token,
+            ..generated.clone()
+        };
         if let Some(own) = former.subject_type.filter(|_| generated.subject_type.is_none() && !is_public) {
             self.remark(index, format!("`subjectType: {}` is kept, although the document lacks it", own.name()));
             route.subject_type = Some(own);

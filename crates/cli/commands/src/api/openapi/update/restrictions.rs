@@ -36,6 +36,7 @@ pub(super) fn added(route: &Route, former: &Route) -> Option<Route> {
         login: route.login.and(former.login),
         subject_type: route.subject_type.or(former.subject_type),
         allows_upgrade: route.allows_upgrade && former.allows_upgrade,
+        accepts_websocket_token: route.accepts_websocket_token && former.accepts_websocket_token,
         ..route.clone()
     };
     if route.requirement == Requirement::Public && need_token(former) {

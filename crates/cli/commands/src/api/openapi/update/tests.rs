@@ -125,6 +125,17 @@ fn hand_written_routes_go_on_deciding() {
 }
 
 #[test]
+fn routes_keep_their_websocket_token() {
+    let route =
+        |path: &str, scope: &str| format!("{{methods: [GET], path: {path}, scopes: [{scope}], websocketToken: true}}");
+    let before = file(&[&route("/events", "read"), &route("/socket", "read")]);
+
+    let result = update(&get("/events", "admin"), &before).expect("updated");
+
+    assert_eq!(routes(&result.text), [route("/events", "admin"), route("/socket", "read")]);
+}
+
+#[test]
 fn a_narrower_route_moves_before_a_wider_one() {
     let (wide, narrow) =
         (r#"{methods: [GET], path: "/a/{x}", scopes: [read]}"#, "{methods: [GET], path: /a/b, scopes: [admin]} # mine");
