@@ -6,6 +6,7 @@ from itertools import product
 from pathlib import Path
 from typing import Any
 
+import pytest
 from httpx2 import Client
 from scim2_client.engines.httpx2 import SyncSCIMClient
 from scim2_tester import Status, check_server
@@ -68,6 +69,7 @@ def check_withdrawal(nodes: list[Node], realm: Realm, headers: dict[str, str]) -
         require(statuses(token) == {401}, f"a check has passed after the {ending}")
 
 
+@pytest.mark.seeded
 def test_conformance_and_withdrawal(binary: Path) -> None:
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))

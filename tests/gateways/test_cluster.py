@@ -20,7 +20,7 @@ from .kubernetes.proxy import RecipeGateway
 from .kubernetes.recipe import NAMES, Recipe
 from .pool import log_pool
 
-pytestmark = pytest.mark.timed
+pytestmark = [pytest.mark.seeded, pytest.mark.timed]
 
 
 class Deployment:

@@ -9,6 +9,8 @@ from tests.openapi.deployment import Server
 from tests.openapi.oracle import Result, compare, running_server
 from tests.openapi.report import Report
 
+pytestmark = pytest.mark.seeded
+
 DOCUMENTS = Path(__file__).parent / "documents"
 
 SALARIES = r"GET /reports/{year:\d{4}}/salaries"

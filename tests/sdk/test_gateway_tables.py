@@ -81,6 +81,7 @@ def api(binary: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Api]
         yield Api(node, PASSWORD)
 
 
+@pytest.mark.seeded
 def test_a_path_is_decided_as_at_a_gateway_and_reaches_the_router_unchanged(
     framework: str, packages: Path, api: Api
 ) -> None:
