@@ -26,17 +26,19 @@ async fn step<T>(path: &Path, work: impl Future<Output = io::Result<T>>) -> io::
 }
 
 impl Folder {
-    /// Returns the names that begin with `prefix`.
-    pub async fn list(&self, prefix: &str) -> io::Result<Vec<String>> {
+    /// Returns the names that begin with `prefix`, each with the size in bytes.
+    pub async fn list(&self, prefix: &str) -> io::Result<Vec<(String, u64)>> {
         step(&self.0, async {
             let (mut entries, mut names) = (fs::read_dir(&self.0).await?, Vec::new());
             while let Some(entry) = entries.next_entry().await? {
                 let Some(name) = entry.file_name().into_string().ok().filter(|name| name.starts_with(prefix)) else {
                     continue;
                 };
+                let bytes = fs::metadata(entry.path()).await.map_or(0, |file| file.len());
+
                 // A node that dies between creating a checksum and writing it leaves an empty one.
-                if !name.ends_with(CHECKSUM) || entry.metadata().await.is_ok_and(|file| file.len() > 0) {
-                    names.push(name);
+                if !name.ends_with(CHECKSUM) || bytes > 0 {
+                    names.push((name, bytes));
                 }
             }
             Ok(names)

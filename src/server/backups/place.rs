@@ -1,11 +1,7 @@
 //! The place of backups. A backup is two files: itself, and `NAME.sha256` in the format of `sha256sum`. The second is
 //! written after the first was read back, so the place alone tells which backups are whole.
 
-use super::{
-    folder::Folder,
-    name::{Name, PREFIX},
-    s3::Bucket,
-};
+use super::{folder::Folder, s3::Bucket};
 use crate::server::config::{Backups, Outbound, backups::Destination};
 use aws_lc_rs::digest::{Context, SHA256};
 use bytes::Bytes;
@@ -13,10 +9,11 @@ use futures_util::{
     StreamExt, TryStreamExt,
     stream::{self, LocalBoxStream},
 };
+use quorate_app::state::records::backups::name::{Name, PREFIX};
 use quorate_base::text::hex;
 use quorate_cluster::backup::BackupStream;
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     fmt,
     fs::File,
     io::{self, Write as _},
@@ -44,6 +41,8 @@ enum Store {
 pub struct Found {
     /// Its name.
     pub name: Name,
+    /// Its size.
+    pub bytes: u64,
     /// Whether it passed its check when it was written. Otherwise its node is at work, or was interrupted.
     pub is_checked: bool,
 }
@@ -90,10 +89,14 @@ impl BackupTarget {
             Store::Folder(folder) => folder.list(PREFIX).await?,
             Store::Bucket(bucket) => bucket.list(PREFIX).await?,
         };
-        let backups: BTreeSet<Name> = files.iter().filter_map(|file| file.parse().ok()).collect();
+        let backups: BTreeMap<Name, u64> =
+            files.iter().filter_map(|(file, bytes)| Some((file.parse().ok()?, *bytes))).collect();
         let checked: BTreeSet<Name> =
-            files.iter().filter_map(|file| file.strip_suffix(CHECKSUM)?.parse().ok()).collect();
-        Ok(backups.into_iter().map(|name| Found { name, is_checked: checked.contains(&name) }).collect())
+            files.iter().filter_map(|(file, _)| file.strip_suffix(CHECKSUM)?.parse().ok()).collect();
+        Ok(backups
+            .into_iter()
+            .map(|(name, bytes)| Found { name, bytes, is_checked: checked.contains(&name) })
+            .collect())
     }
 
     /// Writes a backup, reads it back, and marks it as checked. Returns its size.

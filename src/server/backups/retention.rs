@@ -1,18 +1,19 @@
 //! Chooses the backups that are removed. It counts backups and reads no clock, so neither a wrong clock nor a long
 //! outage removes more.
 
-use super::{name::Name, place::Found};
+use super::place::Found;
 use crate::server::config::backups::{Retention, Schedule};
+use quorate_app::state::records::backups::name::Name;
 use std::collections::BTreeSet;
 
 /// Returns the backups of a place that are not needed, now that the cluster has `latest`. `found` is sorted, oldest first.
 pub fn needless(found: &[Found], latest: Name, schedule: Schedule, retention: Retention) -> Vec<Name> {
-    if retention.newest == 0 || !found.contains(&Found { name: latest, is_checked: true }) {
+    if retention.newest == 0 || !found.iter().any(|found| found.name == latest && found.is_checked) {
         return Vec::new();
     }
     let day = |name: Name| name.taken / 86_400;
     let (mut kept, mut days, mut needless) = (1, BTreeSet::from([day(latest)]), Vec::new());
-    for &Found { name, is_checked } in found.iter().rev() {
+    for &Found { name, is_checked, .. } in found.iter().rev() {
         let (period, current) = (schedule.period(name.taken), schedule.period(latest.taken));
         if name.series != latest.series || name == latest || period > current {
             continue;
@@ -38,7 +39,7 @@ mod tests {
         let one = |word: &str| {
             let hour: u64 = word.trim_end_matches(['?', '!']).parse().expect("an hour");
             let name = Name { taken: hour * 3600, series: u64::from(word.ends_with('!')), node: 1 };
-            Found { name, is_checked: !word.ends_with('?') }
+            Found { name, bytes: 1, is_checked: !word.ends_with('?') }
         };
         let all: Vec<_> = found.split(' ').map(one).collect();
         let schedule = Schedule { every: 2 * 3600, at: 0 };

@@ -58,13 +58,15 @@ impl Bucket {
         result.map_err(|error| self.transport.explain(&error))
     }
 
-    /// Returns the names that start with `prefix`.
-    pub async fn list(&self, prefix: &str) -> io::Result<Vec<String>> {
+    /// Returns the names that start with `prefix`, each with the size in bytes.
+    pub async fn list(&self, prefix: &str) -> io::Result<Vec<(String, u64)>> {
         let (prefix, mut names, mut options) = (self.path(prefix), Vec::new(), PaginatedListOptions::default());
         for _ in 0..MAX_PAGES {
             let page = self.checked(self.store.list_paginated(Some(prefix.as_ref()), options.clone()).await)?;
-            let keys = page.result.objects.iter().map(|object| object.location.as_ref());
-            names.extend(keys.filter_map(|key| key.strip_prefix(&self.settings.prefix)).map(str::to_owned));
+            for object in &page.result.objects {
+                let name = object.location.as_ref().strip_prefix(&self.settings.prefix);
+                names.extend(name.map(|name| (name.to_owned(), object.size)));
+            }
             match page.page_token {
                 _ if names.len() > MAX_FILES => break,
                 None => return Ok(names),

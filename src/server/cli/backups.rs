@@ -4,7 +4,6 @@ use super::{Exit, Serve, config::report};
 use crate::server::{
     backups::{
         drill,
-        name::Name,
         place::{BackupTarget, Found},
     },
     config::Config,
@@ -12,10 +11,11 @@ use crate::server::{
     restore,
 };
 use clap::Subcommand;
-use quorate_app::clock;
+use quorate_app::{clock, state::records::backups::name::Name};
 use quorate_base::secret::MasterKey;
 use quorate_crypto::keys::KeyRing;
 use std::{
+    collections::BTreeSet,
     error::Error,
     path::{Path, PathBuf},
     time::Instant,
@@ -112,7 +112,7 @@ async fn list(place: &BackupTarget, check: bool) -> Outcome {
     if all.is_empty() {
         println!("no backups in {place}");
     }
-    for Found { name, is_checked } in all {
+    for Found { name, bytes, is_checked } in all {
         let state = match (is_checked, check) {
             (false, _) => "unfinished".to_owned(),
             (true, false) => "checked when written".to_owned(),
@@ -124,9 +124,27 @@ async fn list(place: &BackupTarget, check: bool) -> Outcome {
                 }
             },
         };
-        println!("{name}  {:>13}  {state}", age(name));
+        println!("{name}  {:>13}  {bytes:>12} bytes  {state}", age(name));
     }
     if damaged == 0 { Ok(()) } else { Err(format!("damaged backups: {damaged}").into()) }
+}
+
+/// A node that has lost its volume may found an empty cluster, whose backup is then the newest.
+fn warn_of_several_clusters(place: &BackupTarget, complete: &[Found]) {
+    let mut clusters = BTreeSet::new();
+    let newest: Vec<&Found> = complete.iter().rev().filter(|found| clusters.insert(found.name.series)).collect();
+    if newest.len() < 2 {
+        return;
+    }
+
+    eprintln!(
+        "warning: {place} has backups of {} clusters. These are the newest of each, and the first is used. Select \
+         another with --name:",
+        newest.len()
+    );
+    for Found { name, bytes, .. } in newest {
+        eprintln!("  {name}  {:>13}  {bytes:>12} bytes", age(*name));
+    }
 }
 
 async fn fetch(place: &BackupTarget, name: Option<Name>, file: &Path) -> Outcome {
@@ -134,7 +152,13 @@ async fn fetch(place: &BackupTarget, name: Option<Name>, file: &Path) -> Outcome
     if file.symlink_metadata().is_ok() {
         return Err(format!("{} exists already", file.display()).into());
     }
-    let mut checked = place.list().await?.into_iter().filter(|found| found.is_checked).map(|found| found.name);
+    let mut complete = place.list().await?;
+    complete.retain(|found| found.is_checked);
+    if name.is_none() {
+        warn_of_several_clusters(place, &complete);
+    }
+
+    let mut checked = complete.iter().map(|found| found.name);
     let name = match name {
         Some(name) => {
             checked.find(|found| *found == name).ok_or_else(|| format!("{place} has no complete backup {name}"))?
