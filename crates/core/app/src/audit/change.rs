@@ -19,17 +19,20 @@
 use super::{
     Audit, Body, Component, Event, EventPermit, Full, Head, Topic, Topics,
     context::{self, Context, INTERNAL},
-    redact::Redactor,
+    redact::{Redactor, compared_attributes},
 };
 use crate::{
     clock,
     state::{
-        applied::is_edits,
         change_counts::CHANGE_COUNTS,
         groups::group_id,
-        history::is_history,
         principal::universal_id,
-        views::{EndedSession, Entry, Object, Views},
+        records::{
+            Record,
+            apis::NoticeRecord,
+            changes::{EditedDocument, VersionHistory},
+        },
+        views::{DeclaredApi, EndedSession, Entry, Object, Views},
     },
 };
 use quorate_raft::{
@@ -39,9 +42,6 @@ use quorate_raft::{
 };
 use serde_json::{Value, json};
 use std::sync::Arc;
-
-/// Start of the ids of the settings that record a notice of an access request or an expiring rule (ADR 74).
-pub const ACCESS_NOTICES: &str = "access-notices/";
 
 const ACCESS_NOTICE: &str = "QUORATE-ACCESS-NOTICE";
 const CREATED: &str = "AM-SESSION-CREATED";
@@ -73,7 +73,14 @@ impl Operation {
 #[derive(Debug)]
 enum States {
     /// Document. The writer thread parses and redacts it, so that no request waits for that.
-    Document { kind: Kind, before: Option<Arc<Entry>>, after: Option<Arc<[u8]>>, revision: u64 },
+    Document {
+        kind: Kind,
+        before: Option<Arc<Entry>>,
+        after: Option<Arc<[u8]>>,
+        revision: u64,
+        /// For a user, the APIs of its realm.
+        apis: Vec<Arc<DeclaredApi>>,
+    },
     /// Session. Of its properties, only the names of changed ones are recorded.
     Session { changed: Vec<String> },
 }
@@ -94,12 +101,16 @@ impl Change {
         members.insert("objectId".into(), json!(self.object));
         members.insert("operation".into(), json!(self.operation.name()));
         members.insert("runAs".into(), json!(&*self.run_as));
-        if let States::Document { kind, before, after, revision } = &self.states {
+        if let States::Document { kind, before, after, revision, apis } = &self.states {
             let before = before.as_ref().map(|entry| entry.json().clone());
             let after = after.as_ref().map(|body| serde_json::from_slice::<Value>(body).unwrap_or_default());
             let shown = |state: &Option<Value>| match state {
                 None => Value::Null,
-                Some(state) => Value::Object(redactor.shown(*kind, state)),
+                Some(state) => {
+                    let mut shown = redactor.shown(*kind, state);
+                    shown.extend(compared_attributes(state, apis));
+                    Value::Object(shown)
+                }
             };
             members.insert("before".into(), shown(&before));
             members.insert("after".into(), shown(&after));
@@ -284,12 +295,12 @@ impl Pending<'_> {
     }
 
     fn document(&mut self, views: &Views, key: &DocumentKey, change: &DocumentChange) -> Result<(), Full> {
-        let is_notice = key.kind == Kind::Settings && key.id.starts_with(ACCESS_NOTICES);
+        let is_notice = NoticeRecord::is_at(key);
         let (topic, name, component) =
             if is_notice { (Topic::Activity, ACCESS_NOTICE, Component::Policy) } else { place(key.kind) };
         if !self.topics.records(topic)
-            || is_history(key)
-            || is_edits(key)
+            || VersionHistory::is_at(key)
+            || EditedDocument::is_at(key)
             || crate::state::principal::is_reservation(key)
             || key.kind.is_bookkeeping()
         {
@@ -307,7 +318,8 @@ impl Pending<'_> {
         }
         // Events have no content of other settings.
         let kind = if is_notice { Kind::AccessRequest } else { key.kind };
-        let states = States::Document { kind, before, after, revision: 0 };
+        let apis = if kind == Kind::User { views.apis.in_realm(&key.realm) } else { Vec::new() };
+        let states = States::Document { kind, before, after, revision: 0, apis };
         let change = Change { operation, object: object_id(key), run_as: INTERNAL.into(), states };
         let realm = key.realm.as_str().into();
         self.drafts.push(Draft { topic, name, component, realm, change, about: None });
