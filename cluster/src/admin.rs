@@ -141,6 +141,25 @@ impl Client {
         self.done(if is_enabled { Operation::EnableLeases } else { Operation::DisableLeases }).await
     }
 
+    /// Lets a restored cluster that is closed serve everybody.
+    ///
+    /// # Errors
+    /// See [`AdminError`]. Builds below format level 7 close the connection.
+    pub async fn open(&self) -> Result<(), AdminError> {
+        self.done(Operation::Open).await
+    }
+
+    /// Asks the application on the node a question.
+    ///
+    /// # Errors
+    /// [`AdminError::Unknown`] if it gives no response.
+    pub async fn inquire(&self, question: Vec<u8>) -> Result<Vec<u8>, AdminError> {
+        match self.call(&Request::Inquiry(wire::Blob(question)), ADMIN_TIMEOUT).await? {
+            wire::PeerResponse::Inquiry(wire::Blob(response)) => Ok(response),
+            _ => Err(AdminError::Unknown),
+        }
+    }
+
     /// Returns the state of the node.
     ///
     /// # Errors

@@ -21,6 +21,7 @@
 //! lost quorum may have acknowledged it. The directory keeps its log and its snapshot.
 
 mod download;
+mod opening;
 
 pub use download::Freshness;
 

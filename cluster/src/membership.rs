@@ -104,6 +104,7 @@ impl Shared {
             // Not passed on: the leader may run a build that does not know these operations, or has a lower level.
             Operation::Levels => return Ok(AdminResponse::Levels(self.levels().await)),
             Operation::Upgrade => return self.raise_level().await.map(done),
+            Operation::Open => return self.open().await.map(done),
             Operation::DisableLeases => return self.switch_leases(RosterCommand::Disable).await.map(done),
             Operation::EnableLeases => return self.switch_leases(RosterCommand::Enable).await.map(done),
             _ => {}
@@ -163,6 +164,7 @@ impl Shared {
             | Operation::Levels
             | Operation::RoundTrips
             | Operation::Leases
+            | Operation::Open
             | Operation::DisableLeases
             | Operation::EnableLeases => {}
             Operation::Replace { id, peer } => {

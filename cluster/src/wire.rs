@@ -500,6 +500,7 @@ mod tests {
             (Request::Admin(Operation::Leases), "0a0c"),
             (Request::Admin(Operation::DisableLeases), "0a0d"),
             (Request::Admin(Operation::EnableLeases), "0a0e"),
+            (Request::Admin(Operation::Open), "0a0f"),
         ]
     }
 

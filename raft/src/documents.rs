@@ -128,6 +128,11 @@ impl DocumentKey {
         Self { realm: realm.clone(), kind, id: id.into() }
     }
 
+    /// Returns the key of the document that exists while a restored cluster serves only administrators.
+    pub fn of_closure() -> Self {
+        Self::new(&RealmPath::root(), Kind::Settings, "closed")
+    }
+
     /// Returns the key of the [`Roster`].
     pub fn of_roster() -> Self {
         Self::new(&RealmPath::root(), Kind::Settings, roster::DOCUMENT_ID)

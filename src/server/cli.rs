@@ -431,9 +431,18 @@ pub enum Cluster {
         /// Restore without the backup's master key: authenticator apps and all other encrypted secrets are lost
         #[arg(long)]
         accept_lost_secrets: bool,
+        /// Serve only administrators until `quorate cluster open`, so that they can first withdraw access again
+        #[arg(long)]
+        closed: bool,
         /// Where the new node's settings come from.
         #[command(flatten)]
         node: Serve,
+    },
+    /// Let a cluster that was restored with --closed serve everybody
+    Open {
+        /// How to reach the cluster.
+        #[command(flatten)]
+        target: Target,
     },
     /// Verify a backup without restoring it
     Verify {

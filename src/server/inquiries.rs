@@ -4,10 +4,13 @@
 use super::{forwarded_trials::ForwardedTrials, master_key, operate};
 use futures_util::future::join;
 use quorate_app::{
-    app::usage::{
-        self, UsageInquiry,
-        history::{self, HistoryInquiry},
-        unmatched::{self, UnmatchedInquiry},
+    app::{
+        closed,
+        usage::{
+            self, UsageInquiry,
+            history::{self, HistoryInquiry},
+            unmatched::{self, UnmatchedInquiry},
+        },
     },
     audit::{Audit, trail::TrailSearch},
     clock,
@@ -21,6 +24,9 @@ use quorate_cluster::{
 use quorate_rest::trials::forwarding;
 use quorate_rest_authn::provisioning;
 use serde_json::{Value, json};
+
+/// The question whether the cluster is closed.
+pub const IS_CLOSED: &str = "isClosed";
 
 fn facts(space: Space) -> Value {
     json!({
@@ -43,6 +49,9 @@ pub fn respond(
     let question: Value = serde_json::from_slice(question).ok()?;
     if question == "facts" {
         return serde_json::to_vec(&facts(space)).ok();
+    }
+    if question == IS_CLOSED {
+        return serde_json::to_vec(&closed::is_closed(views)).ok();
     }
     if question == master_key::INQUIRY {
         return serde_json::to_vec(&next_key_id).ok();

@@ -4,7 +4,7 @@
 use crate::server::{
     cli::{Cluster, Target},
     config::PeerAddress,
-    restore,
+    inquiries, restore,
 };
 use quorate_base::exit::Exit;
 use quorate_cluster::{
@@ -83,16 +83,18 @@ async fn connect(target: &Target) -> Result<Client, AdminError> {
 async fn perform(command: &Cluster) -> Outcome {
     match command {
         Cluster::Status { target, json } => {
-            let (cluster_status, levels, round_trips, leases) = tokio::join!(
+            let (cluster_status, levels, round_trips, leases, is_closed) = tokio::join!(
                 cluster_status(target),
                 async { connect(target).await?.levels().await },
                 async { connect(target).await?.round_trips().await },
                 async { connect(target).await?.leases().await },
+                is_closed(target),
             );
             let details = Details {
                 levels: levels.ok(),
                 round_trips: round_trips.unwrap_or_default(),
                 leases: leases.unwrap_or_default(),
+                is_closed,
             };
             Ok(if *json { as_json(&cluster_status?, &details) } else { as_text(&cluster_status?, &details) })
         }
@@ -137,10 +139,23 @@ async fn perform(command: &Cluster) -> Outcome {
             })
         }
         Cluster::Verify { file } => Ok(summary("whole", &backup::verify(file)?)),
-        Cluster::Restore { file, up_to, accept_lost_secrets, node } => {
-            restore::run(file, up_to.unwrap_or(u64::MAX), *accept_lost_secrets, node).await
+        Cluster::Restore { file, up_to, accept_lost_secrets, closed, node } => {
+            restore::run(file, up_to.unwrap_or(u64::MAX), *accept_lost_secrets, *closed, node).await
+        }
+        Cluster::Open { target } => {
+            connect(target).await?.open().await?;
+            Ok("the cluster is open".to_owned())
         }
     }
+}
+
+/// Asks a node whether the cluster is closed; `None` if it does not say.
+async fn is_closed(target: &Target) -> Option<bool> {
+    let question = serde_json::to_vec(inquiries::IS_CLOSED).ok()?;
+    let client = connect(target).await.ok()?;
+    let response = client.inquire(question).await.ok()?;
+
+    serde_json::from_slice(&response).ok()
 }
 
 fn place(address: &PeerAddress) -> Peer {
@@ -330,6 +345,7 @@ struct Details {
     levels: Option<Levels>,
     round_trips: BTreeMap<u64, Duration>,
     leases: LeaseStatus,
+    is_closed: Option<bool>,
 }
 
 impl Details {
@@ -367,6 +383,9 @@ fn as_text(cluster_status: &ClusterStatus, details: &Details) -> String {
         );
         let _ = writeln!(text, "{}", line.trim_end());
     }
+    if details.is_closed == Some(true) {
+        let _ = writeln!(text, "{}", restore::CLOSED);
+    }
     if details.leases.is_disabled {
         text.push_str("read leases are disabled: `quorate cluster leases on` enables them\n");
     }
@@ -402,6 +421,7 @@ fn as_json(cluster_status: &ClusterStatus, details: &Details) -> String {
         "applied": health.applied, "lag": health.lag, "members": members,
         "hasMajority": has_majority, "toleratedFailures": tolerated, "outlook": outlook(cluster_status),
         "formatLevel": levels.map(|levels| levels.cluster), "leasesDisabled": details.leases.is_disabled,
+        "closed": details.is_closed,
     })
     .to_string()
 }

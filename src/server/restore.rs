@@ -2,6 +2,7 @@
 //! stopped node.
 
 pub mod key_check;
+mod records;
 
 use crate::server::{
     cli::Serve,
@@ -18,7 +19,11 @@ use quorate_cluster::{
     backup::{self, BackupError, NewCluster},
 };
 use quorate_crypto::keys::KeyRing;
+use records::Records;
 use std::{error::Error, path::Path};
+
+/// What the commands say about a closed cluster.
+pub const CLOSED: &str = "the cluster is closed: it serves only administrators until `quorate cluster open`";
 
 const ACCEPT_LOSS: &str = "If the key is lost, pass --accept-lost-secrets";
 
@@ -26,7 +31,13 @@ const ACCEPT_LOSS: &str = "If the key is lost, pass --accept-lost-secrets";
 ///
 /// # Errors
 /// If the source cannot be restored, or needs another master key and the operator does not `accept_loss`.
-pub async fn run(source: &Path, up_to: u64, accept_loss: bool, node: &Serve) -> Result<String, Box<dyn Error>> {
+pub async fn run(
+    source: &Path,
+    up_to: u64,
+    accept_loss: bool,
+    closes: bool,
+    node: &Serve,
+) -> Result<String, Box<dyn Error>> {
     let config = Config::load(&node.sources())
         .map_err(|mistakes| mistakes.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))?;
 
@@ -46,6 +57,7 @@ pub async fn run(source: &Path, up_to: u64, accept_loss: bool, node: &Serve) -> 
     let keys = KeyRing::with_next(master_key.expose(), config.next_master_key.as_ref().map(MasterKey::expose))?;
 
     let mut warning = None;
+    let mut is_closed = closes;
     let restored = backup::restore_up_to(source, &config.data_dir, new_cluster(&config), up_to, |documents| {
         let check = KeyCheck::run(documents, &keys)?;
         if let Some(problem) = check.problem().filter(|_| !accept_loss) {
@@ -53,12 +65,16 @@ pub async fn run(source: &Path, up_to: u64, accept_loss: bool, node: &Serve) -> 
             return Err(BackupError::Rejected(format!("nothing was restored: {problem}{offer}")));
         }
         warning = check.warning();
-        Ok(check.writes)
+
+        let records = Records::after_restore(documents, closes)?;
+        is_closed = records.is_closed;
+        Ok([check.writes, records.writes()].concat())
     })
     .await?;
 
     let mut report = vec![summary("restored; tokens and sessions of the old cluster are revoked", &restored)];
     report.extend(warning);
+    report.extend(is_closed.then(|| CLOSED.to_owned()));
 
     if let Some(path) = missing_key_file {
         secret::write_private(path, master_key.to_base64().expose()).map_err(|error| {

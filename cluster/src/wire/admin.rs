@@ -65,6 +65,8 @@ pub enum Operation {
     DisableLeases,
     /// Allows read leases again.
     EnableLeases,
+    /// Lets a restored cluster that is closed serve everybody.
+    Open,
 }
 
 /// Result of an operation. The order of the variants is part of the format.

@@ -55,6 +55,7 @@ impl Leveled for Operation {
             Self::Levels => L3,
             Self::RoundTrips => L4,
             Self::Leases | Self::DisableLeases | Self::EnableLeases => L5,
+            Self::Open => FormatLevel::L7,
         }
     }
 }

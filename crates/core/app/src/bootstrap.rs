@@ -6,13 +6,13 @@
 
 use crate::{
     app::{AppState, Payer, Purpose, WriteError, put, rings},
-    identity::base_url::{ClusterSettings, SETTINGS},
-    maintenance::{key_record, renamed_users},
+    maintenance::{key_record, renamed_users, waiting_policies},
     state::{
         attributes::unrecorded,
         consensus::Unavailable,
         master_key,
         principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
+        records::cluster::{CLUSTER_SETTINGS, ClusterSettings, Restores},
         user_profile::{self, Status},
         views::Views,
     },
@@ -32,8 +32,12 @@ pub enum BootstrapError {
     Keys(#[from] KeyError),
 }
 
-fn is_founded(app: &AppState) -> bool {
-    app.document(&RealmPath::root(), Kind::Settings, SETTINGS).is_some()
+/// Fails if a record that every request depends on is unreadable, so that the node does not become ready.
+fn is_founded(app: &AppState) -> Result<bool, Unavailable> {
+    master_key::record(app.views())?;
+    master_key::rotation(app.views())?;
+
+    Ok(app.views().cached(&CLUSTER_SETTINGS)?.is_some())
 }
 
 fn has_keys(app: &AppState) -> bool {
@@ -59,7 +63,7 @@ pub fn first_keys(keys: &KeyRing, realm: &RealmPath) -> Result<Write, KeyError> 
 
 /// Whether the cluster is set up, according to this node's views.
 pub fn is_done(app: &AppState) -> bool {
-    is_founded(app) && has_keys(app)
+    is_founded(app) == Ok(true) && has_keys(app)
 }
 
 /// Sets up the cluster if necessary, with the `built_in` objects of the top-level realm. Returns whether this call created the administrator.
@@ -81,7 +85,7 @@ pub async fn run(
         put(DocumentKey::new(&root, kind, id), Precondition::Absent, body, Vec::new(), false)
     };
     let mut writes = Vec::new();
-    let founding = !is_founded(app);
+    let founding = !is_founded(app)?;
     if founding {
         let administrator = json!({
             (user_profile::USERNAME.name): ADMINISTRATOR,
@@ -90,7 +94,7 @@ pub async fn run(
             "roles": ["ui-global-admin", "ui-realm-admin"],
             (user_profile::PASSWORD.name): app.passwords().hash_verbatim(password).await.map_err(Unavailable::from)?,
         });
-        writes.push(first(Kind::Settings, SETTINGS, &json!(settings)));
+        writes.push(CLUSTER_SETTINGS.put(Precondition::Absent, settings));
         writes.push(first(Kind::User, ADMINISTRATOR_ID, &administrator));
         writes.extend(built_in(&root));
     }
@@ -104,17 +108,24 @@ pub async fn run(
     }
     // A new or restored cluster has no earlier release to roll back to.
     if let Err(reason) = app.raise_format_level().await {
+        // Nodes of earlier releases would give out former ids, and ignore that the cluster is closed.
+        if Restores::of(app.views()).is_some() {
+            tracing::warn!(reason, "the restored cluster is not ready until it has this release's format level");
+            return Err(Unavailable::FormatLevel.into());
+        }
         tracing::warn!(
             reason,
             "the cluster starts below this release's format level; run `quorate cluster upgrade` later"
         );
     }
+    waiting_policies::renumber(app).await?;
+
     // Every node that can take part in founding a cluster supports level 2.
     if app.format_level() < FormatLevel::L2 {
         writes.push(formats::raise_to_level_2());
     }
     if creates_keys && app.format_level() >= FormatLevel::L6 {
-        let last = master_key::rotation(app.views());
+        let last = master_key::rotation(app.views()).map_err(Unavailable::from)?;
         writes.extend(key_record::writes(&app.keys().master().record(), last.as_ref()));
     }
     if founding && app.format_level() >= FormatLevel::L6 {

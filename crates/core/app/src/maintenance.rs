@@ -6,6 +6,7 @@ pub mod renamed_users;
 pub mod shared_addresses;
 pub mod stored_secrets;
 pub mod users;
+pub mod waiting_policies;
 pub mod weak_hashes;
 
 use crate::app::put;

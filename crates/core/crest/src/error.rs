@@ -3,7 +3,7 @@
 use quorate_app::{
     app::{AttemptError, WriteError, denial::Denial},
     identity::realms::NoRealm,
-    state::consensus::Unavailable,
+    state::{consensus::Unavailable, records::Unreadable},
 };
 use quorate_crypto::passwords::{NewPasswordError, Overloaded};
 use quorate_decisions::NoDecision;
@@ -209,6 +209,12 @@ impl From<Overloaded> for Error {
     }
 }
 
+impl From<Unreadable> for Error {
+    fn from(unreadable: Unreadable) -> Self {
+        Unavailable::from(unreadable).into()
+    }
+}
+
 impl From<Unavailable> for Error {
     /// G7: 503 with the time to retry. A request that is too large can never be decided, so it gets 413.
     fn from(unavailable: Unavailable) -> Self {
@@ -219,6 +225,7 @@ impl From<Unavailable> for Error {
             Unavailable::DiskFull => {
                 Self::new(503, "The disk is nearly full: nothing can be added until there is room")
             }
+            Unavailable::Closed | Unavailable::Unreadable(_) => Self::new(503, unavailable.to_string()),
             Unavailable::FormatLevel => Self::new(503, format!("The server is being upgraded: {unavailable}")),
             Unavailable::Memory(limit) => {
                 Self::new(if limit.is_caused_by_caller() { 429 } else { 503 }, limit.to_string())

@@ -5,10 +5,13 @@
 //! from the same sequence.
 
 use super::{
-    principal::{self, AGENT_KINDS, NewName, PrincipalId, agent_tombstone_key, tombstone_key, user_id},
+    principal::{self, AGENT_KINDS, NewName, PrincipalId, original_name, user_id},
     views::{Entry, Views},
 };
-use crate::clock;
+use crate::{
+    clock,
+    records::identities::{AgentTombstone, UserTombstone},
+};
 use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Write, documents::Change};
 use serde::{Deserialize, Serialize};
 use std::{borrow::Cow, sync::Arc};
@@ -48,19 +51,18 @@ impl NewIdentity {
         let id = PrincipalId::next(views, realm, Kind::User, name);
         let mut writes = id.conditions();
 
-        if id.is_first() {
+        if id.is_name() {
             // Without this condition, another agent could be created and deleted before this one is stored.
-            let tombstone = agent_tombstone_key(realm, name.as_str());
+            let tombstone = AgentTombstone::key(realm, name.as_str());
             if views.format_level() >= FormatLevel::L6 && views.entry(&tombstone).is_none() {
-                writes.push(absent(tombstone));
+                writes.push(tombstone.require(Precondition::Absent));
             }
             return Self { successor: None, writes };
         }
 
         // The tombstone keeps users and later agents from this number.
-        let change = Change::Put { body: Arc::from(&b"{}"[..]), references: Vec::new(), new_generation: false };
         writes.push(absent(id.key().clone()));
-        writes.push(Write { key: tombstone_key(id.key()), when: Precondition::Absent, change });
+        writes.push(UserTombstone::key(realm, &id.key().id).put(Precondition::Absent, &UserTombstone::Client {}));
 
         Self { successor: Some(Successor { subject: id.spelled(), created_at: clock::now().0 }), writes }
     }
@@ -70,6 +72,21 @@ impl NewIdentity {
 pub fn client_subject<'i>(views: &Views, realm: &RealmPath, id: &'i str) -> Cow<'i, str> {
     let successor = views.document(realm, Kind::OAuth2Client, id).and_then(|client| Successor::of(&client));
     successor.map_or(Cow::Borrowed(id), |successor| Cow::Owned(successor.subject))
+}
+
+/// Returns the `serviceAccountSubject` in a client's own document.
+pub fn stated_subject(client: &serde_json::Value) -> Option<&str> {
+    client["coreOpenIDClientConfig"]["serviceAccountSubject"].as_str().filter(|subject| !subject.is_empty())
+}
+
+/// Returns the subject that applications see in a client's own tokens. An administrator can keep that of an earlier
+/// client with the same id. Rules and policies still see [`client_subject`], so those of the earlier client do not apply.
+pub fn subject_in_tokens<'i>(views: &Views, realm: &RealmPath, id: &'i str) -> Cow<'i, str> {
+    let Some(client) = views.document(realm, Kind::OAuth2Client, id) else { return Cow::Borrowed(id) };
+    let kept = stated_subject(client.json()).filter(|subject| original_name(subject) == id);
+    let own = || Successor::of(&client).map(|successor| successor.subject);
+
+    kept.map(str::to_owned).or_else(own).map_or(Cow::Borrowed(id), Cow::Owned)
 }
 
 /// Returns the universal id with which a user, client or agent acts in `realm`.

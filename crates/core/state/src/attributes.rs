@@ -66,7 +66,7 @@ pub fn of_new_user(id: &PrincipalId) -> Map<String, Value> {
     user_profile::STATUS.set(&mut body, Status::Active);
 
     user_profile::USERNAME.set(&mut body, &id.spelled());
-    if !id.is_first() {
+    if !id.is_name() {
         body.insert(PRESENT_NAME.to_owned(), name.into());
     }
     body

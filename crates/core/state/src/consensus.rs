@@ -1,7 +1,7 @@
 //! Interface of the HTTP layers to the cluster. Implemented by the node in production, and by an in-memory cluster of
 //! one in tests and trials.
 
-use crate::actors::Actors;
+use crate::{actors::Actors, records::Unreadable};
 use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
 use quorate_crypto::passwords::Overloaded;
@@ -44,9 +44,15 @@ pub enum Unavailable {
     /// The command needs a higher format level than the cluster has. It was not proposed.
     #[error("this works after `quorate cluster upgrade`")]
     FormatLevel,
+    /// The cluster was restored, and is not open yet. Nothing was proposed.
+    #[error("The server is being restored, and serves only administrators. Try again later")]
+    Closed,
     /// A limit on memory is reached. Nothing was stored.
     #[error(transparent)]
     Memory(#[from] MemoryLimit),
+    /// The request needs a record that cannot be read.
+    #[error(transparent)]
+    Unreadable(#[from] Unreadable),
 }
 
 /// Limit that protects the memory of the nodes (G8). The texts are sent to callers.
@@ -164,7 +170,9 @@ impl Unavailable {
             | Self::Unknown
             | Self::NoDirectory
             | Self::FormatLevel
-            | Self::Memory(_) => true,
+            | Self::Closed
+            | Self::Memory(_)
+            | Self::Unreadable(_) => true,
             Self::TooLarge => false,
         }
     }
@@ -173,8 +181,8 @@ impl Unavailable {
     /// [`is_temporary`](Self::is_temporary).
     pub const fn retry_after(self) -> u32 {
         match self {
-            Self::DiskFull | Self::FormatLevel | Self::Memory(_) => 60,
-            Self::NoDirectory => 5,
+            Self::DiskFull | Self::FormatLevel | Self::Memory(_) | Self::Unreadable(_) => 60,
+            Self::NoDirectory | Self::Closed => 5,
             Self::Overloaded | Self::TooLarge | Self::NoQuorum | Self::Unknown => 1,
         }
     }

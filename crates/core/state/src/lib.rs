@@ -37,6 +37,7 @@ pub mod provisioned;
 pub mod realm_creation;
 pub mod records;
 pub mod references;
+pub mod restores;
 pub mod reused_names;
 pub mod scim_problems;
 pub mod scim_requests;

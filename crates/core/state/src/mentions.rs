@@ -6,8 +6,8 @@
 use super::{
     agent_identity::{self, Successor},
     principal::{
-        NewName, PrincipalId, escaped, exists, holder, is_deleted, original_name, unescaped, unpinned, user_id,
-        user_key, was_agent,
+        NewName, PrincipalId, escaped, exists, holder, is_deleted, original_name, renumbered, unescaped, unpinned,
+        user_id, user_key, was_agent,
     },
     references::nobody,
     user_profile::USERNAME,
@@ -61,6 +61,8 @@ pub enum Meaning {
     Literal,
     /// The identity that this other value names.
     Other(String),
+    /// The first holder of a name in a restored cluster. This value will name it.
+    FirstHolder(String),
     /// The next holder of a name whose former holders are deleted. This value will name it.
     NextHolder(String),
 }
@@ -104,6 +106,18 @@ impl<'m> Mention<'m> {
             true => Target::Deleted,
             false => Target::Unknown,
         }
+    }
+
+    /// Takes the value for an id. If a restore has [`renumbered`] that, returns the value with the new one.
+    pub(super) fn renumbered(self, views: &Views, realm: &RealmPath) -> Option<String> {
+        let named = self.parse(views, realm).filter(|named| !named.is_existing_id(views))?;
+        let kind = if named.is_group() { Kind::Group } else { Kind::User };
+        let former = DocumentKey::new(&named.realm, kind, &user_id(&named.name));
+        let next = renumbered(views, former.clone());
+
+        // Claims are compared in their letter case.
+        let number = next.id.strip_prefix(original_name(&next.id))?;
+        (next != former).then(|| named.value_of(&format!("{}{number}", original_name(&named.name))))
     }
 
     /// Splits the value after its name or id; `None` if it cannot name an identity.
@@ -229,7 +243,12 @@ impl Named {
         let kind = if self.is_group() { Kind::Group } else { Kind::User };
         let next = PrincipalId::next(views, &self.realm, kind, name);
 
-        if next.is_first() { Meaning::Literal } else { Meaning::NextHolder(self.value_of(&next.spelled())) }
+        if next.is_name() {
+            return Meaning::Literal;
+        }
+
+        let value = self.value_of(&next.spelled());
+        if next.is_first() { Meaning::FirstHolder(value) } else { Meaning::NextHolder(value) }
     }
 
     fn is_existing_id(&self, views: &Views) -> bool {

@@ -166,8 +166,37 @@ fn new_binding(views: &Views, realm: &RealmPath, mention: Mention<'_>, is_of_fil
         // The file may still mean the deleted identity.
         Meaning::NextHolder(_) if is_of_file => None,
         // Until the name has a holder, requests are decided with the value as it was written.
-        Meaning::NextHolder(value) => Some(vec![mention.text().to_owned(), value]),
+        Meaning::FirstHolder(value) | Meaning::NextHolder(value) => Some(vec![mention.text().to_owned(), value]),
     }
+}
+
+/// Returns a stored policy in which each name that waits for a holder also has the id that this holder gets after a
+/// restore. `None` if nothing changes.
+pub fn renumbered(views: &Views, realm: &RealmPath, stored: &Value) -> Option<Value> {
+    let former = bindings(stored);
+    let mut next = former.clone();
+
+    for_each_mention(stored, |mention| {
+        // A value that was written as an id may be that of an identity which an earlier restore has lost.
+        if mention.of_successors().is_none() {
+            return;
+        }
+
+        let mut values = meant(&former, mention);
+        let added = values.last().and_then(|id| mention.with(id).renumbered(views, realm));
+
+        if let Some(added) = added {
+            values.retain(|value| *value != added);
+            values.push(added);
+            next.insert(key(mention), values);
+        }
+    });
+
+    (next != former).then(|| {
+        let mut body = stored.clone();
+        body[Policy::IDENTITIES] = json!(next);
+        body
+    })
 }
 
 /// Returns a stored policy as decisions use it.
@@ -233,7 +262,7 @@ pub fn as_file(views: &Views, realm: &RealmPath, stored: &Value) -> Value {
         let meant = meant(&bindings, mention);
         let anew = match mention.meaning(views, realm) {
             Meaning::Literal => mention.text().to_owned(),
-            Meaning::Other(value) | Meaning::NextHolder(value) => value,
+            Meaning::Other(value) | Meaning::FirstHolder(value) | Meaning::NextHolder(value) => value,
         };
 
         // The text can stay if it grants nothing, and restricts the same identities when it is written anew.

@@ -7,8 +7,8 @@ mod id;
 mod lookup;
 pub(super) mod syntax;
 
-pub use id::{AGENT_KINDS, PrincipalId, agent_tombstone_key, id_in_universal_id, tombstone_key, was_agent};
-pub use id::{former_name_key, is_spelling_of_agent, name_reservation, subject_key};
+pub use id::{AGENT_KINDS, PrincipalId, id_in_universal_id, tombstone_key, was_agent};
+pub use id::{is_spelling_of_agent, renumbered};
 pub use lookup::exists;
 pub use lookup::{
     addressed_user, addresses, group_named, holder, is_deleted, name_of, name_of_user, reference_to, referenced,
@@ -19,7 +19,7 @@ pub use syntax::{
     is_administrator, is_name, is_reservation, named_user, original_name, pinned, realm_dn, universal_id, user_dn,
     user_id, user_name,
 };
-pub use syntax::{reservation_key, unescaped, unpinned};
+pub use syntax::{unescaped, unpinned, without_series};
 
 /// Query parameter with which the read of a user or group fails with 410 if its path has the id of a deleted one.
 pub const CHECK_DELETED: &str = "checkDeleted";

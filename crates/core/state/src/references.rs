@@ -6,21 +6,22 @@
 
 use super::{
     principal::{
-        exists, former_name_key, holder, is_deleted, name_of, original_name, pinned, reference_to, referenced,
+        exists, holder, is_deleted, name_of, original_name, pinned, reference_to, referenced, renumbered,
         tombstone_key, user_id, user_key,
     },
     views::Views,
 };
+use crate::records::{
+    Unreadable,
+    identities::{FormerName, GroupTombstone},
+};
 use quorate_policy::api::{AccessRule, AllowedGroup, Api, ForwardedGroups, GroupName, Owner, Route, RuleSubject, Team};
-use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Write, documents::Change};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Write};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap};
 
 /// Member of a document with the names by which its references were written, where their ids do not contain them.
 pub const WRITTEN_NAMES: &str = "_writtenNames";
-
-/// Member of the tombstone of an id that no group has had. It has the id of the group that got the name by a rename.
-const TAKEN_BY: &str = "takenBy";
 
 /// Function that returns the new text of a reference to a user or group.
 pub type Replace<'r> = dyn FnMut(Kind, &str) -> String + 'r;
@@ -125,11 +126,29 @@ pub fn target(views: &Views, realm: &RealmPath, kind: Kind, stored: &str) -> Doc
     }
 
     // If nothing has had this id, the reference was written for the next holder of a name.
+    let key = renumbered(views, key);
+    if exists(views, &key) {
+        return key;
+    }
+
     let renamed = match views.entry(&tombstone_key(&key)) {
-        Some(tombstone) => tombstone.json()[TAKEN_BY].as_str().map(|id| DocumentKey::new(realm, kind, id)),
+        Some(entry) if kind == Kind::Group => {
+            // If it is unreadable, the reference keeps an id that no group has.
+            let tombstone = entry.record(&GroupTombstone::key(realm, &key.id)).ok();
+            tombstone.and_then(|it| it.taken_by.as_deref().map(|id| DocumentKey::new(realm, kind, id)))
+        }
+        Some(_) => None,
         None => holder(views, realm, kind, stored),
     };
     renamed.unwrap_or(key)
+}
+
+/// Like [`referenced`], for a reference that will be stored. An id that a restore has lost means [`nobody`], because it
+/// would otherwise pass to the name's next holder.
+pub fn to_store(views: &Views, realm: &RealmPath, kind: Kind, text: &str) -> DocumentKey {
+    let key = referenced(views, realm, kind, text);
+
+    if renumbered(views, key.clone()) == key { key } else { DocumentKey::new(realm, kind, &nobody(&key.id)) }
 }
 
 /// Whether a user or group other than `identity` has had a name.
@@ -138,11 +157,13 @@ pub fn has_had_other_holder(views: &Views, name: &str, identity: &DocumentKey) -
 
     // Each group that gets a name uses up one of its ids, and so does each user who is created under it.
     let is_of_other = |id: &str| {
-        let key = DocumentKey::new(realm, *kind, &user_id(id));
+        let key = renumbered(views, DocumentKey::new(realm, *kind, &user_id(id)));
         (exists(views, &key) || is_deleted(views, &key)) && target(views, realm, *kind, id) != *identity
     };
-    let was_released_by_other =
-        || views.entry(&former_name_key(realm, name)).is_some_and(|record| record.json()["user"] != *identity.id);
+    let was_released_by_other = || match views.get(&FormerName::key(realm, name)) {
+        Ok(former) => former.is_some_and(|former| former.user.as_ref() != Some(&identity.id)),
+        Err(Unreadable) => true,
+    };
 
     is_of_other(name) || is_of_other(&format!("{name}~~2")) || (*kind == Kind::User && was_released_by_other())
 }
@@ -150,10 +171,9 @@ pub fn has_had_other_holder(views: &Views, name: &str, identity: &DocumentKey) -
 /// Returns the write by which a group that is renamed gets the references that were written for the next holder of its
 /// new name. `unused` is the key that a new group with that name would have had.
 pub fn take_pending(group: &DocumentKey, unused: &DocumentKey) -> Write {
-    let body = json!({TAKEN_BY: &*group.id}).to_string().into_bytes().into();
-    let change = Change::Put { body, references: Vec::new(), new_generation: false };
+    let tombstone = GroupTombstone { taken_by: Some(group.id.to_string()) };
 
-    Write { key: tombstone_key(unused), when: Precondition::Absent, change }
+    GroupTombstone::key(&unused.realm, &unused.id).put(Precondition::Absent, &tombstone)
 }
 
 /// Returns `name` in the letter case of a stored reference, if that contains it.
@@ -290,7 +310,7 @@ impl<'b> Binder<'b> {
         let key = holder(self.views, self.realm, kind, name)
             .or_else(|| self.former_targets.get(&(kind, folded.clone())).cloned())
             .or_else(|| self.without_holder(kind, &folded))
-            .unwrap_or_else(|| referenced(self.views, self.realm, kind, name));
+            .unwrap_or_else(|| to_store(self.views, self.realm, kind, name));
 
         // The letter case stays as it was written, so that writing the same meaning changes no document.
         let (original, number) = key.id.split_at(original_name(&key.id).len());
@@ -317,7 +337,8 @@ impl<'b> Binder<'b> {
         if has_had_other_holder(self.views, name, &target(self.views, self.realm, kind, name)) {
             return Some(DocumentKey::new(self.realm, kind, &nobody(name)));
         }
-        Some(DocumentKey::new(self.realm, kind, name)).filter(|first| is_deleted(self.views, first))
+        let first = renumbered(self.views, DocumentKey::new(self.realm, kind, name));
+        Some(first).filter(|first| is_deleted(self.views, first))
     }
 
     /// Adds the names that were written to the body of the document.

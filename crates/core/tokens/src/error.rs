@@ -487,6 +487,7 @@ impl From<Unavailable> for Error {
         tracing::debug!(%unavailable, "no decision");
         let error = match unavailable {
             Unavailable::DiskFull => Self::new(Code::TemporarilyUnavailable, "The disk of the server is nearly full"),
+            Unavailable::Closed => Self::new(Code::TemporarilyUnavailable, unavailable.to_string()),
             Unavailable::FormatLevel => Self::upgrading(),
             Unavailable::Memory(limit) => Self::new(Code::TemporarilyUnavailable, limit.to_string()),
             _ => Self::of(Code::TemporarilyUnavailable),

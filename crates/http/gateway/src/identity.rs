@@ -8,7 +8,7 @@ use actix_web::{
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use quorate_app::{
     app::AppState,
-    state::{agent_identity::client_subject, principal::user_key, references, views::DeclaredApi},
+    state::{agent_identity::subject_in_tokens, principal::user_key, references, views::DeclaredApi},
 };
 use quorate_policy::api::ForwardedGroups;
 use quorate_raft::{Kind, RealmPath};
@@ -45,7 +45,7 @@ pub(crate) fn allow(
     let owner = if metadata.is_user {
         Cow::Borrowed(metadata.owner)
     } else {
-        client_subject(app.views(), realm, metadata.owner)
+        subject_in_tokens(app.views(), realm, metadata.owner)
     };
     let subject = encoded(&owner);
     let actor = encoded(token.actor().unwrap_or_default());

@@ -12,7 +12,7 @@ use crate::{
     reassigned_names, warnings,
 };
 use quorate_app::{
-    app::{AppState, site::Finding},
+    app::{AppState, closed, site::Finding},
     identity::{
         mfa,
         workloads::{self, config::IssuerConfig},
@@ -26,6 +26,7 @@ use quorate_app::{
         administrative_clients::is_administrative,
         authentication::{CommonPasswords, MfaPolicy},
         master_key,
+        records::Unreadable,
     },
 };
 use quorate_authn::{
@@ -67,7 +68,8 @@ impl Resource for SecurityReview {
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         let mut findings = call.app.site().findings.clone();
         findings.extend(finalization::changes(call.app).await);
-        findings.extend(of_master_key(call.app));
+        findings.extend(of_closure(call.app));
+        findings.extend(of_master_key(call.app, master_key::rotation(call.app.views())?));
         findings.extend(of_stored_secrets(call.app).await);
         findings.extend(of_password_hashes(call.app).await);
         findings.extend(of_shared_addresses(call.app).await);
@@ -87,7 +89,7 @@ impl Resource for SecurityReview {
             findings.extend(teams::of_workloads(call.app, &realm));
             findings.extend(of_reassigned_names(call.app, &realm));
             findings.extend(of_scripted_journeys(call.app, &realm));
-            findings.extend(of_realm(call.app, &realm));
+            findings.extend(of_realm(call.app, &realm)?);
             actix_web::rt::task::yield_now().await;
         }
         Ok(Item::new("security-review", None, Object::from_iter([("findings".to_owned(), json!(findings))])))
@@ -103,10 +105,19 @@ fn naming(text: &str, names: impl Iterator<Item = impl ToString>) -> Option<Stri
     (!names.is_empty()).then(|| format!("{text}: {}.", names.join(", ")))
 }
 
+fn of_closure(app: &AppState) -> Option<Finding> {
+    closed::is_closed(app.views()).then(|| Finding {
+        setting: "cluster restore --closed",
+        realm: None,
+        risk: "The cluster is closed after a restore, and serves only administrators.".to_owned(),
+        fix: "Repeat the changes that removed access after the backup. Then run `quorate cluster open`.",
+    })
+}
+
 /// Returns the step at which a rotation of the master key stands.
-fn of_master_key(app: &AppState) -> Option<Finding> {
+fn of_master_key(app: &AppState, last: Option<master_key::StoredRotation>) -> Option<Finding> {
     let master = app.keys().master();
-    let last = master_key::rotation(app.views()).filter(|(_, rotation)| rotation.key_id == master.current_id());
+    let last = last.filter(|(_, rotation)| rotation.key_id == master.current_id());
     let (risk, fix) = if last.is_some_and(|(_, rotation)| !rotation.is_complete) {
         ("Some secrets are still encrypted with the former master key.", "Wait until the rotation is complete.")
     } else if master.next_id()? == master.current_id() {
@@ -315,7 +326,7 @@ fn of_scripted_journeys(app: &AppState, realm: &RealmPath) -> Option<Finding> {
     }
 }
 
-fn of_realm(app: &AppState, realm: &RealmPath) -> impl Iterator<Item = Finding> {
+fn of_realm(app: &AppState, realm: &RealmPath) -> Result<Vec<Finding>, Unreadable> {
     let when = |applies: bool, risk: &str| applies.then(|| risk.to_owned());
     let (security, is_top) = (AuthenticationSettings::of(app, realm).security, *realm == RealmPath::root());
     let (provider, clients) = (Provider::of(app, realm), app.rows(realm, Kind::OAuth2Client));
@@ -337,7 +348,7 @@ fn of_realm(app: &AppState, realm: &RealmPath) -> impl Iterator<Item = Finding> 
         let (client, _) = Client::of(app.views(), realm, &row.id, &row.entry);
         !client.openid.default_classes.is_empty() && client.openid.accepted_classes.is_empty()
     });
-    let secrets = variables::all(app, realm).into_iter();
+    let secrets = variables::all(app, realm)?.into_iter();
     let shared =
         secrets.filter(|(.., stored)| is_top && matches!(&**stored, Stored::Secret(secret) if secret.is_shared));
     let checks = [
@@ -429,7 +440,8 @@ fn of_realm(app: &AppState, realm: &RealmPath) -> impl Iterator<Item = Finding> 
             "Run `quorate esv share NAME false` for those that only the top-level realm needs.",
         ),
     ];
-    checks
+    let findings = checks
         .into_iter()
-        .filter_map(|(setting, risk, fix)| Some(Finding { setting, realm: Some(realm.to_string()), risk: risk?, fix }))
+        .filter_map(|(setting, risk, fix)| Some(Finding { setting, realm: Some(realm.to_string()), risk: risk?, fix }));
+    Ok(findings.collect())
 }

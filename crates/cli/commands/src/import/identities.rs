@@ -7,9 +7,9 @@ use crate::{
     transfer::{Item, Realm},
 };
 use quorate_app::state::{
-    applied::{LastApply, ObjectIds},
     groups::{MEMBERS, SUBGROUPS},
-    principal::{self, CHECK_DELETED, id_in_universal_id, original_name, pinned, user_id},
+    principal::{self, CHECK_DELETED, id_in_universal_id, original_name, pinned, user_id, without_series},
+    records::changes::{LastApply, ObjectIds},
 };
 use quorate_crest::{Object, reused_names::Holder};
 use quorate_raft::{DocumentKey, RealmPath};
@@ -32,13 +32,18 @@ pub fn id_in(body: &Object) -> Option<String> {
     id_in_universal_id(body.get(UNIVERSAL_ID)?.get(0)?.as_str()?)
 }
 
-/// Returns the `universalid` with which an exported user or group is created; `None` if its id is its name.
+/// Returns the `universalid` with which an exported user or group is created.
 pub fn chosen_universal_id(item: &Item) -> Option<Value> {
-    let id = item.identity.as_deref().filter(|id| *id != user_id(&item.id))?;
+    let id = item.identity.as_deref().filter(|_| is_principal(item))?;
     let kind = if item.kind.member == USER { quorate_raft::Kind::User } else { quorate_raft::Kind::Group };
     let realm = RealmPath::from(item.realm.as_str());
 
     Some(json!([principal::universal_id(&realm, &DocumentKey::new(&realm, kind, id))]))
+}
+
+/// Whether an exported user or group has an id that is not its name.
+pub fn has_other_id(item: &Item) -> bool {
+    item.identity.as_deref().is_some_and(|id| id != user_id(&item.id))
 }
 
 /// A user or group on the server.
@@ -89,7 +94,10 @@ fn is_deleted(session: &mut Session, item: &Item, id: &str) -> Result<bool, Unre
 /// Whether another user or group was created under the name by which a file addresses `holder`.
 fn is_successor(session: &mut Session, item: &Item, holder: &Found) -> Result<bool, Unreachable> {
     let name = user_id(&item.id);
-    if holder.id == name || original_name(&name) != name {
+
+    // After a restore, an id in the file may be that of a holder whom the server does not know.
+    let is_first = holder.id == name || (item.identity.is_none() && without_series(&holder.id) == name);
+    if is_first || original_name(&name) != name {
         return Ok(false);
     }
 

@@ -1,6 +1,6 @@
 //! Order of an import: referenced objects come first.
 
-use super::identities;
+use super::{dependencies::is_denial, identities};
 use crate::transfer::{Item, Kind, Realm, Shape, compare, frodo::path_of_realm};
 use quorate_app::state::{
     groups::{SUBGROUPS, nesting::MAX_DEPTH},
@@ -9,8 +9,8 @@ use quorate_app::state::{
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Sorts by kind; realms by depth, inner nodes before pages, inner journeys before those that use them, and
-/// subgroups before their groups.
+/// Sorts by kind; realms by depth, inner nodes before pages, inner journeys before those that use them,
+/// subgroups before their groups, and policies that deny before the others.
 pub fn ordered(mut items: Vec<Item>) -> Vec<Item> {
     let heights = heights(&items);
     items.sort_by_cached_key(|item| {
@@ -24,6 +24,7 @@ pub fn ordered(mut items: Vec<Item>) -> Vec<Item> {
                 path_of_realm(&Value::Object(item.body.clone())).map_or(0, |path| path.matches('/').count())
             }
             _ if item.kind.member == "userGroup" => heights.get(&group(item, &item.id)).copied().unwrap_or(0),
+            _ if item.kind.member == "policy" => usize::from(!is_denial(item)),
             _ => usize::from(item.subtype.as_deref() == Some("PageNode")),
         };
         (item.kind.order(), rank, item.realm.clone(), item.subtype.clone(), item.id.clone())
@@ -34,7 +35,7 @@ pub fn ordered(mut items: Vec<Item>) -> Vec<Item> {
 /// Moves users and groups before the clients if the id of one is not its name, or if a client names groups. Such a name
 /// would otherwise mean the group that had it first.
 fn principals_before_clients(items: Vec<Item>) -> Vec<Item> {
-    if items.iter().all(|item| identities::chosen_universal_id(item).is_none() && !names_groups(item)) {
+    if items.iter().all(|item| !identities::has_other_id(item) && !names_groups(item)) {
         return items;
     }
 

@@ -9,14 +9,15 @@
 use super::{
     identities::{self, Identities, UNIVERSAL_ID},
     journeys::Journeys,
+    restrictions::Restrictions,
 };
 use crate::{
     admin::{Expected, Reply, RetryTimer, Session, Unreachable},
     transfer::{
-        Item, Kind, Realm, Shape, SkippedObject,
+        Item, Kind, Realm, Shape,
         compare::{self, Described, Difference},
         declarations::{clients, groups, issuers},
-        frodo::{SHIPPED, path_of_realm},
+        frodo::path_of_realm,
         placeholders, references,
         report::{Entry, Verdict},
     },
@@ -54,8 +55,7 @@ pub struct Work {
     described: BTreeMap<(String, Option<String>), Rc<Described>>,
     /// Realms that exist or are in the files.
     realms: BTreeSet<Realm>,
-    /// Scripts in the files that are not imported, by realm and id.
-    gone: BTreeSet<(Realm, String)>,
+    restrictions: Restrictions,
     journeys: Journeys,
     identities: Identities,
     wrong_secrets: usize,
@@ -74,15 +74,13 @@ enum Plan {
 }
 
 impl Work {
-    /// Creates the initial state. `realms` exist or are in the files; `left` lists objects in the files that are not
-    /// imported.
-    pub fn new(session: Session, realms: BTreeSet<Realm>, left: &[SkippedObject]) -> Self {
-        let gone = left.iter().filter(|left| left.what == "script" && left.why != SHIPPED);
+    /// Creates the initial state. `realms` exist or are in the files.
+    pub fn new(session: Session, realms: BTreeSet<Realm>, restrictions: Restrictions) -> Self {
         Self {
             session,
             described: BTreeMap::new(),
             realms,
-            gone: gone.map(|left| (left.realm.clone(), left.id.clone())).collect(),
+            restrictions,
             journeys: Journeys::default(),
             identities: Identities::default(),
             wrong_secrets: 0,
@@ -98,13 +96,29 @@ impl Work {
     /// If the server does not respond for too long.
     pub fn persist(&mut self, item: &Item) -> Result<Entry, Unreachable> {
         (self.underway, self.former) = (None, Object::new());
+        if let Some(why) = self.restrictions.obstacle(item) {
+            return Ok(Entry::new(item, Verdict::Failed, [why]));
+        }
+
         let mut patience = RetryTimer::default();
         loop {
             match self.item(item.clone()) {
-                Ok(entry) => return Ok(entry),
+                Ok(entry) => {
+                    let has_realm = self.knows_realm(&item.realm);
+                    self.restrictions.record(item, has_realm && entry.verdict == Verdict::Failed);
+                    return Ok(entry);
+                }
                 Err(error) => patience.wait_after(error)?,
             }
         }
+    }
+
+    /// Leaves an object out.
+    ///
+    /// # Errors
+    /// If the server does not respond.
+    pub fn skip(&mut self, item: &Item) -> Result<(), Unreachable> {
+        self.restrictions.skip(&mut self.session, item)
     }
 
     /// Whether a realm exists or is in the files.
@@ -165,7 +179,6 @@ impl Work {
             }
             item.body = clients::completed(&item.body, reply.json.as_object().filter(|_| reply.is_ok()));
         }
-        self.without_scripts(&mut item)?;
         let (mut plan, mut notes) = self.plan(&item)?;
         // An apply also records an unchanged object, and the next one trusts that record.
         let takes_it = matches!(plan, Plan::Update) || self.session.compares_secrets();
@@ -354,28 +367,6 @@ impl Work {
         Ok(fits)
     }
 
-    /// Removes references to scripts that are not imported, unless they exist on the server.
-    fn without_scripts(&mut self, item: &mut Item) -> Result<(), Unreachable> {
-        if !matches!(item.kind.member, "service" | "application" | "agent" | "agentGroup") {
-            return Ok(());
-        }
-        let sections = item.body.iter_mut().filter_map(|(_, section)| section.as_object_mut()).flatten();
-        for (name, value) in sections {
-            let held = match value {
-                Value::Object(wrapped) => wrapped.get_mut("value"),
-                plain => Some(plain),
-            };
-            let Some(held) = held else { continue };
-            let Some(id) = held.as_str().map(str::to_owned) else { continue };
-            let place = (item.realm.clone(), id);
-            if self.gone.contains(&place) && !has_script(&mut self.session, &place.0, &place.1)? {
-                item.notes.push(format!("{name} named the script {}, which is not imported; it names none", place.1));
-                *held = json!("[Empty]");
-            }
-        }
-        Ok(())
-    }
-
     /// Writes an object. `Err` contains the reason why the server rejected it.
     fn write(&mut self, item: &Item, create: bool, notes: &mut Vec<String>) -> Result<Result<(), String>, Unreachable> {
         let mut body = item.body.clone();
@@ -434,7 +425,7 @@ impl Work {
                 return Ok(Err(reply.message()));
             }
             if reply.status == 400 && body.remove(UNIVERSAL_ID).is_some() {
-                notes.push(NEW_IDENTITY.to_owned());
+                notes.extend(identities::has_other_id(item).then(|| NEW_IDENTITY.to_owned()));
                 continue;
             }
             if create && reply.status == 404 && !by_post && item.kind.shape == Shape::Collection {
@@ -519,12 +510,6 @@ fn merges(kind: &Kind) -> bool {
 /// Returns the path of nodes of a type.
 fn node_path(realm: &str, of_type: &str) -> String {
     Kind::of_member("nodes").map_or_else(String::new, |kind| kind.collection(realm, Some(of_type)))
-}
-
-fn has_script(session: &mut Session, realm: &str, id: &str) -> Result<bool, Unreachable> {
-    let Some(kind) = Kind::of_member("script") else { return Ok(false) };
-    let path = format!("{}/{}", kind.collection(realm, None), percent::encode(id));
-    Ok(session.send("GET", &path, kind.version, None)?.is_ok())
 }
 
 /// Returns the reason why an object cannot be written, if it contains placeholders instead of real values.
@@ -697,7 +682,7 @@ mod tests {
         let admin = Admin { url: Some(url), password_file: Some(password.path().to_owned()), ..Admin::default() };
         let item = item("policy", None, "p", json!({"name": "p", "a": [1, 2]}));
         let session = Session::start(&admin).expect("a session");
-        let mut work = Work::new(session, BTreeSet::from(["/".to_owned()]), &[]);
+        let mut work = Work::new(session, BTreeSet::from(["/".to_owned()]), Restrictions::default());
         let entry = work.persist(&item).expect("an entry");
         assert_eq!((entry.verdict, entry.notes.len()), (Verdict::Created, 0), "{entry:?}");
         drop(work);

@@ -141,7 +141,7 @@ pub fn normalize(item: &mut Item) -> Result<(), InvalidField> {
     } else if item.is_short_group() {
         item.body = groups::content(&item.id, &item.body)?;
     } else if clients::is_short(item) {
-        item.body = clients::attributes(&item.body)?;
+        item.body = clients::attributes(&item.id, &item.body)?;
     } else if item.kind.member == "workloadIssuers" {
         issuers::convert(&mut item.body);
     }

@@ -7,11 +7,12 @@ use super::{AppState, Payer, Purpose, WriteError, put};
 use crate::state::{
     groups::{self, EVERYBODY, UPSTREAM, edit::GroupEdit},
     links,
+    principal::renumbered,
     sources::Source,
     user_profile::Document,
     views::{Object, Views, offload},
 };
-use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, Rejection, Write};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{
@@ -42,6 +43,12 @@ impl Goal {
     pub fn none() -> Self {
         Self::AtMost(Arc::new(|_: &Value| GroupIds::new()))
     }
+}
+
+/// Returns the ids that mapped groups have, which may have been created only after a restore.
+pub fn present_ids(views: &Views, realm: &RealmPath, mapped: &GroupIds) -> GroupIds {
+    let keys = mapped.iter().map(|id| DocumentKey::new(realm, Kind::Group, id));
+    keys.map(|key| renumbered(views, key).id.to_string()).collect()
 }
 
 /// Returns what each source has given to a user.
@@ -137,6 +144,9 @@ fn next_entry(views: &Views, key: &DocumentKey, source: &Source, goal: &Goal) ->
         Goal::Exactly(wanted) => (wanted.clone(), Some(wanted)),
         Goal::AtMost(allowed) => (allowed(entry.json()), None),
     };
+
+    let kept = present_ids(views, &key.realm, &kept);
+    let added = added.map(|_| &kept);
 
     let mut step = Step { views, user: key, source, given: former.clone().unwrap_or_default(), edits: Vec::new() };
     for group in former.iter().flat_map(|former| former.difference(&kept)) {

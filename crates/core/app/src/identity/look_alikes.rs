@@ -4,16 +4,13 @@
 //! originals of a new name are looked up: its form in Latin letters, and the variants of that.
 
 use super::names::{self, Named};
-use crate::{
-    app::put,
-    state::{
-        principal::{ADMINISTRATOR_ID, holder, reservation_key, user_id},
-        views::{Views, offload},
-    },
+use crate::state::{
+    principal::{ADMINISTRATOR_ID, holder, renumbered, user_id},
+    records::{Key, identities::LookReservation},
+    views::{Views, offload},
 };
 use quorate_base::text::spelling;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write, documents::SUBJECT_PREFIX};
-use serde_json::json;
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write};
 use std::sync::Arc;
 use unicode_security::skeleton;
 
@@ -53,9 +50,9 @@ fn variants(name: &str) -> Vec<String> {
     all
 }
 
-fn reservation(realm: &RealmPath, name: &str) -> DocumentKey {
+fn reservation(realm: &RealmPath, name: &str) -> Key<LookReservation> {
     let look: String = skeleton(&user_id(&spelling::compatible(name))).collect();
-    reservation_key(realm, &format!("{SUBJECT_PREFIX}look/"), &look)
+    LookReservation::key(realm, &look)
 }
 
 /// Whether a self-registration has reserved the look of `name`. Blocks on the disk.
@@ -72,13 +69,13 @@ pub async fn reserve(views: &Arc<Views>, user: &DocumentKey, name: &str) -> Opti
         let is_known = |id: &String| {
             let other = DocumentKey::new(&realm, Kind::User, id);
             id == ADMINISTRATOR_ID
-                || views.entry(&other).is_some()
+                || views.entry(&renumbered(&views, other.clone())).is_some()
                 || holder(&views, &realm, Kind::User, id).is_some()
                 || names::is_taken(&views, &realm, id, Named::User)
                 || names::is_reserved(&views, &other, false)
         };
         let is_free = views.entry(&key).is_none() && !variants.iter().any(is_known);
-        is_free.then(|| put(key, Precondition::Absent, &json!({}), Vec::new(), false))
+        is_free.then(|| key.put(Precondition::Absent, &LookReservation {}))
     })
     .await
 }

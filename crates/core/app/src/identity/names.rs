@@ -3,21 +3,20 @@
 //! Tokens identify their subject by the plain name, so a client named like a user could pass for that user, and vice
 //! versa. Clients and agents share one namespace.
 
-pub use crate::state::principal::{AGENT_KINDS, agent_tombstone_key, tombstone_key};
+pub use crate::state::principal::{AGENT_KINDS, tombstone_key};
 
-use crate::{
-    app::put,
-    state::{
-        cli_client,
-        owners::{self, OWNERS},
-        principal::{PrincipalId, is_spelling_of_agent, subject_key, user_id, user_key, was_agent},
-        user_profile::{self, Document},
-        views::Views,
+use crate::state::{
+    cli_client, owners,
+    principal::{PrincipalId, is_spelling_of_agent, original_name, renumbered, user_id, user_key, was_agent},
+    records::{
+        Unreadable,
+        identities::{AgentTombstone, FormerOwner, GroupTombstone, SubjectReservation, UserTombstone},
     },
+    user_profile::{self, Document},
+    views::Views,
 };
 use quorate_policy::api::Owner;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write, documents::Change};
-use serde_json::json;
 use std::borrow::Cow;
 
 /// Kinds of subjects that tokens identify by their plain name.
@@ -42,7 +41,7 @@ pub fn rivals(realm: &RealmPath, name: &str, wanted: Named) -> Vec<DocumentKey> 
             others.chain([DocumentKey::new(realm, Kind::User, &folded)]).collect()
         }
     };
-    rivals.push(subject_key(realm, name));
+    rivals.push(SubjectReservation::key(realm, name).untyped());
     rivals
 }
 
@@ -63,9 +62,9 @@ pub fn rivals_of_new_user(id: &PrincipalId) -> Vec<DocumentKey> {
     let mut rivals = rivals(realm, id.name(), Named::User);
 
     // The claim `sub` of a later holder is not the name.
-    if !id.is_first() {
-        rivals.retain(|rival| *rival != subject_key(realm, id.name()));
-        rivals.push(subject_key(realm, &id.key().id));
+    if !id.is_name() {
+        rivals.retain(|rival| *rival != *SubjectReservation::key(realm, id.name()));
+        rivals.push(SubjectReservation::key(realm, &id.key().id).untyped());
     }
     rivals
 }
@@ -77,31 +76,38 @@ pub fn conditions_of_new_user(id: &PrincipalId) -> Vec<Write> {
 
 /// Returns the write that accompanies the deletion of a group.
 pub fn group_tombstone(group: &DocumentKey) -> Write {
-    put(tombstone_key(group), Precondition::Any, &json!({}), Vec::new(), false)
+    GroupTombstone::key(&group.realm, &group.id).put(Precondition::Any, &GroupTombstone { taken_by: None })
 }
 
 /// Returns the write that accompanies the deletion of a user.
 pub fn tombstone(user: &DocumentKey, profile: &impl Document) -> Write {
-    let body = json!({ "thing": user_profile::THING_TYPE.stored(profile).is_some(), (user_profile::SUBJECT.name): user_profile::SUBJECT.get(profile) });
-    put(tombstone_key(user), Precondition::Any, &body, Vec::new(), false)
+    let thing = user_profile::THING_TYPE.stored(profile).is_some();
+    let subject = user_profile::SUBJECT.get(profile).map(str::to_owned);
+
+    UserTombstone::key(&user.realm, &user.id).put(Precondition::Any, &UserTombstone::User { thing, subject })
 }
 
 /// Returns the write that accompanies the deletion of a client or agent. These owners may use its name again.
 pub fn agent_tombstone(agent: &DocumentKey, owners: &[Owner]) -> Write {
-    let body = json!({OWNERS: Owner::list_to_json(owners)});
-    put(agent_tombstone_key(&agent.realm, &agent.id), Precondition::Any, &body, Vec::new(), false)
+    let owners = Some(owners.iter().cloned().map(FormerOwner).collect());
+
+    AgentTombstone::key(&agent.realm, &agent.id).put(Precondition::Any, &AgentTombstone { owners })
 }
 
 /// Returns the owners of the last client or agent that was deleted under this name; `None` if none was deleted. A team
 /// that has been deleted since is not among them, and so neither is a later one with its name.
 pub fn owners_of_deleted_agent(views: &Views, realm: &RealmPath, name: &str) -> Option<Vec<Owner>> {
     let is_deleted = was_agent(views, &DocumentKey::new(realm, Kind::User, &user_id(name)));
-    let tombstone = views.entry(&agent_tombstone_key(realm, name)).filter(|_| is_deleted)?;
+    let key = AgentTombstone::key(realm, name);
+    let tombstone = views.entry(&key).filter(|_| is_deleted)?;
 
     let is_from_before = |team: &Owner| {
         views.entry(&owners::key(realm, team)).is_some_and(|it| it.document.generation <= tombstone.document.revision)
     };
-    let mut owners = Owner::list_in(tombstone.json()).ok().flatten().unwrap_or_default();
+    // An unreadable tombstone lets no owner use the name.
+    let Ok(stored) = key.parse(&tombstone.document) else { return Some(Vec::new()) };
+
+    let mut owners: Vec<Owner> = stored.owners.into_iter().flatten().map(|former| former.0).collect();
     owners.retain(|owner| !owner.is_team() || is_from_before(owner));
 
     Some(owners)
@@ -110,10 +116,10 @@ pub fn owners_of_deleted_agent(views: &Views, realm: &RealmPath, name: &str) -> 
 /// Returns the write that closes the name of a new client or agent to self-registration in every letter case; `None` if
 /// the conditions of [`rivals`], or an earlier tombstone, already do that.
 pub fn reserve_spellings(views: &Views, agent: &DocumentKey) -> Option<Write> {
-    let key = agent_tombstone_key(&agent.realm, &agent.id);
+    let key = AgentTombstone::key(&agent.realm, &agent.id);
     let is_needed = user_id(&agent.id) != *agent.id && views.entry(&key).is_none();
 
-    is_needed.then(|| put(key, Precondition::Any, &json!({}), Vec::new(), false))
+    is_needed.then(|| key.put(Precondition::Any, &AgentTombstone { owners: None }))
 }
 
 /// Whether self-registration must reject a name, although an administrator could give it to a user. `user` is the key of
@@ -128,13 +134,20 @@ pub fn is_reserved(views: &Views, user: &DocumentKey, is_thing: bool) -> bool {
 /// Whether a deleted user, client or agent had a name. Applications may still know that party by it. A
 /// thing may register again under the name of a deleted thing.
 fn is_retired(views: &Views, user: &DocumentKey, is_thing: bool) -> bool {
-    views.entry(&tombstone_key(user)).is_some_and(|tombstone| !is_thing || tombstone.json()["thing"] != true)
-        || views.entry(&agent_tombstone_key(&user.realm, &user.id)).is_some()
+    let first_holder = renumbered(views, user.clone());
+
+    let is_of_user = match views.get(&UserTombstone::key(&user.realm, &first_holder.id)) {
+        Ok(None) => false,
+        Ok(Some(UserTombstone::User { thing: true, .. })) => !is_thing,
+        Ok(Some(_)) | Err(Unreadable) => true,
+    };
+
+    is_of_user || views.entry(&AgentTombstone::key(&user.realm, &user.id)).is_some()
 }
 
 /// Returns the conditions under which a name does not become [reserved](is_reserved) before a registration is stored.
 pub fn not_reserved(user: &DocumentKey, is_thing: bool) -> Vec<Write> {
-    let mut conditions = vec![absent(&agent_tombstone_key(&user.realm, &user.id))];
+    let mut conditions = vec![absent(&AgentTombstone::key(&user.realm, &user.id))];
     if !is_thing {
         conditions.push(absent(&tombstone_key(user)));
     }
@@ -146,11 +159,11 @@ pub fn reserve_subject(views: &Views, user: &DocumentKey, subject: &str) -> Opti
     if user_id(subject) == *user.id {
         return Some(Vec::new());
     }
-    let key = subject_key(&user.realm, subject);
-    if let Some(reserved) = views.entry(&key) {
-        return (reserved.json()["user"] == *user.id).then(Vec::new);
+    let key = SubjectReservation::key(&user.realm, subject);
+    if let Some(reserved) = views.get(&key).ok()? {
+        return matches!(reserved, SubjectReservation::User(id) if *id == *user.id).then(Vec::new);
     }
-    claim_subject(views, subject, put(key, Precondition::Absent, &json!({ "user": &*user.id }), Vec::new(), false))
+    claim_subject(views, subject, key.put(Precondition::Absent, &SubjectReservation::User(user.id.to_string())))
 }
 
 /// Returns the writes that reserve `subject` for a client's own tokens; `None` if it is the name or subject of another
@@ -158,26 +171,32 @@ pub fn reserve_subject(views: &Views, user: &DocumentKey, subject: &str) -> Opti
 ///
 /// The client's former subjects stay reserved: its tokens may still have them, and applications keep data under them.
 pub fn reserve_client_subject(views: &Views, client: &DocumentKey, subject: &str) -> Option<Vec<Write>> {
+    if original_name(subject) == &*client.id
+        && let Some(tombstone) =
+            views.get(&UserTombstone::key(&client.realm, &user_key(views, &client.realm, subject).id)).ok()?
+    {
+        return matches!(tombstone, UserTombstone::Client {}).then(Vec::new);
+    }
     if *subject == *client.id || is_subject_of_client(views, &client.realm, &client.id, subject) {
         return Some(Vec::new());
     }
 
-    let key = subject_key(&client.realm, subject);
-    let when = match views.entry(&key) {
-        None => Precondition::Absent,
-        Some(reserved) => {
-            match views.document(&client.realm, Kind::OAuth2Client, reserved.json()["client"].as_str()?) {
-                None => Precondition::Revision(reserved.document.revision),
-                Some(_) => return None,
-            }
-        }
-    };
-    claim_subject(views, subject, put(key, when, &json!({ "client": &*client.id }), Vec::new(), false))
+    let key = SubjectReservation::key(&client.realm, subject);
+    let (reserved, when) = views.get_for_update(&key).ok()?;
+    match reserved {
+        None => {}
+        Some(SubjectReservation::Client(id)) if views.document(&client.realm, Kind::OAuth2Client, &id).is_none() => {}
+        Some(_) => return None,
+    }
+
+    claim_subject(views, subject, key.put(when, &SubjectReservation::Client(client.id.to_string())))
 }
 
 /// Whether `subject` is reserved for the client with this id.
 pub fn is_subject_of_client(views: &Views, realm: &RealmPath, id: &str, subject: &str) -> bool {
-    views.entry(&subject_key(realm, subject)).is_some_and(|reserved| reserved.json()["client"] == id)
+    let Ok(Some(reserved)) = views.cached(&SubjectReservation::key(realm, subject)) else { return false };
+
+    matches!(&*reserved, SubjectReservation::Client(client) if client == id)
 }
 
 /// Returns a reservation with its conditions; `None` if the subject is a name.
@@ -196,13 +215,30 @@ fn claim_subject(views: &Views, subject: &str, reservation: Write) -> Option<Vec
 /// Returns the claim `sub` of the user whose spelled id is `name`. A deleted user keeps it, for logout tokens and events.
 pub fn subject<'n>(views: &Views, realm: &RealmPath, name: &'n str) -> Cow<'n, str> {
     let key = user_key(views, realm, name);
-    let entry = views.entry(&key).or_else(|| views.entry(&tombstone_key(&key)));
-    let own = entry.as_ref().and_then(|entry| user_profile::SUBJECT.get(entry.json()));
-    own.map_or(Cow::Borrowed(name), |subject| Cow::Owned(subject.to_owned()))
+    let own = match views.entry(&key) {
+        Some(user) => user_profile::SUBJECT.get(user.json()).map(str::to_owned),
+        None => subject_of_deleted(views, &key),
+    };
+
+    own.map_or(Cow::Borrowed(name), Cow::Owned)
+}
+
+fn subject_of_deleted(views: &Views, user: &DocumentKey) -> Option<String> {
+    let tombstone = views.cached(&UserTombstone::key(&user.realm, &user.id)).ok()??;
+
+    match &*tombstone {
+        UserTombstone::User { subject, .. } => subject.clone(),
+        UserTombstone::Client {} => None,
+    }
 }
 
 /// Returns the id of the user whose claim `sub` is `subject`.
 pub fn of_subject(views: &Views, realm: &RealmPath, subject: &str) -> String {
-    let reserved = views.entry(&subject_key(realm, subject));
-    reserved.as_ref().and_then(|entry| entry.json()["user"].as_str()).unwrap_or(subject).to_owned()
+    // No user has a reserved subject as its id, so an unreadable reservation leads to nobody.
+    let reserved = views.cached(&SubjectReservation::key(realm, subject)).ok().flatten();
+
+    match reserved.as_deref() {
+        Some(SubjectReservation::User(id)) => id.clone(),
+        _ => subject.to_owned(),
+    }
 }

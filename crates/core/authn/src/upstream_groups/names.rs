@@ -3,8 +3,8 @@
 
 use super::{SETTING, split};
 use quorate_app::state::{
-    principal::{is_deleted, pinned, reference_to, referenced, user_id},
-    references::nobody,
+    principal::{is_deleted, pinned, reference_to, renumbered, user_id},
+    references::{nobody, to_store},
     views::{Object, Views},
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath};
@@ -35,7 +35,7 @@ pub fn to_stored(views: &Views, realm: &RealmPath, settings: &mut Object) -> Res
     let mut result = Ok(());
 
     replace_groups(settings, |name| {
-        let id = referenced(views, realm, Kind::Group, name).id;
+        let id = to_store(views, realm, Kind::Group, name).id;
         if id.contains('=') {
             result = Err(UnmappableGroup(name.to_owned()));
         }
@@ -47,7 +47,7 @@ pub fn to_stored(views: &Views, realm: &RealmPath, settings: &mut Object) -> Res
 /// Replaces the ids in stored settings by names, which [`to_stored`] turns into the same ids.
 pub fn to_shown(views: &Views, realm: &RealmPath, settings: &mut Object) {
     replace_groups(settings, |id| {
-        let group = DocumentKey::new(realm, Kind::Group, &user_id(id));
+        let group = renumbered(views, DocumentKey::new(realm, Kind::Group, &user_id(id)));
         if is_deleted(views, &group) {
             return nobody(&group.id);
         }

@@ -6,7 +6,7 @@ use quorate_app::{
     app::AppState,
     state::{
         groups::EVERYBODY,
-        principal::{name_of, reference_to, user_named},
+        principal::{name_of, reference_to, renumbered, user_named},
         providers::StoredProvider,
         views::{Object, Views},
     },
@@ -78,8 +78,8 @@ impl MappingReport {
         values: &[String],
         is_same: impl Fn(&str, &str) -> bool,
     ) -> Self {
-        let key = |id: &str| DocumentKey::new(realm, Kind::Group, id);
-        let exists = |id: &str| id != EVERYBODY && views.group(realm, id).is_some();
+        let key = |id: &str| renumbered(views, DocumentKey::new(realm, Kind::Group, id));
+        let exists = |id: &str| id != EVERYBODY && views.group(realm, &key(id).id).is_some();
 
         let mapped = |value: &String| {
             let ids = mappings.apply(|upstream| is_same(upstream, value));

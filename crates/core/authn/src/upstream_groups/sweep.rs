@@ -12,7 +12,7 @@ use crate::{
 use quorate_app::{
     app::{
         AppState, Purpose, WriteError, pace,
-        upstream_groups::{Goal, ended_sources},
+        upstream_groups::{Goal, ended_sources, present_ids},
     },
     guards::Writer,
     maintenance::users::Search,
@@ -145,7 +145,8 @@ impl Rules {
             _ => false,
         };
 
-        has_ended || !given.is_subset(&self.allowed(user, source, views.now()))
+        let allowed = present_ids(views, realm, &self.allowed(user, source, views.now()));
+        has_ended || !given.is_subset(&allowed)
     }
 
     /// Returns the groups that a user may keep from a source.

@@ -1,14 +1,19 @@
 //! Identities of users and groups (ADR 67).
 //!
 //! The id of a document is its identity, and is never reused. The first holder of a name has the name as its id. Later
-//! holders have the name followed by their number: `sam~~2`.
+//! holders have the name followed by their number: `sam~~2`. A restored cluster adds the beginning of its
+//! [series](Restores) to each number.
 
-use super::syntax::{NewName, joined, reservation_key, split, unescaped, user_id};
-use crate::views::Views;
-use quorate_raft::{
-    DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Write,
-    documents::{Change, DELETED_USER_PREFIX, SUBJECT_PREFIX},
+use super::syntax::{NewName, joined, original_name, series_and_ordinal, split, unescaped, user_id};
+use crate::{
+    records::{
+        Unreadable,
+        cluster::Restores,
+        identities::{AgentTombstone, GroupTombstone, NameReservation, SubjectReservation, UserTombstone},
+    },
+    views::Views,
 };
+use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Write, documents::Change};
 
 /// Identity for a user or group that does not exist yet.
 #[derive(Clone, Debug)]
@@ -67,8 +72,8 @@ impl PrincipalId {
             return Some(chosen);
         }
 
-        // An empty tombstone reserves the subject of a client.
-        let was_user = views.entry(&tombstone).is_some_and(|entry| entry.json() != &serde_json::json!({}));
+        let former = views.get(&UserTombstone::key(realm, &chosen.key.id));
+        let was_user = kind == Kind::User && matches!(former, Ok(Some(UserTombstone::User { .. })));
         (is_same_user && was_user && views.entry(&chosen.key).is_none()).then_some(chosen)
     }
 
@@ -78,9 +83,9 @@ impl PrincipalId {
         // Every other way to get a name writes its reservation.
         let mut conditions = Vec::new();
         if kind == Kind::User && number == 1 && views.format_level() >= FormatLevel::L6 {
-            let reservation = name_reservation(realm, name.as_str());
+            let reservation = NameReservation::key(realm, name.as_str());
             let revision = views.entry(&reservation).map(|entry| entry.document.revision);
-            conditions.push(keep(reservation, revision.map_or(Precondition::Absent, Precondition::Revision)));
+            conditions.push(reservation.require(revision.map_or(Precondition::Absent, Precondition::Revision)));
         }
 
         Self { key, name: name.as_str().to_owned(), spelled: joined(name.as_str(), number), conditions }
@@ -101,9 +106,15 @@ impl PrincipalId {
         self.spelled.clone()
     }
 
-    /// Whether this is the first holder of the name, whose id is that name.
-    pub fn is_first(&self) -> bool {
+    /// Whether the id is the name.
+    pub fn is_name(&self) -> bool {
         self.spelled == self.name
+    }
+
+    /// Whether the cluster knows of no earlier identity that was created under the name.
+    pub fn is_first(&self) -> bool {
+        let (_, ordinal) = series_and_ordinal(&self.spelled);
+        ordinal == 1
     }
 
     /// Returns the conditions for the log entry that creates the document.
@@ -131,12 +142,48 @@ fn holder_key(first: &DocumentKey, number: u64) -> DocumentKey {
     DocumentKey::new(&first.realm, first.kind, &joined(&first.id, number))
 }
 
-/// Returns the number of a name's next holder. The number of reads is logarithmic in that of the earlier holders.
-fn next_number(views: &Views, first: &DocumentKey) -> u64 {
-    let is_used = |number: u64| is_used(views, &holder_key(first, number));
+/// Returns the keys that one holder of a name can have: one in each series.
+pub(super) fn keys_of_holder(
+    restores: &Restores,
+    first: &DocumentKey,
+    ordinal: u64,
+) -> impl Iterator<Item = DocumentKey> {
+    restores.all_series().map(move |series| holder_key(first, series.saturating_add(ordinal)))
+}
 
+/// Returns the key that a name's holder has got, or will get, instead of `key` because of a restore. That is `key` itself
+/// if an identity has had it. Use it for stored rules that wait for a holder, and never for an id from outside, which may
+/// be that of an identity that the restore has lost.
+pub fn renumbered(views: &Views, key: DocumentKey) -> DocumentKey {
+    let Some(restores) = Restores::of(views) else { return key };
+
+    let (series, ordinal) = series_and_ordinal(&key.id);
+    if ordinal == 0 || restores.all_series().all(|known| known != series) || is_used(views, &key) {
+        return key;
+    }
+
+    let first = DocumentKey::new(&key.realm, key.kind, original_name(&key.id));
+    let used = keys_of_holder(&restores, &first, ordinal).find(|key| is_used(views, key));
+
+    used.unwrap_or_else(|| holder_key(&first, restores.current_series().saturating_add(ordinal)))
+}
+
+/// Returns the number of a name's next holder.
+fn next_number(views: &Views, first: &DocumentKey) -> u64 {
     // Nodes of release 0.4 take every id for a name.
-    if views.format_level() < FormatLevel::L6 || !is_used(1) {
+    if views.format_level() < FormatLevel::L6 {
+        return 1;
+    }
+
+    let restores = Restores::of(views).unwrap_or_default();
+    let ordinal = next_ordinal(|ordinal| keys_of_holder(&restores, first, ordinal).any(|key| is_used(views, &key)));
+
+    restores.current_series().saturating_add(ordinal)
+}
+
+/// Returns a free ordinal. The number of calls is logarithmic in that of the used ones.
+fn next_ordinal(is_used: impl Fn(u64) -> bool) -> u64 {
+    if !is_used(1) {
         return 1;
     }
 
@@ -166,7 +213,7 @@ fn is_used(views: &Views, key: &DocumentKey) -> bool {
         Kind::Group => views.group(&key.realm, &key.id).is_some() || exists(&tombstone_key(key)),
         _ => {
             // A name that is another user's subject is rejected instead.
-            let is_subject = || split(&key.id).is_some() && exists(&subject_key(&key.realm, &key.id));
+            let is_subject = || split(&key.id).is_some() && exists(&SubjectReservation::key(&key.realm, &key.id));
 
             exists(key) || exists(&tombstone_key(key)) || is_subject() || was_agent(views, key)
         }
@@ -175,10 +222,12 @@ fn is_used(views: &Views, key: &DocumentKey) -> bool {
 
 /// Whether a deleted client or agent had a user's id as its name.
 pub fn was_agent(views: &Views, user: &DocumentKey) -> bool {
-    let Some(tombstone) = views.entry(&agent_tombstone_key(&user.realm, &user.id)) else { return false };
-
-    // An empty one may only reserve the spellings of an existing agent's name.
-    tombstone.json() != &serde_json::json!({}) || !is_spelling_of_agent(views, user)
+    match views.cached(&AgentTombstone::key(&user.realm, &user.id)) {
+        Ok(None) => false,
+        // One without owners may only reserve the spellings of an existing agent's name.
+        Ok(Some(tombstone)) => tombstone.owners.is_some() || !is_spelling_of_agent(views, user),
+        Err(Unreadable) => true,
+    }
 }
 
 /// Document kinds whose ids are names of clients and agents. They share one namespace per realm.
@@ -195,27 +244,7 @@ pub fn is_spelling_of_agent(views: &Views, user: &DocumentKey) -> bool {
 /// Returns the key of the document that records the deletion of a user or group.
 pub fn tombstone_key(key: &DocumentKey) -> DocumentKey {
     match key.kind {
-        Kind::Group => reservation_key(&key.realm, &format!("{DELETED_USER_PREFIX}group/"), &key.id),
-        _ => reservation_key(&key.realm, DELETED_USER_PREFIX, &key.id),
+        Kind::Group => GroupTombstone::key(&key.realm, &key.id).untyped(),
+        _ => UserTombstone::key(&key.realm, &key.id).untyped(),
     }
-}
-
-/// Returns the key of the document that records the deletion of a client or agent.
-pub fn agent_tombstone_key(realm: &RealmPath, name: &str) -> DocumentKey {
-    reservation_key(realm, &format!("{DELETED_USER_PREFIX}agent/"), name)
-}
-
-/// Returns the key of the document that reserves a value of the claim `sub`.
-pub fn subject_key(realm: &RealmPath, subject: &str) -> DocumentKey {
-    reservation_key(realm, SUBJECT_PREFIX, subject)
-}
-
-/// Returns the key of the document that a user writes to get a name in another way than as its first holder.
-pub fn name_reservation(realm: &RealmPath, name: &str) -> DocumentKey {
-    reservation_key(realm, &format!("{SUBJECT_PREFIX}name/"), name)
-}
-
-/// Returns the key of the document that records who has given up a name that is not in their id.
-pub fn former_name_key(realm: &RealmPath, name: &str) -> DocumentKey {
-    reservation_key(realm, &format!("{DELETED_USER_PREFIX}name/"), name)
 }

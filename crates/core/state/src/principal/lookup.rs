@@ -1,13 +1,16 @@
 //! From the present name of a user or group to its identity, and back (ADR 67).
 
 use super::{
-    id::{next_key, tombstone_key},
+    id::{keys_of_holder, next_key, renumbered, tombstone_key},
     syntax::{
         NewName, PRESENT_NAME, named_user, original_name, pinned, recorded_name, universal_id, unpinned, user_dn,
         user_id,
     },
 };
-use crate::views::{Object, Views, offload};
+use crate::{
+    records::cluster::Restores,
+    views::{Object, Views, offload},
+};
 use quorate_base::text::spelling;
 use quorate_raft::{DocumentKey, FormatLevel, Kind, RealmPath};
 use std::sync::Arc;
@@ -151,7 +154,8 @@ pub fn referenced(views: &Views, realm: &RealmPath, kind: Kind, text: &str) -> D
     }
 
     let first = DocumentKey::new(realm, kind, &user_id(text));
-    if exists(views, &first) { first } else { next_key(views, &first) }
+    let first_holder = renumbered(views, first.clone());
+    if exists(views, &first_holder) { first_holder } else { next_key(views, &first) }
 }
 
 /// Returns the text by which a rule or setting shows a user or group. [`referenced`] leads from it to the same identity.
@@ -170,10 +174,16 @@ impl Views {
         }
 
         let stored = self.stored.clone();
+        let restores = Restores::of(self).unwrap_or_default();
         let first = DocumentKey::new(realm, Kind::User, &user_id(name));
         Box::pin(offload(move || match stored.current().users_with(&first.realm, PRESENT_NAME, &first.id).next() {
             Some(id) => stored.load_blocking(&DocumentKey { id, ..first }),
-            None => stored.load_blocking(&tombstone_key(&first)),
+            None => {
+                for key in keys_of_holder(&restores, &first, 1) {
+                    stored.load_blocking(&key);
+                    stored.load_blocking(&tombstone_key(&key));
+                }
+            }
         }))
         .await;
     }

@@ -2,8 +2,7 @@
 //! reads the state.
 
 use crate::user_profile::{Document, USERNAME};
-use quorate_base::text::{hex, invisible};
-use quorate_crypto::secrets::sha256;
+use quorate_base::text::invisible;
 use quorate_raft::{
     DocumentKey, Kind, RealmPath,
     documents::{DELETED_USER_PREFIX, SUBJECT_PREFIX},
@@ -13,6 +12,12 @@ use serde_json::Value;
 
 /// Separator of the name and the number in an id.
 const SEPARATOR: &str = "~~";
+
+/// Amount of numbers in the series of a restore. Each series begins at a multiple of it.
+pub(crate) const SERIES_LENGTH: u64 = 1_000_000;
+
+/// Lowest beginning of such a series. All their numbers have as many digits.
+pub(crate) const LOWEST_SERIES: u64 = 100_000_000 * SERIES_LENGTH;
 
 /// User name of the administrator in the top-level realm.
 pub const ADMINISTRATOR: &str = "amAdmin";
@@ -63,6 +68,20 @@ pub(super) fn split(text: &str) -> Option<(&str, u64)> {
     let is_number = digits.bytes().all(|byte| byte.is_ascii_digit());
 
     Some((name, digits.parse().ok().filter(|_| is_number)?))
+}
+
+/// Returns the beginning of the series of an id's number, and the position of the id among the holders of its name.
+pub(super) fn series_and_ordinal(id: &str) -> (u64, u64) {
+    let number = split(id).map_or(1, |(_, number)| number);
+    let ordinal = if number < LOWEST_SERIES { number } else { number % SERIES_LENGTH };
+
+    (number - ordinal, ordinal)
+}
+
+/// Returns the id that the same holder of a name has in a cluster that was never restored.
+pub fn without_series(id: &str) -> String {
+    let (_, ordinal) = series_and_ordinal(id);
+    joined(original_name(id), ordinal)
 }
 
 /// Returns the id that `text` pins, if it has the form `NAME~~NUMBER`. The first holder of a name is `NAME~~1`.
@@ -153,12 +172,6 @@ pub fn escaped(value: &str) -> String {
         spelled.push(c);
     }
     spelled
-}
-
-/// Returns the key of the document that reserves a name, in any letter case.
-pub fn reservation_key(realm: &RealmPath, prefix: &str, name: &str) -> DocumentKey {
-    let digest = hex::encode(&sha256(user_id(name).as_bytes()));
-    DocumentKey::new(realm, Kind::Settings, &format!("{prefix}{digest}"))
 }
 
 /// Whether a document only reserves a name, a subject or an email address.

@@ -35,7 +35,7 @@ use quorate_app::{
         leased::{Basis, Leased},
     },
     identity::names,
-    state::{agent_identity::client_subject, principal::name_of_user},
+    state::{agent_identity::subject_in_tokens, principal::name_of_user},
 };
 use quorate_crypto::secrets;
 use quorate_raft::{RealmPath, grant_sets::refresh::StoredRefresh};
@@ -237,7 +237,7 @@ pub fn of_access_token<'t>(app: &AppState, provider: &Provider, token: &'t Activ
             _ if facts.is_user => names::subject(app.views(), &RealmPath::from(facts.realm), facts.owner),
             // The client may have a `serviceAccountSubject`.
             ActiveToken::ClientBased(claims) => (&*claims.sub).into(),
-            ActiveToken::Opaque(..) => client_subject(app.views(), &RealmPath::from(facts.realm), facts.owner),
+            ActiveToken::Opaque(..) => subject_in_tokens(app.views(), &RealmPath::from(facts.realm), facts.owner),
         },
         iss: facts.issuer,
         subname: provider.subname.then_some(facts.owner),

@@ -2,7 +2,10 @@
 
 use quorate_app::{
     app::AppState,
-    state::{agent_identity::client_subject, principal::user_id},
+    state::{
+        agent_identity::client_subject,
+        principal::{original_name, user_id, without_series},
+    },
 };
 use quorate_raft::{Kind, RealmPath};
 
@@ -35,7 +38,9 @@ impl<'a> Actor<'a> {
     /// means the client if the realm has one, because the name of a user may differ from it in letter case alone.
     pub fn has_name(&self, name: &str) -> bool {
         let unwrapped = |start: &str| name.strip_prefix(start).and_then(|name| name.strip_suffix(')'));
-        let is_own = |name: &str| user_id(name) == user_id(self.name);
+        let id = user_id(self.name);
+        let is_first_holder_of = |name: &str| original_name(name) == name && user_id(name) == without_series(&id);
+        let is_own = |name: &str| user_id(name) == id || is_first_holder_of(name);
         match (unwrapped("(usr!"), unwrapped("(age!")) {
             (Some(user), _) => self.is_user && is_own(user),
             (_, Some(client)) => !self.is_user && client == self.name,

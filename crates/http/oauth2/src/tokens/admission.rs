@@ -6,6 +6,7 @@
 //! | 8705 §3, 9449 §5; AM | tokens bound to a certificate or key            | [`Binding`]             |
 
 use crate::{client_auth::authenticated::AuthenticatedClient, request::Request, tokens::binding::Binding};
+use quorate_app::app::closed;
 use quorate_tokens::{
     confirmation::Confirmation,
     error::{Code, Error, Result},
@@ -52,6 +53,8 @@ impl<'r> TokenRequest<'r> {
         grant_type: GrantType,
         scope: Option<&str>,
     ) -> Result<Self> {
+        closed::check_client(request.app.views(), &request.realm, client.id.as_str())?;
+
         let provider = Provider::of(request.app, &request.realm);
         check_grant_type(&provider, &client.client, grant_type, scope)?;
         let settings = provider.settings(&client.client);

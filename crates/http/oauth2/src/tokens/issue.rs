@@ -17,7 +17,7 @@ use crate::{
 use quorate_app::{
     app::{self, AppState, Payer},
     identity::{issuers::RealmIssuers, names},
-    state::agent_identity::client_subject,
+    state::agent_identity::subject_in_tokens,
 };
 use quorate_base::telemetry::rate::ISSUED_TOKENS;
 use quorate_crypto::{
@@ -372,7 +372,7 @@ impl Grant<'_> {
         let sub = match (&self.owner, own_subject) {
             (Owner::User(..), _) => names::subject(self.app.views(), self.realm, name),
             (Owner::Client, Some(subject)) => subject.into(),
-            (Owner::Client | Owner::OtherClient(_), _) => client_subject(self.app.views(), self.realm, name),
+            (Owner::Client | Owner::OtherClient(_), _) => subject_in_tokens(self.app.views(), self.realm, name),
         };
         AccessClaims {
             subname: (self.provider.subname || sub != name).then(|| name.into()),

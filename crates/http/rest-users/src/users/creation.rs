@@ -14,6 +14,7 @@ use quorate_app::{
         principal::{
             NewName, PrincipalId, holder, id_in_universal_id, is_reservation, universal_id, user_id, user_name,
         },
+        records::cluster::Restores,
         sources::Source,
         user_profile::{self, SUBJECT, USERNAME},
     },
@@ -65,10 +66,17 @@ fn chosen_identity(call: &Call<'_>, name: NewName<'_>, content: &Object, subject
     call.administrator().ok()?;
     let views = call.app.views();
     let requested = content.get(UNIVERSAL_ID).and_then(text)?;
-    let id = id_in_universal_id(requested).filter(|id| *id != user_id(name.as_str()))?;
+    let id = id_in_universal_id(requested)?;
+
+    // Unless the cluster is restored, a user gets its name as its id without asking.
+    let is_name = id == user_id(name.as_str());
+    if is_name && Restores::of(views).is_none() {
+        return None;
+    }
 
     let is_same_user = subject.is_some_and(|it| user_id(it) == user_id(&names::subject(views, call.realm, &id)));
     let spelled = subject.filter(|subject| user_id(subject) == id).unwrap_or(&id);
+    let spelled = if is_name { name.as_str() } else { spelled };
     let chosen = PrincipalId::chosen(views, call.realm, Kind::User, name, spelled, is_same_user)?;
 
     (universal_id(call.realm, chosen.key()) == requested).then_some(chosen)

@@ -30,7 +30,7 @@ use quorate_app::{
         attributes::{self, unverified::UNVERIFIED_ATTRIBUTES},
         credentials::{self, IMPORTED_PASSWORD},
         email::{self, Writer},
-        principal::{original_name, user_id, user_key, user_name, user_named},
+        principal::{original_name, renumbered, user_id, user_key, user_name, user_named},
         sources::{Source, blocks},
         user_profile::{STATUS, SUBJECT, Status, USERNAME},
     },
@@ -154,7 +154,8 @@ impl Request<'_> {
         let views = self.call.app.views();
         let id = subject
             .map_or_else(|| item.name().to_owned(), |subject| names::of_subject(views, self.call.realm, subject));
-        load(self.call, user_key(views, self.call.realm, &id)).await.filter(is_of_item).or(named)
+        let key = renumbered(views, user_key(views, self.call.realm, &id));
+        load(self.call, key).await.filter(is_of_item).or(named)
     }
 
     /// Checks that the item may change this user, and returns what the last import had.
@@ -176,7 +177,7 @@ impl Request<'_> {
     async fn create(&self, mut item: Item, options: Options) -> Result<Planned, Error> {
         let call = self.call;
         let views = call.app.views();
-        let first_holder = user_key(views, call.realm, item.name());
+        let first_holder = renumbered(views, user_key(views, call.realm, item.name()));
         let tombstone = names::tombstone_key(&first_holder);
         views.stored.load(&tombstone).await;
 
@@ -188,7 +189,7 @@ impl Request<'_> {
         }
 
         let needs_rules =
-            self.lacks_login_rules && login_rules::exist(call) && STATUS.get(&item.attributes) == Status::Active;
+            self.lacks_login_rules && login_rules::exist(call)? && STATUS.get(&item.attributes) == Status::Active;
         if needs_rules {
             STATUS.set(&mut item.attributes, Status::Inactive);
             item.reasons.add(NEEDS_RULES);

@@ -17,7 +17,7 @@ use quorate_app::{
         names::{self, Named},
     },
     state::{
-        agent_identity::{IDENTITY, NewIdentity},
+        agent_identity::{IDENTITY, NewIdentity, stated_subject},
         holds::{HELD, adds_removal},
         inheritance::{self, INHERITED},
         owners::{self, Memberships, OWNERS},
@@ -461,8 +461,8 @@ impl Agents {
 
 /// Returns the writes that reserve a client's `serviceAccountSubject`, so that no user can get the same claim `sub`.
 fn subject_reservation(call: &Call<'_>, client: &DocumentKey, body: &Value) -> Result<Vec<Write>, Error> {
-    let subject = value(body, ("coreOpenIDClientConfig", "serviceAccountSubject")).and_then(Value::as_str);
-    let Some(subject) = subject.filter(|subject| !subject.is_empty()) else { return Ok(Vec::new()) };
+    let is_own = |subject: &str| body[IDENTITY]["subject"] == subject;
+    let Some(subject) = stated_subject(body).filter(|subject| !is_own(subject)) else { return Ok(Vec::new()) };
     if !is_name(subject) {
         return Err(Error::invalid_value("Service Account Subject"));
     }

@@ -2,14 +2,14 @@
 
 use super::{InvalidField, invalid};
 use crate::transfer::{Item, compare, variables::is_variable};
-use quorate_app::state::owners::OWNERS;
+use quorate_app::state::{owners::OWNERS, principal::original_name};
 use quorate_crest::Object;
 use quorate_policy::api::{Owner, WORKLOADS, WorkloadSelector, boolean_in_file};
 use serde_json::{Value, json};
 
 /// Fields of the short form.
-pub const FIELDS: [&str; 8] =
-    ["secret", "public", "grantTypes", "redirectUris", "origins", "scopes", OWNERS, WORKLOADS];
+pub const FIELDS: [&str; 9] =
+    ["secret", "public", "grantTypes", "redirectUris", "origins", "scopes", OWNERS, WORKLOADS, "subject"];
 
 const CORE: &str = "coreOAuth2ClientConfig";
 const ADVANCED: &str = "advancedOAuth2ClientConfig";
@@ -21,7 +21,7 @@ pub fn is_short(item: &Item) -> bool {
 }
 
 /// Converts the fields of the short form to the attributes that they set.
-pub(super) fn attributes(fields: &Object) -> Result<Object, InvalidField> {
+pub(super) fn attributes(id: &str, fields: &Object) -> Result<Object, InvalidField> {
     if let Some(unknown) = fields.keys().find(|name| !FIELDS.contains(&name.as_str())) {
         return invalid(unknown, format!("unknown field; use one of {}", FIELDS.join(", ")));
     }
@@ -52,6 +52,15 @@ pub(super) fn attributes(fields: &Object) -> Result<Object, InvalidField> {
         }
         set(&mut body, section, attribute, texts.into());
     }
+    if let Some(subject) = fields.get("subject") {
+        if subject.as_str().is_none_or(|subject| original_name(subject) != id) {
+            return invalid(
+                "subject",
+                format!("must be that of an earlier client with this ID, such as {id} or {id}~~2"),
+            );
+        }
+        set(&mut body, "coreOpenIDClientConfig", "serviceAccountSubject", subject.clone());
+    }
     match Owner::list_in(&Value::Object(fields.clone())) {
         Ok(owners) => body.extend(owners.map(|owners| (OWNERS.to_owned(), Owner::list_to_json(&owners)))),
         Err(error) => return invalid(&error.field, error.problem),
@@ -71,12 +80,19 @@ fn secret(value: &Value) -> Result<&str, InvalidField> {
         Some(text) if !text.contains("&{") && is_variable(text) => {
             invalid("secret", format!("looks like a variable of another tool, which is not expanded; {REFERENCE}"))
         }
-        Some(text) if text.ends_with('\n') => {
-            invalid("secret", "ends with a line break; write it on one line, or begin the block with `|-`")
-        }
         Some(text) if !text.is_empty() => Ok(text),
         _ => invalid("secret", format!("must be a text that is not empty; put it in quotes, or {REFERENCE}")),
     }
+}
+
+/// Returns the error for a secret that ends with a line break in the file itself, before references are resolved.
+pub fn secret_with_line_break(item: &Item) -> Option<String> {
+    const PROBLEM: &str = "ends with a line break; write it on one line, or begin the block with `|-`";
+
+    let origin = item.origin.as_ref().filter(|_| is_short(item))?;
+    let secret = item.body.get("secret")?.as_str()?;
+
+    secret.ends_with('\n').then(|| format!("{}: {item}: secret: {PROBLEM}", origin.of("secret")))
 }
 
 /// Reads a list of texts. A key without a value is an empty list.
@@ -146,7 +162,7 @@ mod tests {
     use super::*;
 
     fn client(fields: Value, existing: Option<Value>) -> Value {
-        let declared = attributes(fields.as_object().expect("an object")).expect("valid");
+        let declared = attributes("orders", fields.as_object().expect("an object")).expect("valid");
         completed(&declared, existing.as_ref().and_then(Value::as_object)).into()
     }
 

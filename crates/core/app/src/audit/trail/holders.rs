@@ -5,7 +5,7 @@ use crate::{
     audit::topic::timestamp,
     state::{
         agent_identity::{self, Successor},
-        principal::{AGENT_KINDS, exists, original_name, referenced, user_id},
+        principal::{AGENT_KINDS, exists, is_deleted, original_name, referenced, renumbered, user_id},
         user_profile::CREATED,
         views::Views,
     },
@@ -44,7 +44,12 @@ impl Holders {
         let id = |kind: Kind| {
             let key = referenced(views, realm, kind, name);
             let is_pinned = user_id(original_name(name)) != user_id(name);
-            if exists(views, &key) || is_pinned { key.id.to_string() } else { user_id(name) }
+            if exists(views, &key) || is_pinned {
+                return key.id.to_string();
+            }
+
+            let first = renumbered(views, DocumentKey::new(realm, kind, &user_id(name)));
+            if is_deleted(views, &first) { first.id.to_string() } else { user_id(name) }
         };
         let user = id(Kind::User);
         let group = id(Kind::Group);

@@ -473,7 +473,12 @@ pub async fn create(context: &JourneyContext<'_>, draft: &ObjectChanges) -> Resu
     stamped(&mut body);
     let mut writes = vec![put(key.clone(), Precondition::Absent, &Value::Object(body), Vec::new(), false)];
     writes.extend(names::conditions_of_new_user(&id));
-    writes.extend(names::not_reserved(&key, false).into_iter().chain([look]).chain(conditions.iter().cloned()));
+    writes.extend(
+        names::not_reserved(&user_key(views, context.realm, name), false)
+            .into_iter()
+            .chain([look])
+            .chain(conditions.iter().cloned()),
+    );
     // The first login through a provider creates its user.
     let purpose = if draft.accounts.is_empty() { Purpose::Add } else { Purpose::SignIn };
     match context.app.write(writes, &Payer::subject(&key), purpose).await {

@@ -305,8 +305,9 @@ settings_group! {
         /// With the token profile keycloak: roles in the client's own tokens, such as `role/reader`.
         service_account_roles: Vec<Box<str>>
             => "serviceAccountRoles", "Service Account Roles", check(is_role);
-        /// With the token profile keycloak: the claim sub in the client's own tokens, except those for declared APIs. Empty
-        /// means the client's ID. It is reserved for the client, and cannot be inherited.
+        /// The claim sub in the client's own tokens. Set it to keep the subject of a deleted client with the same ID. Any other
+        /// value needs the token profile keycloak, and is not used for declared APIs. It is reserved for the client, and
+        /// cannot be inherited.
         service_account_subject: Option<Box<str>>
             => "serviceAccountSubject", "Service Account Subject";
     }

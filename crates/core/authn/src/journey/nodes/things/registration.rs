@@ -38,7 +38,7 @@ use quorate_app::{
     state::{
         attributes::{self, canonical, stamped},
         email::Writer,
-        principal::{NewName, PrincipalId, is_name, user_key, user_named},
+        principal::{NewName, PrincipalId, is_name, renumbered, user_key, user_named},
     },
 };
 use quorate_base::host;
@@ -271,7 +271,7 @@ impl IotRegistration {
         let first_holder = user_key(app.views(), realm, name);
         let is_taken = names::is_taken(app.views(), realm, name, Named::User)
             || names::is_reserved(app.views(), &first_holder, true)
-            || app.views().entry(&first_holder).is_some();
+            || app.views().entry(&renumbered(app.views(), first_holder.clone())).is_some();
         if is_taken || id.key() != key {
             return Ok(Err(RejectionReason::NoThing));
         }

@@ -18,7 +18,10 @@ use crate::{
     lockout::Counter,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::{identity::proof::Factor, state::principal::user_key};
+use quorate_app::{
+    identity::proof::Factor,
+    state::principal::{renumbered, user_key},
+};
 use quorate_crypto::webauthn::{Assertion, VerificationError, authenticate, authenticator::Flags};
 use quorate_raft::DocumentKey;
 use serde::Deserialize;
@@ -76,6 +79,8 @@ impl WebAuthnAuthentication {
         }
         let Some(id) = handle.and_then(user_in) else { return Ok(None) };
         let key = user_key(visit.context.app.views(), visit.context.realm, &id);
+        // A long handle lacks the series of a restore. It only selects the user whose keys verify the signature.
+        let key = renumbered(visit.context.app.views(), key);
         let is_other = visit.journey.subject.is_some() && visit.subject()? != key;
         Ok((!is_other).then_some(key))
     }

@@ -14,7 +14,7 @@ use crate::journey::{
     node_error::NodeError,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::identity::proof::Factor;
+use quorate_app::{identity::proof::Factor, state::principal::without_series};
 use quorate_crypto::{
     authorities::Authorities,
     keys::Algorithm,
@@ -126,7 +126,11 @@ impl WebAuthnRegistration {
 
     /// Returns the user handle: the user's id, so that a resident key tells it. Long ones do not fit.
     fn handle(&self, id: &str) -> Result<String, NodeError> {
-        let handle = URL_SAFE_NO_PAD.encode(id);
+        let mut handle = URL_SAFE_NO_PAD.encode(id);
+        if handle.len() > MAX_HANDLE_BYTES {
+            handle = URL_SAFE_NO_PAD.encode(without_series(id));
+        }
+
         match handle.len() <= MAX_HANDLE_BYTES {
             true => Ok(handle),
             false if self.ceremony.requires_resident_key => {
