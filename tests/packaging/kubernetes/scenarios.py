@@ -151,7 +151,7 @@ def restore_a_backup(it: Installation) -> None:
     it.shell(before)
     wait_until("the pod runs", lambda: any(pod.is_node and pod.is_running() for pod in list(it.kubelet.pods.values())))
     backup.rename(it.kubelet.volume(None, volume) / "in")
-    it.execute(1, "quorate", "cluster", "restore", "/var/lib/quorate/in")
+    it.execute(1, "quorate", "cluster", "restore", "/var/lib/quorate/in", "--closed")
 
     # As the first process of a container, `sleep` ignores SIGTERM. The commands must not depend on the rollout
     # selecting the new revision meanwhile.
@@ -159,6 +159,7 @@ def restore_a_backup(it: Installation) -> None:
     it.kubelet.failed.update(pod.name for pod in list(it.kubelet.pods.values()) if not pod.is_node)
     it.shell(after)
     it.wait_until_ready(3)
+    it.execute(1, "quorate", "cluster", "open")
     it.require_up_to_date()
 
 
