@@ -8,7 +8,7 @@ runs:
       shell: bash
       run: |
         apt-get update -qq
-        DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends jq procps python3-venv
+        DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends jq maven openjdk-17-jdk-headless procps python3-venv
         rustup component add clippy rustfmt
 
     # The checkout belongs to the runner's user, and the container runs as root.
