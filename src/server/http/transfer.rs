@@ -59,6 +59,7 @@ fn imported(session: Session, order: Order) -> Result<Value, String> {
     let mut step = |work: &mut Work, item: &Item| -> Result<Option<Entry>, Unreachable> {
         let path = item.path();
         if skip.contains(&path) {
+            work.skip(item)?;
             return Ok(None);
         }
         let before = work.stored(item)?;

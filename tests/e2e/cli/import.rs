@@ -111,7 +111,6 @@ async fn what_others_export_is_imported_once_and_comes_back() {
         ("/imp-ort OAuth2Client web", "created", json!("adapted"), "userpassword is encrypted for another system"),
         ("/imp-ort OAuth2Client web", "created", json!("adapted"), "coreOAuth2ClientConfig/flavour is not known here"),
         ("/imp-ort IdentityGatewayAgent gateway", "created", json!("exact"), ""),
-        ("/imp-ort service oauth-oidc", "created", json!("adapted"), "oidcClaimsScript named the script 1111"),
         ("/imp-ort service oauth-oidc", "created", json!("adapted"), "kitchenConfig is not known here"),
         ("/imp-ort script 11111111-1111-4111-8111-111111111111", "unsupported", Value::Null, "Groovy"),
         ("/imp-ort saml 1 in all", "unsupported", Value::Null, "SAML"),

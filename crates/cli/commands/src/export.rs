@@ -8,9 +8,8 @@ mod output;
 use crate::{
     admin::{Admin, Reply, RetryTimer, Session, Unreachable},
     transfer::{
-        KINDS, Kind, RENAMED_TO, Realm, Shape,
-        frodo::{is_edited, path_of_realm},
-        realm_key, realm_named, realm_path, scripts,
+        KINDS, Kind, RENAMED_TO, Realm, Shape, frodo::path_of_realm, realm_key, realm_named, realm_path,
+        script_conversion::is_edited, scripts,
     },
 };
 use clap::Args;

@@ -7,14 +7,16 @@
 //! | each object is compared with the server's version and written | [`work`]     |
 //! | journeys that cannot run are reported                         | [`journeys`] |
 //!
-//! Nothing is deleted. If an object fails, the others are still imported. Each object has an entry in the report,
-//! printed as soon as its result is known. A second run finds nothing to do.
+//! Nothing is deleted. If an object fails, the others are still imported, unless it restricts them ([`restrictions`]).
+//! Each object has an entry in the report, printed as soon as its result is known. A second run finds nothing to do.
 //!
 //! `--dry-run` does the same on a temporary copy of the server's documents ([`quorate_app::app::staging_copy`]).
 
+mod dependencies;
 pub mod identities;
 pub mod journeys;
 pub mod order;
+pub mod restrictions;
 pub mod sources;
 pub mod work;
 
@@ -29,6 +31,7 @@ use crate::{
 };
 use identities::Identities;
 use quorate_app::app::staging_copy::Purpose;
+use restrictions::Restrictions;
 use serde_json::Value;
 use sources::Sources;
 use work::Work;
@@ -110,7 +113,8 @@ pub fn prepare(mut session: Session, found: Sources, realm: &str) -> Result<(Wor
     let contents = found.contents(&realm_named(realm), &known).map_err(Stopped::Unreadable)?;
     let of_file = contents.items.iter().filter(|item| item.kind.shape == Shape::Realm);
     let realms = of_file.filter_map(|item| path_of_realm(&Value::Object(item.body.clone()))).chain(known).collect();
-    let work = Work::new(session, realms, &contents.left);
+    let restrictions = Restrictions::of(&mut session, &contents)?;
+    let work = Work::new(session, realms, restrictions);
     Ok((work, Contents { items: order::ordered(contents.items), ..contents }))
 }
 

@@ -25,7 +25,9 @@ pub mod microservices;
 pub mod placeholders;
 pub mod references;
 pub mod report;
+pub mod script_conversion;
 pub mod scripts;
+pub mod shipped_scripts;
 mod uma;
 pub mod user_format;
 pub mod variables;
@@ -124,6 +126,8 @@ pub struct Contents {
     pub unknown: Vec<String>,
     /// Realms that declarations describe, even without any object.
     pub declared_realms: BTreeSet<Realm>,
+    /// Ids of the scripts with custom code that AM shares among its realms.
+    pub global_scripts: BTreeSet<String>,
 }
 
 /// Reason why a file cannot be read.

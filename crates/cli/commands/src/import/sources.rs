@@ -8,7 +8,8 @@ use crate::{
     transfer::{
         self, Contents, DefaultRealm, Item, Kind, Realm, SkippedObject, Unreadable, amster,
         declarations::{self, InvalidField, detection},
-        microservices, placeholders, realm_named, realm_of_key, references, scripts,
+        microservices, placeholders, realm_named, realm_of_key, references, script_conversion, scripts,
+        shipped_scripts,
         user_format::{self, DetectUsers},
         yaml::{self, Node},
     },
@@ -16,7 +17,7 @@ use crate::{
 use clap::Args;
 use quorate_base::text::file;
 use quorate_crest::Object;
-use quorate_scripts::model::MAX_SOURCE_BYTES;
+use quorate_scripts::{built_in, model::MAX_SOURCE_BYTES};
 use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap, hash_map::Entry},
@@ -195,7 +196,7 @@ impl Sources {
         self.files.push(Source { path: path.to_owned(), named: true, object, format: Format::Export, notes, expected });
     }
 
-    /// Reads texts by file name. Those that end with `.js` are scripts that the others refer to.
+    /// Reads texts by file name. Those that end with `.js` or `.groovy` are scripts that the others refer to.
     ///
     /// # Errors
     /// The mistake in the first file that is no export.
@@ -204,7 +205,7 @@ impl Sources {
         detect: fn(&Path, &str) -> Option<user_format::Format>,
     ) -> Result<Self, String> {
         let mut files = Vec::new();
-        for (name, text) in texts.iter().filter(|(name, _)| !name.ends_with(".js")) {
+        for (name, text) in texts.iter().filter(|(name, _)| !name.ends_with(".js") && !name.ends_with(".groovy")) {
             if let Some(format) = detect(Path::new(name), text) {
                 return Err(format!("{name}: {}", needs_import(format)));
             }
@@ -262,6 +263,7 @@ impl Sources {
         let known: Vec<Realm> = known.iter().cloned().chain(created).collect();
         let (mut items, mut left_out, mut bad) = (Vec::new(), self.left, Vec::new());
         let (mut unknown, mut declared_realms) = (Vec::new(), BTreeSet::new());
+        let mut global_scripts = BTreeSet::new();
         bad.extend(
             self.user_files.iter().map(|(path, format)| format!("{}: {}", path.display(), needs_import(*format))),
         );
@@ -301,6 +303,7 @@ impl Sources {
                             items.extend(declarations::new_realm(&path, own).map(|item| (item, path.clone())));
                         }
                     }
+                    global_scripts.extend(contents.global_scripts);
                     declared_realms.extend(contents.declared_realms);
                     unknown.extend(contents.unknown.iter().map(|part| format!("{}: {part}", path.display())));
                     for mut item in contents.items {
@@ -311,11 +314,16 @@ impl Sources {
                         }
                         item.body.values_mut().for_each(|value| placeholders::fill(value, &self.options.values));
                         item.id = placeholders::filled(&item.id, &self.options.values);
+                        bad.extend(declarations::clients::secret_with_line_break(&item));
                         let item = match self.uploaded {
                             Some(_) => Ok(item),
                             None => with_secrets(item, self.options.secrets.as_deref(), self.skips_secrets),
                         };
-                        let mut item = match item.and_then(|item| with_text(item, &path, self.uploaded.as_ref())) {
+                        let item = item.and_then(|item| with_text(item, &path, self.uploaded.as_ref()));
+                        let global = item.iter().filter(|item| is_edited_global_script(item, &object));
+                        global_scripts.extend(global.map(|script| script.id.clone()));
+
+                        let mut item = match item.and_then(script_conversion::converted) {
                             Ok(item) => item,
                             Err(missing) => {
                                 left_out.push(missing);
@@ -354,7 +362,11 @@ impl Sources {
         let realm = items.iter().find(|item| !is_new_realm(item)).map_or(realm, |item| &item.realm);
         left_out
             .extend(unread.iter().map(|path| SkippedObject { realm: realm.to_owned(), ..left(path, false, NOT_READ) }));
-        if bad.is_empty() { Ok(Contents { items, left: left_out, unknown, declared_realms }) } else { Err(bad) }
+        if bad.is_empty() {
+            Ok(Contents { items, left: left_out, unknown, declared_realms, global_scripts })
+        } else {
+            Err(bad)
+        }
     }
 }
 
@@ -445,6 +457,15 @@ fn place_of(path: &Path, object: &Object, realm: &str, known: &[Realm]) -> Defau
     let mut pairs = parts.iter().zip(parts.iter().skip(1)).rev();
     let named = pairs.find_map(|(part, key)| realm_of_key(key, known).filter(|_| *part == "realm"));
     DefaultRealm::Realm(named.unwrap_or_else(|| realm.to_owned()))
+}
+
+/// Whether an object is an edited built-in script of AM. There, it applies to all realms, but an export may list it in only one.
+fn is_edited_global_script(item: &Item, file: &Object) -> bool {
+    let is_built_in = item.kind.member == "script" && built_in::find(&item.id).is_some();
+    let is_of_frodo = file.get("meta").is_some_and(|meta| meta["exportTool"] == "frodo");
+    let is_of_am = is_of_frodo || amster::is_one(file) || script_conversion::is_groovy(&item.body);
+
+    is_built_in && is_of_am && !shipped_scripts::is_unchanged(&item.id, &item.body)
 }
 
 /// Creates the entry for an object with a mistake.

@@ -9,7 +9,7 @@
 use super::report::{Action, RealmReport};
 use crate::{
     import::{Stopped, sources::NOT_READ, work::Work},
-    transfer::{Contents, frodo::SHIPPED, report::printable},
+    transfer::{Contents, report::printable, script_conversion::SHIPPED},
 };
 use std::collections::BTreeSet;
 

@@ -3,7 +3,7 @@
 //! Each type of journey node has its own entity type in Amster. The type is also in the object itself, which is used
 //! here.
 
-use super::{Contents, Item, Kind, Shape, SkippedObject, Subtype, Unreadable, frodo::prepared};
+use super::{Contents, Item, Kind, Shape, SkippedObject, Subtype, Unreadable, frodo::prepared, shipped_scripts};
 use quorate_crest::Object;
 use serde_json::Value;
 
@@ -76,6 +76,10 @@ pub fn read(object: &Object, realm: &str) -> Result<Contents, Unreadable> {
             }
         }
         _ if global => {
+            if entity.ends_with("Scripts") && !shipped_scripts::is_unchanged(&id, data) {
+                contents.global_scripts.insert(id.clone());
+            }
+
             let why = "global configuration is not imported".to_owned();
             contents.left.push(SkippedObject { realm: "/".into(), what: entity.to_owned(), id, why, broken: false });
         }

@@ -10,8 +10,7 @@
 //! | anything else that is not empty      | reported as not imported, with the reason              |
 
 use super::{
-    Contents, Item, Kind, Realm, Shape, SkippedObject, Subtype, Unreadable, groovy, managed_users, realm_of_key,
-    scripts, uma,
+    Contents, Item, Kind, Realm, Shape, SkippedObject, Subtype, Unreadable, managed_users, realm_of_key, scripts, uma,
 };
 use base64::{
     Engine,
@@ -24,7 +23,6 @@ use quorate_app::state::{
 };
 use quorate_crest::Object;
 use quorate_raft::RealmPath;
-use quorate_scripts::{built_in, contexts, model::NOBODY};
 use serde_json::{Value, json};
 
 /// Members of exported objects that are not part of their content.
@@ -65,9 +63,6 @@ const OF_JOURNEY: [&str; 8] =
 const LEFT_OF_JOURNEY: [&str; 3] = ["saml2Entities", "circlesOfTrust", "themes"];
 
 const PART_OF_SERVICE: &str = "it is part of the service";
-
-/// Reason for skipping a script that was not changed since it was shipped.
-pub const SHIPPED: &str = "AM ships it, and nobody has changed it: this server keeps its own";
 
 /// Reads the objects of a file.
 ///
@@ -322,8 +317,6 @@ fn journey(contents: &mut Contents, realm: &str, id: &str, members: &Object) {
 /// Converts an object to the format of the REST API, with notes about changes. Otherwise returns the reason why it
 /// cannot be imported.
 pub(super) fn prepared(mut item: Item) -> Result<Item, SkippedObject> {
-    let is_shipped = item.kind.member == "script" && built_in::find(&item.id).is_some() && !is_edited(&item.body);
-    let is_default = item.body.get("default") == Some(&Value::Bool(true));
     let universal_id = item.body.get("universalid").and_then(|ids| ids.get(0)).and_then(Value::as_str);
     item.identity = universal_id.and_then(quorate_app::state::principal::id_in_universal_id);
     item.is_renamed = item.body.remove(super::RENAMED_TO).is_some_and(|name| name == item.id.as_str());
@@ -331,7 +324,8 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, SkippedObject> {
     for artefact in ARTEFACTS {
         item.body.remove(*artefact);
     }
-    for ignored in item.kind.ignored {
+    // The conversion of a script needs its metadata, and its source, which may be in another file.
+    for ignored in item.kind.ignored.iter().filter(|_| item.kind.member != "script") {
         item.body.remove(*ignored);
     }
     let mut notes = Vec::new();
@@ -352,34 +346,6 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, SkippedObject> {
             item.body.remove("_id");
         }
         "script" => {
-            if is_shipped {
-                return Err(left(SHIPPED));
-            }
-            if item
-                .body
-                .get("language")
-                .and_then(Value::as_str)
-                .is_some_and(|language| language.eq_ignore_ascii_case("groovy"))
-            {
-                let text = item.body.get("script").and_then(scripts::to_api);
-                let text = text.filter(|_| item.body.get("context").is_some_and(|context| context == groovy::CONTEXT));
-                let text = text.as_ref().and_then(scripts::text).and_then(|text| groovy::translated(&text));
-                let text = text.ok_or_else(|| left("Groovy is not run here; write it in JavaScript"))?;
-                item.body.insert("script".into(), scripts::encoded(&text));
-                item.body.insert("language".into(), contexts::JAVASCRIPT.into());
-                notes.push("it was translated from Groovy".to_owned());
-            }
-            let context = item.body.get("context").and_then(Value::as_str);
-            if context.is_some_and(|context| contexts::find(context).is_none()) {
-                return Err(left("nothing here uses scripts of its type"));
-            }
-            // AM ships two generations of some scripts under one name, and names are unique here.
-            let name = item.body.get("name").and_then(Value::as_str).unwrap_or_default();
-            if is_default && built_in::SCRIPTS.iter().any(|own| own.name == name && own.id != item.id) {
-                let name = format!("{name} ({})", item.id);
-                notes.push(format!("a shipped script has its name, so it is called {name}"));
-                item.body.insert("name".into(), name.into());
-            }
             let text = item.body.get("script").ok_or_else(|| left("it has no text"))?;
             if scripts::file_of(text).is_none() {
                 let text = scripts::to_api(text).ok_or_else(|| left("it has no text"))?;
@@ -436,14 +402,6 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, SkippedObject> {
     Ok(item)
 }
 
-/// Whether a script was changed since it was shipped. Exports of old releases do not contain this; then it counts as
-/// unchanged.
-pub fn is_edited(script: &Object) -> bool {
-    let nobody = |by: &str| by.is_empty() || by == NOBODY || by.starts_with("id=dsameuser,");
-    let by_person = |name: &str| script.get(name).and_then(Value::as_str).is_some_and(|by| !nobody(by));
-    script.get("default") != Some(&Value::Bool(true)) || by_person("lastModifiedBy")
-}
-
 /// Converts the members of a group to user names in the place that the REST API expects. Older releases have the list
 /// at the top level, and directories use distinguished names.
 fn with_members(group: &mut Item) {
@@ -480,8 +438,10 @@ fn without_encrypted(body: &mut Object, place: &str, notes: &mut Vec<String>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::transfer::script_conversion::converted;
+    use quorate_scripts::built_in;
 
-    const SHIPPED_ID: &str = "36863ffb-40ec-48b9-94b1-9a99f71cc3b5";
+    const SHIPPED_ID: &str = "d22f9a0c-426a-4466-b95e-d0f125b0d5fa";
 
     /// Export by frodo of a journey with another provider.
     #[test]
@@ -523,8 +483,8 @@ mod tests {
 
     #[test]
     fn shipped_scripts_are_imported_once_somebody_has_changed_them() {
-        let script = |id: &str, by: Value| {
-            let body = json!({"_id": id, "name": "x", "default": true, "lastModifiedBy": by, "script": ["a"]});
+        let script = |id: &str, by: Value, source: &str| {
+            let body = json!({"_id": id, "name": "x", "default": true, "lastModifiedBy": by, "script": [source]});
             contents(json!({"script": {id: body}})).items.len()
         };
         let admin = "id=amadmin,ou=user,ou=am-config";
@@ -537,12 +497,21 @@ mod tests {
             // AM ships more scripts than this server.
             ("11111111-1111-4111-8111-111111111111", json!("null"), 1),
         ] {
-            assert_eq!(script(id, by.clone()), imported, "{id} {by}");
+            assert_eq!(script(id, by.clone(), "// a"), imported, "{id} {by}");
+            assert_eq!(script(id, by.clone(), "a"), 1, "{id} {by}");
         }
     }
 
     fn contents(file: Value) -> Contents {
-        read(file.as_object().expect("an object"), "/alpha", &[]).expect("an export")
+        let mut contents = read(file.as_object().expect("an object"), "/alpha", &[]).expect("an export");
+
+        for item in std::mem::take(&mut contents.items) {
+            match converted(item) {
+                Ok(item) => contents.items.push(item),
+                Err(left) => contents.left.push(left),
+            }
+        }
+        contents
     }
 
     fn told(contents: &Contents) -> Vec<String> {
@@ -569,7 +538,7 @@ mod tests {
             "script": {
                 "s1": {"_id": "s1", "name": "one", "language": "JAVASCRIPT", "script": ["a", "b"], "createdBy": "x"},
                 "s2": {"_id": "s2", "name": "two", "language": "GROOVY", "script": ["a"]},
-                SHIPPED_ID: {"_id": SHIPPED_ID, "name": "three", "default": true, "script": ["a"], "lastModifiedBy": "null"},
+                SHIPPED_ID: {"_id": SHIPPED_ID, "name": "three", "default": true, "script": [""], "lastModifiedBy": "null"},
             },
             "service": {"oauth-oidc": {"_id": "", "location": "/alpha", "nextDescendents": [], "consent": {}},
                         "audit": {"_id": "", "location": "global"}},

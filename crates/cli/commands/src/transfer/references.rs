@@ -11,7 +11,7 @@ use quorate_base::{
 };
 use quorate_crest::Object;
 use serde_json::Value;
-use std::{env, path::Path};
+use std::{env, fmt::Display, path::Path};
 
 const START: &str = "&{secret:";
 
@@ -24,10 +24,22 @@ type Lookup<'l> = &'l dyn Fn(&str) -> Result<Secret, String>;
 /// The reason why there is none.
 pub fn secret(name: &str, directory: Option<&Path>) -> Result<Secret, String> {
     if let Some(path) = directory.map(|directory| directory.join(name)) {
-        return Secret::read(&path).map_err(|error| format!("{}: {error}", path.display()));
+        let secret = Secret::read(&path).map_err(|error| format!("{}: {error}", path.display()));
+        return secret.inspect(|secret| warn_of_line_break(secret, path.display()));
     }
     let variable = format!("SECRET_{}", name.to_ascii_uppercase().replace(['-', '.'], "_"));
-    env::var(&variable).map(Secret::new).map_err(|_| format!("set {variable}, or name a directory with --secrets"))
+    let value = env::var(&variable).map_err(|_| format!("set {variable}, or name a directory with --secrets"));
+
+    value.map(Secret::new).inspect(|secret| warn_of_line_break(secret, &variable))
+}
+
+/// The value is not trimmed, because applications may read it from the same place. A note in the report would fail `--strict`.
+fn warn_of_line_break(secret: &Secret, place: impl Display) {
+    if secret.expose().ends_with('\n') {
+        eprintln!(
+            "quorate: warning: {place} ends with a line break, which is part of the secret; remove it if unintended"
+        );
+    }
 }
 
 /// Returns a random value for a secret that is not read. It is long enough to be any key.
