@@ -1,0 +1,3 @@
+from tests.keycloak.conftest import realm, server
+
+__all__ = ["realm", "server"]
