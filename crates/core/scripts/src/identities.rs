@@ -5,7 +5,10 @@ use quorate_app::{
     audit::redact,
     state::{
         attributes::text,
-        principal::{name_of, named_user, realm_dn, resolve_user, universal_id, user_id, user_of},
+        principal::{
+            addressed_user, exists, name_of, name_of_user, named_user, pinned, realm_dn, resolve_user, universal_id,
+            unpinned, user_id, user_named, user_of,
+        },
         user_profile::USERNAME,
         views::Views,
     },
@@ -28,15 +31,47 @@ pub(super) fn named_identity(realm: &RealmPath, key: &DocumentKey, name: &str) -
         Kind::Group => "group",
         _ => "agentonly",
     };
-    json!({"name": name, "universalId": universal_id(realm, key), "realm": realm_dn(realm), "type": kind})
+    let id = script_id(&key.id, name);
+
+    json!({"id": id, "name": name, "universalId": universal_id(realm, key), "realm": realm_dn(realm), "type": kind})
 }
 
-/// Returns the user whom a name or a universal id means, as scripts get it; `None` if there is none.
+/// Returns the id of the user called `name` as scripts get it. An id that is no longer that name could be another
+/// user's name, so it has the form `sam~~1`.
+pub fn script_id(id: &str, name: &str) -> String {
+    if user_id(id) == user_id(name) { id.to_owned() } else { pinned(id) }
+}
+
+/// Like [`script_id`], for the user whom a token or journey names by `id`.
+pub fn script_id_of(views: &Views, realm: &RealmPath, id: &str) -> String {
+    script_id(id, &name_of_user(views, realm, id))
+}
+
+/// Returns the user whom a script means by an id of the form `sam~~1`; `None` for other text, and for a deleted user.
+pub fn pinned_user(views: &Views, realm: &RealmPath, text: &str) -> Option<DocumentKey> {
+    unpinned(text)?;
+
+    Some(addressed_user(views, realm, text)).filter(|key| exists(views, key))
+}
+
+/// Returns the name that leads to the [`pinned_user`], for places that take only names.
+pub fn name_of_pinned(views: &Views, realm: &RealmPath, text: &str) -> Option<String> {
+    let key = pinned_user(views, realm, text)?;
+
+    Some(name_of(views, &key)).filter(|name| user_named(views, realm, name) == key)
+}
+
+/// Returns the key of the user whom a script means by a name, an id or a universal id. The user need not exist.
+pub fn resolve(views: &Views, realm: &RealmPath, text: &str) -> Option<DocumentKey> {
+    pinned_user(views, realm, text).or_else(|| resolve_user(views, realm, text))
+}
+
+/// Returns the user whom a name, an id or a universal id means, as scripts get it; `None` if there is none.
 ///
 /// # Errors
 /// If the name is that of one user and the universal id of another. The script must not continue with either.
 pub fn user(app: &AppState, realm: &RealmPath, name: &str) -> Result<Option<Value>, &'static str> {
-    match resolve_user(app.views(), realm, name) {
+    match resolve(app.views(), realm, name) {
         Some(key) => Ok(app.views().entry(&key).map(|_| identity(app.views(), realm, &key))),
         None if named_user(realm, name).is_some() => {
             Err("This is the name of one user and the universal id of another. Delete the user who has it as a name")

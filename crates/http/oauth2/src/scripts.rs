@@ -97,6 +97,11 @@ fn input(request: &Request<'_>, id: &str, owner: Option<&str>) -> Map<String, Va
     ])
 }
 
+/// Returns the resource owner of a token as scripts get it.
+fn owner_id(request: &Request<'_>, owner: &str, is_user: bool) -> String {
+    if is_user { identities::script_id_of(request.app.views(), &request.realm, owner) } else { owner.to_owned() }
+}
+
 /// Returns the session of a request as scripts see it, if it is the session of `owner`.
 fn session(request: &Request<'_>, owner: &DocumentKey) -> Value {
     let caller = request.reads.consistent().and_then(|state| state.authenticate(request.http, Accept::PassiveSession));

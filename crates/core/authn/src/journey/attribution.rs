@@ -42,11 +42,12 @@ use super::{
 use quorate_app::{
     identity::caller::BOUND_TO,
     state::{
-        principal::{name_of, resolve_user, user_id},
+        principal::{name_of, user_id},
         user_profile,
     },
 };
 use quorate_raft::DocumentKey;
+use quorate_scripts::identities;
 
 /// Prepares the journey for a visit of `node`.
 ///
@@ -67,6 +68,7 @@ pub fn before_visit(visit: &mut NodeContext<'_, '_>, node: &NodeConfig) -> Resul
     }
     if matches!(node, NodeConfig::ScriptedDecision(_) | NodeConfig::Configured(_) | NodeConfig::Designed(_)) {
         restore_username(visit);
+        refresh_id(visit);
     }
     visit.journey.attribution.check()?;
     Ok(Snapshot::of(visit.journey))
@@ -77,12 +79,21 @@ pub fn before_visit(visit: &mut NodeContext<'_, '_>, node: &NodeConfig) -> Resul
 fn restore_username(visit: &mut NodeContext<'_, '_>) {
     let (views, realm) = (visit.context.app.views(), visit.context.realm);
     if !visit.journey.attribution.factors.is_empty()
-        && let Some(named) = visit.journey.username().and_then(|name| resolve_user(views, realm, name))
+        && let Some(named) = visit.journey.username().and_then(|name| identities::resolve(views, realm, name))
         && let Some(user) = visit.user().filter(|user| user.key != named && views.entry(&named).is_some())
         && let Some(name) = user.text(USER_NAME)
     {
         visit.journey.state.remove("username");
         visit.journey.state.put_shared("username", name);
+    }
+}
+
+/// Updates `_id` if its user was renamed between two steps of the journey.
+fn refresh_id(visit: &mut NodeContext<'_, '_>) {
+    if let Some(id) = visit.journey.state.shared("_id")
+        && let Some(user) = visit.user().filter(|user| *id == *user.key.id)
+    {
+        visit.journey.state.put_shared("_id", user.id());
     }
 }
 

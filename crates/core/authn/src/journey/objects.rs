@@ -21,12 +21,13 @@ use super::{context::JourneyContext, node::NodeContext, node_error::NodeError, s
 use crate::{email, profile::MANAGED, questions::QUESTIONS};
 use quorate_app::state::{
     attributes::{self, canonical},
-    principal::{user_key, user_named},
+    principal::{holder, user_key, user_named},
     user_profile,
     views::Entry,
 };
 use quorate_crest::pointer::{Names, Pointer};
 use quorate_raft::{DocumentKey, Kind};
+use quorate_scripts::identities::{pinned_user, script_id};
 use serde_json::{Map, Value};
 use std::sync::Arc;
 
@@ -99,6 +100,11 @@ pub struct ManagedUser {
 }
 
 impl ManagedUser {
+    /// Returns `_id`.
+    pub fn id(&self) -> String {
+        script_id(&self.key.id, self.entry.user_name(&self.key.id))
+    }
+
     /// Returns a value by its name in managed objects, which may be a path. An attribute with one value is a text, one
     /// with several a list. Secrets and internal data are never returned.
     pub fn value(&self, name: &str) -> Option<Value> {
@@ -106,7 +112,7 @@ impl ManagedUser {
         let (member, rest) = name.split_once('/').unwrap_or((name, ""));
         let body = self.entry.json();
         let value = match member {
-            "_id" => Value::from(&*self.key.id),
+            "_id" => self.id().into(),
             USER_NAME => self.entry.user_name(&self.key.id).into(),
             ACCOUNT_STATUS => user_profile::STATUS.get(body).name().to_lowercase().into(),
             member => match canonical(member) {
@@ -172,7 +178,7 @@ pub async fn find(
         let key = if attribute == USER_NAME {
             user_named(views, context.realm, value)
         } else {
-            user_key(views, context.realm, value)
+            pinned_user(views, context.realm, value).unwrap_or_else(|| user_key(views, context.realm, value))
         };
         return Ok(views.entry(&key).map(|entry| ManagedUser { key, entry }));
     }
@@ -193,7 +199,15 @@ impl NodeContext<'_, '_> {
         let collected = collected(&self.journey.state, attribute);
         let collected = collected.as_ref().and_then(Value::as_str).map(str::to_owned);
         let name = if is_name(attribute) { self.journey.username() } else { self.journey.typed_username() };
-        collected.or_else(|| name.map(str::to_owned))
+        collected.or_else(|| name.map(|name| self.value_for_name(attribute, name)))
+    }
+
+    /// Returns the value that finds the user with this name. As `_id`, the name itself would find its first holder.
+    fn value_for_name(&self, attribute: &str, name: &str) -> String {
+        let views = self.context.app.views();
+        let user = (attribute == "_id").then(|| holder(views, self.context.realm, Kind::User, name)).flatten();
+
+        user.map_or_else(|| name.to_owned(), |user| script_id(&user.id, name))
     }
 
     /// Whether the journey knows whom it is about, or at least what the caller typed for that.

@@ -9,7 +9,7 @@
 //!
 //! Forbidden changes have no effect, and the log says so.
 
-use super::{input, run, scopes, script_error};
+use super::{input, owner_id, run, scopes, script_error};
 use crate::{
     exchange::may_act,
     tokens::draft::{AccessTokenDraft, failed},
@@ -51,7 +51,7 @@ pub async fn modify(draft: &AccessTokenDraft<'_>, id: &str) -> Result<Content> {
     let mut input = input(request, client.0, subject.user());
     let token = json!({
         "clientId": client.0,
-        "owner": subject.name(),
+        "owner": owner_id(request, subject.name(), subject.user().is_some()),
         "realm": request.realm.as_str(),
         "scope": scope,
         "expires": expires,

@@ -1,6 +1,6 @@
 //! Information about an access token that a script adds to `tokeninfo` responses.
 
-use super::{input, run, script_error};
+use super::{input, owner_id, run, script_error};
 use crate::request::Request;
 use quorate_tokens::{
     active_token::ActiveToken,
@@ -27,7 +27,7 @@ pub async fn evaluate(
     let mut input = input(request, client.0, facts.is_user.then_some(facts.owner));
     let token = json!({
         "clientId": facts.client,
-        "owner": facts.owner,
+        "owner": owner_id(request, facts.owner, facts.is_user),
         "realm": facts.realm,
         "scope": facts.scope,
         "expires": facts.expires.unix_secs() * 1000,

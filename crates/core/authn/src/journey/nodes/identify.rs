@@ -11,6 +11,7 @@ use crate::journey::{
     proofs::{self, FoundBy},
 };
 use quorate_app::state::{principal::universal_id, user_profile};
+use quorate_scripts::identities::name_of_pinned;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -44,10 +45,12 @@ impl Node for IdentifyExistingUser {
             visit.confirm_mailbox(&mail);
         }
 
+        let views = visit.context.app.views();
         let state = &mut visit.journey.state;
-        state.put_shared("_id", &*user.key.id);
+        state.put_shared("_id", user.id());
         if let Some(name) = user.text(&self.identifier) {
-            state.put_shared("username", name.as_str());
+            let present = (self.identifier == "_id").then(|| name_of_pinned(views, visit.context.realm, &name));
+            state.put_shared("username", present.flatten().unwrap_or_else(|| name.clone()));
             collect(state, false, &self.identifier, name.into());
         }
         if visit.journey.subject.is_none() {

@@ -33,7 +33,7 @@ use crate::{
 use exchange::Script;
 use first_factor::FirstFactor;
 use quorate_app::identity::proof::Factor;
-use quorate_scripts::run::CONFIDENTIAL;
+use quorate_scripts::{identities::pinned_user, run::CONFIDENTIAL};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
@@ -123,7 +123,10 @@ impl Decision {
         visit.journey.max_session = self.max_session_time.or(visit.journey.max_session);
         visit.journey.max_idle = self.max_idle_time.or(visit.journey.max_idle);
         if let Some(name) = &self.identified_user {
-            visit.identify(Identities::Users, name);
+            match pinned_user(visit.context.app.views(), visit.context.realm, name) {
+                Some(user) => visit.identify_user(&user),
+                None => visit.identify(Identities::Users, name),
+            }
             proofs::record_unlinked_login(visit.context, visit.journey, FoundBy::Script);
         }
         if let Some(name) = &self.identified_agent {

@@ -37,7 +37,7 @@ export class Openidm extends JavaObject {
   #user(name) {
     const known = this.#host.ask("user", { name });
     if (known === null) return null;
-    const user = { _id: known.name, userName: known.name };
+    const user = { _id: known.id, userName: known.name };
     const attributes = this.#host.ask("attributes", { universalId: known.universalId });
     for (const [name, values] of Object.entries(attributes)) {
       const value = values.length > 1 ? values : values[0];

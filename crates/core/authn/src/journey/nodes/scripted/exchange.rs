@@ -7,7 +7,7 @@ use quorate_app::{
     state::consensus::Unavailable,
 };
 use quorate_js::Failure;
-use quorate_scripts::{NoResult, model, run::CONFIDENTIAL};
+use quorate_scripts::{NoResult, identities::name_of_pinned, model, run::CONFIDENTIAL};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, sync::Arc};
@@ -172,6 +172,11 @@ impl Changes {
         }
 
         for StateChange { key, transient, declared, value, removed } in self.state.drain(..) {
+            // Scripts for AM also put an id into `username`, which nodes read as a name.
+            let username = value.as_str().filter(|_| key == "username");
+            let name = username.and_then(|id| name_of_pinned(visit.context.app.views(), visit.context.realm, id));
+            let value = name.map_or(value, Value::from);
+
             let state = &mut visit.journey.state;
             match () {
                 () if declared && !names(script.outputs, &key) => {

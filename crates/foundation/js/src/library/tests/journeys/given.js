@@ -9,7 +9,7 @@ const libraries = {
 /** Answers to what scripts ask. */
 const answers = {
   library: ({ name }, host) => libraries[name] ?? host.ask("no"),
-  user: ({ name }) => (name === "ann" ? { name, universalId: "id=ann", realm: "o=alpha", type: "user" } : null),
+  user: ({ name }) => (name === "ann" ? { id: name, name, universalId: "id=ann", realm: "o=alpha", type: "user" } : null),
   attributes: () => ({ mail: ["ann@example.com"], sn: ["Lee"] }),
 };
 
