@@ -2,14 +2,13 @@
 //! the replicated state, so another leader continues it. The leader also keeps the record of the key current.
 
 use quorate_app::{
-    app::{AppState, Payer, Purpose, put},
+    app::{AppState, Payer, Purpose},
     maintenance::{key_record, reencryption},
-    state::master_key::{self, ROTATION},
+    state::{master_key, records::cluster::LAST_ROTATION},
 };
 use quorate_crypto::keys::master::Rotation;
 use quorate_enforcement::signals;
 use quorate_raft::{FormatLevel, Precondition};
-use serde_json::json;
 use std::{error::Error, time::Duration};
 use tokio::time::sleep;
 
@@ -37,13 +36,13 @@ pub async fn run(app: AppState, leads: impl Fn() -> bool) {
 
 /// Records the key in use, after an upgrade to format level 6 and after the start of a rotation.
 async fn update_record(app: &AppState) -> Result<(), Box<dyn Error>> {
-    let is_current = master_key::record(app.views()).is_some_and(|stored| *stored == app.keys().master().record());
+    let is_current = master_key::record(app.views())?.is_some_and(|stored| *stored == app.keys().master().record());
     if is_current || app.format_level() < FormatLevel::L6 {
         return Ok(());
     }
 
     app.read_barrier().await?;
-    let last = master_key::rotation(app.views());
+    let last = master_key::rotation(app.views())?;
     app.check_keys()?;
 
     // Early in a rotation, the former key alone still decrypts the signing keys.
@@ -57,15 +56,10 @@ async fn update_record(app: &AppState) -> Result<(), Box<dyn Error>> {
 }
 
 async fn advance(app: &AppState) -> Result<(), Box<dyn Error>> {
-    let (master, last) = (app.keys().master(), master_key::rotation(app.views()));
+    let (master, last) = (app.keys().master(), master_key::rotation(app.views())?);
     let when = last.as_ref().map_or(Precondition::Absent, |(revision, _)| Precondition::Revision(*revision));
     let store = async |rotation: Rotation| {
-        app.write(
-            vec![put(ROTATION.clone(), when, &json!(rotation), Vec::new(), false)],
-            &Payer::Server,
-            Purpose::Upkeep,
-        )
-        .await
+        app.write(vec![LAST_ROTATION.put(when, &rotation)], &Payer::Server, Purpose::Upkeep).await
     };
 
     if let Some((_, rotation)) = last.as_ref().filter(|(_, it)| !it.is_complete && it.key_id == master.current_id()) {

@@ -2,7 +2,10 @@
 
 use quorate_app::{
     maintenance::{key_record, stored_secrets::Undecryptable},
-    state::master_key::{RECORD, ROTATION, StoredRotation},
+    state::{
+        master_key::StoredRotation,
+        records::cluster::{LAST_ROTATION, MASTER_KEY},
+    },
 };
 use quorate_cluster::backup::{BackupError, SourceDocuments};
 use quorate_crypto::keys::{
@@ -158,9 +161,9 @@ impl Evidence {
         source.for_each(|key, document| {
             if *key == ring_key {
                 ring = Some(document.clone());
-            } else if *key == *ROTATION {
+            } else if *key == **LAST_ROTATION {
                 rotation = Some(document.clone());
-            } else if *key == *RECORD {
+            } else if *key == **MASTER_KEY {
                 record = Some(document.clone());
             }
         })?;

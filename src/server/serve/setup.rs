@@ -5,8 +5,8 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
     app::AppState,
     bootstrap,
-    identity::base_url::{BaseUrl, ClusterSettings},
-    state::master_key,
+    identity::base_url::BaseUrl,
+    state::{master_key, records::cluster::ClusterSettings},
 };
 use quorate_base::host;
 use quorate_cluster::Node;
@@ -50,7 +50,7 @@ pub(super) async fn run(app: AppState, node: Node, config: Config) {
 fn report_foreign_key(app: &AppState) {
     tracing::error!(
         node_key = app.keys().master().current_id(),
-        cluster_key = master_key::record(app.views()).map(|record| record.key_id.clone()),
+        cluster_key = master_key::record(app.views()).ok().flatten().map(|record| record.key_id.clone()),
         "this node is not ready: the cluster was restored with another master key. Start the node with the master_key \
          and next_master_key that `quorate cluster restore` had"
     );

@@ -15,11 +15,12 @@ use crate::{
     },
     audit::Audit,
     bootstrap, clock,
-    identity::{base_url::ClusterSettings, caller::Caller},
+    identity::caller::Caller,
     state::{
         actors::Actors,
         consensus::{Consensus, Solo, Unavailable},
         principal::universal_id,
+        records::cluster::ClusterSettings,
         views::{Views, set_id},
     },
 };

@@ -4,44 +4,37 @@
 //! A cluster that has never rotated its key has no rotation. A running cluster writes the record from format level 6 on.
 
 use super::views::Views;
+use crate::records::{
+    Unreadable,
+    cluster::{LAST_ROTATION, MASTER_KEY},
+};
 use quorate_crypto::keys::{
     RING,
     master::{KeyRecord, MasterKeys, Rotation},
 };
-use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath};
-use serde::Deserialize;
-use std::sync::{Arc, LazyLock};
-
-/// Key of the document with the last rotation.
-pub static ROTATION: LazyLock<DocumentKey> =
-    LazyLock::new(|| DocumentKey::new(&RealmPath::root(), Kind::Settings, "master-key"));
-
-/// Key of the document with the record.
-pub static RECORD: LazyLock<DocumentKey> =
-    LazyLock::new(|| DocumentKey::new(&RealmPath::root(), Kind::Settings, "master-key-id"));
+use quorate_raft::{Kind, LogPosition, RealmPath};
+use std::sync::Arc;
 
 /// A rotation, with the revision of its document.
 pub type StoredRotation = (LogPosition, Arc<Rotation>);
 
 /// Returns the last rotation.
-pub fn rotation(views: &Views) -> Option<StoredRotation> {
-    let entry = views.entry(&ROTATION)?;
-    let parsed = entry.typed(|json| Rotation::deserialize(json).ok().map(Arc::new));
-    Some((entry.document.revision, Option::clone(&parsed)?))
+pub fn rotation(views: &Views) -> Result<Option<StoredRotation>, Unreadable> {
+    views.cached_with_revision(&LAST_ROTATION)
 }
 
 /// Returns the record, if it is [binding](KeyRecord::is_binding).
-pub fn record(views: &Views) -> Option<Arc<KeyRecord>> {
-    let parsed = views.entry(&RECORD)?.typed(|json| KeyRecord::deserialize(json).ok().map(Arc::new));
+pub fn record(views: &Views) -> Result<Option<Arc<KeyRecord>>, Unreadable> {
     let has_signing_keys = || views.document(&RealmPath::root(), Kind::Keys, RING).is_some();
-    Option::clone(&parsed).filter(|record| record.is_binding(has_signing_keys))
+
+    Ok(views.cached(&MASTER_KEY)?.filter(|record| record.is_binding(has_signing_keys)))
 }
 
-/// Lets `master` follow the last rotation, and compares it with the record.
+/// Lets `master` follow the last rotation, and compares it with the record. Changes nothing if one is unreadable.
 pub fn follow(views: &Views, master: &MasterKeys) {
     // Read first, because the record of a new key is written after its rotation.
-    let record = record(views);
-    let last = rotation(views).map(|(_, rotation)| rotation);
+    let Ok(record) = record(views) else { return };
+    let Ok(last) = views.cached(&LAST_ROTATION) else { return };
 
     if let Some(rotation) = &last {
         master.follow(rotation);

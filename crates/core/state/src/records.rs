@@ -1,33 +1,43 @@
-//! The records that the server stores for itself, as documents of [`Kind::Settings`]. Their ids and JSON are released formats.
+//! The records that the server stores as documents of [`Kind::Settings`]. Their ids and their JSON are released formats.
+//!
+//! Each type creates its [`Key`], with which [`Views::get`](crate::views::Views::get) reads it and [`Key::put`] writes it.
+//! A reader that cannot return [`Unreadable`] must choose the result that grants nothing.
+//!
+//! To add a record, list it below, and pin its key and bytes in `records/tests.rs`. `raft` has two more, which only it
+//! parses: the format level (`formats`) and the roster (`leases`).
 
-use crate::views::Views;
-use quorate_raft::{DocumentKey, Kind, RealmPath};
-use serde::{Serialize, de::DeserializeOwned};
+pub mod cluster;
+mod key;
+#[cfg(test)]
+mod tests;
 
-/// A type of stored record.
-pub trait Record: Serialize + DeserializeOwned {
-    /// Start of the ids of these records. If a realm has only one, it is the whole id.
-    const PREFIX: &'static str;
+pub use key::{Key, Record, Unreadable};
 
-    /// Returns the key of the record `name`, which is empty if a realm has only one.
-    fn key(realm: &RealmPath, name: &str) -> DocumentKey {
-        DocumentKey::new(realm, Kind::Settings, &format!("{}{name}", Self::PREFIX))
-    }
+use quorate_raft::{Kind, documents};
+
+/// Whether the documents of this kind are records.
+pub const fn is_record(kind: Kind) -> bool {
+    matches!(kind, Kind::Settings)
 }
 
-/// A stored record does not have the form of its type.
-#[derive(Clone, Debug, thiserror::Error)]
-#[error("the stored record `{}` of the realm {} cannot be read: restore a backup", .0.id, .0.realm)]
-pub struct Unreadable(pub DocumentKey);
+macro_rules! records {
+    ($($record:ty = $($id:expr),+;)+) => {
+        $(impl Record for $record {
+            const IDS: &'static [&'static str] = &[$($id),+];
+        })+
 
-impl Views {
-    /// Returns the record at `key`, if there is one.
-    ///
-    /// # Errors
-    /// If it cannot be read.
-    pub fn get<R: Record>(&self, key: &DocumentKey) -> Result<Option<R>, Unreadable> {
-        let Some(entry) = self.entry(key) else { return Ok(None) };
+        #[cfg(test)]
+        const ALL_IDS: &[&str] = &[$($($id,)+)+];
+    };
+}
 
-        serde_json::from_slice(&entry.document.body).map(Some).map_err(|_| Unreadable(key.clone()))
-    }
+// An id that ends with `/` is a prefix, which the name of each record follows.
+records! {
+    cluster::ClusterSettings = "cluster";
+    cluster::KeyRecord = "master-key-id";
+    cluster::Rotation = "master-key";
+    cluster::Restores = "restores";
+    cluster::Closure = "closed";
+    cluster::UnfinishedDeletion = documents::DELETION_PREFIX;
+    cluster::StagedPart = "staged/";
 }

@@ -14,6 +14,7 @@ mod invalidated;
 mod members;
 mod ordered;
 mod realm_names;
+mod records;
 mod refresh;
 mod remembered;
 mod renamed_users;

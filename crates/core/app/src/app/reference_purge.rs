@@ -1,11 +1,8 @@
 //! Removes the references of APIs to a deleted document, in steps between which other requests are served (G8).
 
 use super::{AppState, Payer, Purpose, pace};
-use crate::state::{consensus::Unavailable, views::Views};
-use quorate_raft::{
-    Command, DocumentKey, Kind, Outcome, RealmPath, Write,
-    documents::{Change, DELETION_PREFIX},
-};
+use crate::state::{consensus::Unavailable, records::cluster::UnfinishedDeletion, views::Views};
+use quorate_raft::{Command, DocumentKey, Outcome, RealmPath, Write, documents::Change};
 use std::time::Duration;
 use tokio::{
     sync::MutexGuard,
@@ -16,11 +13,11 @@ use tokio::{
 pub const IN_REQUEST: Duration = Duration::from_secs(3);
 
 /// Returns the deleted documents that APIs still reference.
+/// An unreadable record is logged and stays, so that it does not hold up the others.
 pub fn unfinished(views: &Views) -> Vec<DocumentKey> {
-    let settings = views.rows(&RealmPath::root(), Kind::Settings);
-    let records = settings.since(DELETION_PREFIX).take_while(|row| row.id.starts_with(DELETION_PREFIX));
+    let records = views.list::<UnfinishedDeletion>(&RealmPath::root());
 
-    records.filter_map(|row| serde_json::from_slice(&row.entry.document.body).ok()).collect()
+    records.iter().filter_map(|(key, row)| row.entry.record(key).ok()).map(|deletion| deletion.0.clone()).collect()
 }
 
 /// Waits for the steps and pauses of other deletions, so that all of them share one pace. `None` after `end`.

@@ -132,7 +132,7 @@ pub async fn delete_unused(app: &AppState) -> Result<(), WriteError> {
             }
         }
     }
-    if let Some((revision, rotation)) = master_key::rotation(app.views())
+    if let Some((revision, rotation)) = master_key::rotation(app.views())?
         && rotation.started + FORMER_KEY_SECS < app.views().now().unix_secs()
     {
         unused.extend(stored.iter().filter(|row| row.entry.document.revision < revision).map(|row| &*row.id));

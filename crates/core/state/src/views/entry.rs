@@ -1,7 +1,12 @@
 //! A document as readers get it.
 
-use crate::{principal::syntax, user_profile};
+use crate::{
+    principal::syntax,
+    records::{Key, Record, Unreadable},
+    user_profile,
+};
 use quorate_raft::Document;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::{
     any::Any,
@@ -53,6 +58,18 @@ impl Entry {
             Some(json) => look(json),
             None => look(&self.parsed()),
         }
+    }
+
+    /// Returns the record in this document, which is stored under `key`. It is parsed once per revision.
+    pub fn record<R: Record + DeserializeOwned>(&self, key: &Key<R>) -> Result<Arc<R>, Unreadable> {
+        let parse = || -> Arc<dyn Any + Send + Sync> {
+            match key.parse(&self.document) {
+                Ok(record) => Arc::new(record),
+                Err(unreadable) => Arc::new(unreadable),
+            }
+        };
+
+        self.typed.get_or_init(parse).clone().downcast().map_err(|_| Unreadable)
     }
 
     /// Returns the compiled form; `compile` runs once per revision. All readers of a document kind must use the same

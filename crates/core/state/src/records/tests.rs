@@ -1,0 +1,78 @@
+//! The keys and bytes that releases have stored. A change of an expected value breaks their data.
+
+use super::ALL_IDS;
+use crate::{
+    records::{
+        cluster::{CLUSTER_SETTINGS, Closure, LAST_ROTATION, MASTER_KEY, RESTORES, StagedPart, UnfinishedDeletion},
+        key::{Key, Record},
+    },
+    views::Entry,
+};
+use quorate_raft::{
+    Document, DocumentKey, Kind, LogPosition, Precondition, RealmPath,
+    documents::{Change, DELETED_USER_PREFIX, SUBJECT_PREFIX},
+    formats,
+};
+use serde::{Serialize, de::DeserializeOwned};
+use std::sync::Arc;
+
+fn realm() -> RealmPath {
+    RealmPath::from("/r")
+}
+
+fn document(body: &str) -> Document {
+    Document {
+        body: body.as_bytes().into(),
+        revision: LogPosition(1),
+        generation: LogPosition(1),
+        references: Vec::new(),
+    }
+}
+
+/// Checks the realm and id of `key`, that `body` is read and written back unchanged, and that another form is an error.
+#[track_caller]
+fn pin<R: Record + Serialize + DeserializeOwned>(key: &Key<R>, place: &str, body: &str) {
+    assert_eq!(format!("{} {}", key.realm, key.id), place);
+    assert!(R::is_at(key));
+
+    let record = key.parse(&document(body)).expect("readable");
+    let Change::Put { body: written, .. } = key.put(Precondition::Any, &record).change else { panic!("not stored") };
+    assert_eq!(String::from_utf8_lossy(&written), body);
+
+    assert!(Entry::new(Arc::new(document(body))).record(key).is_ok());
+    assert!(Entry::new(Arc::new(document("null"))).record(key).is_err());
+}
+
+#[test]
+fn no_id_belongs_to_two_types() {
+    let roster = DocumentKey::of_roster();
+    let mut ids: Vec<&str> = ALL_IDS.to_vec();
+    ids.extend([&*roster.id, &*formats::key().id]);
+
+    for (position, id) in ids.iter().enumerate() {
+        assert!(!ids[..position].contains(id), "{id} is listed twice");
+    }
+
+    for prefix in ids.iter().copied().filter(|id| id.ends_with('/')) {
+        // Only digests follow these two, and a digest has no slash.
+        let has_digests = [DELETED_USER_PREFIX, SUBJECT_PREFIX].contains(&prefix);
+
+        for rest in ids.iter().filter_map(|id| id.strip_prefix(prefix)) {
+            assert!(rest.is_empty() || (has_digests && rest.contains('/')), "{prefix} overlaps {prefix}{rest}");
+        }
+    }
+}
+
+#[test]
+fn formats_of_cluster() {
+    pin(&*CLUSTER_SETTINGS, "/ cluster", r#"{"baseUrl":"https://a","contextPath":"/am"}"#);
+    pin(&*MASTER_KEY, "/ master-key-id", r#"{"isProvisional":false,"keyId":"k","rotation":1}"#);
+    pin(&*LAST_ROTATION, "/ master-key", r#"{"former":["f"],"isComplete":true,"keyId":"k","number":1,"started":2}"#);
+    pin(&*RESTORES, "/ restores", r#"{"series":[1]}"#);
+    pin(&Closure::key(), "/ closed", "{}");
+
+    assert_eq!(*Closure::key(), DocumentKey::of_closure());
+    assert_eq!(&*StagedPart::key("1/a", 2).id, "staged/1/a/2");
+    assert!(UnfinishedDeletion::is_at(&DocumentKey::new(&realm(), Kind::Group, "g").of_deletion()));
+    assert!(!super::cluster::Rotation::is_at(&MASTER_KEY), "an id without a slash is no prefix");
+}
