@@ -10,19 +10,18 @@
 pub mod drill;
 mod folder;
 mod ledger;
-pub mod name;
 pub mod place;
 mod retention;
 mod s3;
 
-use self::{
-    ledger::{Latest, Ledger},
-    name::Name,
-    place::BackupTarget,
-};
+use self::{ledger::Ledger, place::BackupTarget};
 use super::config::Backups;
 use metrics::{counter, gauge};
-use quorate_app::{app::AppState, bootstrap, clock};
+use quorate_app::{
+    app::AppState,
+    bootstrap, clock,
+    state::records::backups::{BackupLedger, Latest, name::Name},
+};
 use quorate_base::telemetry::{BACKUP_AGE, BACKUP_BYTES, BACKUP_INTERVAL, BACKUPS, label};
 use quorate_cluster::Node;
 use std::{io, time::Duration};
@@ -52,13 +51,18 @@ fn now() -> u64 {
 }
 
 impl Job {
-    fn ledger(&self) -> Option<Ledger> {
-        Ledger::read(&self.app, self.node.cluster()?)
+    /// An unreadable ledger proves no backup: one is due, its attempt fails, and none is removed.
+    fn ledger(&self) -> Option<BackupLedger> {
+        let ledger = Ledger::read(&self.app, self.node.cluster()?).ok()??;
+
+        Some(BackupLedger::clone(&ledger.stored))
     }
 
     fn is_due(&self) -> bool {
         let latest = self.ledger().and_then(|ledger| ledger.latest);
-        !latest.is_some_and(|latest| latest.suffices(&self.place.to_string(), self.settings.schedule, now()))
+        !latest.is_some_and(|latest| {
+            ledger::is_sufficient(&latest, &self.place.to_string(), self.settings.schedule, now())
+        })
     }
 
     async fn measure(&self) {
@@ -108,7 +112,7 @@ impl Job {
     async fn attempt(&self) -> io::Result<()> {
         self.app.read_barrier().await.map_err(io::Error::other)?;
         let cluster = self.node.cluster().ok_or_else(|| io::Error::other("the node is not a member of a cluster"))?;
-        let ledger = match self.ledger() {
+        let ledger = match Ledger::read(&self.app, cluster).map_err(io::Error::other)? {
             Some(ledger) => ledger,
             None => Ledger::begin(&self.app, cluster, now()).await.map_err(io::Error::other)?,
         };
@@ -118,7 +122,7 @@ impl Job {
         let (name, bytes) = match self.left_behind(&ledger).await? {
             Some(found) => found,
             None => {
-                let name = Name { taken: now(), series: ledger.series, node: self.node.id() };
+                let name = Name { taken: now(), series: ledger.stored.series, node: self.node.id() };
                 (name, self.place.store(name, self.node.backup().await?).await?)
             }
         };
@@ -133,7 +137,7 @@ impl Job {
     async fn left_behind(&self, ledger: &Ledger) -> io::Result<Option<(Name, u64)>> {
         let period = |time| self.settings.schedule.period(time);
         for found in self.place.list().await?.into_iter().rev() {
-            let is_current = found.name.series == ledger.series && period(found.name.taken) == period(now());
+            let is_current = found.name.series == ledger.stored.series && period(found.name.taken) == period(now());
             if is_current
                 && found.is_checked
                 && found.name.taken <= now()

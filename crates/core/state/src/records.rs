@@ -6,6 +6,7 @@
 //! To add a record, list it below, and pin its key and bytes in `records/tests.rs`. `raft` has two more, which only it
 //! parses: the format level (`formats`) and the roster (`leases`).
 
+pub mod backups;
 pub mod cluster;
 mod key;
 #[cfg(test)]
@@ -40,4 +41,6 @@ records! {
     cluster::Closure = "closed";
     cluster::UnfinishedDeletion = documents::DELETION_PREFIX;
     cluster::StagedPart = "staged/";
+
+    backups::BackupLedger = "backups";
 }

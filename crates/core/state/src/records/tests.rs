@@ -3,6 +3,7 @@
 use super::ALL_IDS;
 use crate::{
     records::{
+        backups::BackupLedger,
         cluster::{CLUSTER_SETTINGS, Closure, LAST_ROTATION, MASTER_KEY, RESTORES, StagedPart, UnfinishedDeletion},
         key::{Key, Record},
     },
@@ -75,4 +76,15 @@ fn formats_of_cluster() {
     assert_eq!(&*StagedPart::key("1/a", 2).id, "staged/1/a/2");
     assert!(UnfinishedDeletion::is_at(&DocumentKey::new(&realm(), Kind::Group, "g").of_deletion()));
     assert!(!super::cluster::Rotation::is_at(&MASTER_KEY), "an id without a slash is no prefix");
+}
+
+#[test]
+fn formats_of_backups() {
+    pin(&BackupLedger::key(), "/ backups", r#"{"cluster":"c","latest":null,"series":1,"since":2}"#);
+
+    let body = concat!(
+        r#"{"cluster":"c","latest":{"bytes":3,"name":"quorate-20261225T020000Z-5f3a9c0e12b4d786-2.backup","#,
+        r#""place":"p"},"series":1,"since":2}"#
+    );
+    pin(&BackupLedger::key(), "/ backups", body);
 }
