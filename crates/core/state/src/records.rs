@@ -9,6 +9,7 @@
 pub mod backups;
 pub mod cluster;
 mod key;
+pub mod realms;
 #[cfg(test)]
 mod tests;
 
@@ -43,4 +44,9 @@ records! {
     cluster::StagedPart = "staged/";
 
     backups::BackupLedger = "backups";
+
+    realms::RealmCreation = "realm-created";
+    realms::TopLevelRealm = "top-level-realm";
+    realms::RealmAlias = "realm-alias/";
+    realms::ProviderDeletion = documents::PROVIDER_DELETED;
 }

@@ -27,7 +27,8 @@ pub const INQUIRY: &str = "scimRequests";
 pub fn log_of_node(views: &Views, realm: &RealmPath) -> ScimLog {
     let mut log = views.scim_requests.of_realm(realm);
 
-    let created = realm_creation::time(views, realm).unwrap_or_default();
+    // If the time is unreadable, any request could be one of a deleted realm.
+    let created = realm_creation::time(views, realm).map_or(u64::MAX, Option::unwrap_or_default);
     for list in [&mut log.requests, &mut log.failures, &mut log.of_clients] {
         list.retain(|request| request.at >= created);
     }

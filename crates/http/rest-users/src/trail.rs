@@ -87,15 +87,16 @@ fn is_cursor(text: &str) -> bool {
 
 /// Returns the time before which events belong to a deleted realm with the same path, if the search must leave them out.
 fn earliest(call: &Call<'_>, search: &TrailSearch) -> Result<Option<String>, Error> {
-    let created =
-        |realm: &RealmPath| realm_creation::time(call.app.views(), realm).map(|at| timestamp(at.cast_signed()));
+    let created = |realm: &RealmPath| {
+        realm_creation::time(call.app.views(), realm).map(|time| time.map(|at| timestamp(at.cast_signed())))
+    };
 
     // A caller reads only what has happened since its own realm exists.
-    let of_caller = created(call.signed_in()?.realm());
+    let of_caller = created(call.signed_in()?.realm())?;
 
     // The events of a name are those of this realm's objects, unless the search ends before it was created.
     let has_name = search.object.is_some() || search.person.is_some();
-    let of_name = created(call.realm).filter(|since| has_name && search.to.as_ref().is_none_or(|end| since <= end));
+    let of_name = created(call.realm)?.filter(|since| has_name && search.to.as_ref().is_none_or(|end| since <= end));
 
     Ok(of_caller.max(of_name))
 }

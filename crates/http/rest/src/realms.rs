@@ -12,7 +12,7 @@
 //!
 //! [`LegacyRealms`] is AM's legacy API. The document of a realm is stored in the top-level realm, with the path as id.
 //! The top-level realm has no document, because it always exists. Only its aliases can change; they have their own
-//! document ([`TOP_LEVEL`]).
+//! document ([`TopLevelRealm`]).
 
 mod legacy;
 
@@ -24,12 +24,15 @@ use crate::{
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
-    app::{AppState, WriteError, delete, put, rings::OWN_KEYS},
-    app::{Purpose, realm_purge},
-    identity::realms::{self, TOP_LEVEL, from_parameter},
+    app::{AppState, Purpose, WriteError, put, realm_purge, rings::OWN_KEYS},
+    identity::realms::{self, from_parameter},
     state::{
         privileges::{Endpoint, Right},
         realm_creation,
+        records::{
+            Record, Unreadable, is_record,
+            realms::{RealmAlias, TopLevelRealm},
+        },
         views::Entry,
     },
 };
@@ -160,16 +163,18 @@ fn child(parent: &RealmPath, name: &str) -> RealmPath {
     if *parent == RealmPath::root() { format!("/{name}") } else { format!("{parent}/{name}") }.into()
 }
 
-fn top_level_key() -> DocumentKey {
-    DocumentKey::new(&RealmPath::root(), Kind::Settings, TOP_LEVEL)
+/// Returns the aliases of the top-level realm with their revision, which is 0 if they were never written.
+fn top_level_aliases(app: &AppState) -> Result<(LogPosition, Vec<String>), Unreadable> {
+    let stored = app.views().cached_with_revision(&TopLevelRealm::key())?;
+
+    Ok(stored.map_or((LogPosition(0), Vec::new()), |(revision, realm)| (revision, realm.aliases.clone())))
 }
 
-fn top_level(app: &AppState) -> Item {
-    let entry = app.views().entry(&top_level_key());
-    let aliases = entry.as_deref().map(former_aliases).unwrap_or_default();
+fn top_level(app: &AppState) -> Result<Item, Error> {
+    let (revision, aliases) = top_level_aliases(app)?;
     let content = json!({"parentPath": null, "active": true, "name": "/", "aliases": aliases});
-    let revision = entry.map_or(LogPosition(0), |entry| entry.document.revision);
-    Item::new(id_of("/"), Some(revision), content.as_object().cloned().unwrap_or_default())
+
+    Ok(Item::new(id_of("/"), Some(revision), content.as_object().cloned().unwrap_or_default()))
 }
 
 /// Updates the top-level realm. Its name is `/`, it has no parent and is active; a request may repeat these values.
@@ -185,20 +190,19 @@ async fn update_top_level(call: &Call<'_>, id: &str, content: &Object, when: &Ma
     if !is("active", &[json!(true)]) {
         return Err(Error::bad_request("The top-level realm is always active"));
     }
-    let entry = call.app.views().entry(&top_level_key());
-    let when = match unchanged(when, id, entry.as_ref().map_or(LogPosition(0), |entry| entry.document.revision))? {
+    let (revision, former) = top_level_aliases(call.app)?;
+    let when = match unchanged(when, id, revision)? {
         Precondition::Revision(LogPosition(0)) => Precondition::Absent,
         written => written,
     };
-    let former = entry.as_deref().map(former_aliases).unwrap_or_default();
     let wanted = content.get("aliases").map_or_else(|| Ok(former.clone()), aliases)?;
     let root = RealmPath::root();
     may_name(call, &former, &wanted)?;
     check_aliases_free(call, &root, &wanted)?;
-    let write = put(top_level_key(), when, &json!({"aliases": wanted}), Vec::new(), false);
-    let writes = [vec![write], alias_writes(call, &root, &former, &wanted)].concat();
+    let write = TopLevelRealm::key().put(when, &TopLevelRealm { aliases: wanted.clone() });
+    let writes = [vec![write], alias_writes(call, &root, &former, &wanted)?].concat();
     call.write_all(writes).await.map_err(|error| alias_taken(&error).unwrap_or_else(|| error.into()))?;
-    Ok(top_level(call.app))
+    top_level(call.app)
 }
 
 /// Returns the characters as AM lists a set: `[ , ", #, …]`.
@@ -300,11 +304,6 @@ fn is_same(one: &str, other: &str) -> bool {
     one.to_lowercase() == other.to_lowercase()
 }
 
-/// Returns the key of the document that reserves an alias, in lower case. Only one realm can create it.
-fn alias_key(alias: &str) -> DocumentKey {
-    DocumentKey::new(&RealmPath::root(), Kind::Settings, &format!("realm-alias/{}", alias.to_lowercase()))
-}
-
 /// Returns the aliases in lower case, for comparison.
 fn folded(aliases: &[String]) -> BTreeSet<String> {
     aliases.iter().map(|alias| alias.to_lowercase()).collect()
@@ -312,24 +311,26 @@ fn folded(aliases: &[String]) -> BTreeSet<String> {
 
 /// Returns the writes that replace the aliases `former` of the realm `own` by `wanted`. They belong to the log entry
 /// that writes the realm, so that only one of two realms gets an alias that both want. Removed aliases become free.
-fn alias_writes(call: &Call<'_>, own: &RealmPath, former: &[String], wanted: &[String]) -> Vec<Write> {
-    let (former, wanted) = (folded(former), folded(wanted));
-    let given_up = former.difference(&wanted).filter_map(|alias| {
-        let key = alias_key(alias);
-        let entry = call.app.views().entry(&key)?;
-        let is_own = entry.json().get("realm").and_then(Value::as_str) == Some(own.as_str());
-        is_own.then(|| delete(key, Precondition::Revision(entry.document.revision)))
-    });
-    let taken = wanted.difference(&former).map(|alias| {
-        let key = alias_key(alias);
+fn alias_writes(call: &Call<'_>, own: &RealmPath, former: &[String], wanted: &[String]) -> Result<Vec<Write>, Error> {
+    let former = folded(former);
+    let wanted = folded(wanted);
+    let mut writes = Vec::new();
+
+    for alias in former.difference(&wanted) {
+        let key = RealmAlias::key(alias);
+        let (reserved, when) = call.app.views().get_for_update(&key)?;
+        if reserved.is_some_and(|reserved| reserved.realm == own.as_str()) {
+            writes.push(key.delete(when));
+        }
+    }
+
+    for alias in wanted.difference(&former) {
+        let key = RealmAlias::key(alias);
         // The alias was free when it was checked. The precondition ensures that nobody took it since.
-        let when = match call.app.views().entry(&key) {
-            Some(entry) => Precondition::Revision(entry.document.revision),
-            None => Precondition::Absent,
-        };
-        put(key, when, &json!({"realm": own.as_str()}), Vec::new(), false)
-    });
-    given_up.chain(taken).collect()
+        let (_, when) = call.app.views().get_for_update(&key)?;
+        writes.push(key.put(when, &RealmAlias { realm: own.as_str().to_owned() }));
+    }
+    Ok(writes)
 }
 
 /// Returns the error for a write that was refused because of an alias.
@@ -338,7 +339,7 @@ fn alias_taken(error: &WriteError) -> Option<Error> {
     else {
         return None;
     };
-    key.id.strip_prefix("realm-alias/").filter(|_| key.kind == Kind::Settings).map(in_use)
+    RealmAlias::name_in(key).map(in_use)
 }
 
 fn in_use(alias: &str) -> Error {
@@ -378,7 +379,7 @@ fn check_aliases_free(call: &Call<'_>, own: &RealmPath, aliases: &[String]) -> R
     for wanted in aliases {
         let holder = holder(wanted);
         let held = match holder == RealmPath::root() {
-            true => listed(&Value::Object(top_level(call.app).content)),
+            true => top_level_aliases(call.app)?.1,
             false => views.entry(&key(&holder)).map_or_else(Vec::new, |entry| former_aliases(&entry)),
         };
         if let Some(held) = held.iter().find(|held| holder != *own && is_same(held, wanted)) {
@@ -465,10 +466,10 @@ impl Resource for Realms {
         let keys = stores::own_keys(call.app, &path, fields.own_keys).await?;
         let writes = std::iter::once(write).chain((self.built_in)(&path)).chain(keys).collect();
         let writes =
-            [writes, vec![realm_creation::record(&path)], alias_writes(call, &path, &[], &fields.aliases)].concat();
+            [writes, vec![realm_creation::record(&path)], alias_writes(call, &path, &[], &fields.aliases)?].concat();
         match call.write_all(writes).await {
             Ok(revision) => Ok(Item::new(id_of(path.as_str()), Some(revision), body)),
-            Err(WriteError::Rejected(Rejection::Exists(key))) if key.kind != Kind::Settings => Err(taken()),
+            Err(WriteError::Rejected(Rejection::Exists(key))) if !is_record(key.kind) => Err(taken()),
             Err(WriteError::Rejected(Rejection::Dangling(parent))) => Err(unreadable(&parent.id)),
             Err(other) => Err(alias_taken(&other).unwrap_or_else(|| other.into())),
         }
@@ -477,7 +478,7 @@ impl Resource for Realms {
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let path = path_of(id)?;
         if path == RealmPath::root() {
-            return Ok(top_level(call.app));
+            return top_level(call.app);
         }
         let entry = call.app.document(&RealmPath::root(), Kind::Realm, path.as_str());
         let entry = entry.ok_or_else(|| unreadable(path.as_str()))?;
@@ -523,7 +524,7 @@ impl Resource for Realms {
         // Deactivating the realm invalidates everything issued before; activating it again does not bring it back.
         let turned = realms::state(call.app.views(), &path).active != fields.active;
         let write = put(key(&path), when, &Value::Object(body.clone()), entry.document.references.clone(), turned);
-        let writes = [vec![write], Vec::from_iter(keys), alias_writes(call, &path, &former, &fields.aliases)].concat();
+        let writes = [vec![write], Vec::from_iter(keys), alias_writes(call, &path, &former, &fields.aliases)?].concat();
         let revision =
             call.write_all(writes).await.map_err(|error| alias_taken(&error).unwrap_or_else(|| error.into()))?;
         Ok(Item::new(id, Some(revision), body))
@@ -564,7 +565,7 @@ impl Resource for Realms {
         let all = call.collect(Kind::Realm);
         let seen = all.into_iter().filter(|(path, ..)| RealmPath(path.clone()).is_within(of_caller));
         let seen = seen.map(|(path, revision, content)| Item::new(id_of(&path), Some(revision), content));
-        let top = (*of_caller == RealmPath::root()).then(|| top_level(call.app));
+        let top = (*of_caller == RealmPath::root()).then(|| top_level(call.app)).transpose()?;
         query.answer_all(top.into_iter().chain(seen), Totals::Unpaged)
     }
 

@@ -17,15 +17,12 @@
 use crate::{
     app::AppState,
     identity::base_url::BaseUrl,
-    state::{consensus::Unavailable, inheritance::AccountState, views::Views},
+    state::{consensus::Unavailable, inheritance::AccountState, records::realms::TopLevelRealm, views::Views},
 };
 use actix_web::HttpRequest;
 use quorate_raft::{Kind, RealmPath};
 use serde_json::Value;
 use std::borrow::Cow;
-
-/// Id of the document that holds the aliases of the top-level realm.
-pub const TOP_LEVEL: &str = "top-level-realm";
 
 /// Maximum length of a realm path, in bytes.
 const MAX_REALM_BYTES: usize = 512;
@@ -169,9 +166,9 @@ pub fn knows(app: &AppState, host: &str) -> bool {
 
 /// Whether the top-level realm has this alias.
 fn is_top_level(app: &AppState, host: &str) -> bool {
-    let entry = app.document(&RealmPath::root(), Kind::Settings, TOP_LEVEL);
-    let aliases = entry.as_ref().and_then(|entry| entry.json().get("aliases")?.as_array());
-    aliases.into_iter().flatten().any(|alias| alias.as_str().is_some_and(|alias| alias.eq_ignore_ascii_case(host)))
+    let Ok(Some(realm)) = app.views().cached(&TopLevelRealm::key()) else { return false };
+
+    realm.aliases.iter().any(|alias| alias.eq_ignore_ascii_case(host))
 }
 
 /// Checks that a request may be addressed to its host.

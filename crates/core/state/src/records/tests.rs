@@ -6,6 +6,7 @@ use crate::{
         backups::BackupLedger,
         cluster::{CLUSTER_SETTINGS, Closure, LAST_ROTATION, MASTER_KEY, RESTORES, StagedPart, UnfinishedDeletion},
         key::{Key, Record},
+        realms::{ProviderDeletion, RealmAlias, RealmCreation, TopLevelRealm},
     },
     views::Entry,
 };
@@ -87,4 +88,12 @@ fn formats_of_backups() {
         r#""place":"p"},"series":1,"since":2}"#
     );
     pin(&BackupLedger::key(), "/ backups", body);
+}
+
+#[test]
+fn formats_of_realms() {
+    pin(&RealmCreation::key(&realm()), "/r realm-created", r#"{"at":1}"#);
+    pin(&TopLevelRealm::key(), "/ top-level-realm", r#"{"aliases":["a"]}"#);
+    pin(&RealmAlias::key("A"), "/ realm-alias/a", r#"{"realm":"/r"}"#);
+    pin(&ProviderDeletion::key(&realm()), "/r oauth-oidc-deleted", "{}");
 }

@@ -35,13 +35,13 @@ use super::{
 };
 use crate::error::{Code, Error, Result};
 use quorate_app::{
-    app::{AppState, put},
+    app::AppState,
     identity::{origin::certificate::Forwarding, realms},
-    state::{inheritance::AccountState, views::Views},
+    state::{inheritance::AccountState, records::realms::ProviderDeletion, views::Views},
 };
 use quorate_crypto::{jose::SignatureAlgorithm, keys::Algorithm};
-use quorate_raft::{DocumentKey, DurationMs, Kind, Precondition, RealmPath, Write, limits::MAX_CODE_SECS};
-use serde_json::{Value, json};
+use quorate_raft::{DurationMs, Kind, RealmPath, Write, limits::MAX_CODE_SECS};
+use serde_json::Value;
 use std::{
     collections::BTreeSet,
     sync::{Arc, LazyLock},
@@ -52,12 +52,9 @@ pub use super::config::values::PkceRule;
 /// Id of the provider's document.
 pub use quorate_app::state::layers::PROVIDER;
 
-/// Id of the document whose generation records when the provider of a realm was last deleted.
-const DELETED: &str = quorate_raft::documents::PROVIDER_DELETED;
-
 /// Returns whether the realm has a provider, and its generation. The state of the realm itself is not included.
 pub fn state(views: &Views, realm: &RealmPath) -> AccountState {
-    views.document(realm, Kind::Settings, DELETED).map_or(AccountState::ALWAYS, |deleted| AccountState {
+    views.entry(&ProviderDeletion::key(realm)).map_or(AccountState::ALWAYS, |deleted| AccountState {
         active: views.document(realm, Kind::Service, PROVIDER).is_some(),
         generation: deleted.document.generation,
     })
@@ -65,8 +62,7 @@ pub fn state(views: &Views, realm: &RealmPath) -> AccountState {
 
 /// Returns the write that records the deletion of a realm's provider.
 pub fn deletion(realm: &RealmPath) -> Write {
-    let key = DocumentKey::new(realm, Kind::Settings, DELETED);
-    put(key, Precondition::Any, &json!({}), Vec::new(), true)
+    ProviderDeletion::write(realm)
 }
 
 /// Checks that the realm is active and has a provider.

@@ -81,9 +81,10 @@ pub async fn report(app: &AppState, realm: &RealmPath) -> UnmatchedReport {
 
     let now = views.now().unix_millis();
     let unmatched = Unmatched::merged(parts, now);
-    let created = realm_creation::time(views, realm).unwrap_or_default();
+    let created = realm_creation::time(views, realm).map(Option::unwrap_or_default);
     let since = since.filter(|_| unreachable_nodes.is_empty());
-    let complete_since = since.map(|since| unmatched.complete_since(since.max(created), now));
+    let complete_since =
+        since.zip(created.ok()).map(|(since, created)| unmatched.complete_since(since.max(created), now));
 
     UnmatchedReport { unmatched, complete_since, unreachable_nodes }
 }
