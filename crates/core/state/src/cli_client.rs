@@ -3,9 +3,10 @@
 //! It is not stored, so no list, export or plan has it. A stored client with its id takes its place.
 
 use super::{
-    principal::{agent_tombstone_key, user_id},
+    principal::user_id,
     views::{Entry, Views},
 };
+use crate::records::identities::AgentTombstone;
 use quorate_policy::api::{READ_SCOPE, WRITE_SCOPE};
 use quorate_raft::{Document, DocumentKey, FormatLevel, Kind, LogPosition, RealmPath};
 use serde_json::json;
@@ -43,7 +44,7 @@ fn built_in(views: &Views, realm: &RealmPath) -> Arc<Entry> {
     static FIRST: LazyLock<Arc<Entry>> = LazyLock::new(|| with_generation(LogPosition(0)));
 
     // Tokens that a stored client has ended must not return when that client is deleted (G3).
-    match views.entry(&agent_tombstone_key(realm, ID)) {
+    match views.entry(&AgentTombstone::key(realm, ID)) {
         Some(tombstone) => with_generation(tombstone.document.revision),
         None => FIRST.clone(),
     }

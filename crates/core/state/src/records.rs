@@ -8,6 +8,7 @@
 
 pub mod backups;
 pub mod cluster;
+pub mod identities;
 mod key;
 pub mod realms;
 #[cfg(test)]
@@ -49,4 +50,15 @@ records! {
     realms::TopLevelRealm = "top-level-realm";
     realms::RealmAlias = "realm-alias/";
     realms::ProviderDeletion = documents::PROVIDER_DELETED;
+
+    identities::UserTombstone = documents::DELETED_USER_PREFIX;
+    identities::GroupTombstone = "deleted-user/group/";
+    identities::AgentTombstone = "deleted-user/agent/";
+    identities::FormerName = "deleted-user/name/";
+    identities::SubjectReservation = documents::SUBJECT_PREFIX;
+    identities::NameReservation = "subject/name/";
+    identities::AddressReservation = "subject/address/";
+    identities::LookReservation = "subject/look/";
+    identities::GroupNamesGuard = "group-names";
+    identities::GroupNestingGuard = "group-nesting";
 }

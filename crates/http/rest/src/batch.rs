@@ -3,7 +3,10 @@
 use crate::bundles::store_all;
 use quorate_app::{
     app::{WriteError, addresses},
-    state::{groups::naming, views::Row},
+    state::{
+        records::{Record, identities::GroupNamesGuard},
+        views::Row,
+    },
 };
 use quorate_crest::{Call, Error, Object};
 use quorate_raft::{DocumentKey, Rejection, Write};
@@ -119,7 +122,7 @@ pub async fn run(
                 continue;
             }
         };
-        if writes.iter().any(|write| positions.contains_key(&write.key) && !naming::is_guard(&write.key)) {
+        if writes.iter().any(|write| positions.contains_key(&write.key) && !GroupNamesGuard::is_at(&write.key)) {
             results.push(failed("An earlier item has the same name or subject"));
             continue;
         }

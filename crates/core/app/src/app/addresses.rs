@@ -16,23 +16,22 @@ mod names;
 use super::{
     AppState, Payer, Purpose, WriteError, delete,
     denial::Denial,
-    put,
     user_change::{UserChange, count_changes, edit_user},
     user_names,
 };
 use crate::state::{
     consensus::Unavailable,
     email,
-    principal::{reservation_key, user_id},
+    principal::user_id,
+    records::identities::AddressReservation,
     user_profile::MAIL,
     views::{Views, offload},
 };
 use names::NameChange;
 use quorate_raft::{
-    DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write,
-    documents::{Change, SUBJECT_PREFIX, StoredDocuments},
+    DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write, documents::StoredDocuments,
 };
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
@@ -79,10 +78,6 @@ fn other_holder(
     holders(documents, &user.realm, address).find(|id| *id != user.id && !releasing.contains(&id))
 }
 
-fn reservation(realm: &RealmPath, address: &str) -> DocumentKey {
-    reservation_key(realm, &format!("{SUBJECT_PREFIX}address/"), address)
-}
-
 fn unchanged(documents: &StoredDocuments, key: &DocumentKey) -> Precondition {
     documents.get(key).map_or(Precondition::Absent, |stored| Precondition::Revision(stored.revision))
 }
@@ -95,10 +90,10 @@ pub async fn require_free(views: &Views, user: &DocumentKey, address: &str) -> O
     let user = user.clone();
 
     offload(move || {
-        let key = reservation(&user.realm, &address);
+        let key = AddressReservation::key(&user.realm, &address);
         let is_free = other_holder(&documents, &user, &address, &[]).is_none()
             && names::namesake(&documents, &user, &address).is_none();
-        is_free.then(|| Write { when: unchanged(&documents, &key), key, change: Change::Keep })
+        is_free.then(|| key.require(unchanged(&documents, &key)))
     })
     .await
 }
@@ -282,7 +277,7 @@ impl Decision {
         address: &str,
         all: &[AddressChange],
     ) -> Option<Arc<str>> {
-        if let Some(winner) = self.granted.get(&reservation(&user.realm, address)) {
+        if let Some(winner) = self.granted.get(&AddressReservation::key(&user.realm, address).untyped()) {
             return (*winner != user.id).then(|| winner.clone());
         }
 
@@ -292,9 +287,10 @@ impl Decision {
     }
 
     fn grant(&mut self, documents: &StoredDocuments, user: &DocumentKey, address: &str) {
-        let key = reservation(&user.realm, address);
-        let write = put(key.clone(), unchanged(documents, &key), &json!({"user": &*user.id}), Vec::new(), false);
+        let key = AddressReservation::key(&user.realm, address);
+        let write = key.put(unchanged(documents, &key), &AddressReservation { user: user.id.clone() });
 
+        let key = key.untyped();
         self.reservations.insert(key.clone(), write);
         self.granted.insert(key, user.id.clone());
     }
@@ -302,7 +298,11 @@ impl Decision {
     /// Deletes the reservations of what a user loses, unless the proposal grants it again.
     fn release(&mut self, documents: &StoredDocuments, change: &AddressChange) {
         let former_name = change.name.as_ref().and_then(|name| name.former.as_ref());
-        let keys = change.removed.iter().chain(former_name).map(|address| reservation(&change.user.realm, address));
+        let keys = change
+            .removed
+            .iter()
+            .chain(former_name)
+            .map(|address| AddressReservation::key(&change.user.realm, address).untyped());
 
         // Releases before 0.5 reserved only the addresses that users confirmed.
         for key in keys.filter(|key| documents.get(key).is_some()) {

@@ -5,21 +5,17 @@
 //! document with that id has changed. So of two concurrent writers, one gets the name.
 
 use super::{
-    delete,
     denial::Denial,
-    put,
     user_change::{UserChange, edit_user},
 };
 use crate::state::{
-    principal::{
-        NAME_INITIAL, PRESENT_NAME, former_name_key, holder, initial, name_reservation, original_name, user_id,
-        user_key, user_name,
-    },
+    principal::{NAME_INITIAL, PRESENT_NAME, holder, initial, original_name, user_id, user_key, user_name},
+    records::identities::{FormerName, NameReservation},
     user_profile::{STATUS, Status},
     views::{Object, Views},
 };
 use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, Write, documents::Change};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Members of a user's document that change with the name.
 const NAME_MEMBERS: [&str; 2] = [PRESENT_NAME, NAME_INITIAL];
@@ -94,9 +90,9 @@ fn claim(views: &Views, change: &UserChange, name: &str) -> Vec<Write> {
         return Vec::new(); // it has the conditions of its `PrincipalId`
     }
 
-    let key = name_reservation(realm, name);
+    let key = NameReservation::key(realm, name);
     let when = unchanged(views, &key);
-    let mut writes = vec![put(key, when, &json!({"user": &*change.user.id}), Vec::new(), false)];
+    let mut writes = vec![key.put(when, &NameReservation { user: change.user.id.clone() })];
 
     // A user who has this id needs the reservation to get the name back.
     if first != change.user && views.entry(&first).is_none() {
@@ -109,16 +105,17 @@ fn claim(views: &Views, change: &UserChange, name: &str) -> Vec<Write> {
 fn release(views: &Views, user: &DocumentKey, name: &str) -> Vec<Write> {
     let mut writes = Vec::new();
 
-    let reservation = name_reservation(&user.realm, name);
+    let reservation = NameReservation::key(&user.realm, name);
     if views.entry(&reservation).is_some() {
-        writes.push(delete(reservation, Precondition::Present));
+        writes.push(reservation.delete(Precondition::Present));
     }
 
     // Files may still have the name, and no id shows that it was in use. After two users, the record names neither.
     if user_id(original_name(&user.id)) != name {
-        let key = former_name_key(&user.realm, name);
-        let is_only_one = views.entry(&key).is_none_or(|record| record.json()["user"] == *user.id);
-        writes.push(put(key, Precondition::Any, &json!({"user": is_only_one.then_some(&*user.id)}), Vec::new(), false));
+        let key = FormerName::key(&user.realm, name);
+        let is_own = |former: FormerName| former.user.as_ref() == Some(&user.id);
+        let is_only_one = views.get(&key).is_ok_and(|former| former.is_none_or(is_own));
+        writes.push(key.put(Precondition::Any, &FormerName { user: is_only_one.then(|| user.id.clone()) }));
     }
     writes
 }

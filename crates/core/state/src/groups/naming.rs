@@ -6,14 +6,12 @@
 use super::{CREATED, EVERYBODY, timestamp};
 use crate::{
     principal::{NewName, PrincipalId, user_id},
+    records::{Record, identities::GroupNamesGuard},
     references,
     views::{Object, Views},
 };
 use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Write, documents::Change};
 use serde_json::Value;
-
-/// Id of the guard document.
-const GUARD: &str = "group-names";
 
 /// Member of a renamed group with its present name.
 const RENAMED: &str = "_name";
@@ -23,17 +21,12 @@ const RENAMED: &str = "_name";
 #[error("Another group has this name")]
 pub struct NameTaken;
 
-/// Whether this is the guard document, which any number of creations in one log entry can name.
-pub fn is_guard(key: &DocumentKey) -> bool {
-    key.kind == Kind::Settings && *key.id == *GUARD
-}
-
 /// Returns the condition that no group of the realm is renamed from now on. Call it before looking up a name.
 fn no_rename(views: &Views, realm: &RealmPath) -> Write {
-    let key = DocumentKey::new(realm, Kind::Settings, GUARD);
+    let key = GroupNamesGuard::key(realm);
     let when = views.entry(&key).map_or(Precondition::Absent, |guard| Precondition::Revision(guard.document.revision));
 
-    Write { key, when, change: Change::Keep }
+    key.require(when)
 }
 
 /// Whether a group has this name.
@@ -81,7 +74,7 @@ impl NewGroup {
         let Some(chosen) = chosen.filter(|chosen| *chosen.key() != next.key) else { return Ok(next) };
 
         // It gets its name as by a rename.
-        let guarded = |write: Write| if is_guard(&write.key) { Write { change: empty(), ..write } } else { write };
+        let guarded = |write: Write| if GroupNamesGuard::is_at(&write.key) { as_rename(&write) } else { write };
         let mut conditions: Vec<Write> = next.conditions.into_iter().map(guarded).collect();
         conditions.push(Write { key: next.key, when: Precondition::Absent, change: Change::Keep });
         conditions.extend(chosen.conditions());
@@ -100,8 +93,9 @@ fn new_body(name: NewName<'_>) -> Object {
     ])
 }
 
-fn empty() -> Change {
-    Change::Put { body: b"{}".as_slice().into(), references: Vec::new(), new_generation: false }
+/// Turns the condition of [`no_rename`] into a write of the guard.
+fn as_rename(condition: &Write) -> Write {
+    GroupNamesGuard::key(&condition.key.realm).put(condition.when, &GroupNamesGuard {})
 }
 
 /// Gives a group another name in its `body`, and returns the writes that must accompany that. If one is rejected, call it again. Blocks on the disk.
@@ -132,7 +126,7 @@ pub fn rename(
 
     let not_created = Write { key: next_holder.key().clone(), when: Precondition::Absent, change: Change::Keep };
 
-    let mut writes = vec![Write { change: empty(), ..guard }, not_created];
+    let mut writes = vec![as_rename(&guard), not_created];
     writes.extend(next_holder.conditions());
     writes.extend((!is_own).then(|| references::take_pending(group, next_holder.key())));
     Ok(writes)

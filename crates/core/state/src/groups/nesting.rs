@@ -2,10 +2,8 @@
 //! policies and claims. Privileges and ownership need a direct membership, so nesting never gives administrative rights.
 
 use super::ids::{EVERYBODY, group_id, referenced};
-use quorate_raft::{
-    DocumentKey, Kind, Precondition, RealmPath, Write,
-    documents::{Change, StoredDocuments},
-};
+use crate::records::identities::GroupNestingGuard;
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write, documents::StoredDocuments};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Maximum number of groups in a chain, each of which contains the next.
@@ -87,8 +85,7 @@ pub fn check(
     if depth > MAX_DEPTH {
         return Err(NestingError::TooDeep);
     }
-    let key = DocumentKey::new(realm, Kind::Settings, "group-nesting");
+    let key = GroupNestingGuard::key(realm);
     let when = documents.get(&key).map_or(Precondition::Absent, |guard| Precondition::Revision(guard.revision));
-    let change = Change::Put { body: b"{}".as_slice().into(), references: Vec::new(), new_generation: false };
-    Ok(Some(Write { key, when, change }))
+    Ok(Some(key.put(when, &GroupNestingGuard {})))
 }

@@ -5,6 +5,10 @@ use crate::{
     records::{
         backups::BackupLedger,
         cluster::{CLUSTER_SETTINGS, Closure, LAST_ROTATION, MASTER_KEY, RESTORES, StagedPart, UnfinishedDeletion},
+        identities::{
+            AddressReservation, AgentTombstone, FormerName, GroupNamesGuard, GroupNestingGuard, GroupTombstone,
+            LookReservation, NameReservation, SubjectReservation, UserTombstone,
+        },
         key::{Key, Record},
         realms::{ProviderDeletion, RealmAlias, RealmCreation, TopLevelRealm},
     },
@@ -17,6 +21,9 @@ use quorate_raft::{
 };
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::Arc;
+
+/// SHA-256 of `a`.
+const DIGEST: &str = "ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb";
 
 fn realm() -> RealmPath {
     RealmPath::from("/r")
@@ -96,4 +103,34 @@ fn formats_of_realms() {
     pin(&TopLevelRealm::key(), "/ top-level-realm", r#"{"aliases":["a"]}"#);
     pin(&RealmAlias::key("A"), "/ realm-alias/a", r#"{"realm":"/r"}"#);
     pin(&ProviderDeletion::key(&realm()), "/r oauth-oidc-deleted", "{}");
+}
+
+#[test]
+fn formats_of_identities() {
+    for body in ["{}", r#"{"subject":null,"thing":false}"#, r#"{"subject":"s","thing":true}"#] {
+        pin(&UserTombstone::key(&realm(), "A"), &format!("/r deleted-user/{DIGEST}"), body);
+    }
+    for body in ["{}", r#"{"takenBy":"g"}"#] {
+        pin(&GroupTombstone::key(&realm(), "A"), &format!("/r deleted-user/group/{DIGEST}"), body);
+    }
+    for body in ["{}", r#"{"owners":[]}"#, r#"{"owners":[{"team":"t"},{"group":"g"},{"client":"c"}]}"#] {
+        pin(&AgentTombstone::key(&realm(), "A"), &format!("/r deleted-user/agent/{DIGEST}"), body);
+    }
+    for body in [r#"{"user":null}"#, r#"{"user":"u"}"#] {
+        pin(&FormerName::key(&realm(), "A"), &format!("/r deleted-user/name/{DIGEST}"), body);
+    }
+    for body in [r#"{"client":"c"}"#, r#"{"user":"u"}"#] {
+        pin(&SubjectReservation::key(&realm(), "A"), &format!("/r subject/{DIGEST}"), body);
+    }
+
+    pin(&NameReservation::key(&realm(), "A"), &format!("/r subject/name/{DIGEST}"), r#"{"user":"u"}"#);
+    pin(&AddressReservation::key(&realm(), "A"), &format!("/r subject/address/{DIGEST}"), r#"{"user":"u"}"#);
+    pin(&LookReservation::key(&realm(), "A"), &format!("/r subject/look/{DIGEST}"), "{}");
+    pin(&GroupNamesGuard::key(&realm()), "/r group-names", "{}");
+    pin(&GroupNestingGuard::key(&realm()), "/r group-nesting", "{}");
+
+    assert!(
+        UserTombstone::key(&realm(), "a").parse(&document(r#"{"thing":1}"#)).is_err(),
+        "it is not that of a client"
+    );
 }

@@ -4,8 +4,8 @@
 use crate::batch::{self, Options, Planned};
 use quorate_app::{
     app::put,
-    identity::{agent_secret::VERIFIER, names},
-    state::inheritance,
+    identity::agent_secret::VERIFIER,
+    state::{inheritance, records::identities::AgentTombstone},
 };
 use quorate_base::text::hex;
 use quorate_crest::{Call, Error, Object};
@@ -49,7 +49,7 @@ async fn plan(call: &Call<'_>, item: &Object, options: Options) -> Result<Planne
     let views = call.app.views();
     let client_key = DocumentKey::new(call.realm, Kind::OAuth2Client, &item.id);
     let Some(client) = views.entry(&client_key) else {
-        let tombstone = names::agent_tombstone_key(call.realm, &item.id);
+        let tombstone = AgentTombstone::key(call.realm, &item.id);
         views.stored.load(&tombstone).await;
         let is_deleted = !options.restore_deleted && views.entry(&tombstone).is_some();
         return Ok(if is_deleted { Planned::deleted() } else { Planned::unchanged(Vec::new()) });
