@@ -4,14 +4,15 @@
 //! wrote a value, so this includes those from administrators. The users of other realms are not read.
 
 use quorate_app::{
-    app::{AppState, Payer, Purpose, WriteError, delete, pace, put},
+    app::{AppState, Payer, Purpose, WriteError, pace, put},
     maintenance::users::Search,
     state::{
         attributes::{unrecorded, unverified},
+        records::migrations::{AttributesRecorded, UnrecordedAttributes},
         views::{Object, offload_administrative},
     },
 };
-use quorate_raft::{Document, DocumentKey, FormatLevel, Precondition, RealmPath, Write, documents::Change};
+use quorate_raft::{Document, DocumentKey, FormatLevel, Precondition, RealmPath, Write};
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
@@ -62,8 +63,8 @@ async fn collect(app: &AppState, closes: bool) -> Result<(), WriteError> {
     app.read_barrier().await?;
 
     for realm in app.views().realms() {
-        if let Some(addition) = unrecorded::addition(app.views(), &realm) {
-            let is_open = Write { key: unrecorded::closing_key(), when: Precondition::Absent, change: Change::Keep };
+        if let Some(addition) = unrecorded::addition(app.views(), &realm)? {
+            let is_open = AttributesRecorded::key().require(Precondition::Absent);
             write(app, vec![addition, is_open]).await?;
         }
     }
@@ -76,9 +77,9 @@ async fn collect(app: &AppState, closes: bool) -> Result<(), WriteError> {
 
 /// Migrates the users of a realm that has a collection, and then deletes that.
 async fn migrate(app: &AppState, realm: &RealmPath, leads: &impl Fn() -> bool) -> Result<(), WriteError> {
-    let key = unrecorded::key(realm);
+    let key = UnrecordedAttributes::key(realm);
     let Some(collection) = app.views().entry(&key) else { return Ok(()) };
-    let attributes: Arc<[String]> = unrecorded::names(&collection).into();
+    let attributes: Arc<[String]> = key.parse(&collection.document)?.attributes.into();
 
     // A new leader may not yet have applied the deletion.
     app.read_barrier().await?;
@@ -98,7 +99,7 @@ async fn migrate(app: &AppState, realm: &RealmPath, leads: &impl Fn() -> bool) -
         }
     }
 
-    write(app, vec![delete(key, Precondition::Revision(collection.document.revision))]).await?;
+    write(app, vec![key.delete(Precondition::Revision(collection.document.revision))]).await?;
     tracing::info!(%realm, ?attributes, "users list the attributes that journeys could write in `unverifiedAttributes`");
     Ok(())
 }

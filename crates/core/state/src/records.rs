@@ -10,6 +10,7 @@ pub mod backups;
 pub mod cluster;
 pub mod identities;
 mod key;
+pub mod migrations;
 pub mod realms;
 #[cfg(test)]
 mod tests;
@@ -61,4 +62,8 @@ records! {
     identities::LookReservation = "subject/look/";
     identities::GroupNamesGuard = "group-names";
     identities::GroupNestingGuard = "group-nesting";
+
+    migrations::RenamedUsersMigrated = "migration/renamed-users";
+    migrations::UnrecordedAttributes = "migration/unrecorded-attributes";
+    migrations::AttributesRecorded = "migration/attributes-recorded";
 }

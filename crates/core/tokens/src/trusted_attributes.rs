@@ -12,6 +12,7 @@ use quorate_app::state::{
     attributes::{self, unrecorded, unverified},
     email,
     layers::{Layers, MANAGED_USERS},
+    records::Unreadable,
     user_profile::{self, MAIL},
     views::{Remembered, Views},
 };
@@ -57,8 +58,8 @@ pub enum Untrusted {
 struct Excluded {
     /// Those that journeys may write.
     writable: Vec<String>,
-    /// Those that are [`unrecorded`].
-    unrecorded: Vec<String>,
+    /// Those that are [`unrecorded`]. If the list is unreadable, all attributes count as such.
+    unrecorded: Result<Vec<String>, Unreadable>,
 }
 
 type ExcludedByRealm = Rc<RefCell<HashMap<RealmPath, Rc<Excluded>>>>;
@@ -111,7 +112,7 @@ pub fn values<'u>(
     check(views, realm, attribute)?;
 
     // This ends by itself, so it is no reason to reject a declaration.
-    if is_among(&excluded(views, realm).unrecorded, attribute) {
+    if !excluded(views, realm).unrecorded.as_ref().is_ok_and(|names| !is_among(names, attribute)) {
         return Err(Untrusted::Unrecorded);
     }
     if unverified::is_listed(user, attribute) {
@@ -143,7 +144,7 @@ fn excluded(views: &Views, realm: &RealmPath) -> Rc<Excluded> {
 
     let settings = Layers::of(views, realm, MANAGED_USERS);
     let writable = attributes::writable_in_journeys(&settings).map(str::to_owned).collect();
-    let unrecorded = views.entry(&unrecorded::key(realm)).as_deref().map(unrecorded::names).unwrap_or_default();
+    let unrecorded = unrecorded::names(views, realm);
 
     let excluded = Rc::new(Excluded { writable, unrecorded });
     by_realm.insert(realm.clone(), excluded.clone());

@@ -144,7 +144,7 @@ impl AppState {
         let ended = amend_users(self.views(), &mut writes);
         let histories = histories(self.views(), &writes);
         writes.extend(histories);
-        let additions = unrecorded::additions_for(self.views(), &writes);
+        let additions = unrecorded::additions_for(self.views(), &writes)?;
         writes.extend(additions);
 
         let mut revisions = self.write_with_reservations(writes, payer, purpose).await?;

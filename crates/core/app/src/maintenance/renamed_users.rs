@@ -5,14 +5,14 @@
 
 use super::{rewrite, users::Search};
 use crate::{
-    app::{AppState, Payer, Purpose, WriteError, put, user_names::set_initial},
+    app::{AppState, Payer, Purpose, WriteError, user_names::set_initial},
     state::{
         principal::{PRESENT_NAME, holder, user_id, user_name},
+        records::migrations::RenamedUsersMigrated,
         views::{Object, Views},
     },
 };
 use quorate_raft::{Document, DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Write};
-use serde_json::json;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -22,14 +22,9 @@ const BATCH: usize = 200;
 /// Interval at which the leader looks whether the migration is due.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// Returns the key of the document that records the end of the migration.
-fn record() -> DocumentKey {
-    DocumentKey::new(&RealmPath::root(), Kind::Settings, "migration/renamed-users")
-}
-
 /// Returns the write that records that no user needs the migration.
 pub(crate) fn completion() -> Write {
-    put(record(), Precondition::Any, &json!({}), Vec::new(), false)
+    RenamedUsersMigrated::key().put(Precondition::Any, &RenamedUsersMigrated {})
 }
 
 fn has_recorded_name(user: &Document) -> bool {
@@ -90,7 +85,7 @@ pub async fn run(app: AppState, leads: impl Fn() -> bool) {
     loop {
         sleep(INTERVAL).await;
 
-        let is_due = app.format_level() >= FormatLevel::L6 && app.views().entry(&record()).is_none();
+        let is_due = app.format_level() >= FormatLevel::L6 && app.views().entry(&RenamedUsersMigrated::key()).is_none();
         if is_due
             && leads()
             && let Err(error) = migrate(&app).await

@@ -7,43 +7,32 @@
 use super::{unverified, writable_in_journeys};
 use crate::{
     layers::{Layers, MANAGED_USERS},
-    views::{Entry, Views},
-    writes::put,
+    records::{
+        Unreadable,
+        migrations::{AttributesRecorded, UnrecordedAttributes},
+    },
+    views::Views,
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write};
-use serde_json::json;
-
-/// Member of a collection with the names.
-const ATTRIBUTES: &str = "attributes";
-
-/// Returns the key of a realm's collection.
-pub fn key(realm: &RealmPath) -> DocumentKey {
-    DocumentKey::new(realm, Kind::Settings, "migration/unrecorded-attributes")
-}
-
-/// Returns the key of the document that closes all collections.
-pub fn closing_key() -> DocumentKey {
-    DocumentKey::new(&RealmPath::root(), Kind::Settings, "migration/attributes-recorded")
-}
+use quorate_raft::{Kind, Precondition, RealmPath, Write};
 
 /// Returns the write which states that every node records the writers of attributes.
 pub fn closing() -> Write {
-    put(closing_key(), Precondition::Any, &json!({}), Vec::new(), false)
+    AttributesRecorded::key().put(Precondition::Any, &AttributesRecorded {})
 }
 
 /// Whether nothing is added to the collections.
 pub fn is_closed(views: &Views) -> bool {
-    views.entry(&closing_key()).is_some()
+    views.entry(&AttributesRecorded::key()).is_some()
 }
 
-/// Returns the attributes in a collection.
-pub fn names(collection: &Entry) -> Vec<String> {
-    unverified::texts(collection.json().get(ATTRIBUTES)).map(str::to_owned).collect()
+/// Returns the attributes in a realm's collection.
+pub fn names(views: &Views, realm: &RealmPath) -> Result<Vec<String>, Unreadable> {
+    Ok(views.get(&UnrecordedAttributes::key(realm))?.map(|collection| collection.attributes).unwrap_or_default())
 }
 
 /// Returns the attributes in a realm's collection, and those that its journeys may write now.
-pub fn pending(views: &Views, realm: &RealmPath) -> Vec<String> {
-    let mut all = views.entry(&key(realm)).as_deref().map(names).unwrap_or_default();
+pub fn pending(views: &Views, realm: &RealmPath) -> Result<Vec<String>, Unreadable> {
+    let mut all = names(views, realm)?;
 
     let settings = Layers::of(views, realm, MANAGED_USERS);
     for name in writable_in_journeys(&settings).filter(|name| unverified::is_assigned(name)) {
@@ -51,25 +40,25 @@ pub fn pending(views: &Views, realm: &RealmPath) -> Vec<String> {
             all.push(name.to_owned());
         }
     }
-    all
+    Ok(all)
 }
 
 /// Returns the write that adds the attributes which the realm's journeys may write; `None` if there is nothing to add.
-pub fn addition(views: &Views, realm: &RealmPath) -> Option<Write> {
+pub fn addition(views: &Views, realm: &RealmPath) -> Result<Option<Write>, Unreadable> {
     if is_closed(views) {
-        return None;
+        return Ok(None);
     }
 
-    let stored = views.entry(&key(realm));
-    let count = stored.as_deref().map_or(0, |collection| names(collection).len());
-    let all = pending(views, realm);
+    let key = UnrecordedAttributes::key(realm);
+    let (stored, when) = views.get_for_update(&key)?;
+    let count = stored.map_or(0, |collection| collection.attributes.len());
+    let attributes = pending(views, realm)?;
 
-    let when = stored.map_or(Precondition::Absent, |entry| Precondition::Revision(entry.document.revision));
-    (all.len() > count).then(|| put(key(realm), when, &json!({ATTRIBUTES: all}), Vec::new(), false))
+    Ok((attributes.len() > count).then(|| key.put(when, &UnrecordedAttributes { attributes })))
 }
 
 /// Returns the [`addition`]s that must be part of `writes`, because those replace the settings.
-pub fn additions_for(views: &Views, writes: &[Write]) -> Vec<Write> {
+pub fn additions_for(views: &Views, writes: &[Write]) -> Result<Vec<Write>, Unreadable> {
     let mut realms = Vec::new();
     for Write { key, .. } in writes.iter().filter(|write| *write.key.id == *MANAGED_USERS) {
         match key.kind {
@@ -79,5 +68,5 @@ pub fn additions_for(views: &Views, writes: &[Write]) -> Vec<Write> {
         }
     }
 
-    realms.iter().filter_map(|realm| addition(views, realm)).collect()
+    realms.iter().filter_map(|realm| addition(views, realm).transpose()).collect()
 }

@@ -10,6 +10,7 @@ use crate::{
             LookReservation, NameReservation, SubjectReservation, UserTombstone,
         },
         key::{Key, Record},
+        migrations::{AttributesRecorded, RenamedUsersMigrated, UnrecordedAttributes},
         realms::{ProviderDeletion, RealmAlias, RealmCreation, TopLevelRealm},
     },
     views::Entry,
@@ -133,4 +134,11 @@ fn formats_of_identities() {
         UserTombstone::key(&realm(), "a").parse(&document(r#"{"thing":1}"#)).is_err(),
         "it is not that of a client"
     );
+}
+
+#[test]
+fn formats_of_migrations() {
+    pin(&RenamedUsersMigrated::key(), "/ migration/renamed-users", "{}");
+    pin(&UnrecordedAttributes::key(&realm()), "/r migration/unrecorded-attributes", r#"{"attributes":["a"]}"#);
+    pin(&AttributesRecorded::key(), "/ migration/attributes-recorded", "{}");
 }

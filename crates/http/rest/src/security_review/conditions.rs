@@ -52,12 +52,12 @@ fn of_writable_attributes(app: &AppState, realm: &RealmPath, apis: &[Arc<Api>]) 
 fn of_unrecorded_attributes(app: &AppState, realm: &RealmPath) -> Option<Finding> {
     let text = "Conditions on these attributes match nothing until the values that users may have chosen before the \
                 upgrade are marked";
-    let collection = app.views().entry(&unrecorded::key(realm))?;
+    let names = unrecorded::names(app.views(), realm).unwrap_or_else(|error| vec![format!("all ({error})")]);
 
     Some(Finding {
         setting: "unverifiedAttributes",
         realm: Some(realm.to_string()),
-        risk: naming(text, unrecorded::names(&collection).into_iter())?,
+        risk: naming(text, names.into_iter())?,
         fix: "Complete the upgrade of the cluster, and wait until the leader has marked them. Then check and confirm each \
               user's value.",
     })

@@ -58,7 +58,7 @@ fn of_attributes(app: &AppState, realm: &RealmPath) -> Option<Finding> {
     finding(
         realm,
         "marks all values of these attributes as unverified, because users may have chosen them",
-        &unrecorded::pending(app.views(), realm),
+        &unrecorded::pending(app.views(), realm).unwrap_or_else(|error| vec![format!("unknown ({error})")]),
         "Run `quorate cluster upgrade`, and confirm the values before a route compares them.",
     )
 }

@@ -4,7 +4,7 @@ use super::{
     attributes::{SETTINGS, on, set_writable},
     *,
 };
-use quorate_app::{app::delete, state::attributes::unrecorded};
+use quorate_app::state::records::migrations::AttributesRecorded;
 use quorate_authn::unrecorded_attributes;
 
 const TENANT: &str = "custom-tenant";
@@ -16,7 +16,7 @@ async fn before_the_upgrade() -> Realm {
     realm.user("eve").await;
     realm.send("PUT", "users/eve", json!({TENANT: "victim", "title": "Buyer"})).await;
 
-    let reopening = delete(unrecorded::closing_key(), Precondition::Present);
+    let reopening = AttributesRecorded::key().delete(Precondition::Present);
     testing::write(&realm.server.app, vec![reopening]).await.expect("a new cluster has nothing to migrate");
     set_level(&realm, 5).await;
     realm
