@@ -67,7 +67,7 @@ async fn going_back_revives_nothing() {
     });
     assert_eq!(server.admin_send("PUT", SHOP, first).await.status, 201);
     server.admin_send("PUT", SHOP, json!({CORE: {"userpassword": "second secret", "status": "Inactive"}})).await;
-    let stored = format!("{:?}", history::read(server.app.views(), &key));
+    let stored = format!("{:?}", history::read(server.app.views(), &key).expect("readable"));
     for hidden in ["first secret", "argon2", "lost.example.com"] {
         assert!(!stored.contains(hidden), "{hidden}");
     }

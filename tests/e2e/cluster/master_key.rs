@@ -5,6 +5,7 @@ use crate::{
     harness::{Cluster, MASTER_KEY, plain_command},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
+use quorate_app::state::records::{Record, changes::VersionHistory, cluster::LAST_ROTATION};
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::{cell::Cell, collections::BTreeSet, path::Path, time::Duration};
@@ -70,7 +71,7 @@ fn back_up(cluster: &Cluster, file: &Path) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     let read = quorate_cluster::backup::read(file, |key, document| {
         // A history is compressed, and has no secrets.
-        if &*key.id != "master-key" && !quorate_app::state::history::is_history(&key) {
+        if key != **LAST_ROTATION && !VersionHistory::is_at(&key) {
             collect(&serde_json::from_slice(&document.body).expect("JSON"), &mut found);
         }
     });

@@ -2,14 +2,17 @@
 
 use crate::Call;
 use quorate_app::{
-    app::{delete, difference::DocumentDifference, put},
+    app::difference::DocumentDifference,
     state::{
-        applied::{self, Edit, Operation},
+        applied,
         groups::group_id,
+        records::{
+            Key,
+            changes::{Edit, EditedDocument, Operation},
+        },
     },
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, Write, documents::Change};
-use serde_json::json;
+use quorate_raft::{DocumentKey, Kind, Write, documents::Change};
 use std::collections::BTreeMap;
 
 /// Maximum number of members that an edit names.
@@ -36,20 +39,17 @@ fn effect(call: &Call<'_>, write: &Write) -> Option<(Operation, Vec<String>)> {
 /// Adds the writes that name the caller as the author of `writes`.
 pub(super) fn amend(call: &Call<'_>, writes: &mut Vec<Write>) {
     let (views, Some(caller)) = (call.app.views(), call.caller) else { return };
-    let mut edits: BTreeMap<DocumentKey, (String, Edit)> = BTreeMap::new();
+    let mut edits: BTreeMap<DocumentKey, (Key<EditedDocument>, Edit)> = BTreeMap::new();
     for write in writes.iter() {
         let Some(key) = applied::edits_key(views, &write.key) else { continue };
         let Some((operation, members)) = effect(call, write) else { continue };
         // A group has several documents: its creation or deletion counts more than the change of a segment.
-        if operation != Operation::Changed || !edits.contains_key(&key) {
+        if operation != Operation::Changed || !edits.contains_key(&*key) {
             let (at, by) = (views.now().unix_secs(), caller.session.data.universal_id.to_string());
-            edits.insert(key, (applied::name(&write.key), Edit { at, by, operation, members }));
+            edits.insert(DocumentKey::clone(&key), (key, Edit { at, by, operation, members }));
         }
     }
-    writes.extend(edits.into_iter().map(|(key, (document, edit))| {
-        match applied::extended(views, &key, document, edit) {
-            Some(edited) => put(key, Precondition::Any, &json!(edited), Vec::new(), false),
-            None => delete(key, Precondition::Any),
-        }
-    }));
+
+    // Unreadable edits stay as they are, and fail the next plan. They must not block a write that ends access.
+    writes.extend(edits.into_values().filter_map(|(key, edit)| applied::extended(views, &key, edit).ok()));
 }

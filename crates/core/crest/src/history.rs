@@ -7,13 +7,11 @@
 
 use crate::{Action, Call, named_schema, served::Served};
 use actix_web::HttpMessage;
-use quorate_app::{
-    app::{delete, put},
-    state::{
-        history::{self, EarlierVersion},
-        privileges::Right,
-        views::Object,
-    },
+use quorate_app::state::{
+    history::{self, EarlierVersion},
+    privileges::Right,
+    records::{Unreadable, changes::VersionHistory},
+    views::Object,
 };
 use quorate_raft::{DocumentKey, Precondition, Write, documents::Change};
 use schemars::JsonSchema;
@@ -86,7 +84,7 @@ pub(super) async fn note(resource: &dyn Served, call: &Call<'_>, id: &str) {
 /// Makes `content` an earlier version if this request changes the document `key`. The framework does that for the
 /// resource that a request addresses, so call it only before a change of another one.
 pub async fn keep_version(call: &Call<'_>, key: DocumentKey, content: Object) {
-    call.app.views().stored.load(&history::key(&key)).await;
+    call.app.views().stored.load(&VersionHistory::key(&key)).await;
     call.request.extensions_mut().insert(Before(key, content));
 }
 
@@ -94,10 +92,10 @@ pub async fn keep_version(call: &Call<'_>, key: DocumentKey, content: Object) {
 pub(super) fn amend(call: &Call<'_>, writes: &mut Vec<Write>) {
     let (views, extensions) = (call.app.views(), call.request.extensions());
     let following = |write: &Write| -> Option<Write> {
-        let key = history::key(&write.key);
+        let key = VersionHistory::key(&write.key);
         match &write.change {
             Change::Keep | Change::Unpack => None,
-            Change::Delete => views.entry(&key).map(|_| delete(key.clone(), Precondition::Any)),
+            Change::Delete => views.entry(&key).map(|_| key.delete(Precondition::Any)),
             Change::Put { body, .. } => {
                 let mut content = extensions.get::<Before>().filter(|before| before.0 == write.key)?.1.clone();
                 if views.entry(&write.key).is_some_and(|entry| entry.document.body == *body) {
@@ -106,7 +104,7 @@ pub(super) fn amend(call: &Call<'_>, writes: &mut Vec<Write>) {
                 with_current(&mut content, &Value::Null);
                 let replaced_by = call.caller?.session.data.universal_id.to_string();
                 let version = EarlierVersion { replaced_at: views.now().unix_secs(), replaced_by, content };
-                Some(put(key, Precondition::Any, &history::extended(views, &write.key, version)?, Vec::new(), false))
+                Some(key.put(Precondition::Any, &history::extended(views, &write.key, version)?))
             }
         }
     };
@@ -115,14 +113,19 @@ pub(super) fn amend(call: &Call<'_>, writes: &mut Vec<Write>) {
 }
 
 /// Returns the result of the action.
-pub(super) async fn list(resource: &dyn Served, call: &Call<'_>, key: &DocumentKey, mut current: Value) -> Value {
-    call.app.views().stored.load(&history::key(key)).await;
+pub(super) async fn list(
+    resource: &dyn Served,
+    call: &Call<'_>,
+    key: &DocumentKey,
+    mut current: Value,
+) -> Result<Value, Unreadable> {
+    call.app.views().stored.load(&VersionHistory::key(key)).await;
     // Scripts are read without a revision, but accept that of their document.
     if current["_rev"].is_null() {
         let revision = call.app.views().entry(key).map_or(0, |entry| entry.document.revision.0);
         current["_rev"] = Value::String(revision.to_string());
     }
-    let mut versions = history::read(call.app.views(), key);
+    let mut versions = history::read(call.app.views(), key)?;
     for version in &mut versions {
         with_current(&mut version.content, &current);
 
@@ -130,5 +133,5 @@ pub(super) async fn list(resource: &dyn Served, call: &Call<'_>, key: &DocumentK
             resource.complete_version(call, &mut version.content, current);
         }
     }
-    json!(History { current, result: versions })
+    Ok(json!(History { current, result: versions }))
 }

@@ -173,7 +173,7 @@ async fn run(
     {
         resource.permit(call, at.id, &Verb::Read(None))?;
         let current = resource.read(call, id).await?.whole();
-        return Ok(ResourceResponse::Result(history::list(resource, call, &key, current).await.into()));
+        return Ok(ResourceResponse::Result(history::list(resource, call, &key, current).await?.into()));
     }
     call.token_permits(asked.verb)?;
     resource.permit(call, at.id, asked.verb)?;

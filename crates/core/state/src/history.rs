@@ -1,12 +1,12 @@
 //! Earlier versions of a document, kept in a second document. They resemble each other, so they are compressed together.
 
 use super::views::{Object, Views};
+use crate::records::{Unreadable, changes::VersionHistory};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use miniz_oxide::{deflate::compress_to_vec, inflate::decompress_to_vec_with_limit};
-use quorate_raft::{DocumentKey, Kind, documents::HISTORY_PREFIX};
+use quorate_raft::{DocumentKey, Kind};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 /// Maximum number of earlier versions of a document (G8).
 const MAX_VERSIONS: usize = 10;
@@ -29,29 +29,22 @@ pub struct EarlierVersion {
     pub content: Object,
 }
 
-/// Returns the key of the history of a document.
-pub fn key(of: &DocumentKey) -> DocumentKey {
-    DocumentKey::new(&of.realm, Kind::Settings, &format!("{HISTORY_PREFIX}{:?}/{}", of.kind, of.id))
-}
-
-/// Whether a document is the history of another one.
-pub fn is_history(key: &DocumentKey) -> bool {
-    key.kind == Kind::Settings && key.id.starts_with(HISTORY_PREFIX)
-}
-
 /// Returns the earlier versions of a document, newest first.
-pub fn read(views: &Views, of: &DocumentKey) -> Vec<EarlierVersion> {
-    let unpack = |body: &Value| -> Option<Vec<EarlierVersion>> {
-        let packed = STANDARD.decode(body["deflated"].as_str()?).ok()?;
+pub fn read(views: &Views, of: &DocumentKey) -> Result<Vec<EarlierVersion>, Unreadable> {
+    let key = VersionHistory::key(of);
+    let Some(history) = views.get(&key)? else { return Ok(Vec::new()) };
+
+    let unpack = || -> Option<Vec<EarlierVersion>> {
+        let packed = STANDARD.decode(&history.deflated).ok()?;
         serde_json::from_slice(&decompress_to_vec_with_limit(&packed, MAX_SINGLE_BYTES).ok()?).ok()
     };
-    views.entry(&key(of)).and_then(|entry| entry.glance(unpack)).unwrap_or_default()
+    unpack().ok_or_else(|| Unreadable::logged(&key))
 }
 
-/// Returns the body of a history with one more version, without the oldest ones beyond the limits. `None` if that
-/// version alone is too large.
-pub fn extended(views: &Views, of: &DocumentKey, newest: EarlierVersion) -> Option<Value> {
-    let mut versions = read(views, of);
+/// Returns a history with one more version, without the oldest ones beyond the limits. `None` if that
+/// version alone is too large, or if the history is unreadable: that must not block a write that ends access.
+pub fn extended(views: &Views, of: &DocumentKey, newest: EarlierVersion) -> Option<VersionHistory> {
+    let mut versions = read(views, of).ok()?;
     versions.insert(0, newest);
     versions.truncate(MAX_VERSIONS);
     while !versions.is_empty() {
@@ -59,7 +52,7 @@ pub fn extended(views: &Views, of: &DocumentKey, newest: EarlierVersion) -> Opti
         let is_single_api = versions.len() == 1 && of.kind == Kind::Api;
         if text.len() <= if is_single_api { MAX_SINGLE_BYTES } else { MAX_BYTES } {
             let deflated = STANDARD.encode(compress_to_vec(&text, 3));
-            return Some(json!({"deflated": deflated}));
+            return Some(VersionHistory { deflated });
         }
         versions.pop();
     }

@@ -7,6 +7,7 @@
 //! parses: the format level (`formats`) and the roster (`leases`).
 
 pub mod backups;
+pub mod changes;
 pub mod cluster;
 pub mod identities;
 mod key;
@@ -66,4 +67,10 @@ records! {
     migrations::RenamedUsersMigrated = "migration/renamed-users";
     migrations::UnrecordedAttributes = "migration/unrecorded-attributes";
     migrations::AttributesRecorded = "migration/attributes-recorded";
+
+    changes::LastApply = "applied";
+    changes::ApplyStamp = "applied-last";
+    changes::AppliedObject = "applied-object/";
+    changes::EditedDocument = "applied/";
+    changes::VersionHistory = documents::HISTORY_PREFIX;
 }

@@ -2,16 +2,14 @@
 //! AM has no such API. Callers who do not administer the realm read and write only the entries of objects that they manage.
 
 use crate::ownership::{Manager, Ownable};
-use quorate_app::{
-    app::delete,
-    state::{
-        applied::{
-            self, EditedDocument, LastApply, ObjectIds,
-            record::{self, NewApply, Sources, SourcesByObject},
-        },
-        owners::Memberships,
-        privileges::{Endpoint, Right},
+use quorate_app::state::{
+    applied::{
+        self,
+        record::{self, NewApply, SourcesByObject},
     },
+    owners::Memberships,
+    privileges::{Endpoint, Right},
+    records::changes::{EditedDocument, LastApply, ObjectIds, Sources},
 };
 use quorate_crest::{Call, Description, Error, Item, Match, Object, Operation, Resource, Shape, Verb};
 use quorate_raft::{Kind, Precondition, Write, documents::Change};
@@ -99,14 +97,14 @@ impl<'c> Share<'c> {
         ownable(kind).is_some_and(|kind| if kind == Ownable::Api { apis.has(id) } else { clients.has(id) })
     }
 
-    fn item(&self, call: &Call<'_>) -> Item {
+    fn item(&self, call: &Call<'_>) -> Result<Item, Error> {
         let views = call.app.views();
-        let last = record::last(views, call.realm, |kind, id| self.has(kind, id));
-        let edited = applied::edited(views, call.realm, |kind, id| self.has(kind, id));
+        let last = record::last(views, call.realm, |kind, id| self.has(kind, id))?;
+        let edited = applied::edited(views, call.realm, |kind, id| self.has(kind, id))?;
         let edited: Vec<EditedDocument> = edited.into_iter().map(|(_, edits)| edits).collect();
 
         let content = [("last".to_owned(), json!(last)), ("edited".to_owned(), json!(edited))];
-        Item::new("applied", None, Object::from_iter(content))
+        Ok(Item::new("applied", None, Object::from_iter(content)))
     }
 }
 
@@ -190,7 +188,7 @@ impl Resource for Applied {
     }
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
-        Ok(Share::of(call, Right::Read).item(call))
+        Share::of(call, Right::Read).item(call)
     }
 
     async fn update(&self, call: &Call<'_>, _: &str, content: &Object, _: &Match) -> Result<Item, Error> {
@@ -209,7 +207,7 @@ impl Resource for Applied {
             "bytes",
         )?;
 
-        let before = record::sources(views, call.realm, |kind, id| share.has(kind, id));
+        let before = record::sources(views, call.realm, |kind, id| share.has(kind, id))?;
         let sources = sources.unwrap_or_else(|| LastApply::new(0, String::new(), &before).sources);
         let sent = LastApply { objects, sources, ..LastApply::default() };
         let exists =
@@ -219,14 +217,14 @@ impl Resource for Applied {
         let apply = NewApply { by, before, after, is_complete };
         check_limits(&apply)?;
 
-        let mut writes = apply.writes(views, call.realm);
-        for (key, edits) in applied::edited(views, call.realm, |kind, id| share.has(kind, id)) {
+        let mut writes = apply.writes(views, call.realm)?;
+        for (key, edits) in applied::edited(views, call.realm, |kind, id| share.has(kind, id))? {
             if forget.as_ref().is_none_or(|names| names.contains(&edits.document)) {
-                writes.push(delete(key, Precondition::Any));
+                writes.push(key.delete(Precondition::Any));
             }
         }
         write_in_steps(call, writes).await?;
 
-        Ok(share.item(call))
+        share.item(call)
     }
 }

@@ -7,7 +7,7 @@ use super::*;
 use crate::support::memory::small_options;
 use quorate_app::{
     app::staging_copy::{ENDED, PATH},
-    state::{inheritance, views::Entry},
+    state::{inheritance, records::changes::LastApply, views::Entry},
 };
 use quorate_raft::{Document, DocumentKey, Kind, LogPosition, RealmPath};
 use std::sync::Arc;
@@ -128,7 +128,7 @@ async fn below_level_6_the_record_is_one_document() {
     succeeds(company.send(&company.sam, "PUT", APPLIED, record("ci", &["shop-api"])).await);
     succeeds(company.send(&company.hana, "PUT", APPLIED, record("ci", &["hr-api"])).await);
 
-    let stored = company.server.app.document(&"/alpha".into(), Kind::Settings, "applied").expect("a record");
+    let stored = company.server.app.views().entry(&LastApply::key(&"/alpha".into())).expect("a record");
     assert_eq!(stored.json()["sources"], json!({"ci": {"apis": ["hr-api", "shop-api"]}}));
 }
 
@@ -200,5 +200,18 @@ fn a_client_does_not_keep_what_it_has_inherited_in_a_trial() {
     for place in ["trial", "node"] {
         let group = entry(json!({"name": place}), Vec::new());
         assert_eq!(*inheritance::compiled(&member, Some(&group), |_, _| place), place);
+    }
+}
+
+#[actix_web::test]
+async fn an_unreadable_record_is_neither_shown_as_empty_nor_replaced() {
+    let company = Company::new().await;
+    let key = LastApply::key(&"/alpha".into());
+    company.server.write("/alpha", key.kind, &key.id, json!({"objects": 1})).await;
+
+    for (method, body) in [("GET", json!({})), ("PUT", record("ci", &["shop-api"]))] {
+        let reply = company.send(&company.sam, method, APPLIED, body).await;
+        assert_eq!(reply.status, 503, "{}", reply.text);
+        assert!(reply.text.contains("a stored record cannot be read"), "{}", reply.text);
     }
 }

@@ -22,8 +22,9 @@ use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use quorate_app::{
     app::staging_copy::Purpose,
     state::{
-        applied::{self, EditedDocument, LastApply, PATH as APPLIED},
+        applied::{self, PATH as APPLIED},
         principal::{original_name, user_id},
+        records::changes::{EditedDocument, LastApply},
     },
 };
 use quorate_base::host;

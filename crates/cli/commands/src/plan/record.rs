@@ -6,8 +6,8 @@
 
 use crate::transfer::{Item, Kind, Realm, Shape};
 use quorate_app::state::{
-    applied::{LastApply, ObjectIds},
     principal::user_id,
+    records::changes::{LastApply, ObjectIds},
 };
 use quorate_crest::Object;
 use serde_json::{Value, json};

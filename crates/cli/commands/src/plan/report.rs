@@ -10,8 +10,8 @@ use crate::transfer::{
 };
 use jiff::Timestamp;
 use quorate_app::state::{
-    applied::{Edit, EditedDocument, LastApply, Operation},
     principal::{id_in_universal_id, original_name},
+    records::changes::{Edit, EditedDocument, LastApply, Operation},
 };
 use serde::Serialize;
 use serde_json::{Value, json};

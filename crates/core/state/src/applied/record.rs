@@ -8,43 +8,20 @@
 //! | `applied-last`           | time and author of the last apply; the last writer wins                            |
 
 use crate::{
-    views::{Entry, Views},
-    writes::{delete, put, unchanged},
+    records::{
+        Unreadable,
+        changes::{AppliedObject, ApplyStamp, LastApply, Sources},
+    },
+    views::Views,
 };
-use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Write};
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use serde_json::json;
+use quorate_raft::{FormatLevel, Precondition, RealmPath, Write};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
 
-const OF_REALM: &str = "applied";
-const OF_OBJECT: &str = "applied-object/";
-const STAMP: &str = "applied-last";
-
-/// Ids of objects by their kind in files, followed by `/` and their type if they have one.
-pub type ObjectIds = BTreeMap<String, BTreeSet<String>>;
-
-/// Names of sources. `None` stands for the files that describe the whole realm.
-pub type Sources = BTreeSet<Option<String>>;
-
 /// Sources by kind and id of their object.
 pub type SourcesByObject = BTreeMap<(String, String), Sources>;
-
-/// Last apply in a realm.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LastApply {
-    /// Time, in seconds since 1970.
-    pub at: u64,
-    /// Universal id of the administrator.
-    pub by: String,
-    /// Objects of the files that describe the whole realm.
-    pub objects: ObjectIds,
-    /// Objects of the files that describe only a part of it, by the name of their source.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub sources: BTreeMap<String, ObjectIds>,
-}
 
 impl LastApply {
     /// Creates a record of these objects.
@@ -79,75 +56,53 @@ impl LastApply {
     }
 }
 
-#[derive(Serialize, Deserialize)]
-struct Stamp {
-    at: u64,
-    by: String,
-}
-
-#[derive(Serialize, Deserialize)]
-struct ObjectRecord {
-    sources: Sources,
-}
-
-fn key(realm: &RealmPath, id: &str) -> DocumentKey {
-    DocumentKey::new(realm, Kind::Settings, id)
-}
-
-fn parsed<T: DeserializeOwned + Send + Sync + 'static>(entry: &Entry) -> Option<Arc<T>> {
-    Option::clone(&entry.typed(|json| T::deserialize(json).ok().map(Arc::new)))
-}
-
-/// Whether a document holds time and author of the last apply.
-pub fn is_stamp(key: &DocumentKey) -> bool {
-    key.kind == Kind::Settings && *key.id == *STAMP
-}
-
 /// Whether a realm was ever applied.
 pub(super) fn exists(views: &Views, realm: &RealmPath) -> bool {
-    [STAMP, OF_REALM].iter().any(|id| views.entry(&key(realm, id)).is_some())
+    views.entry(&ApplyStamp::key(realm)).is_some() || views.entry(&LastApply::key(realm)).is_some()
 }
 
 /// Returns the document with the objects of the files that describe the whole realm.
-pub(super) fn of_realm(views: &Views, realm: &RealmPath) -> Option<Arc<LastApply>> {
-    parsed(&*views.entry(&key(realm, OF_REALM))?)
+pub(super) fn of_realm(views: &Views, realm: &RealmPath) -> Result<Option<Arc<LastApply>>, Unreadable> {
+    views.cached(&LastApply::key(realm))
 }
 
 /// Returns the sources of the objects whose kind and id are wanted.
-pub fn sources(views: &Views, realm: &RealmPath, is_wanted: impl Fn(&str, &str) -> bool) -> SourcesByObject {
-    let mut found = of_realm(views, realm).map(|listed| listed.by_object(&is_wanted)).unwrap_or_default();
+pub fn sources(
+    views: &Views,
+    realm: &RealmPath,
+    is_wanted: impl Fn(&str, &str) -> bool,
+) -> Result<SourcesByObject, Unreadable> {
+    let mut found = of_realm(views, realm)?.map(|listed| listed.by_object(&is_wanted)).unwrap_or_default();
 
-    let rows = views.rows(realm, Kind::Settings);
-    for row in rows.since(OF_OBJECT) {
-        let Some(object) = row.id.strip_prefix(OF_OBJECT) else { break };
-
-        if let Some((kind, id)) = object.split_once(' ')
+    for (key, row) in views.list::<AppliedObject>(realm) {
+        if let Some((kind, id)) = key.name().split_once(' ')
             && is_wanted(kind, id)
-            && let Some(record) = parsed::<ObjectRecord>(&row.entry)
         {
-            found.insert((kind.to_owned(), id.to_owned()), record.sources.clone());
+            found.insert((kind.to_owned(), id.to_owned()), row.entry.record(&key)?.sources.clone());
         }
     }
 
     found.retain(|_, sources| !sources.is_empty());
-    found
+    Ok(found)
 }
 
 /// Returns a source that has applied an object; an empty name for the files that describe the whole realm.
-pub fn source_of(views: &Views, realm: &RealmPath, kind: &str, id: &str) -> Option<String> {
-    let (_, found) = sources(views, realm, |other_kind, other| other == id && other_kind == kind).pop_first()?;
+pub fn source_of(views: &Views, realm: &RealmPath, kind: &str, id: &str) -> Result<Option<String>, Unreadable> {
+    let found = sources(views, realm, |other_kind, other| other == id && other_kind == kind)?.pop_first();
 
-    Some(found.into_iter().flatten().next().unwrap_or_default())
+    Ok(found.map(|(_, names)| names.into_iter().flatten().next().unwrap_or_default()))
 }
 
 /// Returns the last apply in a realm, with the objects whose kind and id are wanted.
-pub fn last(views: &Views, realm: &RealmPath, is_wanted: impl Fn(&str, &str) -> bool) -> Option<LastApply> {
-    let (at, by) = match views.entry(&key(realm, STAMP)).and_then(|entry| parsed::<Stamp>(&entry)) {
-        Some(stamp) => (stamp.at, stamp.by.clone()),
-        None => of_realm(views, realm).map(|listed| (listed.at, listed.by.clone()))?,
-    };
+pub fn last(
+    views: &Views,
+    realm: &RealmPath,
+    is_wanted: impl Fn(&str, &str) -> bool,
+) -> Result<Option<LastApply>, Unreadable> {
+    let listed = of_realm(views, realm)?.map(|listed| ApplyStamp { at: listed.at, by: listed.by.clone() });
+    let Some(stamp) = views.get(&ApplyStamp::key(realm))?.or(listed) else { return Ok(None) };
 
-    Some(LastApply::new(at, by, &sources(views, realm, is_wanted)))
+    Ok(Some(LastApply::new(stamp.at, stamp.by, &sources(views, realm, is_wanted)?)))
 }
 
 /// An apply that is to be recorded.
@@ -164,40 +119,43 @@ pub struct NewApply {
 
 impl NewApply {
     /// Returns the writes that record it.
-    pub fn writes(&self, views: &Views, realm: &RealmPath) -> Vec<Write> {
+    pub fn writes(&self, views: &Views, realm: &RealmPath) -> Result<Vec<Write>, Unreadable> {
         let at = views.now().unix_secs();
-        let stored = views.entry(&key(realm, OF_REALM));
-        let listed = stored.as_deref().and_then(parsed::<LastApply>).unwrap_or_default();
-        let list = |objects: &SourcesByObject| {
-            let when = unchanged(stored.as_ref().map(|entry| &*entry.document));
-            put(key(realm, OF_REALM), when, &json!(LastApply::new(at, self.by.clone(), objects)), Vec::new(), false)
-        };
+        let key = LastApply::key(realm);
+        let stored = views.cached_with_revision(&key)?;
+        let when = stored.as_ref().map_or(Precondition::Absent, |(revision, _)| Precondition::Revision(*revision));
+        let listed = stored.map(|(_, listed)| listed).unwrap_or_default();
+        let list = |objects: &SourcesByObject| key.put(when, &LastApply::new(at, self.by.clone(), objects));
 
         if views.format_level() < FormatLevel::L6 {
             let mut all = listed.by_object(|_, _| true);
             all.retain(|object, _| !self.before.contains_key(object));
             all.extend(self.after.clone());
-            return vec![list(&all)];
+            return Ok(vec![list(&all)]);
         }
 
-        let stamp = Stamp { at, by: self.by.clone() };
-        let mut writes = vec![put(key(realm, STAMP), Precondition::Any, &json!(stamp), Vec::new(), false)];
+        let stamp = ApplyStamp { at, by: self.by.clone() };
+        let mut writes = vec![ApplyStamp::key(realm).put(Precondition::Any, &stamp)];
         let mut objects: BTreeSet<&(String, String)> = self.before.keys().chain(self.after.keys()).collect();
 
         let whole = of_whole_realm(&self.after);
         if self.is_complete && whole != of_whole_realm(&self.before) {
             // The list comes last, so the named sources in it have their own documents when it drops them.
-            writes.extend(objects.into_iter().filter_map(|object| self.write_of(views, realm, object, &whole)));
+            for object in objects {
+                writes.extend(self.write_of(views, realm, object, &whole)?);
+            }
             writes.push(list(&whole));
-            return writes;
+            return Ok(writes);
         }
 
         objects.retain(|object| self.before.get(*object) != self.after.get(*object));
         let ids: BTreeSet<&str> = objects.iter().map(|(_, id)| id.as_str()).collect();
         let listed = listed.by_object(|_, id| ids.contains(id));
 
-        writes.extend(objects.into_iter().filter_map(|object| self.write_of(views, realm, object, &listed)));
-        writes
+        for object in objects {
+            writes.extend(self.write_of(views, realm, object, &listed)?);
+        }
+        Ok(writes)
     }
 
     /// Returns the write of an object's document. It has one only if its sources are not those `listed` for the realm.
@@ -207,21 +165,18 @@ impl NewApply {
         realm: &RealmPath,
         object: &(String, String),
         listed: &SourcesByObject,
-    ) -> Option<Write> {
+    ) -> Result<Option<Write>, Unreadable> {
         let (kind, id) = object;
-        let key = key(realm, &format!("{OF_OBJECT}{kind} {id}"));
-        let stored = views.entry(&key);
-        let when = unchanged(stored.as_ref().map(|entry| &*entry.document));
+        let key = AppliedObject::key(realm, kind, id);
+        let (stored, when) = views.get_for_update(&key)?;
 
         if self.after.get(object) == listed.get(object) {
-            return stored.map(|_| delete(key, when));
+            return Ok(stored.map(|_| key.delete(when)));
         }
 
-        let record = ObjectRecord { sources: self.after.get(object).cloned().unwrap_or_default() };
-        let is_stored =
-            stored.as_deref().and_then(parsed::<ObjectRecord>).is_some_and(|it| it.sources == record.sources);
-
-        (!is_stored).then(|| put(key, when, &json!(record), Vec::new(), false))
+        let record = AppliedObject { sources: self.after.get(object).cloned().unwrap_or_default() };
+        let is_stored = stored.is_some_and(|it| it.sources == record.sources);
+        Ok((!is_stored).then(|| key.put(when, &record)))
     }
 }
 

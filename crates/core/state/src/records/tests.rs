@@ -4,6 +4,7 @@ use super::ALL_IDS;
 use crate::{
     records::{
         backups::BackupLedger,
+        changes::{AppliedObject, ApplyStamp, EditedDocument, LastApply, VersionHistory},
         cluster::{CLUSTER_SETTINGS, Closure, LAST_ROTATION, MASTER_KEY, RESTORES, StagedPart, UnfinishedDeletion},
         identities::{
             AddressReservation, AgentTombstone, FormerName, GroupNamesGuard, GroupNestingGuard, GroupTombstone,
@@ -141,4 +142,18 @@ fn formats_of_migrations() {
     pin(&RenamedUsersMigrated::key(), "/ migration/renamed-users", "{}");
     pin(&UnrecordedAttributes::key(&realm()), "/r migration/unrecorded-attributes", r#"{"attributes":["a"]}"#);
     pin(&AttributesRecorded::key(), "/ migration/attributes-recorded", "{}");
+}
+
+#[test]
+fn formats_of_changes() {
+    pin(&LastApply::key(&realm()), "/r applied", r#"{"at":1,"by":"u","objects":{"apis":["a"]}}"#);
+    pin(&LastApply::key(&realm()), "/r applied", r#"{"at":1,"by":"u","objects":{},"sources":{"s":{"apis":["a"]}}}"#);
+    pin(&ApplyStamp::key(&realm()), "/r applied-last", r#"{"at":1,"by":"u"}"#);
+    pin(&AppliedObject::key(&realm(), "apis", "a"), "/r applied-object/apis a", r#"{"sources":[null,"s"]}"#);
+    pin(
+        &EditedDocument::key(&realm(), "Api a"),
+        "/r applied/Api a",
+        r#"{"document":"Api a","edits":[{"at":1,"by":"u","members":["m"],"operation":"changed"}],"isNew":false}"#,
+    );
+    pin(&VersionHistory::key(&DocumentKey::new(&realm(), Kind::Api, "a")), "/r history/Api/a", r#"{"deflated":"d"}"#);
 }

@@ -9,6 +9,7 @@ use quorate_app::{
     state::{
         applied,
         privileges::Right,
+        records::Unreadable,
         references::{self, Reference},
         views::Entry,
     },
@@ -81,7 +82,7 @@ async fn attempt(
         }
 
         // The next apply would remove a rule that its file does not have, so the approver gets the line for that file.
-        decision.source = source_of(call, &request.api);
+        decision.source = source_of(call, &request.api)?;
         if decision.source.is_some() {
             apis::check_may_add(call, &api, &request.rule)?;
 
@@ -124,7 +125,7 @@ fn shorten(call: &Call<'_>, rule: &mut AccessRule, api: &Api, expires: &Value) -
 }
 
 /// Returns the source of the file that manages an API.
-fn source_of(call: &Call<'_>, api: &str) -> Option<String> {
+fn source_of(call: &Call<'_>, api: &str) -> Result<Option<String>, Unreadable> {
     applied::record::source_of(call.app.views(), call.realm, "apis", api)
 }
 

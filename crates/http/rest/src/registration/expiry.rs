@@ -6,7 +6,7 @@
 
 use quorate_app::{
     app::{AppState, Payer, Purpose, WriteError, delete},
-    state::{administrative_clients::is_administrative, consensus::Unavailable, history},
+    state::{administrative_clients::is_administrative, consensus::Unavailable, records::changes::VersionHistory},
 };
 use quorate_base::boxed;
 use quorate_oauth2::authorization::last_use;
@@ -111,12 +111,12 @@ fn survey(app: &AppState, realm: &RealmPath, lifetime: DurationMs) -> (Vec<Write
         match recorded.and_then(|entry| Some((last_use::latest(&entry, lifetime)?, entry.document.revision))) {
             None if writes.len() < BATCH => writes.push(last_use::mark(app, realm, &row.id)),
             Some((latest, revision)) if latest.0.saturating_add(lifetime.0) < views.now().0 && due.len() < BATCH => {
-                let history = Some(history::key(&key)).filter(|key| views.entry(key).is_some());
+                let history = Some(VersionHistory::key(&key)).filter(|key| views.entry(key).is_some());
                 let mut deletion = vec![
                     delete(key, Precondition::Revision(row.entry.document.revision)),
                     delete(use_key, Precondition::Revision(revision)),
                 ];
-                deletion.extend(history.map(|key| delete(key, Precondition::Any)));
+                deletion.extend(history.map(|key| key.delete(Precondition::Any)));
                 due.push(Due { id: row.id.clone(), deletion });
             }
             _ => {}

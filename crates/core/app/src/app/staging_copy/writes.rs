@@ -3,7 +3,14 @@
 use crate::{
     app::{AppState, Purpose, WriteError, difference::DocumentDifference},
     state::{
-        apis::StoredApi, applied, groups::declared, history, holds, host_claims, principal::is_reservation,
+        apis::StoredApi,
+        groups::declared,
+        holds, host_claims,
+        principal::is_reservation,
+        records::{
+            Record,
+            changes::{ApplyStamp, EditedDocument, VersionHistory},
+        },
         writes::unchanged,
     },
 };
@@ -51,7 +58,7 @@ impl StagingWrites {
     /// they change with their documents.
     fn changed(&self, copy: &AppState, writes: &[Write]) -> BTreeMap<DocumentKey, DocumentDifference> {
         let keys: BTreeSet<&DocumentKey> = writes.iter().map(|write| &write.key).collect();
-        let changed = keys.into_iter().filter(|key| !history::is_history(key)).filter_map(|key| {
+        let changed = keys.into_iter().filter(|key| !VersionHistory::is_at(key)).filter_map(|key| {
             let (before, after) = (self.base.get(key), copy.views().entry(key).map(|entry| entry.document.clone()));
             let [former, current] = [before.as_ref(), after.as_ref()].map(|document| document.map(|it| &*it.body));
             let difference = DocumentDifference::between(copy, key, former, current);
@@ -71,7 +78,7 @@ impl StagingWrites {
     pub fn of_latest(&self, copy: &AppState) -> BTreeMap<DocumentKey, DocumentDifference> {
         let accepted = self.accepted();
         let mut changed = self.changed(copy, accepted.get(self.latest.load(Ordering::Acquire)..).unwrap_or_default());
-        changed.retain(|key, _| !applied::is_edits(key) && !is_reservation(key));
+        changed.retain(|key, _| !EditedDocument::is_at(key) && !is_reservation(key));
         changed
     }
 
@@ -127,7 +134,7 @@ impl StagingWrites {
     pub fn for_cluster(&self, copy: &AppState) -> Vec<Write> {
         let accepted = self.accepted();
         let changed = self.changed(copy, &accepted);
-        let histories: HashSet<DocumentKey> = changed.keys().map(history::key).collect();
+        let histories: HashSet<DocumentKey> = changed.keys().map(|key| VersionHistory::key(key).untyped()).collect();
         let is_needed = |write: &&Write| {
             write.change == Change::Keep || changed.contains_key(&write.key) || histories.contains(&write.key)
         };
@@ -148,7 +155,7 @@ impl StagingWrites {
 
         // The order stays, because each write was accepted with the references that those before it had made.
         let writes = accepted.iter().filter(is_needed).map(|write| {
-            let is_guarded = guarded.insert(&write.key) && !applied::record::is_stamp(&write.key);
+            let is_guarded = guarded.insert(&write.key) && !ApplyStamp::is_at(&write.key);
             let when = if is_guarded { unchanged(self.base.get(&write.key).as_deref()) } else { Precondition::Any };
             Write { when, ..write.clone() }
         });
