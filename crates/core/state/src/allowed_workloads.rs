@@ -7,19 +7,16 @@ use super::{
     owners,
     views::{Entry, Views},
 };
+use crate::records::{Unreadable, apis::IssuerDeletions};
 use quorate_policy::api::{Team, WorkloadSelector};
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write, documents::Change};
-use serde_json::{Value, json};
+use quorate_raft::{Kind, RealmPath, Write};
+use serde_json::Value;
 
 /// Member of a stored team with the counts that are not 0, by issuer.
 const ISSUER_DELETIONS: &str = "_issuerDeletions";
 
-fn counter_key(realm: &RealmPath, issuer: &str) -> DocumentKey {
-    DocumentKey::new(realm, Kind::Settings, &format!("deleted-workload-issuer/{issuer}"))
-}
-
-fn deletions(views: &Views, realm: &RealmPath, issuer: &str) -> u64 {
-    views.entry(&counter_key(realm, issuer)).map_or(0, |counter| counter.json()["count"].as_u64().unwrap_or(u64::MAX))
+fn deletions(views: &Views, realm: &RealmPath, issuer: &str) -> Result<u64, Unreadable> {
+    Ok(views.cached(&IssuerDeletions::key(realm, issuer))?.map_or(0, |deletions| deletions.count))
 }
 
 /// Returns the write that goes with the deletion of an issuer, if a team names it.
@@ -27,21 +24,23 @@ pub fn end(views: &Views, realm: &RealmPath, issuer: &str) -> Option<Write> {
     let teams = owners::teams(views, realm);
     teams.iter().flat_map(|team| &team.allowed_workloads).find(|allowed| *allowed.issuer == *issuer)?;
 
-    let key = counter_key(realm, issuer);
-    let when = views.entry(&key).map_or(Precondition::Absent, |it| Precondition::Revision(it.document.revision));
-    let body = json!({"count": deletions(views, realm, issuer).saturating_add(1)}).to_string().into_bytes().into();
+    // While the count is unreadable, no entry for this issuer is in force.
+    let key = IssuerDeletions::key(realm, issuer);
+    let (former, when) = views.get_for_update(&key).ok()?;
+    let count = former.map_or(0, |former| former.count).saturating_add(1);
 
-    Some(Write { key, when, change: Change::Put { body, references: Vec::new(), new_generation: false } })
+    Some(key.put(when, &IssuerDeletions { count }))
 }
 
 /// Adds the present counts to the `body` that stores a team.
-pub fn record(views: &Views, realm: &RealmPath, team: &Team, body: &mut Value) {
+pub fn record(views: &Views, realm: &RealmPath, team: &Team, body: &mut Value) -> Result<(), Unreadable> {
     for allowed in &team.allowed_workloads {
-        let count = deletions(views, realm, &allowed.issuer);
+        let count = deletions(views, realm, &allowed.issuer)?;
         if count > 0 {
             body[ISSUER_DELETIONS][&*allowed.issuer] = count.into();
         }
     }
+    Ok(())
 }
 
 /// Returns the entries of a team's list that pass `filter`, and whose issuer was not deleted since the team was written.
@@ -53,7 +52,7 @@ pub fn matching(
 ) -> Vec<WorkloadSelector> {
     let Some(team) = owners::team(stored) else { return Vec::new() };
     let is_in_force = |issuer: &str| {
-        stored.json()[ISSUER_DELETIONS][issuer].as_u64().unwrap_or_default() == deletions(views, realm, issuer)
+        Ok(stored.json()[ISSUER_DELETIONS][issuer].as_u64().unwrap_or_default()) == deletions(views, realm, issuer)
     };
 
     team.allowed_workloads.iter().filter(|allowed| filter(allowed) && is_in_force(&allowed.issuer)).cloned().collect()

@@ -1,31 +1,21 @@
 //! The document of a host, which lists the base path of each API there. Teams share a host, so a commit merges its
 //! changes with those of others (ADR 71).
 
-use super::writes::{delete, put};
+use crate::records::{
+    Key, Unreadable,
+    apis::{BasePaths, HostClaims},
+};
 use quorate_policy::api::base_paths_overlap;
-use quorate_raft::{Document, DocumentKey, Kind, Precondition, Write};
-use serde_json::json;
-use std::collections::BTreeMap;
+use quorate_raft::{Document, Precondition, Write};
 
-/// Start of the id of a host's document.
-pub const FOLDER: &str = "api-host/";
-
-/// Base paths by the name of their API.
-pub type BasePaths = BTreeMap<String, String>;
-
-/// Whether this is the document of a host.
-pub fn is_host(key: &DocumentKey) -> bool {
-    key.kind == Kind::Settings && key.id.starts_with(FOLDER)
-}
-
-/// Returns the claims in a document, if they can be read. A host without a document has none.
-pub fn read(document: Option<&Document>) -> Option<BasePaths> {
-    document.map_or(Some(BasePaths::new()), |document| serde_json::from_slice(&document.body).ok())
+/// Returns the claims in a document. A host without a document has none.
+pub fn read(key: &Key<HostClaims>, document: Option<&Document>) -> Result<BasePaths, Unreadable> {
+    document.map_or(Ok(BasePaths::new()), |document| key.parse(document).map(|claims| claims.0))
 }
 
 /// Returns the write that stores the claims of a host.
-pub fn write(key: DocumentKey, when: Precondition, claims: &BasePaths) -> Write {
-    if claims.is_empty() { delete(key, when) } else { put(key, when, &json!(claims), Vec::new(), false) }
+pub fn write(key: &Key<HostClaims>, when: Precondition, claims: BasePaths) -> Write {
+    if claims.is_empty() { key.delete(when) } else { key.put(when, &HostClaims(claims)) }
 }
 
 /// Returns the claims that only one of two versions has.

@@ -6,6 +6,7 @@
 //! To add a record, list it below, and pin its key and bytes in `records/tests.rs`. `raft` has two more, which only it
 //! parses: the format level (`formats`) and the roster (`leases`).
 
+pub mod apis;
 pub mod backups;
 pub mod changes;
 pub mod cluster;
@@ -73,4 +74,11 @@ records! {
     changes::AppliedObject = "applied-object/";
     changes::EditedDocument = "applied/";
     changes::VersionHistory = documents::HISTORY_PREFIX;
+
+    apis::HostClaims = "api-host/";
+    apis::ResourceReservation = "api-resource/";
+    apis::ApiTombstone = "api-deleted/";
+    apis::TeamsGuard = "teams";
+    apis::IssuerDeletions = "deleted-workload-issuer/";
+    apis::NoticeRecord = "access-notices/";
 }

@@ -11,6 +11,7 @@ use quorate_app::{
         consensus::Unavailable,
         owners,
         privileges::{Endpoint, Right},
+        records::apis::TeamsGuard,
         references::{self, Binder, Reference},
         views::Entry,
     },
@@ -29,7 +30,7 @@ use quorate_rest::{
     ownership::{self, invalid, remaining::RemainingRights},
 };
 use quorate_tokens::trusted_attributes;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Maximum number of teams in a realm (G8).
 const MAX_TEAMS: usize = 2000;
@@ -130,7 +131,7 @@ fn prepare(call: &Call<'_>, name: &str, content: &Object, when: Precondition) ->
     check_allowed_names(&team)?;
 
     // Every write of a team changes this document, so the log rejects one that did not see all other teams.
-    let guard = DocumentKey::new(call.realm, Kind::Settings, "teams");
+    let guard = TeamsGuard::key(call.realm);
     let seen = call.app.views().entry(&guard).map(|entry| entry.document.revision);
     let others: Vec<_> =
         owners::teams(call.app.views(), call.realm).into_iter().filter(|it| *it.name != *name).collect();
@@ -142,12 +143,12 @@ fn prepare(call: &Call<'_>, name: &str, content: &Object, when: Precondition) ->
     let references = ownership::references(call, "members", &team.members)?;
     let mut body = team.to_json();
     binder.record(&mut body);
-    allowed_workloads::record(call.app.views(), call.realm, &team, &mut body);
+    allowed_workloads::record(call.app.views(), call.realm, &team, &mut body)?;
 
     let mut writes = vec![put(key(call.realm, name), when, &body, references, false)];
     if has_new_workloads || former.is_none_or(|former| (&former.prefix, &former.hosts) != (&team.prefix, &team.hosts)) {
-        let changed = json!({"after": seen.map(|revision| revision.0)});
-        writes.push(put(guard, seen.map_or(Precondition::Absent, Precondition::Revision), &changed, Vec::new(), false));
+        let changed = TeamsGuard { after: seen.map(|revision| revision.0) };
+        writes.push(guard.put(seen.map_or(Precondition::Absent, Precondition::Revision), &changed));
     }
     Ok((team, writes))
 }

@@ -39,7 +39,12 @@ use quorate_app::{
         caller::{Caller, SessionStorage},
     },
     request::answered_as,
-    state::{applied, consensus::Unavailable, host_claims, owners::Memberships},
+    state::{
+        applied,
+        consensus::Unavailable,
+        owners::Memberships,
+        records::{Record, apis::HostClaims},
+    },
 };
 use quorate_base::text::file::Size;
 use quorate_crest::{Error, Params};
@@ -161,7 +166,7 @@ pub async fn manage(app: &AppState, request: &HttpRequest, asked: &StagingReques
 async fn commit(app: &AppState, caller: &Caller, copy: &AppState, writes: &StagingWrites) -> Result<(), WriteError> {
     let own = writes.for_cluster(copy);
     let purpose = writes.purpose(copy);
-    let mut retries = app.retries(host_claims::FOLDER);
+    let mut retries = app.retries(HostClaims::PREFIX);
     retries.next().await?;
 
     loop {
@@ -173,7 +178,7 @@ async fn commit(app: &AppState, caller: &Caller, copy: &AppState, writes: &Stagi
         let is_host_changed = matches!(
             &result,
             Err(WriteError::Rejected(Rejection::Exists(key) | Rejection::Missing(key) | Rejection::Stale { key, .. }))
-                if host_claims::is_host(key)
+                if HostClaims::is_at(key)
         );
         if !is_host_changed || retries.next().await.is_err() {
             return result;

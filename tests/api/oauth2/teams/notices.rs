@@ -2,7 +2,10 @@
 //! like the first of a new leader.
 
 use super::*;
-use quorate_app::audit::{TopicSettings, change::ACCESS_NOTICES, topic::timestamp};
+use quorate_app::{
+    audit::{TopicSettings, topic::timestamp},
+    state::records::apis::NoticeRecord,
+};
 use quorate_outbound::mail::mock_smtp::{MockSmtpServer, TlsMode};
 use quorate_raft::Kind;
 use quorate_rest_apis::access_requests::notices;
@@ -57,8 +60,8 @@ async fn recipients(company: &Company, smtp: &MockSmtpServer) -> Vec<String> {
 }
 
 fn record_ids(company: &Company) -> Vec<String> {
-    let settings = company.server.app.rows(&"/alpha".into(), Kind::Settings);
-    settings.iter().map(|row| row.id.to_string()).filter(|id| id.starts_with(ACCESS_NOTICES)).collect()
+    let records = company.server.app.views().list::<NoticeRecord>(&"/alpha".into());
+    records.iter().map(|(key, _)| key.id.to_string()).collect()
 }
 
 fn rule_for(company: &Company, scope: &str, seconds: u64) -> Value {
@@ -116,8 +119,9 @@ async fn the_next_leader_sends_the_mail_of_an_unfinished_notice_without_a_second
     let smtp = MockSmtpServer::start().await;
     let company = company_with(&smtp).await;
     let path = company.request_access(&json!({})).await;
-    let id = format!("{}/accessrequested", path.replace("access-requests/", ACCESS_NOTICES));
-    company.server.write("/alpha", Kind::Settings, &id, json!({"type": "accessRequested"})).await;
+    let key = NoticeRecord::key(&"/alpha".into(), &format!("{}/accessrequested", path.replace("access-requests/", "")));
+    let notice = json!({"type": "accessRequested", "api": "hr-api", "client": "shop-web"});
+    company.server.write("/alpha", key.kind, &key.id, notice).await;
 
     assert!(round(&company).await.is_empty());
 

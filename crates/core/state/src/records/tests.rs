@@ -3,6 +3,7 @@
 use super::ALL_IDS;
 use crate::{
     records::{
+        apis::{ApiTombstone, HostClaims, IssuerDeletions, NoticeRecord, ResourceReservation, TeamsGuard},
         backups::BackupLedger,
         changes::{AppliedObject, ApplyStamp, EditedDocument, LastApply, VersionHistory},
         cluster::{CLUSTER_SETTINGS, Closure, LAST_ROTATION, MASTER_KEY, RESTORES, StagedPart, UnfinishedDeletion},
@@ -156,4 +157,22 @@ fn formats_of_changes() {
         r#"{"document":"Api a","edits":[{"at":1,"by":"u","members":["m"],"operation":"changed"}],"isNew":false}"#,
     );
     pin(&VersionHistory::key(&DocumentKey::new(&realm(), Kind::Api, "a")), "/r history/Api/a", r#"{"deflated":"d"}"#);
+}
+
+#[test]
+fn formats_of_apis() {
+    pin(&HostClaims::key(&realm(), "h"), "/r api-host/h", r#"{"a":"/v1"}"#);
+    pin(&ResourceReservation::key(&realm(), "https://h/a"), "/r api-resource/https://h/a", r#"{"api":"a"}"#);
+    pin(&ApiTombstone::key(&realm(), "A"), "/r api-deleted/a", "{}");
+    pin(&TeamsGuard::key(&realm()), "/r teams", r#"{"after":null}"#);
+    pin(&IssuerDeletions::key(&realm(), "i"), "/r deleted-workload-issuer/i", r#"{"count":1}"#);
+
+    for body in [
+        r#"{"api":"a","client":"c","request":"r","type":"accessRequested"}"#,
+        r#"{"api":"a","client":"c","request":"r","type":"accessApproved"}"#,
+        r#"{"api":"a","client":"c","request":"r","type":"accessRejected"}"#,
+        r#"{"api":"a","client":"c","done":true,"expires":"e","type":"accessExpiring"}"#,
+    ] {
+        pin(&NoticeRecord::key(&realm(), "n"), "/r access-notices/n", body);
+    }
 }

@@ -7,15 +7,16 @@
 mod due;
 mod mail;
 
-use due::{Due, Notice};
+use due::Due;
 use quorate_app::{
-    app::{AppState, Payer, Purpose, WriteError, delete, put},
-    audit::change::ACCESS_NOTICES,
-    state::{consensus::Unavailable, views::Views},
+    app::{AppState, Payer, Purpose, WriteError},
+    state::{
+        consensus::Unavailable,
+        records::{Unreadable, apis::NoticeRecord},
+        views::Views,
+    },
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write};
-use serde::Serialize;
-use serde_json::json;
+use quorate_raft::{Precondition, RealmPath, Write};
 use std::{
     collections::{HashMap, HashSet},
     time::Duration,
@@ -30,16 +31,6 @@ const MAX_OF_ORIGIN: usize = 5;
 
 /// Maximum number of records of a realm that one round deletes.
 const MAX_DELETIONS: usize = 200;
-
-/// A stored notice.
-#[derive(Serialize)]
-struct Record<'n> {
-    #[serde(flatten)]
-    notice: &'n Notice,
-    /// Whether its mails are in the outbox.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    done: bool,
-}
 
 /// What one round does in a realm.
 struct Work {
@@ -67,16 +58,16 @@ pub async fn round(app: &AppState) {
 }
 
 async fn in_realm(app: &AppState, realm: &RealmPath) -> Result<(), WriteError> {
-    let Work { notices, deletions } = on_other_thread(app, realm, survey).await?;
+    let Work { notices, deletions } = on_other_thread(app, realm, survey).await??;
     if notices.is_empty() && deletions.is_empty() {
         return Ok(());
     }
 
     // A new leader may not have applied the last records of the former one.
     app.read_barrier().await?;
-    let Work { notices, deletions } = on_other_thread(app, realm, survey).await?;
+    let Work { notices, deletions } = on_other_thread(app, realm, survey).await??;
 
-    let unrecorded = notices.iter().filter(|due| app.views().entry(&key(realm, due)).is_none());
+    let unrecorded = notices.iter().filter(|due| app.views().entry(&NoticeRecord::key(realm, &due.id)).is_none());
     let writes: Vec<Write> = unrecorded.map(|due| record(realm, due, false)).chain(deletions).collect();
     if !writes.is_empty() {
         app.write(writes, &Payer::Server, Purpose::Upkeep).await?;
@@ -102,36 +93,36 @@ async fn on_other_thread<T: Send + 'static>(
     tokio::task::spawn_blocking(move || read(&views, &realm)).await.map_err(|_| Unavailable::Overloaded)
 }
 
-fn survey(views: &Views, realm: &RealmPath) -> Work {
+fn survey(views: &Views, realm: &RealmPath) -> Result<Work, Unreadable> {
     let mut notices = due::all(views, realm);
-    let mut keys = HashSet::new();
-    notices.retain(|due| keys.insert(key(realm, due)));
+    let mut keys: HashSet<String> = HashSet::new();
+    notices.retain(|due| keys.insert(due.id.clone()));
 
-    let settings = views.rows(realm, Kind::Settings);
-    let records = settings.since(ACCESS_NOTICES).take_while(|row| row.id.starts_with(ACCESS_NOTICES));
-    let records = records.map(|row| DocumentKey::new(realm, Kind::Settings, &row.id));
-    let outdated = records.filter(|key| !keys.contains(key)).take(MAX_DELETIONS);
-    let deletions = outdated.map(|key| delete(key, Precondition::Any)).collect();
+    let records = views.list::<NoticeRecord>(realm);
+    let outdated = records.iter().filter(|(key, _)| !keys.contains(key.name())).take(MAX_DELETIONS);
+    let deletions = outdated.map(|(key, _)| key.delete(Precondition::Any)).collect();
 
-    let is_done = |due: &Due| views.entry(&key(realm, due)).is_some_and(|it| it.glance(|json| json["done"] == true));
+    let mut unsent = Vec::new();
+    for due in notices {
+        if views.get(&NoticeRecord::key(realm, &due.id))?.is_none_or(|record| !record.done) {
+            unsent.push(due);
+        }
+    }
+
     let mut counts: HashMap<String, usize> = HashMap::new();
     let has_turn = |due: &Due| {
         let count = counts.entry(due.origin.clone()).or_default();
         *count += 1;
         *count <= MAX_OF_ORIGIN
     };
-    let notices = notices.into_iter().filter(|due| !is_done(due)).filter(has_turn).take(MAX_OF_REALM).collect();
+    let notices = unsent.into_iter().filter(has_turn).take(MAX_OF_REALM).collect();
 
-    Work { notices, deletions }
-}
-
-fn key(realm: &RealmPath, due: &Due) -> DocumentKey {
-    DocumentKey::new(realm, Kind::Settings, &format!("{ACCESS_NOTICES}{}", due.id))
+    Ok(Work { notices, deletions })
 }
 
 fn record(realm: &RealmPath, due: &Due, done: bool) -> Write {
     let when = if done { Precondition::Present } else { Precondition::Absent };
-    let record = Record { notice: &due.notice, done };
+    let record = NoticeRecord { notice: due.notice.clone(), done };
 
-    put(key(realm, due), when, &json!(record), Vec::new(), false)
+    NoticeRecord::key(realm, &due.id).put(when, &record)
 }

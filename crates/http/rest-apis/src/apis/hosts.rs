@@ -11,10 +11,16 @@ mod handover;
 pub(super) mod held;
 mod sharing;
 
-use quorate_app::state::host_claims::{self, BasePaths, FOLDER};
+use quorate_app::state::{
+    host_claims,
+    records::{
+        Key,
+        apis::{BasePaths, HostClaims},
+    },
+};
 use quorate_crest::{Call, Error};
 use quorate_policy::api::{Api, ApiHost, base_paths_overlap};
-use quorate_raft::{DocumentKey, Kind, Precondition, Write};
+use quorate_raft::{Precondition, Write};
 use std::collections::BTreeSet;
 
 /// A claim as the document of a host or a wildcard lists it. It has only the name of its API.
@@ -38,19 +44,16 @@ impl<'c> ListedClaim<'c> {
 /// The document of a host, as it was read.
 struct HostDocument {
     host: String,
-    key: DocumentKey,
+    key: Key<HostClaims>,
     unchanged: Precondition,
     base_paths: BasePaths,
 }
 
 impl HostDocument {
     fn read(call: &Call<'_>, host: &str) -> Result<Self, Error> {
-        let key = DocumentKey::new(call.realm, Kind::Settings, &format!("{FOLDER}{host}"));
-        let entry = call.app.views().entry(&key);
-
-        let base_paths =
-            host_claims::read(entry.as_ref().map(|entry| &*entry.document)).ok_or_else(|| Error::plain(500))?;
-        let unchanged = entry.map_or(Precondition::Absent, |entry| Precondition::Revision(entry.document.revision));
+        let key = HostClaims::key(call.realm, host);
+        let (claims, unchanged) = call.app.views().get_for_update(&key)?;
+        let base_paths = claims.map(|claims| claims.0).unwrap_or_default();
 
         Ok(Self { host: host.to_owned(), key, unchanged, base_paths })
     }
@@ -66,8 +69,8 @@ impl HostDocument {
 
 /// Returns the documents of the exact hosts for which a wildcard stands.
 fn hosts_below(call: &Call<'_>, wildcard: &ApiHost) -> Result<Vec<HostDocument>, Error> {
-    let rows = call.app.rows(call.realm, Kind::Settings);
-    let hosts = rows.since(FOLDER).map_while(|row| row.id.strip_prefix(FOLDER));
+    let records = call.app.views().list::<HostClaims>(call.realm);
+    let hosts = records.iter().map(|(key, _)| key.name());
 
     hosts
         .filter(|host| **host != *wildcard.name && wildcard.matches(host))
@@ -138,7 +141,7 @@ pub(super) fn claim(
             document.base_paths.insert(name.to_owned(), own.base_path.to_owned());
         }
 
-        writes.push(host_claims::write(document.key, document.unchanged, &document.base_paths));
+        writes.push(host_claims::write(&document.key, document.unchanged, document.base_paths));
     }
 
     handover::check(call, name, former, next)?;

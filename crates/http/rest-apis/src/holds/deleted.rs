@@ -3,22 +3,17 @@
 //! The tombstone of a client lists the owners that may use its name. An API has a tombstone only while its name is held.
 
 use quorate_app::{
-    app::{delete, put},
     identity::names,
-    state::{holds, owners},
+    state::{holds, owners, records::apis::ApiTombstone},
 };
 use quorate_crest::{Call, Error};
 use quorate_policy::api::Owner;
-use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, Write, documents::Change};
+use quorate_raft::{FormatLevel, Precondition, Write};
 use quorate_rest::ownership::{Manager, Ownable};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// The name by which this hold is listed and released.
 pub(super) const DELETED: &str = "deleted";
-
-fn api_tombstone(call: &Call<'_>, name: &str) -> DocumentKey {
-    DocumentKey::new(call.realm, Kind::Settings, &format!("api-deleted/{}", name.to_lowercase()))
-}
 
 fn team_of_prefix(call: &Call<'_>, name: &str) -> Option<Owner> {
     let teams = owners::teams(call.app.views(), call.realm);
@@ -33,7 +28,7 @@ pub(crate) fn on_api_deletion(call: &Call<'_>, manager: &Manager<'_>, name: &str
         && call.app.format_level() >= FormatLevel::L6
         && team_of_prefix(call, name).is_some();
 
-    is_held.then(|| put(api_tombstone(call, name), Precondition::Any, &json!({}), Vec::new(), false))
+    is_held.then(|| ApiTombstone::key(call.realm, name).put(Precondition::Any, &ApiTombstone {}))
 }
 
 /// Returns the write that ends the hold on the name of a new API, or that requires that there is none.
@@ -45,7 +40,7 @@ pub(crate) fn on_api_creation(call: &Call<'_>, manager: &Manager<'_>, name: &str
         return Ok(release(call, Ownable::Api, name));
     }
 
-    let key = api_tombstone(call, name);
+    let key = ApiTombstone::key(call.realm, name);
     if call.app.views().entry(&key).is_some() {
         let message = format!(
             "Not allowed name: an administrator has deleted the API `{name}`. Remove it from your files, or ask an \
@@ -53,7 +48,7 @@ pub(crate) fn on_api_creation(call: &Call<'_>, manager: &Manager<'_>, name: &str
         );
         return Err(Error::new(403, message));
     }
-    Ok(Some(Write { key, when: Precondition::Absent, change: Change::Keep }))
+    Ok(Some(key.require(Precondition::Absent)))
 }
 
 /// Returns the write that releases the name of a deleted object; `None` if it is not held.
@@ -65,8 +60,8 @@ pub(super) fn release(call: &Call<'_>, kind: Ownable, name: &str) -> Option<Writ
     }
 
     if kind == Ownable::Api {
-        let key = api_tombstone(call, name);
-        return views.entry(&key).map(|_| delete(key, Precondition::Any));
+        let key = ApiTombstone::key(call.realm, name);
+        return views.entry(&key).map(|_| key.delete(Precondition::Any));
     }
 
     let may_reuse = names::owners_of_deleted_agent(views, call.realm, name)?;

@@ -7,7 +7,7 @@ use crate::{
     state::{
         actors::Fork,
         consensus::{Consensus, Isolation, Solo, Unavailable},
-        host_claims,
+        records::{Record, apis::HostClaims},
     },
 };
 use actix::Arbiter;
@@ -85,7 +85,7 @@ struct Log {
 /// Returns how much a trial keeps of a write, in bytes. Of a host's document, it keeps only the last version.
 fn kept_bytes(write: &Write) -> usize {
     let body = match &write.change {
-        Change::Put { body, .. } if !host_claims::is_host(&write.key) => body.len(),
+        Change::Put { body, .. } if !HostClaims::is_at(&write.key) => body.len(),
         _ => 0,
     };
     size_of::<Write>() + write.key.id.len() + body

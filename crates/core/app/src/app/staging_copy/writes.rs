@@ -9,6 +9,7 @@ use crate::{
         principal::is_reservation,
         records::{
             Record,
+            apis::HostClaims,
             changes::{ApplyStamp, EditedDocument, VersionHistory},
         },
         writes::unchanged,
@@ -47,8 +48,7 @@ impl StagingWrites {
     }
 
     pub(super) fn add(&self, writes: Vec<Write>) {
-        let (of_hosts, others): (Vec<_>, Vec<_>) =
-            writes.into_iter().partition(|write| host_claims::is_host(&write.key));
+        let (of_hosts, others): (Vec<_>, Vec<_>) = writes.into_iter().partition(|write| HostClaims::is_at(&write.key));
 
         self.accepted().extend(others);
         self.hosts().extend(of_hosts.into_iter().map(|write| write.key));
@@ -117,13 +117,14 @@ impl StagingWrites {
             let tried = copy.views().entry(key).map(|entry| entry.document.clone());
             let stored = cluster.views().entry(key).map(|entry| entry.document.clone());
 
-            let base = host_claims::read(self.base.get(key).as_deref()).ok_or_else(conflict)?;
-            let own = host_claims::read(tried.as_deref()).ok_or_else(conflict)?;
-            let current = host_claims::read(stored.as_deref()).ok_or_else(conflict)?;
+            let host = HostClaims::key(&key.realm, HostClaims::name_in(key).ok_or_else(conflict)?);
+            let base = host_claims::read(&host, self.base.get(key).as_deref())?;
+            let own = host_claims::read(&host, tried.as_deref())?;
+            let current = host_claims::read(&host, stored.as_deref())?;
 
             let merged = host_claims::merge(&base, &own, &current).ok_or_else(conflict)?;
             if merged != current {
-                writes.push(host_claims::write(key.clone(), unchanged(stored.as_deref()), &merged));
+                writes.push(host_claims::write(&host, unchanged(stored.as_deref()), merged));
             }
         }
         Ok(writes)

@@ -5,6 +5,7 @@ use quorate_app::{
     audit::topic::timestamp,
     state::{
         owners,
+        records::apis::{Notice, NoticeType},
         views::{DeclaredApi, Views},
     },
 };
@@ -13,7 +14,6 @@ use quorate_crypto::secrets::sha256;
 use quorate_policy::api::{AccessRule, Api, Owner};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use quorate_rest::ownership::Ownable;
-use serde::{Serialize, Serializer};
 use serde_json::json;
 
 const DAY_MS: i64 = 24 * 3600 * 1000;
@@ -23,47 +23,6 @@ const RECENT_MS: i64 = DAY_MS;
 
 /// Time before the expiry of a rule from which its notice is due.
 const WARNING_MS: i64 = 7 * DAY_MS;
-
-/// What a notice reports.
-#[derive(Clone, Copy)]
-pub(super) enum NoticeType {
-    Requested,
-    Approved,
-    Rejected,
-    Expiring,
-}
-
-impl NoticeType {
-    /// Returns its name in events, which is also that of its mail template.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Requested => "accessRequested",
-            Self::Approved => "accessApproved",
-            Self::Rejected => "accessRejected",
-            Self::Expiring => "accessExpiring",
-        }
-    }
-}
-
-impl Serialize for NoticeType {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(self.name())
-    }
-}
-
-/// The content of a notice. It has no reason or comment, so that no team writes the mail that another one gets.
-#[derive(Serialize)]
-pub(super) struct Notice {
-    #[serde(rename = "type")]
-    pub kind: NoticeType,
-    api: String,
-    pub client: String,
-    /// Id of the access request.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    request: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    expires: Option<String>,
-}
 
 /// A notice with its recipients.
 pub(super) struct Due {
