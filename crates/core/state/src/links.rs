@@ -10,42 +10,35 @@ use super::{
     user_profile::{ALIASES, Document},
     views::{Object, Views},
 };
-use quorate_raft::{DocumentKey, Kind, RealmPath, Write, documents::Change};
-use serde::{Deserialize, Serialize};
+use crate::records::{Unreadable, authentication::NameHistory};
+use quorate_raft::{Kind, Precondition, RealmPath, Write, documents::Change};
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 /// Member of a user with the epoch of each link that was not made in the first.
 const EPOCHS: &str = "_linkEpochs";
 
+/// Epoch of a name whose history is unreadable. No link counts in it.
+const UNKNOWN_EPOCH: u64 = u64::MAX;
+
 /// Member of a user with what each provider has said about groups at the last login.
 pub const PROVIDER_LOGINS: &str = "_providerLogins";
 
-/// What remains of the deleted providers with one name.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NameHistory {
-    /// Issuer of the links of this epoch.
-    issuer: String,
-    epoch: u64,
-}
-
 impl NameHistory {
-    fn key(realm: &RealmPath, name: &str) -> DocumentKey {
-        DocumentKey::new(realm, Kind::Settings, &format!("identity-provider/{name}"))
-    }
-
-    fn of(views: &Views, realm: &RealmPath, name: &str) -> Option<Self> {
-        Self::deserialize(views.entry(&Self::key(realm, name))?.json()).ok()
+    fn of(views: &Views, realm: &RealmPath, name: &str) -> Result<Option<Arc<Self>>, Unreadable> {
+        views.cached(&Self::key(realm, name))
     }
 
     fn passed_to(self, issuer: String) -> Self {
         Self { epoch: self.epoch + u64::from(issuer != self.issuer), issuer }
     }
 
-    /// Returns the history that the creation or deletion of a provider leaves. An update keeps the provider's links.
-    pub fn after(views: &Views, write: &Write) -> Option<(DocumentKey, Self)> {
+    /// Returns the write that goes with the creation or deletion of a provider. An update keeps the provider's links.
+    pub fn after(views: &Views, write: &Write) -> Option<Write> {
         let realm = &write.key.realm;
         let name = provider_name(&write.key.id).filter(|_| write.key.kind == Kind::Service)?;
-        let history = Self::of(views, realm, name);
+        // An unreadable history stays, and no link of this name counts.
+        let history = views.get(&Self::key(realm, name)).ok()?;
         let stored = views.entry(&write.key).filter(|stored| !issuer(stored.json()).is_empty());
 
         let next = match (&write.change, stored) {
@@ -65,18 +58,19 @@ impl NameHistory {
             }
             _ => return None,
         };
-        Some((Self::key(realm, name), next))
+        Some(Self::key(realm, name).put(Precondition::Any, &next))
     }
 }
 
 /// Returns the epoch of a provider's name.
 pub fn epoch(views: &Views, realm: &RealmPath, provider: &str) -> u64 {
-    NameHistory::of(views, realm, provider).map_or(0, |history| history.epoch)
+    NameHistory::of(views, realm, provider).map_or(UNKNOWN_EPOCH, |history| history.map_or(0, |it| it.epoch))
 }
 
 /// Whether the realm had a provider with this name, and has none now.
 pub fn is_deleted_provider(views: &Views, realm: &RealmPath, name: &str) -> bool {
-    NameHistory::of(views, realm, name).is_some() && StoredProvider::all(views, realm).iter().all(|it| it.name != name)
+    matches!(NameHistory::of(views, realm, name), Ok(Some(_)))
+        && StoredProvider::all(views, realm).iter().all(|it| it.name != name)
 }
 
 /// Returns the names that the provider of an account can have, the longest first.
@@ -86,23 +80,28 @@ fn provider_names(account: &str) -> impl Iterator<Item = &str> {
 
 /// Returns the epoch in which a new link to `account` is made.
 fn epoch_of_account(views: &Views, realm: &RealmPath, account: &str) -> u64 {
-    let latest = provider_names(account).find_map(|name| Some((name, NameHistory::of(views, realm, name)?)));
+    let latest =
+        provider_names(account).find_map(|name| Some((name, NameHistory::of(views, realm, name).transpose()?)));
     let Some((name, history)) = latest else { return 0 };
 
     let is_of_other = StoredProvider::of_account(views, realm, account).is_some_and(|it| it.name.len() > name.len());
-    if is_of_other { 0 } else { history.epoch }
+    if is_of_other { 0 } else { history.map_or(UNKNOWN_EPOCH, |history| history.epoch) }
 }
 
 /// Whether a user is linked to `account`, and that link counts.
 pub fn is_linked(views: &Views, realm: &RealmPath, user: &impl Document, account: &str) -> bool {
     let recorded = user.field(EPOCHS).and_then(|epochs| epochs.get(account)).and_then(Value::as_u64);
 
-    ALIASES.all(user).any(|own| own == account) && recorded.unwrap_or(0) == epoch_of_account(views, realm, account)
+    ALIASES.all(user).any(|own| own == account)
+        && recorded != Some(UNKNOWN_EPOCH)
+        && recorded.unwrap_or(0) == epoch_of_account(views, realm, account)
 }
 
 /// Returns the user's links that were made for a former provider.
 pub fn outdated(views: &Views, realm: &RealmPath, user: &impl Document) -> Vec<String> {
-    ALIASES.all(user).filter(|account| !is_linked(views, realm, user, account)).map(str::to_owned).collect()
+    let unlinked = ALIASES.all(user).filter(|account| !is_linked(views, realm, user, account));
+
+    unlinked.filter(|account| epoch_of_account(views, realm, account) != UNKNOWN_EPOCH).map(str::to_owned).collect()
 }
 
 /// Returns the user's accounts at a provider of the realm.

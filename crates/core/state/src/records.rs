@@ -7,6 +7,7 @@
 //! parses: the format level (`formats`) and the roster (`leases`).
 
 pub mod apis;
+pub mod authentication;
 pub mod backups;
 pub mod changes;
 pub mod cluster;
@@ -81,4 +82,8 @@ records! {
     apis::TeamsGuard = "teams";
     apis::IssuerDeletions = "deleted-workload-issuer/";
     apis::NoticeRecord = "access-notices/";
+
+    authentication::DirectoryCheck = "directory-check/";
+    authentication::NameHistory = "identity-provider/";
+    authentication::NodeTypeDefinition = "node-type/";
 }

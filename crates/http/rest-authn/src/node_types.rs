@@ -4,15 +4,14 @@
 //! The id is the service name with the version, `-1`. Contents are stored as they are sent, with what newer releases of AM
 //! add to them.
 
-use quorate_app::app::{delete, put};
-use quorate_authn::journey::nodes::designed::{self, NodeType, id_of, key};
+use quorate_app::state::records::authentication::NodeTypeDefinition;
+use quorate_authn::journey::nodes::designed::{self, id_of};
 use quorate_crest::{
     Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
     describe::Ids, pointer::Names, unchanged,
 };
 use quorate_raft::{LogPosition, Precondition};
 use quorate_scripts::model::MAX_SOURCE_BYTES;
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// Largest number of types.
@@ -24,7 +23,7 @@ const EXISTS: &str = "The node type already exists";
 pub struct NodeTypes;
 
 /// Checks a request, and returns id and content to store.
-fn checked(content: &Object) -> Result<(String, Object), Error> {
+fn checked(content: &Object) -> Result<(String, NodeTypeDefinition), Error> {
     let service = content.get("serviceName").and_then(Value::as_str).unwrap_or_default();
     let is_name = (1..=64).contains(&service.len()) && service.bytes().all(|byte| byte.is_ascii_alphanumeric());
     if !is_name {
@@ -36,19 +35,20 @@ fn checked(content: &Object) -> Result<(String, Object), Error> {
         .map(|(name, value)| (name.clone(), value.clone()))
         .collect();
     let whole = Value::Object(content.clone());
-    let parsed = NodeType::deserialize(&whole).map_err(|error| Error::bad_request(error.to_string()))?;
-    if parsed.display_name.is_empty() {
+    let definition = NodeTypeDefinition::try_from(content).map_err(|error| Error::bad_request(error.to_string()))?;
+    if definition.node_type.display_name.is_empty() {
         return Err(Error::invalid_value("displayName"));
     }
     if whole.to_string().len() > MAX_SOURCE_BYTES {
         return Err(Error::bad_request(format!("A node type has at most {MAX_SOURCE_BYTES} bytes")));
     }
-    Ok((id_of(service), content))
+    Ok((id_of(service), definition))
 }
 
 fn find(call: &Call<'_>, id: &str) -> Result<(LogPosition, Object), Error> {
-    let entry = call.app.views().entry(&key(id)).ok_or_else(Error::not_found)?;
-    Ok((entry.document.revision, entry.json().as_object().cloned().unwrap_or_default()))
+    let (revision, definition) =
+        call.app.views().cached_with_revision(&NodeTypeDefinition::key(id))?.ok_or_else(Error::not_found)?;
+    Ok((revision, definition.content.clone()))
 }
 
 impl Resource for NodeTypes {
@@ -76,19 +76,19 @@ impl Resource for NodeTypes {
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
-        let (id, content) = checked(create.content)?;
+        let (id, definition) = checked(create.content)?;
         if create.id.is_some_and(|given| given != id) {
             return Err(Error::bad_request(format!("The id of this node type is {id}")));
         }
-        if call.app.views().entry(&key(&id)).is_some() {
+        if call.app.views().entry(&NodeTypeDefinition::key(&id)).is_some() {
             return Err(create.taken(call, EXISTS));
         }
-        if designed::all(call.app).len() >= MOST {
+        if designed::all(call.app)?.len() >= MOST {
             return Err(Error::bad_request(format!("There are at most {MOST} node types")));
         }
-        let write = put(key(&id), Precondition::Absent, &Value::Object(content.clone()), Vec::new(), false);
+        let write = NodeTypeDefinition::key(&id).put(Precondition::Absent, &definition);
         let revision = call.write(write).await.map_err(|error| create.refused(call, error, EXISTS))?;
-        Ok(Item::new(&id, Some(revision), content))
+        Ok(Item::new(&id, Some(revision), definition.content))
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
@@ -99,23 +99,23 @@ impl Resource for NodeTypes {
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
         let (revision, _) = find(call, id)?;
         let when = unchanged(when, id, revision)?;
-        let (own, content) = checked(content)?;
+        let (own, definition) = checked(content)?;
         if own != id {
             return Err(Error::invalid_value("serviceName"));
         }
-        let revision = call.write(put(key(id), when, &Value::Object(content.clone()), Vec::new(), false)).await?;
-        Ok(Item::new(id, Some(revision), content))
+        let revision = call.write(NodeTypeDefinition::key(id).put(when, &definition)).await?;
+        Ok(Item::new(id, Some(revision), definition.content))
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
         let (revision, content) = find(call, id)?;
-        call.write(delete(key(id), unchanged(when, id, revision)?)).await?;
+        call.write(NodeTypeDefinition::key(id).delete(unchanged(when, id, revision)?)).await?;
         Ok(Item::new(id, Some(revision), content))
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let all = designed::all(call.app).into_iter();
-        let items = all.map(|(id, revision, content)| Item::new(&id, Some(revision), content));
+        let all = designed::all(call.app)?.into_iter();
+        let items = all.map(|(id, revision, definition)| Item::new(&id, Some(revision), definition.content));
         query.answer(items, Names::Exact, Totals::Unpaged)
     }
 

@@ -1,6 +1,5 @@
 use crate::support::{TestServer, journeys::output};
-use quorate_authn::journey::nodes::designed::key;
-use quorate_raft::Kind;
+use quorate_app::state::records::authentication::NodeTypeDefinition;
 use serde_json::{Value, json};
 
 /// Runs a node of the type `alu` with this script. Returns its outcome, or the status of an error.
@@ -12,7 +11,8 @@ async fn run(server: &TestServer, more: Value, script: &str, config: Value) -> S
     for (name, value) in more.as_object().into_iter().flatten() {
         node_type[name] = value.clone();
     }
-    server.put(Kind::Settings, &key("alu-1").id, &node_type).await;
+    let key = NodeTypeDefinition::key("alu-1");
+    server.put(key.kind, &key.id, &node_type).await;
     let before = [("name", "UsernameCollectorNode", json!({}), &[("outcome", "node")][..])];
     server.outcome_tree(&before, "designer-alu", config, &["Less", "More", "Script Error"]).await;
     let reply = server.submit(&server.start_journey("Asks").await, &["demo".into()]).await;

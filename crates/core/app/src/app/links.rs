@@ -4,7 +4,7 @@
 //! it only marks their source as ended, and they end in further entries, before the writer gets its result.
 
 use super::{
-    AppState, Payer, Purpose, WriteError, put,
+    AppState, Payer, Purpose, WriteError,
     upstream_groups::{self, Goal, Revised},
     user_change::UserChange,
 };
@@ -12,14 +12,15 @@ use crate::state::{
     attributes::unrecorded,
     consensus::Unavailable,
     credentials, email,
-    links::{self, NameHistory, PROVIDER_LOGINS},
+    links::{self, PROVIDER_LOGINS},
     providers::StoredProvider,
+    records::authentication::NameHistory,
     sources::Source,
     user_profile::{ALIASES, Document, PASSWORD},
     views::{Object, Views},
 };
 use quorate_raft::{DocumentKey, FormatLevel, LogPosition, Precondition, RealmPath, Write, documents::Change};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Removes the user's own links whose password or address this write ends, unless they are second factors. The writer
@@ -128,8 +129,9 @@ fn histories(views: &Views, writes: &[Write]) -> Vec<Write> {
         return Vec::new();
     }
 
-    let changed: BTreeMap<_, _> = writes.iter().filter_map(|write| NameHistory::after(views, write)).collect();
-    changed.into_iter().map(|(key, history)| put(key, Precondition::Any, &json!(history), Vec::new(), false)).collect()
+    let all = writes.iter().filter_map(|write| NameHistory::after(views, write));
+    let last_by_key: BTreeMap<_, _> = all.map(|write| (write.key.clone(), write)).collect();
+    last_by_key.into_values().collect()
 }
 
 impl AppState {

@@ -4,6 +4,7 @@ use super::ALL_IDS;
 use crate::{
     records::{
         apis::{ApiTombstone, HostClaims, IssuerDeletions, NoticeRecord, ResourceReservation, TeamsGuard},
+        authentication::{DirectoryCheck, NameHistory, NodeTypeDefinition},
         backups::BackupLedger,
         changes::{AppliedObject, ApplyStamp, EditedDocument, LastApply, VersionHistory},
         cluster::{CLUSTER_SETTINGS, Closure, LAST_ROTATION, MASTER_KEY, RESTORES, StagedPart, UnfinishedDeletion},
@@ -175,4 +176,13 @@ fn formats_of_apis() {
     ] {
         pin(&NoticeRecord::key(&realm(), "n"), "/r access-notices/n", body);
     }
+}
+
+#[test]
+fn formats_of_authentication() {
+    let source = DocumentKey::new(&realm(), Kind::Node, "T/n");
+
+    pin(&DirectoryCheck::key(&source), "/r directory-check/T/n", r#"{"completed":1,"problem":null}"#);
+    pin(&NameHistory::key(&realm(), "P"), "/r identity-provider/P", r#"{"epoch":1,"issuer":"i"}"#);
+    pin(&NodeTypeDefinition::key("a-1"), "/ node-type/a-1", r#"{"displayName":"A","serviceName":"a","tags":[]}"#);
 }

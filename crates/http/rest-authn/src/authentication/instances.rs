@@ -19,7 +19,7 @@ use actix_web::HttpResponse;
 use quorate_app::{
     app::{WriteError, delete, put},
     identity::caller::Role,
-    state::{principal::is_name, privileges::Right},
+    state::{principal::is_name, privileges::Right, records::authentication::NodeTypeDefinition},
 };
 use quorate_authn::{
     journey::{
@@ -141,15 +141,15 @@ impl Family {
 }
 
 /// Returns the types that administrators have designed, as the list of types shows them.
-fn designed_types(call: &Call<'_>) -> Vec<Value> {
-    let all = designed::all(call.app).into_iter();
-    let listed = all.filter_map(|(_, _, content)| {
+fn designed_types(call: &Call<'_>) -> Result<Vec<Value>, Error> {
+    let all = designed::all(call.app)?.into_iter();
+    let listed = all.filter_map(|(_, _, NodeTypeDefinition { content, .. })| {
         let id = format!("{}{}", designed::PREFIX, content.get("serviceName")?.as_str()?);
         let tags = content.get("tags").cloned().unwrap_or_else(|| json!([]));
         Some(json!({"_id": id, "name": content.get("displayName"), "collection": true, "tags": tags,
             "metadata": {"tags": tags}, "help": content.get("description")}))
     });
-    listed.collect()
+    Ok(listed.collect())
 }
 
 fn marker(of_type: &str, known: Option<&ConfigType>) -> Value {
@@ -409,7 +409,7 @@ impl Resource for AllTypes {
             "getAllTypes" | "getCreatableTypes" => {
                 let mut types: Vec<Value> = (self.0.types)().into_iter().map(|known| self.listed(known)).collect();
                 if self.0.nodes {
-                    types.extend(designed_types(call));
+                    types.extend(designed_types(call)?);
                 }
                 Ok(json!({"result": types}).into())
             }

@@ -4,16 +4,12 @@
 use super::scheduled;
 use crate::directory::Source;
 use quorate_app::{
-    app::{AppState, Payer, Purpose, WriteError, delete, put, site::Finding},
+    app::{AppState, Payer, Purpose, WriteError, site::Finding},
     clock,
+    state::records::{Unreadable, authentication::DirectoryCheck},
 };
-use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition};
-use serde::{Deserialize, Serialize};
-use serde_json::json;
+use quorate_raft::{DocumentKey, FormatLevel, Precondition};
 use std::time::Duration;
-
-/// Start of the ids of the records. The id of the node or module follows.
-const FOLDER: &str = "directory-check/";
 
 /// Seconds for which the time of a complete round is not written again.
 const RESOLUTION: u64 = 60;
@@ -25,59 +21,41 @@ const ALLOWANCE: u64 = 600;
 pub(in crate::directory) const LACKS_MOST_ACCOUNTS: &str =
     "the directory lacks most accounts, so none counts as removed: check the settings, or deactivate the users";
 
-#[derive(Debug, Default, Serialize, Deserialize)]
-struct Record {
-    /// End of the last complete round, in Unix seconds.
-    completed: Option<u64>,
-    /// Reason why the last round was not complete.
-    problem: Option<String>,
+fn is_older_than(check: &DirectoryCheck, seconds: u64) -> bool {
+    check.completed.is_none_or(|completed| now().saturating_sub(completed) >= seconds)
 }
 
-impl Record {
-    fn key(source: &DocumentKey) -> DocumentKey {
-        DocumentKey::new(&source.realm, Kind::Settings, &format!("{FOLDER}{}", source.id))
-    }
-
-    fn of(app: &AppState, source: &DocumentKey) -> Self {
-        let entry = app.views().entry(&Self::key(source));
-
-        entry.and_then(|entry| Self::deserialize(entry.json()).ok()).unwrap_or_default()
-    }
-
-    fn is_older_than(&self, seconds: u64) -> bool {
-        self.completed.is_none_or(|completed| now().saturating_sub(completed) >= seconds)
-    }
+fn last_check(app: &AppState, source: &DocumentKey) -> Result<DirectoryCheck, Unreadable> {
+    Ok(app.views().get(&DirectoryCheck::key(source))?.unwrap_or_default())
 }
 
 fn now() -> u64 {
     clock::now().0 / 1000
 }
 
-/// Whether most users were missing in the source's last round.
+/// Whether most users were missing in the source's last round, or that is unknown.
 pub(in crate::directory) fn lacks_most_accounts(app: &AppState, source: &Source) -> bool {
-    let problem = Record::of(app, &source.key).problem;
+    let Ok(DirectoryCheck { problem, .. }) = last_check(app, &source.key) else { return true };
 
     source.check_interval.is_some() && problem.is_some_and(|problem| problem.starts_with(LACKS_MOST_ACCOUNTS))
 }
 
 /// Records the end of a round, and removes the realm's records of sources that are no longer checked.
 pub(super) async fn record(app: &AppState, source: &DocumentKey, problem: Option<String>) -> Result<(), WriteError> {
-    let former = Record::of(app, source);
-    let is_due = former.problem != problem || (problem.is_none() && former.is_older_than(RESOLUTION));
+    let former = last_check(app, source)?;
+    let is_due = former.problem != problem || (problem.is_none() && is_older_than(&former, RESOLUTION));
     if !is_due || app.format_level() < FormatLevel::L6 {
         return Ok(());
     }
 
     let completed = if problem.is_none() { Some(now()) } else { former.completed };
-    let own = Record::key(source);
-    let mut writes =
-        vec![put(own.clone(), Precondition::Any, &json!(Record { completed, problem }), Vec::new(), false)];
+    let own = DirectoryCheck::key(source);
+    let mut writes = vec![own.put(Precondition::Any, &DirectoryCheck { completed, problem })];
 
-    let needed: Vec<DocumentKey> = scheduled(app).iter().map(|(source, _)| Record::key(source)).collect();
-    for row in app.rows(&source.realm, Kind::Settings).since(FOLDER).take_while(|row| row.id.starts_with(FOLDER)) {
-        let key = DocumentKey::new(&source.realm, Kind::Settings, &row.id);
+    let needed: Vec<_> = scheduled(app).iter().map(|(source, _)| DirectoryCheck::key(source)).collect();
+    for (key, _) in app.views().list::<DirectoryCheck>(&source.realm) {
         if key != own && !needed.contains(&key) {
-            writes.push(delete(key, Precondition::Any));
+            writes.push(key.delete(Precondition::Any));
         }
     }
 
@@ -89,7 +67,7 @@ pub(super) async fn record(app: &AppState, source: &DocumentKey, problem: Option
 pub struct Progress {
     source: DocumentKey,
     interval: Duration,
-    record: Record,
+    record: DirectoryCheck,
 }
 
 impl Progress {
@@ -99,7 +77,9 @@ impl Progress {
             return Vec::new();
         }
 
-        let with_record = |(source, interval)| Self { record: Record::of(app, &source), source, interval };
+        let failed = |error: Unreadable| DirectoryCheck { completed: None, problem: Some(error.to_string()) };
+        let with_record =
+            |(source, interval)| Self { record: last_check(app, &source).unwrap_or_else(failed), source, interval };
         scheduled(app).into_iter().map(with_record).collect()
     }
 
@@ -128,7 +108,7 @@ impl Progress {
     /// Returns why the last round was not complete, or that a complete one is overdue.
     pub fn problem(&self) -> Option<&str> {
         let allowed = self.interval.as_secs().saturating_mul(2).saturating_add(ALLOWANCE);
-        let overdue = self.record.is_older_than(allowed).then_some("no round has ended in time");
+        let overdue = is_older_than(&self.record, allowed).then_some("no round has ended in time");
 
         self.record.problem.as_deref().or(overdue)
     }
