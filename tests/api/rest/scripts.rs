@@ -2,6 +2,7 @@
 
 use crate::support::{Response, TestServer};
 use base64::{Engine, engine::general_purpose::STANDARD};
+use quorate_app::state::records::scripts::ScriptName;
 use quorate_raft::{Kind, RealmPath};
 use quorate_rest::scripts::contexts::{default_script, engine_configuration};
 use quorate_scripts::{
@@ -268,7 +269,7 @@ async fn of_two_scripts_with_one_name_one_is_made() {
 
     // The document that reserves the name refuses the write, even without an earlier check.
     let realm = RealmPath::from("/alpha");
-    let held = quorate_scripts::reservation(&realm, "WANTED");
+    let held = ScriptName::key(&realm, "WANTED");
     assert!(server.app.views().entry(&held).is_some());
     assert_eq!(put(&server, winner, script("WANTED", "3")).await.status, 200, "another spelling of the own name");
     assert_eq!(put(&server, winner, script("Renamed", "3")).await.status, 200);
@@ -278,8 +279,8 @@ async fn of_two_scripts_with_one_name_one_is_made() {
     for id in [winner, loser] {
         assert_eq!(server.admin("DELETE", &format!("{BASE}/{id}")).send().await.status, 200);
     }
-    let left = server.app.rows(&realm, Kind::Settings);
-    assert!(!left.iter().any(|row| row.id.starts_with("script-name/")), "no name outlives its script");
+    let left = server.app.views().list::<ScriptName>(&realm);
+    assert!(left.is_empty(), "no name outlives its script");
     let stale = server.admin("DELETE", &format!("{BASE}/{winner}")).header("If-Match", "7").send().await;
     assert_eq!(stale.status, 404);
     let created = put(&server, winner, script("Wanted", "1")).await;

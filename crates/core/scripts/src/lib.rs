@@ -28,8 +28,8 @@ pub mod variables;
 pub use run::{NoResult, Runner};
 
 use model::Script;
-use quorate_app::app::AppState;
-use quorate_raft::{DocumentKey, Kind, RealmPath};
+use quorate_app::{app::AppState, state::records::scripts::ScriptName};
+use quorate_raft::{Kind, RealmPath};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// Returns a script of a realm, its own or a shipped one.
@@ -38,14 +38,6 @@ pub fn find(app: &AppState, realm: &RealmPath, id: &str) -> Option<Arc<Script>> 
         Some(entry) => Option::clone(&entry.typed(|json| json.as_object().and_then(Script::of_stored).map(Arc::new))),
         None => built_in::find(id).map(|script| Arc::new(script.script())),
     }
-}
-
-/// Returns the key of the document that reserves a script's name, ignoring letter case. The log entries that create and
-/// delete the script also create and delete it, so that only one of two concurrent writers gets a name. It refers to
-/// the script, so the script cannot be deleted without it. Shipped scripts that a realm never changed have no
-/// documents; their names are checked separately.
-pub fn reservation(realm: &RealmPath, name: &str) -> DocumentKey {
-    DocumentKey::new(realm, Kind::Settings, &format!("script-name/{}", name.to_lowercase()))
 }
 
 /// Revisions of scripts, by id.
@@ -64,8 +56,8 @@ pub fn library(app: &AppState, realm: &RealmPath, name: &str) -> Option<Arc<Scri
 
 /// Returns the id of the script that has reserved this name, or is shipped with it.
 fn id_of(app: &AppState, realm: &RealmPath, name: &str) -> Option<String> {
-    let own = app.views().entry(&reservation(realm, name));
-    let id = own.and_then(|entry| entry.json()["id"].as_str().map(str::to_owned));
+    let own = app.views().cached(&ScriptName::key(realm, name)).ok()?;
+    let id = own.map(|reserved| reserved.id.clone());
     let shipped = || built_in::SCRIPTS.iter().find(|script| script.name == name).map(|script| script.id.to_owned());
     id.or_else(shipped)
 }

@@ -9,8 +9,10 @@ pub mod record;
 use super::{groups::group_id, views::Views};
 use crate::records::{
     Key, Record, Unreadable,
+    authentication::NodeTypeDefinition,
     changes::{Edit, EditedDocument, Operation},
     realms::TopLevelRealm,
+    scripts::Stored,
 };
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write};
 
@@ -33,9 +35,7 @@ pub fn edits_key(views: &Views, of: &DocumentKey) -> Option<Key<EditedDocument>>
     let is_kept = match of.kind {
         Kind::Keys | Kind::AccessRequest => false,
         // Administrators write these. Other records are indexes and data of users.
-        Kind::Settings => {
-            ["environment/", "node-type/"].iter().any(|start| of.id.starts_with(start)) || TopLevelRealm::is_at(of)
-        }
+        Kind::Settings => Stored::is_at(of) || NodeTypeDefinition::is_at(of) || TopLevelRealm::is_at(of),
         Kind::User => {
             record::of_realm(views, &realm).ok()??.objects.get("user").is_some_and(|users| users.contains(&*of.id))
         }

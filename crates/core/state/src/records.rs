@@ -15,6 +15,7 @@ pub mod identities;
 mod key;
 pub mod migrations;
 pub mod realms;
+pub mod scripts;
 #[cfg(test)]
 mod tests;
 
@@ -86,4 +87,7 @@ records! {
     authentication::DirectoryCheck = "directory-check/";
     authentication::NameHistory = "identity-provider/";
     authentication::NodeTypeDefinition = "node-type/";
+
+    scripts::ScriptName = "script-name/";
+    scripts::Stored = "environment/";
 }

@@ -95,7 +95,7 @@ async fn changed<T>(
     change: impl Fn(&mut Stored) -> Result<T, Error>,
 ) -> Result<T, Error> {
     let attempt = async || -> Result<T, Error> {
-        let (revision, stored) = find(call.app, call.realm, name).ok_or_else(&absent)?;
+        let (revision, stored) = find(call.app, call.realm, name)?.ok_or_else(&absent)?;
         let mut stored = Stored::clone(&stored);
         let result = change(&mut stored)?;
 

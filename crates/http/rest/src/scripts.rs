@@ -3,7 +3,7 @@
 //! | behaviour                                  | code          |
 //! |--------------------------------------------|---------------|
 //! | create, update, delete, `validate`; errors | `Scripts`     |
-//! | names are unique, ignoring letter case     | `reservation` |
+//! | names are unique, ignoring letter case     | `ScriptName`  |
 //! | filters                                    | [`query`]     |
 //! | libraries                                  | [`Libraries`] |
 //! | contexts and engines                       | [`contexts`]  |
@@ -24,8 +24,11 @@ use crate::{
 };
 use quorate_app::{
     app::{WriteError, delete, put},
-    state::consensus::Unavailable,
-    state::privileges::Right,
+    state::{
+        consensus::Unavailable,
+        privileges::Right,
+        records::{Unreadable, is_record, scripts::ScriptName},
+    },
 };
 use quorate_crest::{
     Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
@@ -38,7 +41,6 @@ use quorate_scripts::{
     contexts::{LIBRARY, bindings},
     find, http,
     model::{Author, Script},
-    reservation,
     test_run::TestRun,
 };
 use serde_json::{Value, json};
@@ -96,22 +98,27 @@ fn taken(call: &Call<'_>, name: &str) -> Error {
 }
 
 fn reserve(realm: &RealmPath, id: &str, name: &str) -> Write {
-    put(reservation(realm, name), Precondition::Absent, &json!({"id": id}), vec![key(realm, id)], false)
+    ScriptName::key(realm, name).put_referencing(
+        Precondition::Absent,
+        &ScriptName { id: id.to_owned() },
+        vec![key(realm, id)],
+    )
 }
 
 /// Returns the write that releases a script's name, if the script holds it.
-fn release(call: &Call<'_>, id: &str, name: &str) -> Option<Write> {
-    let held = reservation(call.realm, name);
-    let entry = call.app.views().entry(&held).filter(|entry| entry.json()["id"] == id)?;
-    Some(delete(held, Precondition::Revision(entry.document.revision)))
+fn release(call: &Call<'_>, id: &str, name: &str) -> Result<Option<Write>, Unreadable> {
+    let held = ScriptName::key(call.realm, name);
+    let (reserved, when) = call.app.views().get_for_update(&held)?;
+
+    Ok(reserved.filter(|reserved| reserved.id == id).map(|_| held.delete(when)))
 }
 
 /// Checks early that the name of a script is free, on this node's state; also checks the names of shipped scripts. The
-/// write of [`reservation`] makes the final decision.
+/// write of [`ScriptName`] makes the final decision.
 fn name_is_free(call: &Call<'_>, id: &str, name: &str) -> Result<(), Error> {
     let folded = name.to_lowercase();
     let is_reserved =
-        call.app.views().entry(&reservation(call.realm, name)).is_some_and(|entry| entry.json()["id"] != id);
+        call.app.views().get(&ScriptName::key(call.realm, name))?.is_some_and(|reserved| reserved.id != id);
     let is_shipped = |script: &built_in::BuiltIn| {
         let changed = || call.app.document(call.realm, Kind::Script, script.id).is_some();
         script.id != id && script.name.to_lowercase() == folded && !changed()
@@ -277,9 +284,7 @@ impl Resource for Scripts {
         compiled(call, id, &script).await;
         match call.write_all(Self::creating(call, id, &script)).await {
             Ok(revision) => Ok(item(call, id, Some(revision), &script).await),
-            Err(WriteError::Rejected(Rejection::Exists(key))) if key.kind == Kind::Settings => {
-                Err(taken(call, &script.name))
-            }
+            Err(WriteError::Rejected(Rejection::Exists(key))) if is_record(key.kind) => Err(taken(call, &script.name)),
             Err(error) => Err(create.refused(call, error, &exists)),
         }
     }
@@ -303,8 +308,8 @@ impl Resource for Scripts {
             Some(_) => {
                 let body = Value::Object(script.to_json());
                 let mut writes = vec![put(key(call.realm, id), when, &body, Vec::new(), false)];
-                let held = release(call, id, &former.name);
-                let keeps = reservation(call.realm, &former.name) == reservation(call.realm, &script.name);
+                let held = release(call, id, &former.name)?;
+                let keeps = ScriptName::key(call.realm, &former.name) == ScriptName::key(call.realm, &script.name);
                 if !keeps || held.is_none() {
                     writes.extend(held);
                     writes.push(reserve(call.realm, id, &script.name));
@@ -314,12 +319,10 @@ impl Resource for Scripts {
         };
         match call.write_all(writes).await {
             Ok(_) => Ok(item(call, id, None, &script).await),
-            Err(WriteError::Rejected(Rejection::Exists(key))) if key.kind == Kind::Settings => {
-                Err(taken(call, &script.name))
-            }
+            Err(WriteError::Rejected(Rejection::Exists(key))) if is_record(key.kind) => Err(taken(call, &script.name)),
             // The script was renamed meanwhile: the caller has to try again.
             Err(WriteError::Rejected(Rejection::Missing(key) | Rejection::Stale { key, .. }))
-                if key.kind == Kind::Settings =>
+                if is_record(key.kind) =>
             {
                 Err(Error::stale(id))
             }
@@ -341,11 +344,11 @@ impl Resource for Scripts {
             }
             let entry = call.app.document(call.realm, Kind::Script, id).ok_or_else(|| unknown(call, id))?;
             let last = delete(key(call.realm, id), unchanged(when, id, entry.document.revision)?);
-            let writes = release(call, id, &script.name).into_iter().chain([last]).collect();
+            let writes = release(call, id, &script.name)?.into_iter().chain([last]).collect();
             match call.write_all(writes).await {
                 Ok(_) => return Ok(Item::new(id, None, Object::new())),
                 // A document started to use the script meanwhile.
-                Err(WriteError::Rejected(Rejection::Referenced { by, .. })) if by.kind != Kind::Settings => {
+                Err(WriteError::Rejected(Rejection::Referenced { by, .. })) if !is_record(by.kind) => {
                     return Err(in_use(&script.name, 1));
                 }
                 // The script was changed, renamed or deleted meanwhile: try again.

@@ -12,9 +12,9 @@
 use super::{
     PREFIX, Stored,
     conversion::{ExpressionType, PropertyError, ReturnType},
-    find, is_name, key,
+    find, is_name,
 };
-use quorate_app::app::AppState;
+use quorate_app::{app::AppState, state::records::Unreadable};
 use quorate_crypto::keys::KeyError;
 use quorate_raft::RealmPath;
 use serde_json::{Value, json};
@@ -26,6 +26,17 @@ const COMMON: &str = "esv";
 
 /// Default of `propertyNamePrefix`.
 pub const DEFAULT_PREFIX: &str = "script";
+
+/// Reason why a property that is set has no value.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum LookupError {
+    /// Its record cannot be read.
+    #[error(transparent)]
+    Unreadable(#[from] Unreadable),
+    /// It cannot be decrypted.
+    #[error(transparent)]
+    Undecryptable(#[from] KeyError),
+}
 
 /// Value for a script.
 #[derive(Clone, PartialEq, Eq)]
@@ -76,17 +87,26 @@ pub fn property(app: &AppState, realm: &RealmPath, name: &str) -> Option<Propert
 /// As [`property`], for a script context with another `propertyNamePrefix`.
 ///
 /// # Errors
-/// If it is a secret that cannot be decrypted. A script must not take that for a secret that is not set.
-pub fn property_in(app: &AppState, realm: &RealmPath, prefix: &str, name: &str) -> Result<Option<Property>, KeyError> {
+/// If it cannot be read or decrypted. A script must not take that for a secret that is not set.
+pub fn property_in(
+    app: &AppState,
+    realm: &RealmPath,
+    prefix: &str,
+    name: &str,
+) -> Result<Option<Property>, LookupError> {
     let Some(name) = variable_name(prefix, name) else { return Ok(None) };
     let top = RealmPath::root();
-    match [realm, &top].into_iter().find_map(|place| Some((place, find(app, place, &name)?.1))) {
-        Some((place, stored)) if place != realm && matches!(&*stored, Stored::Secret(secret) if !secret.is_shared) => {
-            Ok(None)
+
+    for place in [realm, &top] {
+        let Some((_, stored)) = find(app, place, &name)? else { continue };
+
+        if place != realm && matches!(&*stored, Stored::Secret(secret) if !secret.is_shared) {
+            return Ok(None);
         }
-        Some((place, stored)) => value_of(app, place, &name, &stored),
-        None => Ok(of_process(&name, |variable| env::var(variable).ok())),
+        return Ok(value_of(app, place, &name, &stored)?);
     }
+
+    Ok(of_process(&name, |variable| env::var(variable).ok()))
 }
 
 /// Answers a script that asks for a property: `{"value": …}`, `null` if there is none, or `{"error": …}`. Adds the texts
@@ -136,7 +156,7 @@ fn value_of(app: &AppState, realm: &RealmPath, name: &str, stored: &Stored) -> R
             is_secret: false,
         })),
         Stored::Secret(secret) => {
-            let value = secret.value(app.keys(), &key(realm, name))?;
+            let value = secret.value(app.keys(), &Stored::key(realm, name))?;
             Ok(value.map(|text| Property { text, expression: ExpressionType::String, is_secret: true }))
         }
     }

@@ -9,7 +9,8 @@ use crate::{
     model::{Author, Script},
 };
 use property::{of_process, property_in};
-use quorate_app::testing;
+use quorate_app::{app::put, testing};
+use quorate_raft::{DocumentKey, Kind};
 use serde_json::{Value, json};
 
 fn variable(value: &str, expression: ExpressionType) -> Stored {
@@ -17,7 +18,7 @@ fn variable(value: &str, expression: ExpressionType) -> Stored {
 }
 
 fn secret(app: &AppState, realm: &RealmPath, name: &str, value: &str) -> Secret {
-    let place = key(realm, name);
+    let place = Stored::key(realm, name).untyped();
     let mut secret =
         Secret::new((Encoding::Generic, true), VariableInfo::default(), value, (app.keys(), &place)).expect("a secret");
     secret.is_shared = true;
@@ -67,7 +68,7 @@ async fn a_secret_is_encrypted_for_its_place() {
     let alpha = RealmPath::from("/alpha");
     let moved = Stored::Secret(secret(&app, &RealmPath::root(), "esv-key", "planted"));
     set(&app, "/", "esv-key", &moved).await;
-    let entry = app.views().entry(&key(&RealmPath::root(), "esv-key")).expect("a document");
+    let entry = app.views().entry(&Stored::key(&RealmPath::root(), "esv-key")).expect("a document");
     assert!(!String::from_utf8_lossy(&entry.document.body).contains("planted"));
     set(&app, "/alpha", "esv-other", &moved).await;
     assert_eq!(property(&app, &alpha, "esv.other"), None);
@@ -132,7 +133,7 @@ fn the_process_is_asked_for_one_name_only() {
 #[actix_web::test]
 async fn the_newest_version_is_used_and_old_ones_go() {
     let (app, _) = testing::app().await;
-    let place = key(&RealmPath::root(), "esv-key");
+    let place = Stored::key(&RealmPath::root(), "esv-key").untyped();
     let mut key = secret(&app, &RealmPath::root(), "esv-key", "1");
     for number in 2..=12_u64 {
         key.add(&number.to_string(), 0, (app.keys(), &place)).expect("is added");

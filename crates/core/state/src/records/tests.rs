@@ -15,6 +15,7 @@ use crate::{
         key::{Key, Record},
         migrations::{AttributesRecorded, RenamedUsersMigrated, UnrecordedAttributes},
         realms::{ProviderDeletion, RealmAlias, RealmCreation, TopLevelRealm},
+        scripts::{ScriptName, Stored},
     },
     views::Entry,
 };
@@ -185,4 +186,21 @@ fn formats_of_authentication() {
     pin(&DirectoryCheck::key(&source), "/r directory-check/T/n", r#"{"completed":1,"problem":null}"#);
     pin(&NameHistory::key(&realm(), "P"), "/r identity-provider/P", r#"{"epoch":1,"issuer":"i"}"#);
     pin(&NodeTypeDefinition::key("a-1"), "/ node-type/a-1", r#"{"displayName":"A","serviceName":"a","tags":[]}"#);
+}
+
+#[test]
+fn formats_of_scripts() {
+    pin(&ScriptName::key(&realm(), "A"), "/r script-name/a", r#"{"id":"i"}"#);
+
+    let variable = concat!(
+        r#"{"about":{"changed":1,"changed_by":"u","description":"d"},"#,
+        r#""expression":"int","kind":"variable","value":"1"}"#
+    );
+    pin(&Stored::key(&realm(), "esv-a"), "/r environment/esv-a", variable);
+
+    let secret = concat!(
+        r#"{"about":{"changed":1,"changed_by":"u","description":"d"},"encoding":"pem","in_placeholders":true,"#,
+        r#""is_shared":false,"kind":"secret","versions":[{"created":1,"number":1,"sealed":"s","status":"ENABLED"}]}"#
+    );
+    pin(&Stored::key(&realm(), "esv-a"), "/r environment/esv-a", secret);
 }

@@ -145,7 +145,7 @@ impl Resource for Count {
         let counted = if call.params.get("_onlyPending") == Some("true") {
             Vec::new()
         } else {
-            variables::all(call.app, call.realm)
+            variables::all(call.app, call.realm)?
         };
         let secrets = counted.iter().filter(|(_, _, stored)| matches!(**stored, Stored::Secret(_))).count();
         let content = json!({"secrets": secrets, "variables": counted.len() - secrets});

@@ -1,11 +1,7 @@
 //! Secrets and their versions. A request can set a value; no response contains one.
 
 use super::{about, changed, check_members, date, described, set_description, text, value};
-use quorate_app::{
-    app::{WriteError, delete},
-    clock,
-    state::privileges::Right,
-};
+use quorate_app::{app::WriteError, clock, state::privileges::Right};
 use quorate_authn::settings::AuthenticationSettings;
 use quorate_crest::{
     Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
@@ -57,7 +53,7 @@ fn item(name: &str, revision: LogPosition, secret: &Secret) -> Item {
 }
 
 fn find(call: &Call<'_>, name: &str) -> Result<(LogPosition, Secret), Error> {
-    match variables::find(call.app, call.realm, name) {
+    match variables::find(call.app, call.realm, name)? {
         Some((revision, stored)) => match &*stored {
             Stored::Secret(secret) => Ok((revision, secret.clone())),
             Stored::Variable(_) => Err(absent()),
@@ -122,7 +118,7 @@ impl Resource for Secrets {
         let name = create.id.or_else(|| create.content.get("_id").and_then(Value::as_str)).unwrap_or_default();
         // Tools look for this message.
         let exists = || Error::bad_request("Failed to create secret, the secret already exists");
-        match variables::find(call.app, call.realm, name).as_ref().map(|(_, stored)| &**stored) {
+        match variables::find(call.app, call.realm, name)?.as_ref().map(|(_, stored)| &**stored) {
             None => {}
             Some(Stored::Secret(_)) => return Err(exists()),
             Some(Stored::Variable(_)) => return Err(Error::bad_request("There is a variable with this name")),
@@ -139,7 +135,7 @@ impl Resource for Secrets {
             Some(Value::Bool(flag)) => *flag,
             Some(_) => return Err(Error::invalid_value("useInPlaceholders")),
         };
-        let place = variables::key(call.realm, name);
+        let place = Stored::key(call.realm, name).untyped();
         let about = about(call, content, None)?;
         let mut secret =
             Secret::new((encoding, in_placeholders), about, &required(content)?, (call.app.keys(), &place))?;
@@ -164,12 +160,12 @@ impl Resource for Secrets {
 
     async fn delete(&self, call: &Call<'_>, name: &str, when: &Match) -> Result<Item, Error> {
         let (revision, secret) = find(call, name)?;
-        call.write(delete(variables::key(call.realm, name), unchanged(when, name, revision)?)).await?;
+        call.write(Stored::key(call.realm, name).delete(unchanged(when, name, revision)?)).await?;
         Ok(item(name, revision, &secret))
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let all = variables::all(call.app, call.realm);
+        let all = variables::all(call.app, call.realm)?;
         let items = all.iter().filter_map(|(name, revision, stored)| match &**stored {
             Stored::Secret(secret) => Some(item(name, *revision, secret)),
             Stored::Variable(_) => None,
@@ -261,7 +257,7 @@ impl Resource for Versions {
         }
         check_members(create.content, &["valueBase64"])?;
         let value = required(create.content)?;
-        let place = variables::key(call.realm, &self.secret);
+        let place = Stored::key(call.realm, &self.secret).untyped();
         self.changed(call, |secret| Ok(Some(secret.add(&value, clock::now().0, (call.app.keys(), &place))?.number)))
             .await
     }

@@ -2,7 +2,7 @@
 
 use super::{about, check_members, described, set_description, text, value};
 use base64::{Engine, engine::general_purpose::STANDARD};
-use quorate_app::{app::delete, state::privileges::Right};
+use quorate_app::state::privileges::Right;
 use quorate_crest::{
     Action, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
     Version, describe::Ids, pointer::Names, unchanged,
@@ -29,7 +29,7 @@ fn item(name: &str, revision: LogPosition, variable: &Variable) -> Item {
 }
 
 fn find(call: &Call<'_>, name: &str) -> Result<(LogPosition, Variable), Error> {
-    match variables::find(call.app, call.realm, name) {
+    match variables::find(call.app, call.realm, name)? {
         Some((revision, stored)) => match &*stored {
             Stored::Variable(variable) => Ok((revision, variable.clone())),
             Stored::Secret(_) => Err(absent()),
@@ -84,7 +84,7 @@ impl Resource for Variables {
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
         let name = create.id.or_else(|| create.content.get("_id").and_then(Value::as_str)).unwrap_or_default();
         let exists = "The variable already exists";
-        if variables::find(call.app, call.realm, name).is_some() {
+        if variables::find(call.app, call.realm, name)?.is_some() {
             return Err(create.taken(call, exists));
         }
         variables::check_new(call.app, call.realm, name)?;
@@ -101,7 +101,7 @@ impl Resource for Variables {
 
     async fn update(&self, call: &Call<'_>, name: &str, content: &Object, when: &Match) -> Result<Item, Error> {
         let is_secret = |stored: &Stored| matches!(stored, Stored::Secret(_));
-        if variables::find(call.app, call.realm, name).is_some_and(|(_, stored)| is_secret(&stored)) {
+        if variables::find(call.app, call.realm, name)?.is_some_and(|(_, stored)| is_secret(&stored)) {
             return Err(Error::bad_request("There is a secret with this name"));
         }
         let (revision, former) = find(call, name)?;
@@ -113,12 +113,12 @@ impl Resource for Variables {
 
     async fn delete(&self, call: &Call<'_>, name: &str, when: &Match) -> Result<Item, Error> {
         let (revision, variable) = find(call, name)?;
-        call.write(delete(variables::key(call.realm, name), unchanged(when, name, revision)?)).await?;
+        call.write(Stored::key(call.realm, name).delete(unchanged(when, name, revision)?)).await?;
         Ok(item(name, revision, &variable))
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        let all = variables::all(call.app, call.realm);
+        let all = variables::all(call.app, call.realm)?;
         let items = all.iter().filter_map(|(name, revision, stored)| match &**stored {
             Stored::Variable(variable) => Some(item(name, *revision, variable)),
             Stored::Secret(_) => None,
