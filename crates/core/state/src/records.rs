@@ -14,6 +14,7 @@ pub mod cluster;
 pub mod identities;
 mod key;
 pub mod migrations;
+pub mod policies;
 pub mod realms;
 pub mod scripts;
 #[cfg(test)]
@@ -90,4 +91,7 @@ records! {
 
     scripts::ScriptName = "script-name/";
     scripts::Stored = "environment/";
+
+    policies::PolicyQuestions = "questions/";
+    policies::ResourceTypeName = "resource-type-name/";
 }

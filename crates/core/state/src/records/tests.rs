@@ -14,6 +14,7 @@ use crate::{
         },
         key::{Key, Record},
         migrations::{AttributesRecorded, RenamedUsersMigrated, UnrecordedAttributes},
+        policies::{PolicyQuestions, ResourceTypeName},
         realms::{ProviderDeletion, RealmAlias, RealmCreation, TopLevelRealm},
         scripts::{ScriptName, Stored},
     },
@@ -203,4 +204,14 @@ fn formats_of_scripts() {
         r#""is_shared":false,"kind":"secret","versions":[{"created":1,"number":1,"sealed":"s","status":"ENABLED"}]}"#
     );
     pin(&Stored::key(&realm(), "esv-a"), "/r environment/esv-a", secret);
+}
+
+#[test]
+fn formats_of_policies() {
+    pin(
+        &PolicyQuestions::key(&realm(), "A"),
+        "/r questions/a",
+        r#"{"questions":[{"action":"GET","claims":{"sub":"u"},"environment":{},"expected":true,"resource":"r"}]}"#,
+    );
+    pin(&ResourceTypeName::key(&realm(), "A"), "/r resource-type-name/a", r#"{"uuid":"u"}"#);
 }

@@ -266,10 +266,10 @@ pub async fn check(call: &Call<'_>, content: &Object) -> Result<Returned, Error>
         sets.push(("allowedAfter", Arc::new(tried(call, content, name, true).await?)));
     }
     let mut result = Vec::new();
-    for saved in questions::saved(call, name).0 {
+    for saved in questions::saved(call, name)?.0 {
         let mut shown = json!(saved);
         for (member, set) in &sets {
-            let Evaluate { resources, subject, environment, .. } = saved.request()?;
+            let Evaluate { resources, subject, environment, .. } = questions::request(&saved)?;
             let asked = ParsedQuestion::new(call, name.to_owned(), set.clone(), subject, environment).await?;
             let question = asked.question(Purpose::WhatIf);
             let decisions = question.try_out(&resources).await?;

@@ -8,10 +8,10 @@
 //! | PUT replaces; no rename; delete only when empty | every operation    |
 //! | AM's error texts; three for a missing set       | every operation    |
 
-use super::{created, filter, insists, legacy, modified, object, questions, resource_types};
+use super::{created, filter, insists, legacy, modified, object, resource_types};
 use quorate_app::{
     app::{WriteError, delete, put},
-    state::{apis, privileges::Endpoint, views::set_id},
+    state::{apis, privileges::Endpoint, records::policies::PolicyQuestions, views::set_id},
 };
 use quorate_crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape, Version};
 use quorate_policy::{self as policy, model::PolicySet};
@@ -167,7 +167,8 @@ impl Resource for PolicySets {
         let unknown = || Error::from(policy::Error::PolicySetUnknownOnDelete(id.to_owned()));
         let (former, revision) = find(call, id).ok_or_else(unknown)?;
         let when = insists(given, id, &former.audit, revision)?;
-        let saved = Some(questions::key(call.realm, id)).filter(|key| call.app.views().entry(key).is_some());
+        let saved =
+            Some(PolicyQuestions::key(call.realm, id).untyped()).filter(|key| call.app.views().entry(key).is_some());
         let mut writes: Vec<Write> = saved.into_iter().map(|key| delete(key, Precondition::Any)).collect();
         writes.push(delete(key_in(call.realm, id), when));
         match call.write_all(writes).await {

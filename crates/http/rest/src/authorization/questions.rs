@@ -2,50 +2,33 @@
 //! `policies?_action=check` asks all of them. AM has no such API.
 
 use super::{object, policy_sets};
-use quorate_app::{
-    app::put,
-    state::{privileges::Endpoint, views::set_id},
+use quorate_app::state::{
+    privileges::Endpoint,
+    records::{
+        Unreadable,
+        policies::{PolicyQuestions, SavedQuestion},
+    },
 };
 use quorate_crest::{Call, Description, Error, Item, Match, Object, Resource, Shape, unchanged};
 use quorate_policy::evaluate::Evaluate;
-use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath};
-use serde::{Deserialize, Serialize};
+use quorate_raft::{LogPosition, Precondition};
 use serde_json::json;
-use std::collections::BTreeMap;
 
 /// Maximum number of questions of a policy set.
 const MAX_QUESTIONS: usize = 100;
 
-/// Question with its expected answer. Its subject is a set of claims, never a token (G5).
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct SavedQuestion {
-    claims: Object,
-    resource: String,
-    pub action: String,
-    #[serde(default)]
-    environment: BTreeMap<String, Vec<String>>,
-    expected: bool,
-}
-
-impl SavedQuestion {
-    /// Returns the request for a decision.
-    pub fn request(&self) -> Result<Evaluate, Error> {
-        let body =
-            json!({"resources": [self.resource], "subject": {"claims": self.claims}, "environment": self.environment});
-        Ok(Evaluate::of(&object(body))?)
-    }
-}
-
-/// Returns the key of the questions of a policy set.
-pub(super) fn key(realm: &RealmPath, set: &str) -> DocumentKey {
-    DocumentKey::new(realm, Kind::Settings, &format!("questions/{}", set_id(set)))
+/// Returns the request for a decision.
+pub(super) fn request(saved: &SavedQuestion) -> Result<Evaluate, Error> {
+    let body =
+        json!({"resources": [saved.resource], "subject": {"claims": saved.claims}, "environment": saved.environment});
+    Ok(Evaluate::of(&object(body))?)
 }
 
 /// Returns the questions of a policy set and their revision; 0 if none were ever saved.
-pub(super) fn saved(call: &Call<'_>, set: &str) -> (Vec<SavedQuestion>, LogPosition) {
-    let Some(entry) = call.app.views().entry(&key(call.realm, set)) else { return (Vec::new(), LogPosition(0)) };
-    (serde_json::from_value(entry.json()["questions"].clone()).unwrap_or_default(), entry.document.revision)
+pub(super) fn saved(call: &Call<'_>, set: &str) -> Result<(Vec<SavedQuestion>, LogPosition), Unreadable> {
+    let stored = call.app.views().cached_with_revision(&PolicyQuestions::key(call.realm, set))?;
+
+    Ok(stored.map_or((Vec::new(), LogPosition(0)), |(revision, saved)| (saved.questions.clone(), revision)))
 }
 
 /// Questions of the policy set with this name.
@@ -71,7 +54,7 @@ impl Resource for SavedQuestions {
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         policy_sets::find(call, &self.0).ok_or_else(Error::not_found)?;
-        let (questions, revision) = saved(call, &self.0);
+        let (questions, revision) = saved(call, &self.0)?;
         Ok(Item::new(self.0.as_str(), Some(revision), object(json!({"questions": questions}))))
     }
 
@@ -84,14 +67,17 @@ impl Resource for SavedQuestions {
             return Err(Error::bad_request(format!("A policy set keeps {MAX_QUESTIONS} questions: remove one first")));
         }
         for question in &questions {
-            question.request()?;
+            request(question)?;
         }
-        let when = match unchanged(when, &self.0, saved(call, &self.0).1)? {
+        let when = match unchanged(when, &self.0, saved(call, &self.0)?.1)? {
             Precondition::Revision(LogPosition(0)) => Precondition::Absent,
             stored => stored,
         };
-        let (body, set) = (json!({"questions": questions}), policy_sets::key_in(call.realm, &self.0));
-        let revision = call.write(put(key(call.realm, &self.0), when, &body, vec![set], false)).await?;
-        Ok(Item::new(self.0.as_str(), Some(revision), object(body)))
+        let record = PolicyQuestions { questions };
+        let set = policy_sets::key_in(call.realm, &self.0);
+        let write = PolicyQuestions::key(call.realm, &self.0).put_referencing(when, &record, vec![set]);
+
+        let revision = call.write(write).await?;
+        Ok(Item::new(self.0.as_str(), Some(revision), object(json!(record))))
     }
 }

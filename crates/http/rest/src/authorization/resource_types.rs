@@ -3,19 +3,22 @@
 //! | behaviour                                                     | code               |
 //! |---------------------------------------------------------------|--------------------|
 //! | only a single GET has a revision: the date of the last change | [`Resource::read`] |
-//! | the name is unique in the realm, ignoring letter case         | `reservation`      |
+//! | the name is unique in the realm, ignoring letter case         | `reserve`          |
 //! | queries                                                       | [`filter`]         |
 //! | AM's error texts                                              | every operation    |
 
 use super::{created, filter, insists, modified, object};
 use quorate_app::{
     app::{WriteError, delete, put},
-    state::privileges::Endpoint,
+    state::{
+        privileges::Endpoint,
+        records::{is_record, policies::ResourceTypeName},
+    },
 };
 use quorate_crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape};
 use quorate_policy::{self as policy, model::ResourceType};
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// The resource `resourcetypes`.
 pub struct ResourceTypes;
@@ -55,16 +58,11 @@ pub(super) fn write(call: &Call<'_>, of_type: &ResourceType, when: Precondition)
     put(key(call, &of_type.uuid), when, &of_type.to_json(), Vec::new(), false)
 }
 
-/// Returns the key of the document that reserves a resource type's name, ignoring letter case. The log entries that
-/// create and delete the type also create and delete it, so that only one of two concurrent writers gets a name. Older
-/// realms have no such documents yet; they get one when a type is changed.
-fn reservation(realm: &RealmPath, name: &str) -> DocumentKey {
-    DocumentKey::new(realm, Kind::Settings, &format!("resource-type-name/{}", name.to_lowercase()))
-}
-
 fn reserve(realm: &RealmPath, of_type: &ResourceType) -> Write {
     let of = DocumentKey::new(realm, Kind::ResourceType, &of_type.uuid);
-    put(reservation(realm, &of_type.name), Precondition::Absent, &json!({"uuid": of_type.uuid}), vec![of], false)
+    let record = ResourceTypeName { uuid: of_type.uuid.clone() };
+
+    ResourceTypeName::key(realm, &of_type.name).put_referencing(Precondition::Absent, &record, vec![of])
 }
 
 /// Returns the writes that store a new resource type and reserve its name.
@@ -75,7 +73,7 @@ pub(super) fn creating(realm: &RealmPath, of_type: &ResourceType) -> Vec<Write> 
 
 /// Whether a document reserves the name of `of_type`.
 fn is_reserved(call: &Call<'_>, of_type: &ResourceType) -> bool {
-    call.app.views().entry(&reservation(call.realm, &of_type.name)).is_some()
+    call.app.views().entry(&ResourceTypeName::key(call.realm, &of_type.name)).is_some()
 }
 
 /// Returns the error for a name or uuid that another writer got first.
@@ -140,9 +138,7 @@ impl Resource for ResourceTypes {
         }
         match call.write_all(creating(call.realm, &made)).await {
             Ok(_) => Ok(item(&made)),
-            Err(WriteError::Rejected(Rejection::Exists(key))) if key.kind == Kind::Settings => {
-                Err(self::taken(&key, &made))
-            }
+            Err(WriteError::Rejected(Rejection::Exists(key))) if is_record(key.kind) => Err(self::taken(&key, &made)),
             Err(error) => Err(create.refused(call, error, &taken(&made.uuid))),
         }
     }
@@ -158,9 +154,9 @@ impl Resource for ResourceTypes {
         let made = ResourceType::put(&Value::Object(content.clone()), id, modified(call, &former.audit)?)?;
         name_is_free(call, &made).await?;
         let mut writes = vec![write(call, &made, Precondition::Revision(revision))];
-        let keeps = reservation(call.realm, &former.name) == reservation(call.realm, &made.name);
+        let keeps = ResourceTypeName::key(call.realm, &former.name) == ResourceTypeName::key(call.realm, &made.name);
         if !keeps && is_reserved(call, &former) {
-            writes.push(delete(reservation(call.realm, &former.name), Precondition::Present));
+            writes.push(ResourceTypeName::key(call.realm, &former.name).delete(Precondition::Present));
         }
         if !keeps || !is_reserved(call, &made) {
             writes.push(reserve(call.realm, &made));
@@ -186,14 +182,14 @@ impl Resource for ResourceTypes {
             let mut writes = vec![delete(key(call, id), Precondition::Revision(revision))];
             if is_reserved(call, &former) {
                 // The reservation refers to the type, so it must be deleted first.
-                writes.insert(0, delete(reservation(call.realm, &former.name), Precondition::Present));
+                writes.insert(0, ResourceTypeName::key(call.realm, &former.name).delete(Precondition::Present));
             }
             match call.write_all(writes).await {
                 Ok(_) => return Ok(Item { id: id.to_owned(), revision: Some("0".to_owned()), content: Object::new() }),
                 Err(WriteError::Rejected(Rejection::Missing(key))) if key.kind == Kind::ResourceType => {
                     return Err(unknown(call, id));
                 }
-                Err(WriteError::Rejected(Rejection::Referenced { by, .. })) if by.kind != Kind::Settings => {
+                Err(WriteError::Rejected(Rejection::Referenced { by, .. })) if !is_record(by.kind) => {
                     return Err(policy::Error::ResourceTypeInUse(id.to_owned()).into());
                 }
                 // The type was changed or renamed meanwhile: try again.
