@@ -16,6 +16,7 @@ mod key;
 pub mod migrations;
 pub mod policies;
 pub mod realms;
+pub mod registration;
 pub mod scripts;
 #[cfg(test)]
 mod tests;
@@ -94,4 +95,7 @@ records! {
 
     policies::PolicyQuestions = "questions/";
     policies::ResourceTypeName = "resource-type-name/";
+
+    registration::ClientUse = "client-use/";
+    registration::RegistrationQuota = "open-registrations", "metadata-documents";
 }

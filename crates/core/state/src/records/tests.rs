@@ -16,6 +16,7 @@ use crate::{
         migrations::{AttributesRecorded, RenamedUsersMigrated, UnrecordedAttributes},
         policies::{PolicyQuestions, ResourceTypeName},
         realms::{ProviderDeletion, RealmAlias, RealmCreation, TopLevelRealm},
+        registration::{ClientUse, RegistrationQuota},
         scripts::{ScriptName, Stored},
     },
     views::Entry,
@@ -214,4 +215,11 @@ fn formats_of_policies() {
         r#"{"questions":[{"action":"GET","claims":{"sub":"u"},"environment":{},"expected":true,"resource":"r"}]}"#,
     );
     pin(&ResourceTypeName::key(&realm(), "A"), "/r resource-type-name/a", r#"{"uuid":"u"}"#);
+}
+
+#[test]
+fn formats_of_registration() {
+    pin(&ClientUse::key(&realm(), "C"), "/r client-use/C", r#"{"at":1}"#);
+    pin(&RegistrationQuota::of_addresses(&realm()), "/r open-registrations", r#"{"addresses":{"a":1}}"#);
+    pin(&RegistrationQuota::of_users(&realm()), "/r metadata-documents", r#"{"addresses":{"a":1}}"#);
 }

@@ -6,7 +6,11 @@
 
 use quorate_app::{
     app::{AppState, Payer, Purpose, WriteError, delete},
-    state::{administrative_clients::is_administrative, consensus::Unavailable, records::changes::VersionHistory},
+    state::{
+        administrative_clients::is_administrative,
+        consensus::Unavailable,
+        records::{changes::VersionHistory, registration::ClientUse},
+    },
 };
 use quorate_base::boxed;
 use quorate_oauth2::authorization::last_use;
@@ -106,15 +110,16 @@ fn survey(app: &AppState, realm: &RealmPath, lifetime: DurationMs) -> (Vec<Write
         {
             continue;
         }
-        let (key, use_key) = (DocumentKey::new(realm, Kind::OAuth2Client, &row.id), last_use::key(realm, &row.id));
-        let recorded = views.entry(&use_key);
-        match recorded.and_then(|entry| Some((last_use::latest(&entry, lifetime)?, entry.document.revision))) {
+        let (key, use_key) = (DocumentKey::new(realm, Kind::OAuth2Client, &row.id), ClientUse::key(realm, &row.id));
+        // A client whose last use is unreadable stays.
+        let Ok(recorded) = views.cached_with_revision(&use_key) else { continue };
+        match recorded.map(|(revision, used)| (last_use::latest(&used, lifetime), revision)) {
             None if writes.len() < BATCH => writes.push(last_use::mark(app, realm, &row.id)),
             Some((latest, revision)) if latest.0.saturating_add(lifetime.0) < views.now().0 && due.len() < BATCH => {
                 let history = Some(VersionHistory::key(&key)).filter(|key| views.entry(key).is_some());
                 let mut deletion = vec![
                     delete(key, Precondition::Revision(row.entry.document.revision)),
-                    delete(use_key, Precondition::Revision(revision)),
+                    use_key.delete(Precondition::Revision(revision)),
                 ];
                 deletion.extend(history.map(|key| key.delete(Precondition::Any)));
                 due.push(Due { id: row.id.clone(), deletion });
@@ -122,10 +127,9 @@ fn survey(app: &AppState, realm: &RealmPath, lifetime: DurationMs) -> (Vec<Write
             _ => {}
         }
     }
-    let settings = app.rows(realm, Kind::Settings);
-    let marked = settings.iter().filter_map(|row| row.id.strip_prefix(last_use::FOLDER));
-    let gone = marked.filter(|id| app.document(realm, Kind::OAuth2Client, id).is_none()).take(BATCH);
-    writes.extend(gone.map(|id| delete(last_use::key(realm, id), Precondition::Any)));
+    let marked = views.list::<ClientUse>(realm);
+    let gone = marked.iter().filter(|(key, _)| app.document(realm, Kind::OAuth2Client, key.name()).is_none());
+    writes.extend(gone.take(BATCH).map(|(key, _)| key.delete(Precondition::Any)));
     (writes, due)
 }
 

@@ -6,15 +6,17 @@
 //! Clients with a metadata document have a separate quota of the same size, for each user instead of each address.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::app::{AppState, put};
+use quorate_app::{
+    app::AppState,
+    state::{consensus::Unavailable, records::registration::RegistrationQuota},
+};
 use quorate_authn::attempts::network;
 use quorate_crypto::secrets::sha256;
-use quorate_raft::{DocumentKey, DurationMs, Kind, Precondition, RealmPath, Write};
+use quorate_raft::{DurationMs, Kind, RealmPath, Write};
 use quorate_tokens::{
     error::{Error, Result},
     settings::{client::Client, provider::Provider},
 };
-use serde_json::{Map, Value, json};
 use std::net::IpAddr;
 
 /// Period in which the quota of an address is restored.
@@ -39,13 +41,13 @@ pub enum Applicant<'a> {
 pub fn admit(app: &AppState, realm: &RealmPath, applicant: Applicant<'_>) -> Result<Write> {
     let provider = Provider::of(app, realm);
     let rules = &provider.registration;
-    let (document, name, source, advice) = match applicant {
+    let (key, name, source, advice) = match applicant {
         Applicant::Address(address) => {
             let advice = format!("for an access token with the scope {}", rules.scope);
-            ("open-registrations", address.map(network).unwrap_or_default(), "address", advice)
+            (RegistrationQuota::of_addresses(realm), address.map(network).unwrap_or_default(), "address", advice)
         }
         Applicant::User(name) => {
-            ("metadata-documents", name.to_owned(), "account", "to register the client".to_owned())
+            (RegistrationQuota::of_users(realm), name.to_owned(), "account", "to register the client".to_owned())
         }
     };
     let full = |seconds: u64, says: &str| {
@@ -59,16 +61,14 @@ pub fn admit(app: &AppState, realm: &RealmPath, applicant: Applicant<'_>) -> Res
     if open.take(rules.max_clients).count() == rules.max_clients {
         return full(PERIOD.0 / 1000, "Too many clients have registered in this realm: try again later");
     }
-    let key = DocumentKey::new(realm, Kind::Settings, document);
-    let entry = app.views().entry(&key);
+    let (stored, when) = app.views().get_for_update(&key).map_err(Unavailable::from)?;
     let now = app.views().now().0;
-    // For each address, the time at which its registrations are paid off at the steady rate.
-    let stored = entry.as_ref().and_then(|entry| entry.json().get("addresses")?.as_object().cloned());
-    let due = |(address, paid): (String, Value)| Some((address, paid.as_u64().filter(|paid| *paid > now)?.into()));
-    let mut paid: Map<String, Value> = stored.into_iter().flatten().filter_map(due).collect();
+    let mut paid = stored.map(|quota| quota.addresses).unwrap_or_default();
+    paid.retain(|_, until| *until > now);
+
     let address = sha256(name.as_bytes());
     let address = URL_SAFE_NO_PAD.encode(address.get(..12).unwrap_or_default());
-    let until = paid.get(&address).and_then(Value::as_u64).unwrap_or(now) + (PERIOD.0 / rules.per_hour).max(1);
+    let until = paid.get(&address).copied().unwrap_or(now) + (PERIOD.0 / rules.per_hour).max(1);
     if until > now + PERIOD.0 {
         let wait = (until - now - PERIOD.0).div_ceil(1000);
         return full(wait, &format!("Too many clients were registered from your {source}: try again later"));
@@ -76,7 +76,6 @@ pub fn admit(app: &AppState, realm: &RealmPath, applicant: Applicant<'_>) -> Res
     if paid.len() >= MAX_ADDRESSES && !paid.contains_key(&address) {
         return full(PERIOD.0 / 1000, "Too many clients are being registered: try again later");
     }
-    paid.insert(address, until.into());
-    let when = entry.map_or(Precondition::Absent, |entry| Precondition::Revision(entry.document.revision));
-    Ok(put(key, when, &json!({ "addresses": paid }), Vec::new(), false))
+    paid.insert(address, until);
+    Ok(key.put(when, &RegistrationQuota { addresses: paid }))
 }
