@@ -12,6 +12,7 @@ pub mod backups;
 pub mod changes;
 pub mod cluster;
 pub mod identities;
+pub mod imports;
 mod key;
 pub mod migrations;
 pub mod policies;
@@ -98,4 +99,8 @@ records! {
 
     registration::ClientUse = "client-use/";
     registration::RegistrationQuota = "open-registrations", "metadata-documents";
+
+    imports::ImportedClient = "imported-client/";
+    imports::ImportedMembers = "imported-members/";
+    imports::ImportedLoginRules = "imported-login-rules";
 }

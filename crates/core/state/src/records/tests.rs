@@ -12,6 +12,7 @@ use crate::{
             AddressReservation, AgentTombstone, FormerName, GroupNamesGuard, GroupNestingGuard, GroupTombstone,
             LookReservation, NameReservation, SubjectReservation, UserTombstone,
         },
+        imports::{ImportedClient, ImportedLoginRules, ImportedMembers},
         key::{Key, Record},
         migrations::{AttributesRecorded, RenamedUsersMigrated, UnrecordedAttributes},
         policies::{PolicyQuestions, ResourceTypeName},
@@ -222,4 +223,17 @@ fn formats_of_registration() {
     pin(&ClientUse::key(&realm(), "C"), "/r client-use/C", r#"{"at":1}"#);
     pin(&RegistrationQuota::of_addresses(&realm()), "/r open-registrations", r#"{"addresses":{"a":1}}"#);
     pin(&RegistrationQuota::of_users(&realm()), "/r metadata-documents", r#"{"addresses":{"a":1}}"#);
+}
+
+#[test]
+fn formats_of_imports() {
+    let group = DocumentKey::new(&realm(), Kind::Group, "a");
+
+    pin(
+        &ImportedClient::key(&realm(), "a"),
+        &format!("/r imported-client/{DIGEST}"),
+        r#"{"id":"a","source":null,"verifier":null}"#,
+    );
+    pin(&ImportedMembers::key(&group, 2), &format!("/r imported-members/{DIGEST}/2"), r#"{"members":"m"}"#);
+    pin(&ImportedLoginRules::key(&realm()), "/r imported-login-rules", r#"{"restrictsLogins":true}"#);
 }

@@ -83,7 +83,7 @@ async fn plan(call: &Call<'_>, item: &Object, options: Options, rejects_local: b
 
     let views = call.app.views();
     let stored = find(call, &name).await;
-    let record = ImportRecord::of(views, call.realm, &name);
+    let record = ImportRecord::of(views, call.realm, &name)?;
     let (key, former, conditions) = match &stored {
         Some(stored) => (stored.key.clone(), stored.body.clone(), Vec::new()),
         None if record.exists() && !options.restore_deleted => return Ok(Planned::deleted().with("message", ABSENT)),

@@ -3,19 +3,19 @@
 
 use crate::batch::{self, Options, Planned};
 use quorate_app::{
-    app::put,
     identity::agent_secret::VERIFIER,
-    state::{inheritance, records::identities::AgentTombstone},
+    state::{
+        inheritance,
+        records::{identities::AgentTombstone, imports::ImportedClient},
+    },
 };
 use quorate_base::text::hex;
 use quorate_crest::{Call, Error, Object};
 use quorate_crypto::{passwords::Queue, secrets::sha256};
-use quorate_raft::{DocumentKey, Kind, Precondition};
+use quorate_raft::{DocumentKey, Kind};
 use serde::Deserialize;
 use serde_json::{Value, json};
-
-/// Start of the ids of the records.
-const PREFIX: &str = "imported-client/";
+use std::collections::BTreeMap;
 
 /// Maximum size of [`Item::source`], in bytes.
 const MAX_SOURCE_BYTES: usize = 64 << 10;
@@ -55,41 +55,49 @@ async fn plan(call: &Call<'_>, item: &Object, options: Options) -> Result<Planne
         return Ok(if is_deleted { Planned::deleted() } else { Planned::unchanged(Vec::new()) });
     };
 
-    let key = DocumentKey::new(call.realm, Kind::Settings, &format!("{PREFIX}{}", digest(&item.id)));
-    let stored = views.entry(&key);
-    let former = stored.as_deref().map_or(&Value::Null, |entry| entry.json());
+    let key = ImportedClient::key(call.realm, &item.id);
+    let (former, when) = views.get_for_update(&key)?;
 
     // The record has a digest of the hash, which is salted. Every other secret gets another hash.
     let verifier = client.json()[VERIFIER].as_str();
-    let current = Value::from(verifier.map(digest));
+    let current = verifier.map(digest);
     let has_same_secret = match &item.secret {
         Some(secret) => call.app.passwords().verify_in(Queue::Administrators, verifier, secret).await?,
         None => false,
     };
-    let has_imported_secret = stored.is_some() && former["verifier"] == current;
+    let has_imported_secret = former.as_ref().is_some_and(|former| former.verifier == current);
 
     // A client without a secret gets that of a later import.
-    let imported = if has_same_secret || verifier.is_none() { &current } else { &former["verifier"] };
-    let record = json!({"id": item.id, "verifier": imported, "source": item.source});
-    let when = stored.as_ref().map_or(Precondition::Absent, |entry| Precondition::Revision(entry.document.revision));
-    let writes = Vec::from_iter((record != *former).then(|| put(key, when, &record, Vec::new(), false)));
+    let imported = if has_same_secret || verifier.is_none() {
+        current
+    } else {
+        former.as_ref().and_then(|former| former.verifier.clone())
+    };
+    let record = ImportedClient { id: item.id, verifier: imported, source: item.source };
+    let writes = Vec::from_iter((former.as_ref() != Some(&record)).then(|| key.put(when, &record)));
 
     Ok(Planned::unchanged(writes)
         .with("hasSecret", verifier.is_some())
         .with("hasSameSecret", has_same_secret)
         .with("hasImportedSecret", has_imported_secret)
-        .with("source", former["source"].clone()))
+        .with("source", former.map_or(Value::Null, |former| former.source)))
 }
 
 /// `POST …/OAuth2Client?_action=listImported`: the active clients that have a record.
 pub(super) fn list(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
     let from = batch::start_of_page(call, content)?;
     let views = call.app.views();
-    let rows = views.rows(call.realm, Kind::Settings);
-    let records = rows.since(from.as_str().max(PREFIX)).take_while(|row| row.id.starts_with(PREFIX));
 
-    Ok(batch::page(records.cloned(), |record| {
-        let id = record.entry.json()["id"].as_str()?;
+    let mut rows = Vec::new();
+    let mut ids = BTreeMap::new();
+    for (key, row) in views.list::<ImportedClient>(call.realm).into_iter().filter(|(key, _)| *key.id >= *from.as_str())
+    {
+        ids.insert(row.id.clone(), row.entry.record(&key)?.id.clone());
+        rows.push(row);
+    }
+
+    Ok(batch::page(rows.into_iter(), |row| {
+        let id = ids.get(&row.id)?;
         let client = views.document(call.realm, Kind::OAuth2Client, id)?;
         let group = inheritance::group(views, &client);
         inheritance::is_active(client.json(), group.as_deref().map(|group| group.json())).then(|| json!({"id": id}))

@@ -5,16 +5,13 @@
 //! the last one grows, so a large group does not rewrite it with each batch.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::{
-    app::put,
-    state::{
-        principal::user_id,
-        views::{Entry, Views},
-    },
+use quorate_app::state::{
+    principal::user_id,
+    records::{Unreadable, imports::ImportedMembers},
+    views::Views,
 };
-use quorate_base::text::hex;
 use quorate_crypto::secrets::sha256;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Write};
 use std::{collections::HashSet, sync::Arc};
 
 /// Length of a digest, in characters. Two of a group's 250 000 names have the same 54 bits once in 500 000 such groups,
@@ -24,16 +21,14 @@ const DIGEST_CHARS: usize = 9;
 /// Number of digests in a document.
 const PAGE: usize = 4096;
 
+/// A stored page, with its revision.
+type Page = (LogPosition, Arc<ImportedMembers>);
+
 pub(super) struct ImportRecord {
     /// Key that the first group with the name has had.
     group: DocumentKey,
-    pages: Vec<Arc<Entry>>,
+    pages: Vec<Page>,
     digests: HashSet<[u8; DIGEST_CHARS]>,
-}
-
-fn page_key(group: &DocumentKey, number: usize) -> DocumentKey {
-    let name = hex::encode(&sha256(group.id.as_bytes()));
-    DocumentKey::new(&group.realm, Kind::Settings, &format!("imported-members/{name}/{number}"))
 }
 
 /// Returns the name under which the record has a subgroup. No user has a name with a tab.
@@ -46,17 +41,18 @@ fn digest(user: &str) -> [u8; DIGEST_CHARS] {
     text.as_bytes().first_chunk().copied().unwrap_or_default()
 }
 
-fn digests_in(page: &Entry) -> &[u8] {
-    page.json()["members"].as_str().unwrap_or_default().as_bytes()
+fn digests_in((_, page): &Page) -> &[u8] {
+    page.members.as_bytes()
 }
 
 impl ImportRecord {
     /// Reads the record of the groups with this name.
-    pub fn of(views: &Views, realm: &RealmPath, name: &str) -> Self {
+    pub fn of(views: &Views, realm: &RealmPath, name: &str) -> Result<Self, Unreadable> {
         let group = DocumentKey::new(realm, Kind::Group, &user_id(name));
-        let pages: Vec<_> = (0..).map_while(|number| views.entry(&page_key(&group, number))).collect();
+        let read = |number: usize| views.cached_with_revision(&ImportedMembers::key(&group, number)).transpose();
+        let pages = (0..).map_while(read).collect::<Result<Vec<Page>, Unreadable>>()?;
         let digests = pages.iter().flat_map(|page| digests_in(page).as_chunks().0).copied().collect();
-        Self { group, pages, digests }
+        Ok(Self { group, pages, digests })
     }
 
     /// Whether the group was ever imported.
@@ -76,7 +72,7 @@ impl ImportRecord {
         if self.exists() && new.is_empty() {
             return Vec::new();
         }
-        let all = [self.pages.last().map_or(&[][..], |last| digests_in(last)), &new].concat();
+        let all = [self.pages.last().map_or(&[][..], digests_in), &new].concat();
         // A group without members gets an empty document.
         let pages = all.chunks(PAGE * DIGEST_CHARS).chain(all.is_empty().then_some(&[][..]));
         pages.zip(self.pages.len().saturating_sub(1)..).map(|(digests, number)| self.write(number, digests)).collect()
@@ -97,8 +93,8 @@ impl ImportRecord {
 
     fn write(&self, number: usize, digests: &[u8]) -> Write {
         let stored = self.pages.get(number);
-        let when = stored.map_or(Precondition::Absent, |page| Precondition::Revision(page.document.revision));
-        let body = serde_json::json!({"members": String::from_utf8_lossy(digests)});
-        put(page_key(&self.group, number), when, &body, Vec::new(), false)
+        let when = stored.map_or(Precondition::Absent, |(revision, _)| Precondition::Revision(*revision));
+        let page = ImportedMembers { members: String::from_utf8_lossy(digests).into_owned() };
+        ImportedMembers::key(&self.group, number).put(when, &page)
     }
 }

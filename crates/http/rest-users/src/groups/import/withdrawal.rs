@@ -7,6 +7,7 @@ use super::{
 use quorate_app::state::{
     groups,
     principal::{original_name, user_id, user_named},
+    records::Unreadable,
     sources::Source,
     views::offload_administrative,
 };
@@ -16,6 +17,7 @@ use quorate_rest::{batch, bundles::store_all};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{
+    cell::Cell,
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
@@ -28,9 +30,11 @@ pub(in crate::groups) async fn list(call: &Call<'_>, content: &Object) -> Result
 
     let page = offload_administrative(move || {
         let rows = views.stored_rows(&realm, Kind::Group);
-        batch::page(rows.since(&from), |row| {
+        let failure: Cell<Option<Unreadable>> = Cell::new(None);
+        let page = batch::page(rows.since(&from), |row| {
             let name = normal_name(&views, &realm, &row.id);
-            let record = Some(ImportRecord::of(&views, &realm, &name)).filter(ImportRecord::exists)?;
+            let record = ImportRecord::of(&views, &realm, &name).inspect_err(|error| failure.set(Some(*error)));
+            let record = record.ok().filter(ImportRecord::exists)?;
 
             let subgroups = groups::subgroups(&groups::body(&row.entry.document));
             let names = subgroups.iter().map(|id| normal_name(&views, &realm, id));
@@ -40,9 +44,11 @@ pub(in crate::groups) async fn list(call: &Call<'_>, content: &Object) -> Result
             Some(
                 json!({"id": name, "hasMembers": has_users || imported.len() < subgroups.len(), "subgroups": imported}),
             )
-        })
+        });
+
+        failure.get().map_or(Ok(page), Err)
     });
-    Ok(page.await)
+    Ok(page.await?)
 }
 
 #[derive(Deserialize)]
@@ -67,7 +73,7 @@ pub(in crate::groups) async fn withdraw(call: &Call<'_>, content: &Object) -> Re
     beyond(call, stored.privileges)?;
 
     let views = call.app.views();
-    let record = ImportRecord::of(views, call.realm, &sent.name);
+    let record = ImportRecord::of(views, call.realm, &sent.name)?;
     let named = sent.members.iter().map(|name| (user_named(views, call.realm, name).id, user_id(name)));
     let users: BTreeMap<Arc<str>, String> =
         named.filter(|(id, _)| stored.roster.has(id) && record.has(original_name(id))).collect();
