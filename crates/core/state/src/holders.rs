@@ -16,17 +16,18 @@ use super::{
     owners,
     principal::syntax::{original_name, universal_id},
 };
+use crate::records::{
+    Record,
+    uma::{
+        UserLabels,
+        resource::{ProtectedResource, SharingEventType},
+    },
+};
 use quorate_policy::api::Owner;
 use quorate_raft::{Document, DocumentKey, Kind, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
-
-/// Prefix of the ids of UMA resources, which are of the kind `Settings`.
-pub const UMA_RESOURCES: &str = "uma/resource/";
-
-/// Prefix of the ids of users' UMA labels, which are of the kind `Settings`.
-pub const UMA_LABELS: &str = "uma/labels/";
 
 /// Member of a client's document with the record of its registration.
 pub const REGISTRATION: &str = "_registration";
@@ -151,10 +152,12 @@ pub type Holdings = BTreeMap<Holder, u64>;
 pub fn of(key: &DocumentKey, body: &[u8], references: &[DocumentKey]) -> Holdings {
     let json = || serde_json::from_slice::<Value>(body).unwrap_or_default();
     let holders = match key.kind {
-        Kind::Settings if key.id.starts_with(UMA_RESOURCES) => {
-            return of_uma_resource(&key.realm, &json(), memory_of(body));
+        Kind::Settings if ProtectedResource::is_at(key) => {
+            // An unreadable one counts only for its realm.
+            let Ok(resource) = serde_json::from_slice::<ProtectedResource>(body) else { return Holdings::new() };
+            return of_uma_resource(&key.realm, &resource, memory_of(body));
         }
-        Kind::Settings if key.id.starts_with(UMA_LABELS) => references.iter().map(Holder::subject).collect(),
+        Kind::Settings if UserLabels::is_at(key) => references.iter().map(Holder::subject).collect(),
         Kind::AccessRequest => Vec::from_iter(json()["requestedBy"].as_str().map(author)),
         Kind::Api => {
             let api = json();
@@ -204,42 +207,45 @@ fn memory_beside_api(api: &Value) -> u64 {
 
 /// Divides a UMA resource, with its index entries, among those who have written its parts. So no party can use up the
 /// owner's quota.
-fn of_uma_resource(realm: &RealmPath, resource: &Value, memory: u64) -> Holdings {
+fn of_uma_resource(realm: &RealmPath, resource: &ProtectedResource, memory: u64) -> Holdings {
     const INDEX_ENTRY: u64 = memory_of(b"{}");
-    const SHARING_EVENTS: [&str; 2] = ["Policy_Created", "Policy_Updated"];
+    fn size(part: &impl Serialize) -> u64 {
+        BYTES_PER_BYTE * (serde_json::to_vec(part).unwrap_or_default().len() as u64 + 1)
+    }
+
     let user = |id: &str| Holder::subject(&DocumentKey::new(realm, Kind::User, id));
-    let parts = |member: &str| resource[member].as_array().into_iter().flatten();
-    let size = |part: &Value| BYTES_PER_BYTE * (part.to_string().len() as u64 + 1);
 
     let mut holdings = Holdings::new();
     let mut rest = memory;
-    for share in parts("shares") {
+    for share in &resource.shares {
         rest = rest.saturating_sub(size(share));
-        *holdings.entry(user(share["by"].as_str().unwrap_or_default())).or_default() += size(share) + INDEX_ENTRY;
+        *holdings.entry(user(&share.by)).or_default() += size(share) + INDEX_ENTRY;
     }
 
     // The requesting user cannot delete a request. One of an earlier release names no client.
-    for request in parts("requests") {
+    for request in &resource.requests {
         rest = rest.saturating_sub(size(request));
-        let Some(client) = request["client"].as_str() else { continue };
+        let Some(client) = &request.client else { continue };
 
         let client = DocumentKey::new(realm, Kind::OAuth2Client, client);
-        let party = DocumentKey::new(realm, Kind::User, request["party"].as_str().unwrap_or_default());
+        let party = DocumentKey::new(realm, Kind::User, &request.party);
         for holder in [Holder::subject(&client), Holder::client_of_user(&client, &party)] {
             *holdings.entry(holder).or_default() += size(request) + INDEX_ENTRY;
         }
     }
 
     // A resource keeps only a few events. Those that clients or other users cause count only for the realm.
-    let owner = resource["owner"].as_str().unwrap_or_default();
-    for event in parts("history") {
+    let owner = resource.owner.as_str();
+    for event in &resource.history {
         rest = rest.saturating_sub(size(event));
-        if event["party"] == owner && SHARING_EVENTS.iter().any(|sharing| event["type"] == *sharing) {
+        if event.party.as_deref() == Some(owner)
+            && matches!(event.r#type, SharingEventType::Shared | SharingEventType::Changed)
+        {
             *holdings.entry(user(owner)).or_default() += size(event);
         }
     }
 
-    let registrar = Registrar { client: resource["server"].as_str().map(str::to_owned), user: Some(owner.to_owned()) };
+    let registrar = Registrar { client: Some(resource.server.clone()), user: Some(owner.to_owned()) };
     for holder in registrar.holders(realm) {
         *holdings.entry(holder).or_default() += rest + 2 * INDEX_ENTRY;
     }

@@ -21,6 +21,7 @@ pub mod registration;
 pub mod scripts;
 #[cfg(test)]
 mod tests;
+pub mod uma;
 
 pub use key::{Key, Record, Unreadable};
 
@@ -103,4 +104,9 @@ records! {
     imports::ImportedClient = "imported-client/";
     imports::ImportedMembers = "imported-members/";
     imports::ImportedLoginRules = "imported-login-rules";
+
+    uma::resource::ProtectedResource = "uma/resource/";
+    uma::IndexEntry = "uma/owner/", "uma/party/", "uma/requester/", "uma/server/";
+    uma::RegistrationsGuard = "uma/registrations/";
+    uma::UserLabels = "uma/labels/";
 }

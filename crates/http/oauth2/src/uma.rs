@@ -10,7 +10,7 @@
 //! | `oauth2/access_token`                | Grant §3.3   | [`grant`]        |
 //! | `oauth2/introspect`                  | FedAuthz §5  | [`rpt`]          |
 //!
-//! Start with [`resource`], then [`store`], [`policies`] and [`sharing`]. Owners use
+//! Start with [`resource`](quorate_app::state::records::uma::resource), then [`store`], [`policies`] and [`sharing`]. Owners use
 //! `rest::users::uma` or the account page.
 
 mod error;
@@ -24,7 +24,6 @@ pub mod permission;
 pub mod policies;
 pub mod registration;
 pub mod removal;
-pub mod resource;
 pub mod rpt;
 pub mod sharing;
 pub mod store;

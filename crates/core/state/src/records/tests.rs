@@ -19,6 +19,7 @@ use crate::{
         realms::{ProviderDeletion, RealmAlias, RealmCreation, TopLevelRealm},
         registration::{ClientUse, RegistrationQuota},
         scripts::{ScriptName, Stored},
+        uma::{IndexEntry, RegistrationsGuard, Relation, UserLabels, resource::ProtectedResource},
     },
     views::Entry,
 };
@@ -236,4 +237,32 @@ fn formats_of_imports() {
     );
     pin(&ImportedMembers::key(&group, 2), &format!("/r imported-members/{DIGEST}/2"), r#"{"members":"m"}"#);
     pin(&ImportedLoginRules::key(&realm()), "/r imported-login-rules", r#"{"restrictsLogins":true}"#);
+}
+
+#[test]
+fn formats_of_uma() {
+    let hash = &DIGEST[..32];
+
+    for (relation, name) in [
+        (Relation::Owner, "owner"),
+        (Relation::Party, "party"),
+        (Relation::Requester, "requester"),
+        (Relation::Server, "server"),
+    ] {
+        pin(&IndexEntry::key(&realm(), relation, "a", "i"), &format!("/r uma/{name}/{hash}/i"), "{}");
+    }
+    pin(&RegistrationsGuard::key(&realm(), "a"), &format!("/r uma/registrations/{hash}"), "{}");
+    pin(
+        &UserLabels::key(&realm(), "a"),
+        &format!("/r uma/labels/{hash}"),
+        r#"{"labels":[{"id":"l","name":"n","resourceSetIds":["i"],"type":"STAR"}]}"#,
+    );
+
+    let body = concat!(
+        r#"{"denials":{"d":1},"description":{"labels":[],"resource_scopes":["s"]},"#,
+        r#""history":[{"at":1,"number":0,"party":null,"type":"Policy_Created"}],"id":"i","keeps_policy":true,"#,
+        r#""owner":"o","requests":[{"at":1,"id":"r","party":"p","scopes":["s"]}],"scopes":{"s":1},"serial":1,"#,
+        r#""server":"c","shares":[{"active":true,"by":"o","created":1,"modified":1,"scopes":{"s":1},"with":"w"}]}"#
+    );
+    pin(&ProtectedResource::key(&realm(), "i"), "/r uma/resource/i", body);
 }

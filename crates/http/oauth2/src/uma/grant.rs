@@ -14,16 +14,21 @@ use super::{
     party::{ID_TOKEN, PCT, RequestingParty},
     paths::{GATHERING, url},
     policies::ShareRules,
-    resource::{AccessRequest, ProtectedResource, Scopes, SharingEventType},
     rpt::{self, GrantedPermission, Rpt},
-    store::{Relation, UmaStore, size},
+    store::{UmaStore, size},
     ticket::Ticket,
 };
 use crate::{request::Request, scope, tokens::admission::TokenRequest};
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::{
     app::{Payer, Purpose},
-    state::principal::user_key,
+    state::{
+        principal::user_key,
+        records::uma::{
+            Relation,
+            resource::{AccessRequest, ProtectedResource, Scopes, SharingEventType},
+        },
+    },
 };
 use quorate_raft::FormatLevel;
 use quorate_tokens::{

@@ -1,9 +1,9 @@
 //! Mails about requests for access. They are plain text, because other parties choose the names in them.
 
-use super::{resource::ProtectedResource, store::UmaStore};
+use super::store::UmaStore;
 use quorate_app::{
     identity::base_url::BaseUrl,
-    state::{principal::name_of_user, user_profile},
+    state::{principal::name_of_user, records::uma::resource::ProtectedResource, user_profile},
 };
 use quorate_authn::mail::{self, limits, settings::MailSettings, templates};
 use quorate_pages::i18n::{Text, Translator};

@@ -1,8 +1,7 @@
 //! Protection API tokens (FedAuthz §1.3): access tokens with which a resource server acts for one owner.
 
-use super::resource::ProtectedResource;
 use crate::{request::Request, tokens::protected_resource};
-use quorate_app::state::principal::user_key;
+use quorate_app::state::{principal::user_key, records::uma::resource::ProtectedResource};
 use quorate_tokens::{
     error::{Code, Error, Result},
     settings::uma::PROTECTION_SCOPE,

@@ -4,13 +4,12 @@ use super::{
     error::error_response,
     pat::Pat,
     policies::MAX_RESOURCES,
-    resource::Scopes,
     store::{UmaStore, size},
     ticket::{Permissions, Ticket},
 };
 use crate::request::Request;
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_app::audit::redact;
+use quorate_app::{audit::redact, state::records::uma::resource::Scopes};
 use quorate_tokens::{
     error::{Code, Error, Result},
     response,

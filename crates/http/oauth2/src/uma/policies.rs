@@ -3,14 +3,16 @@
 //!
 //! A share that was passed on allows only the scopes that reach its author from the owner. Without any, it is inactive.
 
-use super::{
-    resource::{ProtectedResource, Scopes, ScopesSince, Share},
-    store::{UmaStore, fingerprint},
-};
+use super::store::{UmaStore, fingerprint};
 use crate::request::Request;
 use quorate_app::{
     audit::Purpose,
-    state::{consensus::Unavailable, principal::universal_id, views::set_id},
+    state::{
+        consensus::Unavailable,
+        principal::universal_id,
+        records::uma::resource::{ProtectedResource, Scopes, ScopesSince, Share},
+        views::set_id,
+    },
 };
 use quorate_decisions::{DecisionSubject, NoDecision, Question};
 use quorate_policy::{

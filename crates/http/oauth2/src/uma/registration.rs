@@ -4,8 +4,7 @@ use super::{
     error::error_response,
     pat::Pat,
     paths::{RESOURCES, url},
-    resource::{ProtectedResource, ResourceDescription},
-    store::{Relation, UmaStore, fingerprint, size},
+    store::{UmaStore, fingerprint, size},
 };
 use crate::request::Request;
 use actix_web::{
@@ -14,7 +13,13 @@ use actix_web::{
 };
 use quorate_app::{
     app::{Payer, Purpose},
-    state::principal::is_name,
+    state::{
+        principal::is_name,
+        records::uma::{
+            Relation,
+            resource::{ProtectedResource, ResourceDescription},
+        },
+    },
 };
 use quorate_base::text::{percent, uri::web_url};
 use quorate_raft::{DocumentKey, Kind};

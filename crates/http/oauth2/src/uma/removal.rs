@@ -1,14 +1,14 @@
 //! Removal of resources and shares together with their users and resource servers (G8). It takes one log entry for each
 //! resource, and can be repeated after a failure.
 
-use super::{
-    resource::ProtectedResource,
-    store::{Relation, UmaStore},
-};
+use super::store::UmaStore;
 use futures_util::{TryStreamExt, stream};
 use quorate_app::{
     app::{AppState, Payer, Purpose, delete},
-    state::consensus::Unavailable,
+    state::{
+        consensus::Unavailable,
+        records::uma::{RegistrationsGuard, Relation, UserLabels, resource::ProtectedResource},
+    },
 };
 use quorate_raft::{DocumentKey, Kind, Precondition};
 use quorate_tokens::settings::{
@@ -44,7 +44,7 @@ pub async fn of_user(app: &AppState, user: &DocumentKey) -> Result<(), Unavailab
     for relation in [Relation::Party, Relation::Requester] {
         each(store, store.ids(relation, user), &|resource| resource.iter_mut().for_each(|it| it.forget(user))).await?;
     }
-    for key in [store.labels_key(user), store.registrations_key(user)] {
+    for key in [UserLabels::key(store.realm, user).untyped(), RegistrationsGuard::key(store.realm, user).untyped()] {
         if app.views().entry(&key).is_some() {
             store.commit(vec![delete(key, Precondition::Any)], &Payer::Server, Purpose::EndAccess).await?;
         }

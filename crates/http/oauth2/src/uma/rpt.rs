@@ -1,12 +1,12 @@
 //! Requesting party tokens, and their introspection (FedAuthz §5). Each introspection asks the policies again, and counts
 //! only what was shared without interruption since the token was issued (G3).
 
-use super::{pat::Pat, policies::ShareRules, resource::Scopes, store::UmaStore};
+use super::{pat::Pat, policies::ShareRules, store::UmaStore};
 use crate::{request::Request, tokens::admission::TokenRequest};
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::{
     app::{Payer, Purpose},
-    state::principal::user_key,
+    state::{principal::user_key, records::uma::resource::Scopes},
 };
 use quorate_crypto::secrets::{self, HandleKind};
 use quorate_raft::{

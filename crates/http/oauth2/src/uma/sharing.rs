@@ -3,12 +3,17 @@
 use super::{
     notice::{self, Notification},
     policies::ShareRules,
-    resource::{ProtectedResource, Scopes, Share, SharingEventType},
-    store::{Relation, UmaStore, size},
+    store::{UmaStore, size},
 };
 use quorate_app::{
     app::{AppState, Purpose},
-    state::principal::{addressed_user, name_of_user, resolve_user},
+    state::{
+        principal::{addressed_user, name_of_user, resolve_user},
+        records::uma::{
+            Relation,
+            resource::{ProtectedResource, Scopes, Share, SharingEventType},
+        },
+    },
 };
 use quorate_base::boxed;
 use quorate_crest::Error;

@@ -1,58 +1,20 @@
-//! Documents of UMA, all of the kind `Settings`.
+//! Reads and writes the records of UMA. Resources are not cached: there are many, and each is rarely read.
 //!
-//! | id                           | content                                                                 |
-//! |------------------------------|-------------------------------------------------------------------------|
-//! | `uma/resource/{id}`          | a [`ProtectedResource`]                                                 |
-//! | `uma/{relation}/{name}/{id}` | none: an index entry, written with the resource                         |
-//! | `uma/registrations/{name}`   | none: its revision orders an owner's registrations, for quota and names |
-//! | `uma/labels/{name}`          | labels of a user                                                        |
-//!
-//! `{name}` is a hash of a user's or client's id. Documents about a user reference the user, so the log refuses to delete
+//! Records about a user reference the user, so the log refuses to delete
 //! a user whom a resource still names, and a later user of that name inherits nothing.
 
-use super::resource::ProtectedResource;
 use quorate_app::{
-    app::{AppState, Payer, Purpose, WriteError, delete, put},
+    app::{AppState, Payer, Purpose, WriteError},
     state::{
         consensus::Unavailable,
-        holders::{UMA_LABELS, UMA_RESOURCES},
-        views::Entry,
+        records::uma::{IndexEntry, RegistrationsGuard, Relation, resource::ProtectedResource},
+        writes::unchanged,
     },
 };
 use quorate_crypto::secrets::sha256;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection, Write};
 use serde::Serialize;
-use serde_json::json;
 use std::collections::BTreeSet;
-
-/// Relation of a user or client to a resource.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Relation {
-    /// The user owns it.
-    Owner,
-    /// The user is among its [parties](ProtectedResource::parties).
-    Party,
-    /// The user has an open request for it.
-    Requester,
-    /// The client has registered it.
-    Server,
-}
-
-impl Relation {
-    fn folder(self, name: &str) -> String {
-        let relation = match self {
-            Self::Owner => "owner",
-            Self::Party => "party",
-            Self::Requester => "requester",
-            Self::Server => "server",
-        };
-        format!("uma/{relation}/{}/", hashed(name))
-    }
-}
-
-fn hashed(name: &str) -> String {
-    format!("{:032x}", sha256(name.as_bytes()).first_chunk().copied().map_or(0, u128::from_be_bytes))
-}
 
 /// Returns a number that changes with `content`: AM's revisions of UMA objects are integers.
 pub fn fingerprint(content: &impl Serialize) -> i64 {
@@ -62,16 +24,6 @@ pub fn fingerprint(content: &impl Serialize) -> i64 {
 /// Returns the size of `content` as JSON, in bytes.
 pub fn size(content: &impl Serialize) -> usize {
     serde_json::to_vec(content).map_or(usize::MAX, |json| json.len())
-}
-
-/// Returns the condition that a document is still as it was read.
-pub fn as_read(entry: Option<&Entry>) -> Precondition {
-    entry.map_or(Precondition::Absent, |entry| Precondition::Revision(entry.document.revision))
-}
-
-/// Parses a resource without caching it: there are many, and each is rarely read.
-fn parsed(entry: &Entry) -> Option<ProtectedResource> {
-    serde_json::from_slice(&entry.document.body).ok()
 }
 
 fn relations(resource: Option<&ProtectedResource>) -> BTreeSet<(Relation, &String)> {
@@ -102,24 +54,6 @@ impl<'s> UmaStore<'s> {
         self.app.views().now().unix_millis()
     }
 
-    fn key(self, id: &str) -> DocumentKey {
-        DocumentKey::new(self.realm, Kind::Settings, id)
-    }
-
-    fn resource_key(self, id: &str) -> DocumentKey {
-        self.key(&format!("{UMA_RESOURCES}{id}"))
-    }
-
-    /// Returns the key of the document that orders the registrations of `owner`.
-    pub fn registrations_key(self, owner: &str) -> DocumentKey {
-        self.key(&format!("uma/registrations/{}", hashed(owner)))
-    }
-
-    /// Returns the key of a user's labels.
-    pub fn labels_key(self, user: &str) -> DocumentKey {
-        self.key(&format!("{UMA_LABELS}{}", hashed(user)))
-    }
-
     /// Returns the references of a document about a user.
     pub fn about(self, user: &str) -> Vec<DocumentKey> {
         vec![DocumentKey::new(self.realm, Kind::User, user)]
@@ -130,15 +64,17 @@ impl<'s> UmaStore<'s> {
         Payer::User(DocumentKey::new(self.realm, Kind::User, user))
     }
 
-    /// Returns a resource.
+    /// Returns a resource. One that is unreadable grants nothing.
     pub fn find(self, id: &str) -> Option<ProtectedResource> {
-        parsed(&*self.app.views().entry(&self.resource_key(id))?)
+        self.app.views().get(&ProtectedResource::key(self.realm, id)).ok()?
     }
 
     /// Returns the ids of the resources to which a user or client has this relation.
     pub fn ids(self, relation: Relation, name: &str) -> Vec<String> {
-        let (rows, folder) = (self.app.rows(self.realm, Kind::Settings), relation.folder(name));
-        rows.since(&folder).map_while(|row| row.id.strip_prefix(&folder).map(str::to_owned)).collect()
+        let prefix = IndexEntry::key(self.realm, relation, name, "");
+        let entries = self.app.views().list_below(&prefix);
+
+        entries.iter().filter_map(|(key, _)| key.id.strip_prefix(&*prefix.id)).map(str::to_owned).collect()
     }
 
     /// Returns the resources to which a user or client has this relation.
@@ -193,14 +129,14 @@ impl<'s> UmaStore<'s> {
         loop {
             retries.next().await?;
             let turn = owner.map(|owner| self.turn(owner));
-            let entry = self.app.views().entry(&self.resource_key(id));
-            let former = entry.as_deref().and_then(parsed);
+            let key = ProtectedResource::key(self.realm, id);
+            let (former, when) = self.app.views().get_for_update(&key).map_err(Unavailable::Unreadable)?;
             let mut next = former.clone();
             let made = make(&mut next)?;
             if next == former {
                 return Ok(made);
             }
-            let mut writes = self.writes(id, as_read(entry.as_deref()), former.as_ref(), next);
+            let mut writes = self.writes(id, when, former.as_ref(), next);
             writes.extend(turn);
             if self.commit(writes, payer, purpose).await? {
                 return Ok(made);
@@ -211,9 +147,11 @@ impl<'s> UmaStore<'s> {
     /// Returns the write that orders an owner's registrations. Its revision is read from the rows, as the index is,
     /// because single documents are published sooner.
     fn turn(self, owner: &str) -> Write {
-        let (key, rows) = (self.registrations_key(owner), self.app.rows(self.realm, Kind::Settings));
-        let row = rows.since(&key.id).next().filter(|row| row.id == key.id);
-        put(key, as_read(row.map(|row| &*row.entry)), &json!({}), self.about(owner), false)
+        let key = RegistrationsGuard::key(self.realm, owner);
+        let listed = self.app.views().list_below(&key);
+        let when = unchanged(listed.first().map(|(_, row)| &*row.entry.document));
+
+        key.put_referencing(when, &RegistrationsGuard {}, self.about(owner))
     }
 
     /// Returns the writes of a resource and its index entries.
@@ -226,16 +164,15 @@ impl<'s> UmaStore<'s> {
     ) -> Vec<Write> {
         let next = next.map(|next| ProtectedResource { serial: next.serial + 1, ..next });
         let mut writes = vec![match &next {
-            Some(next) => put(self.resource_key(id), when, &json!(next), Vec::new(), false),
-            None => delete(self.resource_key(id), when),
+            Some(next) => ProtectedResource::key(self.realm, id).put(when, next),
+            None => ProtectedResource::key(self.realm, id).delete(when),
         }];
         let (before, after) = (relations(former), relations(next.as_ref()));
-        let key = |relation: Relation, name: &str| self.key(&(relation.folder(name) + id));
-        writes
-            .extend(before.difference(&after).map(|&(relation, name)| delete(key(relation, name), Precondition::Any)));
+        let key = |relation: Relation, name: &str| IndexEntry::key(self.realm, relation, name, id);
+        writes.extend(before.difference(&after).map(|&(relation, name)| key(relation, name).delete(Precondition::Any)));
         writes.extend(after.difference(&before).map(|&(relation, name)| {
             let references = if relation == Relation::Server { Vec::new() } else { self.about(name) };
-            put(key(relation, name), Precondition::Any, &json!({}), references, false)
+            key(relation, name).put_referencing(Precondition::Any, &IndexEntry {}, references)
         }));
         writes
     }

@@ -1,9 +1,9 @@
 //! Permission tickets (Grant §5.5). A ticket carries its content, encrypted for the cluster; only its use is written to
 //! the log, which lets it count once (G4).
 
-use super::{party::RequestingParty, resource::Scopes};
+use super::party::RequestingParty;
 use crate::request::Request;
-use quorate_app::app::Payer;
+use quorate_app::{app::Payer, state::records::uma::resource::Scopes};
 use quorate_crypto::{
     keys::aead,
     secrets::{self, HandleKind},

@@ -1,12 +1,13 @@
 //! The account page's sections for UMA: requests for access, and resources with their shares.
 
 use super::{AccountVisit, Fields};
-use quorate_app::{app::Purpose, request::accepted_locales};
-use quorate_crest::Error;
-use quorate_oauth2::uma::{
-    resource::{ProtectedResource, Scopes, Share},
-    sharing::{Sharer, UNKNOWN_USER},
+use quorate_app::{
+    app::Purpose,
+    request::accepted_locales,
+    state::records::uma::resource::{ProtectedResource, Scopes, Share},
 };
+use quorate_crest::Error;
+use quorate_oauth2::uma::sharing::{Sharer, UNKNOWN_USER};
 use quorate_pages::{
     i18n::Text,
     moment,

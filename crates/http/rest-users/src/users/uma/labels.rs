@@ -2,19 +2,21 @@
 
 use super::{PathUser, item, search, unchanged};
 use quorate_app::{
-    app::{Purpose, put},
-    state::principal::is_name,
+    app::Purpose,
+    state::{
+        principal::is_name,
+        records::{
+            Unreadable,
+            uma::{Label, UserLabels, resource::ProtectedResource},
+        },
+    },
 };
 use quorate_crest::{
     Call, Create, Description, Error, Item, Listing, Match, Operation, Query, Resource, describe::Ids,
 };
-use quorate_oauth2::uma::{
-    resource::ProtectedResource,
-    sharing::Sharer,
-    store::{as_read, size},
-};
+use quorate_oauth2::uma::{sharing::Sharer, store::size};
 use quorate_raft::Precondition;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
@@ -24,20 +26,8 @@ const MAX_BYTES: usize = 64 << 10;
 
 pub(super) struct Labels(pub PathUser);
 
-#[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Label {
-    #[serde(default)]
-    pub id: String,
-    name: String,
-    r#type: String,
-    #[serde(default, rename = "resourceSetIds")]
-    pub resources: BTreeSet<String>,
-}
-
-impl Label {
-    fn shown(&self) -> Item {
-        item(&self.id, json!({"name": self.name, "type": self.r#type}))
-    }
+fn shown(label: &Label) -> Item {
+    item(&label.id, json!({"name": label.name, "type": label.r#type}))
 }
 
 /// Returns the system labels of a resource.
@@ -51,10 +41,11 @@ pub(super) fn of_server(resource: &ProtectedResource) -> impl Iterator<Item = La
 }
 
 /// Returns the user's own labels, and the condition for writing them back.
-pub(super) fn of_user(sharer: &Sharer<'_>) -> (Vec<Label>, Precondition) {
-    let entry = sharer.store.app.views().entry(&sharer.store.labels_key(&sharer.user));
-    let labels = entry.as_ref().and_then(|entry| entry.glance(|json| Vec::deserialize(&json["labels"]).ok()));
-    (labels.unwrap_or_default(), as_read(entry.as_deref()))
+pub(super) fn of_user(sharer: &Sharer<'_>) -> Result<(Vec<Label>, Precondition), Unreadable> {
+    let key = UserLabels::key(sharer.store.realm, &sharer.user);
+    let (stored, when) = sharer.store.app.views().get_for_update(&key)?;
+
+    Ok((stored.map(|stored| stored.labels).unwrap_or_default(), when))
 }
 
 /// Changes the user's own labels. Assignments to resources that the user does not see are dropped.
@@ -62,17 +53,17 @@ pub(super) async fn change(
     sharer: &Sharer<'_>,
     make: impl Fn(&mut Vec<Label>) -> Result<Item, Error>,
 ) -> Result<Item, Error> {
-    let (store, key) = (sharer.store, sharer.store.labels_key(&sharer.user));
-    let mut retries = store.app.retries(&key);
+    let (store, key) = (sharer.store, UserLabels::key(sharer.store.realm, &sharer.user));
+    let mut retries = store.app.retries(&*key);
     loop {
         retries.next().await?;
-        let (mut labels, when) = of_user(sharer);
+        let (mut labels, when) = of_user(sharer)?;
         let made = make(&mut labels)?;
         labels.iter_mut().for_each(|label| label.resources.retain(|id| sharer.find(id).is_some()));
         if size(&labels) > MAX_BYTES {
             return Err(Error::bad_request("The user has too many labels: delete one first"));
         }
-        let write = put(key.clone(), when, &json!({"labels": labels}), store.about(&sharer.user), false);
+        let write = key.put_referencing(when, &UserLabels { labels }, store.about(&sharer.user));
         if store.commit(vec![write], &store.payer(&sharer.user), Purpose::Add).await? {
             return Ok(made);
         }
@@ -104,15 +95,15 @@ impl Resource for Labels {
                 return Err(Error::new(409, "A label with this name exists"));
             }
             labels.push(label.clone());
-            Ok(label.shown())
+            Ok(shown(&label))
         };
         change(&sharer, add).await
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
         let remove = |labels: &mut Vec<Label>| {
-            let at = labels.iter().position(|label| label.id == id && unchanged(when, &label.shown()).is_ok());
-            Ok(labels.remove(at.ok_or_else(|| Error::bad_request("Error deleting label."))?).shown())
+            let at = labels.iter().position(|label| label.id == id && unchanged(when, &shown(label)).is_ok());
+            Ok(shown(&labels.remove(at.ok_or_else(|| Error::bad_request("Error deleting label."))?)))
         };
         change(&self.0.sharer(call)?, remove).await
     }
@@ -122,6 +113,6 @@ impl Resource for Labels {
         for resource in sharer.owned() {
             system.extend(of_server(&resource).map(|label| (label.id.clone(), label)));
         }
-        search(query, of_user(&sharer).0.iter().chain(system.values()).map(Label::shown))
+        search(query, of_user(&sharer)?.0.iter().chain(system.values()).map(shown))
     }
 }

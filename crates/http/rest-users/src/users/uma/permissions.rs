@@ -1,12 +1,12 @@
 //! `uma/policies`: all shares that the user has made of one resource. The id is that of the resource.
 
 use super::{PathUser, item, search, unchanged};
-use quorate_app::app::Purpose;
-use quorate_crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource};
-use quorate_oauth2::uma::{
-    resource::{ProtectedResource, Scopes},
-    sharing::{MAX_SHARES, Sharer},
+use quorate_app::{
+    app::Purpose,
+    state::records::uma::resource::{ProtectedResource, Scopes},
 };
+use quorate_crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource};
+use quorate_oauth2::uma::sharing::{MAX_SHARES, Sharer};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

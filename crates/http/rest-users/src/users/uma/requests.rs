@@ -1,11 +1,9 @@
 //! `uma/pendingrequests`: open requests for the user's resources.
 
 use super::{PathUser, item, search};
+use quorate_app::state::records::uma::resource::Scopes;
 use quorate_crest::{Action, Call, Description, Error, Item, Listing, Object, Operation, Query, Resource, Returned};
-use quorate_oauth2::uma::{
-    resource::Scopes,
-    sharing::{Sharer, no_request},
-};
+use quorate_oauth2::uma::sharing::{Sharer, no_request};
 use serde::Deserialize;
 use serde_json::json;
 

@@ -2,11 +2,13 @@
 //! `condition`. The owner also sees what others have passed on, and can delete that.
 
 use super::{PathUser, item, search, unchanged};
-use quorate_app::app::Purpose;
+use quorate_app::{
+    app::Purpose,
+    state::records::uma::resource::{ProtectedResource, Scopes, Share},
+};
 use quorate_crest::{Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource};
 use quorate_oauth2::uma::{
     policies::{name_of, policy_of},
-    resource::{ProtectedResource, Scopes, Share},
     sharing::Sharer,
 };
 use quorate_policy::{self as policy, condition::Condition, model::Actions};

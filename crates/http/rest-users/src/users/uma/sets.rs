@@ -1,19 +1,14 @@
 //! `oauth2/resources/sets`: resources that the user owns or was given. An update changes only the user's labels.
 
-use super::{
-    PathUser, item,
-    labels::{self, Label},
-    permissions, search, unchanged,
+use super::{PathUser, item, labels, permissions, search, unchanged};
+use quorate_app::{
+    app::Purpose,
+    state::records::uma::{Label, Relation, resource::ProtectedResource},
 };
-use quorate_app::app::Purpose;
 use quorate_crest::{
     Action, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
 };
-use quorate_oauth2::uma::{
-    resource::ProtectedResource,
-    sharing::{Sharer, no_resource},
-    store::Relation,
-};
+use quorate_oauth2::uma::sharing::{Sharer, no_resource};
 use serde::Deserialize;
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -62,7 +57,7 @@ impl Resource for Sets {
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let sharer = self.0.sharer(call)?;
-        Ok(to_response(&sharer, &sharer.find(id).ok_or_else(|| no_resource(id))?, &labels::of_user(&sharer).0))
+        Ok(to_response(&sharer, &sharer.find(id).ok_or_else(|| no_resource(id))?, &labels::of_user(&sharer)?.0))
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -83,7 +78,7 @@ impl Resource for Sets {
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         let sharer = self.0.sharer(call)?;
-        let (own, _) = labels::of_user(&sharer);
+        let (own, _) = labels::of_user(&sharer)?;
         search(query, sharer.visible().map(|resource| to_response(&sharer, &resource, &own)))
     }
 
