@@ -1,4 +1,4 @@
-"""Reports the size of crates. Checks their import cycles, and the table of crates in ARCHITECTURE.md.
+"""Reports the size of crates. Checks their import cycles, their use of records, and the table of crates in ARCHITECTURE.md.
 
 Usage: python3 -m tests.structure
 """
@@ -146,6 +146,17 @@ def table_errors(directories: list[Path]) -> Iterator[str]:
             yield f"{name} imports sled or openraft: use them through raft/ or cluster/"
 
 
+def record_errors(source: Path, modules: dict[Module, str]) -> Iterator[str]:
+    """Finds the files that bypass the types of stored records."""
+    if source.parent.name in ("raft", "state"):
+        return
+    for module, text in modules.items():
+        code = without_comments(text)
+        imports = {path[-2:] for tree in USE.findall(code) for path in imported_paths(tree)}
+        if re.search(r"\bKind::Settings\b", code) or ("Kind", "Settings") in imports:
+            yield f"{source}/{'/'.join(module) or 'lib'}.rs names Kind::Settings: use a type of state::records"
+
+
 def main() -> int:
     directories = [ROOT, ROOT / "raft", ROOT / "cluster", *sorted(ROOT.glob("crates/*/*"))]
     errors = list(table_errors(directories))
@@ -155,6 +166,7 @@ def main() -> int:
         cycle = largest_cycle(modules)
         print(f"{name!s:30} {size:7} characters of code, largest import cycle: {len(cycle)} files")
 
+        errors.extend(record_errors(name, modules))
         if len(cycle) > MAX_CYCLE_FILES:
             files = ", ".join(sorted("/".join(module) or "lib" for module in cycle))
             errors.append(f"{name} has an import cycle of {files}: move what they share into a file of its own")

@@ -58,6 +58,7 @@ use quorate_app::{
         principal::{CHECK_DELETED, is_administrator, is_deleted, user_id, user_name},
         privileges::{Endpoint, Right},
         provisioned,
+        records::is_record,
         user_profile::{self, Status},
     },
 };
@@ -412,7 +413,7 @@ impl Users {
                     Rejection::Stale { key: other, .. }
                     | Rejection::Missing(other)
                     | Rejection::Referenced { by: other, .. },
-                )) if matches!(other.kind, Kind::Group | Kind::Settings) => {}
+                )) if other.kind == Kind::Group || is_record(other.kind) => {}
                 Err(error) => return Err(error.into()),
             }
         }

@@ -8,6 +8,7 @@ use crate::{
     identity::agent_secret,
     state::{
         credentials::{self, OATH_DEVICES},
+        records::is_record,
         views::offload_administrative,
     },
 };
@@ -125,7 +126,7 @@ const fn category(kind: Kind) -> &'static str {
         Kind::OAuth2Client => "secrets with which clients sign or encrypt",
         Kind::Service => "secrets of services",
         Kind::Node => "secrets of journey nodes",
-        Kind::Settings => "secrets for scripts",
+        _ if is_record(kind) => "secrets for scripts",
         Kind::Keys => "signing keys",
         _ => "secrets of agents, modules or workload issuers",
     }

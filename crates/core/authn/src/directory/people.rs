@@ -21,6 +21,7 @@ use quorate_app::{
         attributes::{self, stamped, stored},
         email,
         principal::{NewName, PrincipalId, is_administrator, user_named},
+        records::is_record,
         user_profile,
     },
 };
@@ -188,7 +189,7 @@ async fn create(
         Err(WriteError::Denied(Denial::NameIsAddress)) => {
             Err(misconfigured("the name of a person of the directory is another user's email address"))
         }
-        Err(WriteError::Rejected(Rejection::Exists(rival))) if !matches!(rival.kind, Kind::User | Kind::Settings) => {
+        Err(WriteError::Rejected(Rejection::Exists(rival))) if rival.kind != Kind::User && !is_record(rival.kind) => {
             Err(misconfigured("a client or agent has the name of a person of the directory"))
         }
         Err(WriteError::Rejected(_) | WriteError::Denied(_)) => Ok(None),
