@@ -1,4 +1,4 @@
-"""Reports the size of crates. Checks their import cycles, their use of records, and the table of crates in ARCHITECTURE.md.
+"""Reports the size of crates. Checks their import cycles, their use of records, and the table in ARCHITECTURE.md.
 
 Usage: python3 -m tests.structure
 """
@@ -112,7 +112,7 @@ def documented_crates() -> dict[str, set[str]]:
     text = (ROOT / "ARCHITECTURE.md").read_text(encoding="utf-8")
     table = text[text.index("| crate | responsibility |") :].split("\n\n")[0]
     rows = [row.split("|") for row in table.splitlines()[2:]]
-    return {row[1].strip(" `/"): set(re.findall(r"`([\w-]+)`", row[3])) for row in rows}
+    return {Path(row[1].strip(" `")).name: set(re.findall(r"`([\w-]+)`", row[3])) for row in rows}
 
 
 def short_name(package: str) -> str:
@@ -151,7 +151,7 @@ def record_errors(source: Path, modules: dict[Module, str]) -> Iterator[str]:
     if source.parent.name in ("raft", "state"):
         return
     for module, text in modules.items():
-        code = without_comments(text)
+        code = re.sub(LITERAL, "", without_comments(text), flags=re.DOTALL)
         imports = {path[-2:] for tree in USE.findall(code) for path in imported_paths(tree)}
         if re.search(r"\bKind::Settings\b", code) or ("Kind", "Settings") in imports:
             yield f"{source}/{'/'.join(module) or 'lib'}.rs names Kind::Settings: use a type of state::records"
