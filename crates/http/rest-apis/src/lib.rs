@@ -2,11 +2,9 @@
 //!
 //! | path below `{context}/json/{realm}` | content                                           | code                 |
 //! |-------------------------------------|---------------------------------------------------|----------------------|
-//! | `serverinfo/caller`                 | the caller's privileges, rights, teams and scope  | [`caller`]           |
 //! | `apis`                              | declared APIs and their access rules              | [`apis`]             |
 //! | `apis/{name}/usage`, `api-usage`    | issued scopes and denials of APIs, from all nodes | [`api_usage`]        |
 //! | `realm-audit/checks`                | numbers of gateway checks over time               | [`check_history`]    |
-//! | `realm-audit/groups`                | members and subgroups, with their sources         | [`group_relations`]  |
 //! | `client-access`                     | the rules and denials of a client, in all APIs    | [`client_access`]    |
 //! | `…/holds` of an API or a client     | settings that its owners cannot loosen            | [`holds`]            |
 //! | `teams`                             | who creates APIs and clients, and where           | [`teams`]            |
@@ -20,27 +18,22 @@
 pub mod access_requests;
 pub mod api_usage;
 pub mod apis;
-pub mod caller;
 pub mod check_history;
 pub mod client_access;
-pub mod group_relations;
 pub mod holds;
 pub mod openapi;
 pub mod teams;
-mod time;
 pub mod workload_issuers;
 
-use quorate_rest::{Routes, Scope, ownership::Ownable};
+use quorate_rest::{Routes, Scope, ownership::Ownable, time};
 
 /// Adds the resources of this crate.
 pub fn routes(routes: Routes) -> Routes {
     routes
-        .resource(Scope::Realm, "serverinfo/caller", caller::CallerInfo)
         .resource(Scope::Realm, "apis", apis::Apis)
         .below(Scope::Realm, "apis/{name}/usage", |ids| api_usage::ApiUsage(ids.concat()))
         .resource(Scope::Realm, "api-usage", api_usage::RealmUsage)
         .resource(Scope::Realm, "realm-audit/checks", check_history::CheckHistory)
-        .resource(Scope::Realm, "realm-audit/groups", group_relations::GroupRelations)
         .resource(Scope::Realm, "client-access", client_access::ClientAccess)
         .below(Scope::Realm, "apis/{name}/holds", |ids| holds::HoldsOf { kind: Ownable::Api, name: ids.concat() })
         .below(Scope::Realm, "realm-config/agents/OAuth2Client/{client}/holds", |ids| holds::HoldsOf {

@@ -4,11 +4,13 @@
 //! |--------------------------------------------------|----------------------------------------|--------------|
 //! | `users`, `users/{user}/…`                        | users and their subresources           | [`users`]    |
 //! | `groups`                                         | groups, privileges                     | [`groups`]   |
+//! | `realm-audit/groups`                             | members and subgroups, with sources    | [`group_relations`] |
 //! | `sessions`                                       | sessions and logouts                   | [`sessions`] |
 //! | `realm-audit/trail`, `realm-audit/failed-logins` | search in the audit files of all nodes | [`trail`]    |
 //!
 //! [`tokens`] serves AM's administration of tokens below `{context}/frrest`.
 
+pub mod group_relations;
 pub mod groups;
 pub mod sessions;
 pub mod tokens;
@@ -37,6 +39,7 @@ pub fn routes(routes: Routes) -> Routes {
         })
         .below(Scope::Realm, "users/{user}/services", |ids| users::services::UserServices { user: ids.concat() })
         .resource(Scope::Realm, "groups", groups::Groups)
+        .resource(Scope::Realm, "realm-audit/groups", group_relations::GroupRelations)
         .resource(Scope::Realm, "sessions", sessions::Sessions)
         .resource(Scope::Realm, "realm-audit/trail", trail::AuditTrail)
         .resource(Scope::Realm, "realm-audit/failed-logins", trail::failed_logins::FailedLogins)

@@ -10,7 +10,7 @@ use quorate_app::{
     audit::{
         Topic,
         topic::timestamp,
-        trail::{Holders, TrailPage, TrailSearch},
+        trail::{Holders, TrailPage, TrailSearch, is_cursor},
     },
     state::{consensus::Unavailable, realm_creation},
 };
@@ -75,14 +75,6 @@ fn conditions(call: &Call<'_>, content: &Object) -> Result<TrailSearch, Error> {
     let from = search.from.clone().max(earliest(call, &search)?);
 
     Ok(TrailSearch { from, object_holders, person_holders, ..search })
-}
-
-/// Whether a text has the form of a cursor: the time of an event, its process, and its number with 20 places.
-fn is_cursor(text: &str) -> bool {
-    let Some((time, id)) = text.split_once(' ') else { return false };
-    let is_time_of_event = time.parse::<Timestamp>().is_ok_and(|parsed| timestamp(parsed.as_millisecond()) == time);
-
-    is_time_of_event && id.split_once(' ').is_some_and(|(_, number)| number.len() >= 20)
 }
 
 /// Returns the time before which events belong to a deleted realm with the same path, if the search must leave them out.

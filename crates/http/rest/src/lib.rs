@@ -15,6 +15,7 @@
 //! | `global-config/cluster`                                         | state of the nodes                                  | [`cluster`]        |
 //! | `{realm}/dashboard/…`                                           | applications that a console offers                  | [`dashboard`]      |
 //! | `{realm}/serverinfo/*`, `{realm}/serverinfo/version`            | server information for clients                      | [`serverinfo`]     |
+//! | `{realm}/serverinfo/caller`                                     | the caller's privileges, rights, teams and scope    | [`caller`]         |
 //! | `global-audit/{topic}`, `{realm}/realm-audit/{topic}`           | audit events reported by agents                     | [`audit`]          |
 //! | `{realm}/scripts`, `libraries`, `contexts`                      | scripts                                             | [`scripts`]        |
 //! | `{realm}/realm-config/environment/…`                            | variables and secrets for scripts                   | [`environment`]    |
@@ -53,6 +54,7 @@ pub mod authenticate;
 pub mod authorization;
 pub mod batch;
 pub mod bundles;
+pub mod caller;
 pub mod cluster;
 pub mod dashboard;
 pub mod deletions;
@@ -70,6 +72,7 @@ pub mod security_review;
 pub mod serverinfo;
 pub mod services;
 pub mod stores;
+pub mod time;
 pub mod trials;
 pub mod typed;
 pub mod warnings;
@@ -104,6 +107,7 @@ pub fn routes() -> Routes {
         .resource(Scope::Realm, "token/macaroon", macaroons::Macaroons)
         .resource(Scope::Realm, "serverinfo", serverinfo::ServerInfo)
         .resource(Scope::Realm, "serverinfo/version", serverinfo::ServerVersion)
+        .resource(Scope::Realm, "serverinfo/caller", caller::CallerInfo)
 }
 
 /// Adds the endpoints that receive audit events, one per topic.

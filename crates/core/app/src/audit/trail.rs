@@ -9,8 +9,10 @@ use super::{
     Audit, Topic,
     files::Directory,
     index::{AuditIndex, Chunk, Field, Term},
+    topic::timestamp,
 };
 use crate::state::principal::{escaped, user_id};
+use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -93,6 +95,14 @@ fn position(event: &Value) -> String {
     let id = text(event, "_id");
     let (process, number) = id.rsplit_once('-').unwrap_or((id, ""));
     format!("{} {process} {number:0>20}", text(event, "timestamp"))
+}
+
+/// Whether a text has the form of a cursor: the time of an event, its process, and its number with 20 places.
+pub fn is_cursor(text: &str) -> bool {
+    let Some((time, id)) = text.split_once(' ') else { return false };
+    let is_time_of_event = time.parse::<Timestamp>().is_ok_and(|parsed| timestamp(parsed.as_millisecond()) == time);
+
+    is_time_of_event && id.split_once(' ').is_some_and(|(_, number)| number.len() >= 20)
 }
 
 /// Whether a universal id belongs to a name.

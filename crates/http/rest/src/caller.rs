@@ -1,6 +1,6 @@
 //! `{realm}/serverinfo/caller`: who the caller is, and what it may do in this realm. AM has no such API.
 
-use crate::time::Time;
+use crate::{authorization::object, time::Time};
 use quorate_app::{
     identity::{access_token::TokenRights, caller::Caller, names},
     state::{
@@ -12,7 +12,6 @@ use quorate_app::{
 use quorate_crest::{Call, Description, Error, Item, Operation, Resource, Shape, Verb, named_schema};
 use quorate_policy::api::{READ_SCOPE, WRITE_SCOPE};
 use quorate_raft::{Kind, RealmPath};
-use quorate_rest::authorization::object;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;

@@ -2,6 +2,10 @@
 //!
 //! Unlike a read of a group, their responses stay small however many members it has.
 
+use crate::{
+    groups::{addressed, turn_to_read},
+    users::memberships::source_names,
+};
 use quorate_app::{
     state::privileges::Right,
     state::{
@@ -16,10 +20,6 @@ use quorate_app::{
 };
 use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape, named_schema};
 use quorate_raft::{DocumentKey, Kind};
-use quorate_rest_users::{
-    groups::{addressed, turn_to_read},
-    users::memberships::source_names,
-};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
