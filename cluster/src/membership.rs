@@ -367,15 +367,24 @@ fn require_applicable(change: &ChangeMembers<u64, Peer>, membership: &Membership
         }
         ChangeMembers::AddNodes(nodes) => {
             for (id, peer) in nodes {
-                let mut others = membership.nodes().filter(|(other, _)| *other != id);
-                if let Some((other, _)) = others.find(|(_, known)| known.addr == peer.addr) {
-                    return Err(AdminError::rejected(format!("node {other} already has this address")));
-                }
+                require_free_address(*id, peer, membership.nodes())?;
             }
         }
         _ => {}
     }
     Ok(())
+}
+
+/// Rejects `peer` for node `id` if another member has its address.
+pub(crate) fn require_free_address<'m>(
+    id: u64,
+    peer: &Peer,
+    mut members: impl Iterator<Item = (&'m u64, &'m Peer)>,
+) -> Result<()> {
+    match members.find(|(other, known)| **other != id && known.addr == peer.addr) {
+        Some((other, _)) => Err(AdminError::rejected(format!("node {other} already has this address"))),
+        None => Ok(()),
+    }
 }
 
 pub(crate) fn has_nearly_all(metrics: &Metrics, id: u64) -> bool {

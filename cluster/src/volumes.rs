@@ -32,7 +32,7 @@
 use crate::{
     connection::CallError,
     health::members,
-    membership::{POLL_INTERVAL, first_members, has_nearly_all},
+    membership::{POLL_INTERVAL, first_members, has_nearly_all, require_free_address},
     shared::Shared,
     sync::lock,
     types::ClusterId,
@@ -522,9 +522,7 @@ impl Shared {
                 "node {id} is not a member of the cluster, and its address is unknown: give the address after the id"
             )));
         };
-        if let Some(other) = known.iter().find(|member| member.peer.addr == place.addr && member.id != id) {
-            return Err(AdminError::rejected(format!("node {} already has this address", other.id)));
-        }
+        require_free_address(id, &place, known.iter().map(|member| (&member.id, &member.peer)))?;
         self.peers.register(id, &place.addr);
         let report = self.wait_for_report(id, &place.addr).await?;
         if report.volume == Volume::Behind {

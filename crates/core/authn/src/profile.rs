@@ -3,6 +3,8 @@
 //!
 //! These members are not attributes. Their names begin with an underscore, and they are never shown.
 
+pub mod device_list;
+
 use quorate_app::{
     app::{AppState, Payer, Purpose, WriteError, put},
     guards::Writer,

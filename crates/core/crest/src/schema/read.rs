@@ -167,16 +167,20 @@ impl Schema {
                 continue;
             }
 
-            let values = match section.name {
-                "" => Some(&mut *content),
-                name => content.entry(name).or_insert_with(|| Object::new().into()).as_object_mut(),
-            };
-            let Some(values) = values else { continue };
+            if !section.name.is_empty() {
+                content.entry(section.name).or_insert_with(|| Object::new().into());
+            }
+            let Some(values) = Self::section_mut(content, section.name) else { continue };
 
             for name in names {
                 values.entry(name).or_insert(Value::Null);
             }
         }
+    }
+
+    /// Returns the attributes of a section; an empty name means the top level.
+    pub fn section_mut<'o>(body: &'o mut Object, section: &str) -> Option<&'o mut Object> {
+        if section.is_empty() { Some(body) } else { body.get_mut(section).and_then(Value::as_object_mut) }
     }
 
     /// Returns an attribute's value exactly as the client sent it.

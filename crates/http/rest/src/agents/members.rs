@@ -186,11 +186,6 @@ impl Next {
     }
 }
 
-/// Returns the attributes of a section; an empty name means the top level.
-fn section_mut<'o>(body: &'o mut Object, section: &str) -> Option<&'o mut Object> {
-    if section.is_empty() { Some(body) } else { body.get_mut(section).and_then(Value::as_object_mut) }
-}
-
 fn value(body: &Value, (section, name): AttributePath) -> Option<&Value> {
     let group = if section.is_empty() { Some(body) } else { body.get(section) };
     group?.get(name)
@@ -284,8 +279,9 @@ impl Agents {
         // A unique attribute cannot be inherited.
         inherited.retain(|(_, name)| self.0.unique.is_none_or(|unique| unique.name != *name));
         let place = self.0.group_place();
-        let name =
-            place.and_then(|(section, name)| section_mut(&mut stored, section)?.get(name)?.as_str().map(str::to_owned));
+        let name = place.and_then(|(section, name)| {
+            Schema::section_mut(&mut stored, section)?.get(name)?.as_str().map(str::to_owned)
+        });
         let group = match name {
             Some(name) => {
                 let key = self.0.group_key(call.realm, &name);
@@ -317,7 +313,7 @@ impl Agents {
         let kept = |place: &AttributePath| had.contains(place) && says_no_value(Schema::given(content, *place));
         for place in self.0.schema.heritable().filter(kept) {
             let (section, name) = place;
-            match (section_mut(stored, section), value(&whole, place)) {
+            match (Schema::section_mut(stored, section), value(&whole, place)) {
                 (Some(own), Some(value)) => drop(own.insert(name.to_owned(), value.clone())),
                 (Some(own), None) => drop(own.remove(name)),
                 (None, _) => {}
@@ -479,7 +475,7 @@ fn subject_reservation(call: &Call<'_>, client: &DocumentKey, body: &Value) -> R
 fn inherit(stored: &mut Object, inherited: &[AttributePath]) {
     let mut names: Map<String, Value> = Map::new();
     for (section, name) in inherited {
-        if let Some(own) = section_mut(stored, section) {
+        if let Some(own) = Schema::section_mut(stored, section) {
             own.remove(*name);
         }
         if let Some(names) = names.entry(*section).or_insert_with(|| json!([])).as_array_mut() {

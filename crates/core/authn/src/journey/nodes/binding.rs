@@ -19,7 +19,10 @@ use crate::{
         node::{NodeContext, Step},
         node_error::NodeError,
     },
-    profile::{Amended, BOUND_DEVICES, amend, amend_as, device_id},
+    profile::{
+        Amended, BOUND_DEVICES, amend, device_id,
+        device_list::{Added, DeviceList},
+    },
 };
 use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
 use quorate_app::{
@@ -31,9 +34,6 @@ use quorate_crypto::jose::{PublicKey, UnverifiedJwt, jwk::stored_fields};
 use quorate_raft::{DocumentKey, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
-
-/// Largest number of bound apps of a user.
-const MAX_DEVICES: usize = 50;
 
 /// Longest name of a device, and longest id, characters.
 const MAX_NAME: usize = 255;
@@ -162,14 +162,6 @@ fn stored(body: &Value) -> Vec<BoundDevice> {
     devices.into_iter().flatten().filter_map(|device| BoundDevice::deserialize(device).ok()).collect()
 }
 
-/// Result of storing an app.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Added {
-    Stored,
-    TooMany,
-    Rejected,
-}
-
 impl BoundDevice {
     /// Reads the key in the header of a JWS that it has signed.
     fn of(signed: &UnverifiedJwt<'_>, (id, name): (&str, &str), now: Timestamp) -> Result<Self, RejectionReason> {
@@ -202,20 +194,10 @@ impl BoundDevice {
         key: &DocumentKey,
         most: usize,
     ) -> Result<Added, WriteError> {
-        let most = if most == 0 { MAX_DEVICES } else { most.min(MAX_DEVICES) };
-        let added = amend_as(app, writer, key, Purpose::SignIn, |body| {
-            let devices = body.entry(BOUND_DEVICES).or_insert_with(|| json!([]));
-            let Value::Array(devices) = devices else { return Amended::Kept(Added::Rejected) };
-            if devices.iter().any(|known| device_id(known) == Some(&self.id)) {
-                return Amended::Kept(Added::Rejected);
-            }
-            if devices.len() >= most {
-                return Amended::Kept(Added::TooMany);
-            }
-            devices.push(json!(self));
-            Amended::Changed { value: Added::Stored, ends: false }
-        });
-        Ok(added.await?.unwrap_or(Added::Rejected))
+        let most = if most == 0 { usize::MAX } else { most };
+        let list = DeviceList { member: BOUND_DEVICES, unique_field: "id", most };
+
+        list.add(app, writer, key, &json!(self)).await
     }
 
     /// Notes that the app has signed something. Returns whether the user still has it.

@@ -4,7 +4,10 @@
 
 use crate::{
     journey::nodes::recovery::RecoveryCodes,
-    profile::{Amended, WEBAUTHN_DEVICES, amend, amend_as, device_id},
+    profile::{
+        Amended, WEBAUTHN_DEVICES, amend, device_id,
+        device_list::{Added, DeviceList},
+    },
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
@@ -17,9 +20,6 @@ use quorate_raft::{DocumentKey, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
-
-/// Largest number of devices of a user.
-const MAX_DEVICES: usize = 50;
 
 /// Name of a device that the user has not named.
 const UNNAMED: &str = "New Security Key";
@@ -42,17 +42,6 @@ pub struct Device {
     created_date: u64,
     last_access_date: u64,
     recovery: RecoveryCodes,
-}
-
-/// Result of storing a device.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Added {
-    /// It is stored.
-    Stored,
-    /// The user has too many.
-    TooMany,
-    /// The user does not exist, or somebody has this credential already.
-    Rejected,
 }
 
 /// Result of comparing a counter.
@@ -102,19 +91,9 @@ impl Device {
         key: &DocumentKey,
         most: usize,
     ) -> Result<Added, WriteError> {
-        let added = amend_as(app, writer, key, Purpose::SignIn, |body| {
-            let devices = body.entry(WEBAUTHN_DEVICES).or_insert_with(|| json!([]));
-            let Value::Array(devices) = devices else { return Amended::Kept(Added::Rejected) };
-            if devices.iter().any(|known| known.get("credentialId") == Some(&json!(self.credential_id))) {
-                return Amended::Kept(Added::Rejected);
-            }
-            if devices.len() >= most.min(MAX_DEVICES) {
-                return Amended::Kept(Added::TooMany);
-            }
-            devices.push(json!(self));
-            Amended::Changed { value: Added::Stored, ends: false }
-        });
-        Ok(added.await?.unwrap_or(Added::Rejected))
+        let list = DeviceList { member: WEBAUTHN_DEVICES, unique_field: "credentialId", most };
+
+        list.add(app, writer, key, &json!(self)).await
     }
 
     /// Notes a signature with this counter. Returns `None` if the user has the device no more.

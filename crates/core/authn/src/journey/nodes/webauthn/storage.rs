@@ -1,14 +1,14 @@
 //! `WebAuthnDeviceStorageNode`: stores a device that an earlier node has registered, for example before the user existed.
 
-use super::{
-    device::{Added, Device},
-    report,
-};
-use crate::journey::{
-    node::{Node, NodeContext, Step},
-    node_error::NodeError,
-    nodes::recovery,
-    state::Inputs,
+use super::{device::Device, report};
+use crate::{
+    journey::{
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
+        nodes::recovery,
+        state::Inputs,
+    },
+    profile::device_list::Added,
 };
 use serde::Deserialize;
 
