@@ -1,20 +1,18 @@
 //! Data of empty nodes. A node that starts from a copy generates no keys, which is most of the cost of a first start.
 
-use super::Cluster;
+use super::{Cluster, archive::Archive};
 use std::{
-    fs,
     path::Path,
-    process::Command,
     sync::{Arc, Mutex},
 };
 
-/// All images. They are kept in memory, so that no file outlives the tests. A node that uses one holds a reference.
+/// All images. A node that uses one holds a reference.
 static IMAGES: Mutex<Vec<Arc<Image>>> = Mutex::new(Vec::new());
 
 /// Data directory of a node after its first start. It contains the ports, so only one node at a time can use it.
 pub(super) struct Image {
     ports: [u16; 2],
-    archive: Vec<u8>,
+    archive: Archive,
 }
 
 impl Image {
@@ -29,22 +27,9 @@ impl Image {
         let node = &mut cluster.nodes[0];
         node.stop();
 
-        let packed =
-            Command::new("tar").args(["-cf", "-", "."]).current_dir(&node.data_dir).output().expect("tar runs");
-        assert!(packed.status.success(), "{}", String::from_utf8_lossy(&packed.stderr));
-
-        let image = Arc::new(Self { ports: [node.http.port(), node.peer], archive: packed.stdout });
+        let image = Arc::new(Self { ports: [node.http.port(), node.peer], archive: Archive::of(&node.data_dir) });
         IMAGES.lock().expect("the images").push(image.clone());
         image
-    }
-
-    fn unpack(&self, data_dir: &Path) {
-        let file = data_dir.with_extension("tar");
-        fs::write(&file, &self.archive).expect("written");
-        fs::create_dir(data_dir).expect("created");
-
-        let unpacked = Command::new("tar").arg("-xf").arg(file).current_dir(data_dir).status();
-        assert!(unpacked.expect("tar runs").success());
     }
 }
 
@@ -62,7 +47,7 @@ impl Cluster {
         };
 
         let mut cluster = Self::on_ports(&image.ports, None);
-        image.unpack(&cluster.nodes[0].data_dir);
+        image.archive.unpack(&cluster.nodes[0].data_dir);
         cluster.nodes[0].image = Some(image);
         cluster
     }

@@ -1,6 +1,7 @@
 //! Real nodes for black-box tests: child processes on loopback. They are killed by pid, and always cleaned up. Tests
 //! wait for conditions, never for a fixed time.
 
+pub mod archive;
 mod images;
 mod ports;
 pub mod raw;
@@ -138,6 +139,20 @@ impl Node {
         let log = File::options().create(true).append(true).open(&self.log).expect("a log file");
         let errors = log.try_clone().expect("a second handle");
         self.child = Some(command.stdout(log).stderr(errors).spawn().expect("the node starts"));
+    }
+
+    /// Repeats a readiness probe until it returns a value. Fails at once if the process has ended.
+    async fn wait_until_ready<T, F: Future<Output = Option<T>>>(&mut self, probe: impl Fn() -> F) -> T {
+        let start = Instant::now();
+        loop {
+            if let Some(response) = probe().await {
+                return response;
+            }
+
+            assert!(self.is_running(), "node {} died; {}", self.id, self.log_tail());
+            assert!(start.elapsed() < PATIENCE, "node {} does not get ready; {}", self.id, self.log_tail());
+            tokio::time::sleep(Duration::from_millis(40)).await;
+        }
     }
 
     pub fn pid(&self) -> u32 {
@@ -281,26 +296,14 @@ impl Cluster {
 
     /// Waits until node `n` reports that it is ready. Fails at once if the process has ended.
     pub async fn ready(&mut self, n: usize) -> Value {
-        let start = Instant::now();
-        loop {
-            if let Some(answer) = self.health(n).await
-                && answer["ready"] == true
-            {
-                return answer;
-            }
-            let node = &mut self.nodes[n];
-            assert!(node.is_running(), "node {} died; {}", node.id, node.log_tail());
-            assert!(start.elapsed() < PATIENCE, "node {} does not get ready; {}", node.id, node.log_tail());
-            tokio::time::sleep(Duration::from_millis(40)).await;
-        }
+        let outside = &self.outside;
+        let probe = move || async move { outside.health(n).await.filter(|health| health["ready"] == true) };
+
+        self.nodes[n].wait_until_ready(probe).await
     }
 
     pub fn outside(&self) -> Outside {
         self.outside.clone()
-    }
-
-    pub async fn health(&self, n: usize) -> Option<Value> {
-        self.client.get(self.url(n, "/json/health/ready")).send().await.ok()?.json().await.ok()
     }
 
     /// Returns the metrics of node `n`, as Prometheus gets them.
@@ -345,6 +348,10 @@ impl Cluster {
 }
 
 impl Outside {
+    pub async fn health(&self, n: usize) -> Option<Value> {
+        self.client.get(self.url(n, "/json/health/ready")).send().await.ok()?.json().await.ok()
+    }
+
     pub fn url(&self, n: usize, path: &str) -> String {
         format!("http://127.0.0.1:{}/am{path}", self.http[n])
     }

@@ -4,12 +4,11 @@ use super::{Cluster, Node, Outside, PATIENCE, http_client};
 use std::{
     net::SocketAddr,
     process::{Command, Stdio},
-    time::{Duration, Instant},
 };
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpSocket, TcpStream},
-    time::{sleep, timeout},
+    time::timeout,
 };
 
 pub const READY: &str = "GET /readyz HTTP/1.1\r\nHost: node\r\n\r\n";
@@ -54,20 +53,16 @@ impl Node {
         }
         node.spawn(&mut command);
 
-        let start = Instant::now();
         // These clients do not support TLS, so use the management port if there is one.
         let management = settings.iter().find(|(name, _)| *name == "MANAGEMENT");
         let clear = management.map_or(node.http, |(_, address)| address.parse().expect("an address"));
-        loop {
-            if let Ok(mut client) = Client::try_from("127.0.0.1", clear).await
-                && client.ask(READY).await.is_some_and(|answer| answer.status == 200)
-            {
-                return node;
-            }
-            assert!(node.is_running(), "the node died: {}", node.log_tail());
-            assert!(start.elapsed() < PATIENCE, "the node does not get ready: {}", node.log_tail());
-            sleep(Duration::from_millis(20)).await;
-        }
+        let probe = move || async move {
+            let mut client = Client::try_from("127.0.0.1", clear).await.ok()?;
+            client.ask(READY).await.filter(|answer| answer.status == 200)
+        };
+
+        node.wait_until_ready(probe).await;
+        node
     }
 
     pub async fn client(&self) -> Client {
