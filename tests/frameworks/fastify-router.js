@@ -1,6 +1,6 @@
 // @ts-check
 // Responds with the index of the route whose handler Fastify runs, and with the parameters that it gets. The header
-// X-Routes has the routes as JSON, and X-Version the major version. Both versions have their default options.
+// X-Routes has the routes as JSON, and X-Version the major version. The options are the defaults, and those in X-Options.
 // Usage: node fastify-router.js PORT
 import { createServer } from 'node:http';
 import fastify5 from 'fastify';
@@ -23,9 +23,9 @@ function handler(index) {
   };
 }
 
-/** @param {Route[]} routes @param {string} version */
-function application(routes, version) {
-  const app = /** @type {Application} */ (version === '4' ? fastify4() : fastify5());
+/** @param {Route[]} routes @param {string} version @param {{}} options */
+function application(routes, version, options) {
+  const app = /** @type {Application} */ (version === '4' ? fastify4(options) : fastify5(options));
 
   // Fastify rejects a second handler for a method and a path. A handler for GET is also one for HEAD.
   /** @type {Set<string>} */
@@ -50,9 +50,10 @@ const applications = new Map();
 createServer({ keepAliveTimeout: 600_000 }, async (request, response) => {
   const routes = String(request.headers['x-routes']);
   const version = String(request.headers['x-version']);
-  const key = `${version} ${routes}`;
+  const options = String(request.headers['x-options'] ?? '{}');
+  const key = `${version} ${options} ${routes}`;
 
-  const app = applications.get(key) ?? application(JSON.parse(routes), version);
+  const app = applications.get(key) ?? application(JSON.parse(routes), version, JSON.parse(options));
   applications.set(key, app);
 
   await app.ready();

@@ -170,9 +170,9 @@ impl Matcher {
         self.exact.find(path, Segment::matches)
     }
 
-    /// Like [`exact`](Self::exact), but a parameter may be empty.
+    /// Like [`lenient`](Self::lenient), but a parameter may be empty.
     pub(super) fn with_empty_parameters(&self, path: &str) -> RouteIndexes {
-        self.exact.find(path, Segment::matches_with_empty_parameters)
+        self.lenient.find(path, Segment::matches_with_empty_parameters)
     }
 
     /// Like [`exact`](Self::exact), but ignores letter case and a final slash in routes. `path` must be

@@ -13,6 +13,12 @@ pub(super) use segment::Segment;
 
 use std::hash::{Hash, Hasher};
 
+/// Default of Fastify's `maxParamLength`, in UTF-16 code units.
+const MAX_CERTAIN_LENGTH: usize = 100;
+
+/// Characters that `.` does not match in JavaScript's regular expressions, besides control characters.
+const LINE_SEPARATORS: [char; 2] = ['\u{2028}', '\u{2029}'];
+
 /// Parsed path of a route. Two patterns are equal if they differ only in the names of parameters.
 #[derive(Clone, Debug)]
 pub struct Pattern {
@@ -180,9 +186,10 @@ impl Pattern {
         pairs.all(|(index, (own, segment, is_open))| self.is_fixed_at(index) || own.matches(segment, is_open))
     }
 
-    /// Whether the first segment in which it differs from `other` is fixed text.
+    /// Whether the first segment in which it differs from `other`, by more than letter case, is fixed text.
     pub(super) fn is_fixed_before(&self, other: &Self) -> bool {
-        let difference = self.segments.iter().zip(&other.segments).position(|(own, other)| own != other);
+        let difference =
+            self.segments.iter().zip(&other.segments).position(|(own, other)| own.folded() != other.folded());
         difference.is_some_and(|index| self.is_fixed_at(index))
     }
 
@@ -195,6 +202,27 @@ impl Pattern {
     pub fn may_leave_parameter_empty(&self, path: &str) -> bool {
         self.has_uncertain_parameter
             && self.paired(path).any(|(own, segment, is_open)| own.may_leave_parameter_empty(segment, is_open))
+    }
+
+    /// Whether a router may skip it for a path that it matches, because the segment of a `{name}` is long or has a line
+    /// separator.
+    pub(super) fn may_reject_value(&self, path: &str) -> bool {
+        let is_unusual =
+            |text: &str| text.encode_utf16().count() > MAX_CERTAIN_LENGTH || text.contains(LINE_SEPARATORS);
+
+        is_unusual(path)
+            && self.paired(path).enumerate().any(|(index, (own, segment, _))| {
+                own.parameters() > 0 && self.multi_segment != Some(index) && is_unusual(segment)
+            })
+    }
+
+    /// Whether a router may skip it for a path that it matches, because a `{name}` contains the start of the text after
+    /// it. chi does not take `/v1.0.pdf` for `/{name}.pdf`.
+    pub(super) fn needs_backtracking(&self, path: &str) -> bool {
+        self.segments.iter().any(Segment::has_text_after_parameter)
+            && self.paired(path).enumerate().any(|(index, (own, segment, is_open))| {
+                self.multi_segment != Some(index) && !own.matches_without_backtracking(segment, is_open)
+            })
     }
 
     /// Returns each of its segments with the one of `path` that it meets, and whether `*` follows it.

@@ -18,7 +18,7 @@ mod tests;
 
 pub use path::{below_base, has_dot_segments, lenient_path};
 
-use super::{GatewaySettings, Matcher, Route, RouteIndexes};
+use super::{GatewaySettings, Matcher, Pattern, Requirement, Route, RouteIndexes};
 use path::RequestPath;
 use spelling::Spelling;
 use std::{borrow::Cow, iter, ptr};
@@ -211,6 +211,7 @@ impl<'a> Reached<'a> {
             self.add_up_to(Some(certain), method, &path.decoded, &lenient);
         }
         self.add_with_empty_parameters(Some(certain), method, &path.decoded);
+        self.add_fallbacks(certain, method, &path.decoded, is_skipped_for_value);
 
         // `/items/` matches `/items/*` and `/items/;x` matches `/items/{id}`, but a lenient server serves both as `/items`.
         let depth = || lenient_path.matches('/').count() - 1;
@@ -241,8 +242,31 @@ impl<'a> Reached<'a> {
         for text in spelling.texts() {
             self.add_up_to(certain, method, text, &matcher.lenient(&spelling::caseless(text)));
             self.add_with_empty_parameters(certain, method, text);
+            self.add_wildcards_below(certain, method, text);
+        }
+        if let Some(certain) = certain {
+            self.add_fallbacks(certain, method, &spelling.declared, is_skipped_for_value);
+
+            if let Some(raw) = spelling.go_raw_path() {
+                self.add_fallbacks(certain, method, raw, is_skipped_for_raw_path);
+            }
         }
         Ok(())
+    }
+
+    /// Adds the wildcards before the `certain` route that a router also takes for their parent, as Spring does.
+    fn add_wildcards_below(&mut self, certain: Option<usize>, method: &str, path: &str) {
+        let Some(certain) = certain else { return };
+        let routes = self.table.routes;
+
+        for index in self.table.matcher.lenient(&spelling::caseless(path)) {
+            let wildcard = &routes[index];
+            let is_rival = index < certain && wildcard.has_method(method) && wildcard.pattern.begins_below(path);
+
+            if is_rival && !routes[certain].pattern.is_exception_to(&wildcard.pattern) {
+                self.include([index]);
+            }
+        }
     }
 
     /// Returns the first route that a spelling matches except for encoded punctuation in its fixed segments.
@@ -260,13 +284,49 @@ impl<'a> Reached<'a> {
     /// `/v{number}/keys`, and `/users/` for `/users/{id}`, unless another route has fixed text there.
     fn add_with_empty_parameters(&mut self, certain: Option<usize>, method: &str, path: &str) {
         let routes = self.table.routes;
-        let mut matching = self.table.matcher.with_empty_parameters(path);
+        let mut matching = self.possible_matches(path);
 
         if let Some(certain) = certain {
             matching
                 .retain(|other| *other < certain && !routes[certain].pattern.is_fixed_before(&routes[*other].pattern));
         }
         self.add_up_to(certain, method, path, &matching);
+    }
+
+    /// Adds the routes that a router tries next if it skips the `first` one, as Fastify and chi do for some paths.
+    ///
+    /// Such paths are common, so this reading needs no route, and a denial of `/*` counts as none.
+    fn add_fallbacks(&mut self, first: usize, method: &str, path: &str, is_skipped: fn(&Pattern, &str) -> bool) {
+        let routes = self.table.routes;
+        let skipped = &routes[first].pattern;
+        if !is_skipped(skipped, path) {
+            return;
+        }
+
+        let mut accepting = self.table.matcher.exact(path);
+        accepting.retain(|index| !is_skipped(&routes[*index].pattern, path));
+        let certain = self.first_certain(method, &accepting, iter::once(path));
+
+        let denies_rest = |route: &Route| route.requirement == Requirement::Deny && &*route.path == "/*";
+        let mut matching = self.possible_matches(path);
+        matching.retain(|index| routes[*index].pattern != *skipped && !denies_rest(&routes[*index]));
+
+        self.add_up_to(certain, method, path, &matching);
+    }
+
+    /// Returns the routes that match a path if parameters can be empty, in any letter case and with or without a final slash.
+    fn possible_matches(&self, path: &str) -> RouteIndexes {
+        let matcher = self.table.matcher;
+        let mut caseless = spelling::caseless(path);
+        let mut matching = matcher.with_empty_parameters(&caseless);
+
+        // An empty parameter can also follow the final slash.
+        if path.ends_with('/') {
+            caseless.push('/');
+            matching.extend(matcher.with_empty_parameters(&caseless));
+            matching.sort_unstable();
+        }
+        matching
     }
 
     /// Returns the first of the `exact` matches that every router also takes for a match of the path with these texts.
@@ -309,4 +369,14 @@ impl<'a> Reached<'a> {
             }
         }
     }
+}
+
+/// Whether some router skips a pattern that matches a path, because of the value of a parameter.
+fn is_skipped_for_value(pattern: &Pattern, path: &str) -> bool {
+    pattern.may_reject_value(path) || pattern.needs_backtracking(path)
+}
+
+/// Whether chi skips a pattern for a path that it does not decode.
+fn is_skipped_for_raw_path(pattern: &Pattern, raw: &str) -> bool {
+    !pattern.matches(raw) || pattern.needs_backtracking(raw)
 }

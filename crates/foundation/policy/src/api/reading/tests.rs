@@ -1,5 +1,4 @@
 use super::*;
-use crate::api::Requirement;
 use proptest::prelude::*;
 use quorate_base::text::percent;
 
@@ -208,6 +207,112 @@ fn a_parameter_may_be_empty_unless_a_route_has_fixed_text_there() {
 }
 
 #[test]
+fn a_parameter_may_be_empty_in_any_letter_case_and_with_a_final_slash() {
+    let table = Table::of(&["/v{n}/keys", "/users/{id}", "/*"]);
+
+    for path in ["/V/keys", "/v/keys/", "/%56/Keys/", "/V/keys/;x"] {
+        assert_eq!(table.indexes(path), Ok(vec![2, 0]), "{path}");
+    }
+    assert_eq!(table.indexes("/Users/"), Ok(vec![2, 1]));
+    assert_eq!(table.indexes("/users"), Ok(vec![2]));
+    assert_eq!(Table::of(&["/a/v{n}", "/A/*"]).indexes("/A/v"), Ok(vec![1, 0]));
+}
+
+#[test]
+fn a_value_with_a_line_separator_also_reaches_later_routes() {
+    let table = Table::of(&["/docs/{n}.html", "/docs/{id}"]);
+
+    assert_eq!(table.indexes("/docs/7%E2%80%A8.html"), Ok(vec![0, 1]));
+    assert_eq!(table.indexes("/docs/%e2%80%a97.html"), Ok(vec![0, 1]));
+    assert_eq!(table.indexes("/docs/7%E2%80%A6.html"), Ok(vec![0]));
+}
+
+#[test]
+fn a_long_value_also_reaches_the_next_route_that_accepts_it() {
+    let table = Table::of(&["/files/{id}/thumb", "/files/*", "/*"]);
+
+    for (character, most) in [("a", 100), ("%C3%A4", 100), ("%F0%9F%98%80", 50)] {
+        let path = |count: usize| format!("/files/{}/thumb", character.repeat(count));
+
+        assert_eq!(table.indexes(&path(most)), Ok(vec![0]), "{character}");
+        assert_eq!(table.indexes(&path(most + 1)), Ok(vec![0, 1]), "{character}");
+    }
+
+    let path = format!("/v/{}", "a".repeat(101));
+    assert_eq!(Table::of(&["/v{n}/*", "/v/{id}"]).indexes(&path), Ok(vec![1, 0]));
+}
+
+#[test]
+fn a_long_value_needs_no_other_route() {
+    let path = format!("/reset/{}", "a".repeat(500));
+    let before_denial = |denied: &str| {
+        let mut table = Table::of(&["/reset/{token}", denied]);
+        table.routes[1].requirement = Requirement::Deny;
+        table.indexes(&path)
+    };
+
+    for denied in ["/other", "/reset/{token}", "/*"] {
+        assert_eq!(before_denial(denied), Ok(vec![0]), "{denied}");
+    }
+    assert_eq!(before_denial("/reset/*"), Ok(vec![0, 1]));
+    assert_eq!(Table::of(&["/reset/{+token}", "/*"]).indexes(&path), Ok(vec![0]));
+}
+
+/// Asserts that a path also reaches the next route that matches, but needs none.
+fn assert_skipped(route: &str, path: &str) {
+    let mut before_denial = Table::of(&[route, "/*"]);
+    before_denial.routes[1].requirement = Requirement::Deny;
+
+    assert_eq!(Table::of(&[route, "/{a}/{b}", "/*"]).indexes(path), Ok(vec![0, 1]), "{path}");
+    assert_eq!(Table::of(&[route]).indexes(path), Ok(vec![0]), "{path}");
+    assert_eq!(before_denial.indexes(path), Ok(vec![0]), "{path}");
+}
+
+#[test]
+fn a_value_with_the_start_of_the_next_text_also_reaches_later_routes() {
+    assert_skipped("/{a}/{b}.pdf", "/x.y/v1.0.pdf");
+    assert_skipped("/{a}/{b}.pdf", "/x/a.pdf.pdf");
+    assert_skipped("/{a}:undo/*", "/urn:7:undo/x");
+    assert_skipped("/{a}/{b}-{c}.pdf", "/x/1-2.3.pdf");
+    assert_skipped("/{a}/{b}ä", "/x/%C3%B6%C3%A4");
+    assert_skipped("/{a}/{b}d", "/x/%c3%9dd");
+
+    for (route, path) in [
+        ("/{a}/{b}.pdf", "/x.y/7.pdf"),
+        ("/{name}.{type}", "/a.tar.gz"),
+        ("/{a}-{b}.pdf", "/1.2-3-4.pdf"),
+        ("/{+path}.pdf", "/a/v1.0.pdf"),
+    ] {
+        assert_eq!(Table::of(&[route, "/*"]).indexes(path), Ok(vec![0]), "{path}");
+    }
+}
+
+#[test]
+fn escaped_fixed_text_also_reaches_later_routes_unless_go_would_encode_the_path_alike() {
+    assert_skipped("/a b/{a}", "/a%20b/%41");
+    assert_skipped("/a b/{a}", "/a%20b/x%3By");
+    assert_skipped("/a b/{a}", "/a%20b/(7)");
+    assert_skipped("/grün/{a}", "/gr%c3%bcn/7");
+
+    let table = Table::of(&["/a b/{a}", "/{a}/{b}", "/{a}"]);
+    assert!(table.indexes("/a%20b/%3B").unwrap().contains(&1));
+    for path in ["/a%20b/7", "/a%20b/%C3%A4%20%287%29", "/a%20b/ada@example.com"] {
+        assert_eq!(table.indexes(path), Ok(vec![0]), "{path}");
+    }
+    assert_eq!(Table::of(&["/a/{b}", "/*"]).indexes("/a/%c3%a4%40"), Ok(vec![0]));
+}
+
+#[test]
+fn an_encoded_slash_may_leave_a_parameter_empty() {
+    let table = Table::of(&["/{a}", "/{a}/{b}", "/{a}/{b}/keys", "/*"]).with_encoded_slashes();
+
+    assert!(table.indexes("/%2F7").unwrap().contains(&1));
+    assert!(table.indexes("/7%2F/keys").unwrap().contains(&2));
+    assert_eq!(Table::of(&["/{a}", "/{a}/{b}"]).with_encoded_slashes().indexes("/%2F7"), Ok(vec![0, 1]));
+    assert_eq!(Table::of(&["/{a}"]).with_encoded_slashes().indexes("/%2F7"), Ok(vec![0]));
+}
+
+#[test]
 fn punctuation_may_be_encoded_in_a_fixed_segment() {
     for (route, path) in [
         ("/items:batch", "/items%3Abatch"),
@@ -263,4 +368,11 @@ proptest! {
             None => prop_assert!(value.contains([' ', '.', ';', '%', '?', '#', '/']), "{}", value),
         }
     }
+}
+
+#[test]
+fn a_wildcard_counts_for_its_parent_in_every_spelling() {
+    let table = Table::of(&["/{a}.{b}/{c}/{d}/*", "/{a}.{b}/{c}/*", "/*"]);
+
+    assert!(table.indexes("/%3B.x./%2541/.x").unwrap().contains(&0));
 }
