@@ -2,6 +2,7 @@
 
 mod deletions;
 mod explain;
+mod mappers;
 mod policy_sets;
 
 use crate::support::{

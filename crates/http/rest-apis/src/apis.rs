@@ -7,6 +7,7 @@
 //! | each route can decide; the last one is not removed           | `validation`                        |
 //! | conditions name what exists, and what users cannot choose    | `conditions`                        |
 //! | a file grants nothing new under a reused name                | `names`                             |
+//! | a removal grants nothing through a client's mappers          | `mappers`                           |
 //! | a resource indicator belongs to one API of the realm         | `reservations`                      |
 //! | the policy set is created or adopted, and removed            | `authorization::api_sets`           |
 //! | which APIs may share a host                                  | `hosts`                             |
@@ -25,6 +26,7 @@ mod conditions;
 mod explain;
 mod hosts;
 mod inspection;
+mod mappers;
 mod names;
 mod proposal;
 mod reach;
@@ -171,7 +173,7 @@ pub(crate) fn check_may_add(call: &Call<'_>, former: &Current, rule: &AccessRule
     let prepared = prepare_with_rule(call, former, rule, Cause::Approval)?;
 
     // Owners apply the file, so the holds count even if an administrator approves.
-    let mut holds = Holds::of(OF_APIS, &removals::without_obsolete(call, &former.entry));
+    let mut holds = Holds::of(OF_APIS, &removals::without_obsolete(call, &former.entry), call.app.format_level());
     let change = ApiChange::between(call, &former.api, &prepared.api, Cause::Approval);
     holds.removals().check(&change).map_err(|restored| Error::new(403, restored.to_string()))
 }
@@ -247,6 +249,10 @@ fn prepare(
 
     if former.is_some() {
         removals::ineffective::warn_of(call, &api, &new_removals(&stored, &body))?;
+    }
+
+    if let Some(former) = former_api {
+        mappers::check_removal(call, former, Some(&api))?;
     }
 
     validation::check_scopes(call, &api, former_api)?;
@@ -399,6 +405,7 @@ impl Resource for Apis {
             manager.check_owner(id, &former.entry)?;
             let stored = removals::without_obsolete(call, &former.entry);
             manager.check_deletion(&stored)?;
+            mappers::check_removal(call, &former.api, None)?;
 
             let mut writes = vec![delete(key(call.realm, id), unchanged(when, id, former.revision)?)];
             writes.extend(reservations::release(call.realm, Some(&former.api), None));

@@ -38,6 +38,12 @@ async fn a_scope_of_an_absent_api_is_left_out_in_every_grant() {
 async fn no_step_of_retiring_an_api_stops_a_login_or_its_refresh() {
     let realm = setup().await;
     let resources = [("resource", STOCK), ("resource", "https://ads.example.com")];
+    let requests: [(&str, &[(&str, &str)]); 4] = [
+        (BOTH, &[]),
+        ("read show", &resources),
+        ("show api://stock/read", &[("audience", "ads")]),
+        ("show api://stock/read", &resources[1..]),
+    ];
 
     for scopes in [Some(["show"]), Some(["other"]), None] {
         match scopes {
@@ -46,7 +52,7 @@ async fn no_step_of_retiring_an_api_stops_a_login_or_its_refresh() {
         }
 
         for grant in [GrantType::AuthorizationCode, GrantType::Device, GrantType::Backchannel] {
-            for (scope, more) in [(BOTH, &[][..]), ("read show", &resources)] {
+            for (scope, more) in requests {
                 let tokens = realm.tokens_with(grant, "ada", scope, more).await;
                 assert_eq!(without_openid(&tokens), "read", "{scopes:?} {grant:?} {scope}");
 

@@ -96,7 +96,7 @@ impl<'r> Targets<'r> {
 
         // An authorization may be for several APIs. A token is for one.
         let is_authorization = matches!(purpose, Purpose::Authorization | Purpose::Backchannel);
-        if !(is_authorization && self.name_api()) {
+        if !is_authorization {
             self.reject_others()?;
         }
 

@@ -7,7 +7,11 @@
 //! | 8707 §2.2 | a token request names a part of them                         | [`of_token`]   |
 //! | 8693 §2.1 | an exchange also names them by `audience`                    | [`Parameter`]  |
 
-use crate::{apis::target::Targets, request::Request, tokens::admission::TokenRequest};
+use crate::{
+    apis::target::{Targets, apis_in},
+    request::Request,
+    tokens::admission::TokenRequest,
+};
 use quorate_policy::api::audience_key;
 use quorate_tokens::{
     error::{Code, Error, Result},
@@ -52,7 +56,7 @@ pub fn named(
     settings: &TokenSettings,
     by: &[Parameter],
 ) -> Result<Vec<Arc<str>>> {
-    // `Targets::scope` has rejected the other audiences of such a request, or left them out.
+    // `Targets::scope` has rejected the other audiences of such a request.
     if Targets::of(request).name_api() {
         return Ok(of_apis(request));
     }
@@ -65,6 +69,23 @@ pub fn named(
         }
     }
     Ok(named)
+}
+
+/// Returns the resources of an authorization request with this validated `scope`. Beside a declared API, other resources
+/// are left out, because they may be those of a deleted one.
+///
+/// # Errors
+/// As [`named`].
+pub fn of_authorization(
+    request: &Request<'_>,
+    client: &Client,
+    settings: &TokenSettings,
+    scope: &[Arc<str>],
+) -> Result<Vec<Arc<str>>> {
+    if apis_in(request.app, &request.realm, scope).is_empty() {
+        return named(request, client, settings, &[Parameter::Resource]);
+    }
+    Ok(of_apis(request))
 }
 
 /// Returns the values of `resource` that name declared APIs, as those spell them. An API compares `aud` as text, and

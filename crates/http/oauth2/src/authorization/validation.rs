@@ -1,15 +1,8 @@
 //! Validation of the parameters of an authorization request that do not depend on the user.
 
 use super::{
-    authorization_details,
-    authorize_request::AuthorizeRequest,
-    failure::Failure,
-    fapi, pkce,
-    prompt::Prompt,
-    reference::Reference,
-    requirements::Requirements,
-    resources::{self, Parameter},
-    response_type::ResponseTypes,
+    authorization_details, authorize_request::AuthorizeRequest, failure::Failure, fapi, pkce, prompt::Prompt,
+    reference::Reference, requirements::Requirements, resources, response_type::ResponseTypes,
 };
 use crate::{administration::user_grants, apis::consent, oidc::signer::Signer, scope, scripts::scope::Purpose};
 use quorate_raft::Challenge;
@@ -100,7 +93,7 @@ pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Resu
     };
     claims.limit(|scope| asked.client.scope(scope).is_some());
     let details = authorization_details::requested(params, &asked.provider, &asked.client)?;
-    let audience = resources::named(asked.request, &asked.client, &asked.settings, &[Parameter::Resource])?;
+    let audience = resources::of_authorization(asked.request, &asked.client, &asked.settings, &scope)?;
     let signer = match openid && (types.code || types.id_token) {
         true => {
             Some(Signer::of_id_tokens(asked.request.app, &asked.request.realm, &asked.provider, &asked.client).await?)

@@ -25,11 +25,7 @@ pub mod stored;
 pub mod worker;
 
 use crate::{
-    authorization::{
-        authorization_details,
-        requirements::Requirements,
-        resources::{self, Parameter},
-    },
+    authorization::{authorization_details, requirements::Requirements, resources},
     client_auth::{authenticate, authenticated::AuthenticatedClient},
     oidc::signer::Signer,
     params::Params,
@@ -117,9 +113,9 @@ async fn contents(request: &Request<'_>, provider: &Provider, asker: &Authentica
         user_generation: account_state
             .filter(|account_state| account_state.active)
             .map(|account_state| account_state.generation),
-        scope,
         details: authorization_details::requested(params, provider, client)?,
-        audience: resources::named(request, client, &settings, &[Parameter::Resource])?,
+        audience: resources::of_authorization(request, client, &settings, &scope)?,
+        scope,
         message: binding_message(params)?,
         max_age,
         adds_second_factor,

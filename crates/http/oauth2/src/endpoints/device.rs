@@ -14,7 +14,7 @@ use crate::{
         device_request::{DeviceParameters, hint},
         pkce,
         requirements::Requirements,
-        resources::{self, Parameter},
+        resources,
     },
     client_auth::authenticate,
     request::{Endpoint, Request},
@@ -65,6 +65,8 @@ struct DeviceAuthorizationResponse<'a> {
 pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let (app, realm, params) = (request.app, &request.realm, request.params);
     let client = authenticate(app, realm, request.http, params, request.reads).await?;
+    admission::check_closure(request, &client, GrantType::Device)?;
+
     let provider = Provider::of(app, realm);
     admission::check_grant_type(&provider, &client.client, GrantType::Device, None)?;
     if app.format_level() < FormatLevel::L2 {
@@ -84,7 +86,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let (profile, settings) = ((client.id.as_str(), &*client.client), provider.settings(&client.client));
     let scope = scope::requested(request, profile, &settings, Purpose::Authorization).await?;
     let wishes = DeviceParameters {
-        resources: resources::named(request, &client.client, &settings, &[Parameter::Resource])?,
+        resources: resources::of_authorization(request, &client.client, &settings, &scope)?,
         requirements: Requirements::resolve(request, &client.client, &provider, &scope)?,
         scope,
         nonce: nonce.map(str::to_owned),
