@@ -14,8 +14,8 @@ import (
 	"quorate.example/quorate/internal/tokens"
 )
 
-// A missing scope may have been granted since the token was issued. This limits the renewals if it has not.
-const minAgeForNewScopes = 5 * time.Second
+// After a denial, a new token may be accepted. This limits the renewals if it is not.
+const minAgeForRenewal = 5 * time.Second
 
 // Matches each parameter as a whole, so that none is found within the quoted value of another.
 var challengeParameter = regexp.MustCompile(`([^\s,="]+)\s*=\s*("(?:[^"\\]|\\.)*"|[^\s,"]*)`)
@@ -90,8 +90,9 @@ func (a API) HandleChallenge(ctx context.Context, token string, status int, chal
 		return true
 	}
 
-	if status == http.StatusForbidden && hasError(challenges, "insufficient_scope") {
-		a.discard(ctx, token, minAgeForNewScopes)
+	lacksScope := status == http.StatusForbidden && hasError(challenges, "insufficient_scope")
+	if lacksScope || status == http.StatusUnauthorized {
+		a.discard(ctx, token, minAgeForRenewal)
 	}
 	return false
 }

@@ -36,6 +36,7 @@ type Config struct {
 
 // Protect returns middleware that runs a handler only after a node has permitted the request. Otherwise, the caller
 // gets the node's 401 or 403, or 503 if no node decides. Wrap the whole router, and rewrite no path or method.
+// A CORS preflight reaches no handler, so put CORS middleware outside.
 //
 // WebSockets, server-sent events and NDJSON responses are checked again while they are open. After a denial, the
 // request's context is cancelled, and reads and writes fail.
@@ -75,6 +76,8 @@ func (p protected) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	permitted := r.WithContext(check.WithIdentity(response.ctx, permit.Identity))
 	permitted.Header = permit.Header
+	defer check.RemoveUploads(permitted, r)
+
 	p.next.ServeHTTP(response, permitted)
 
 	// The client must not take an ended stream for a complete response.

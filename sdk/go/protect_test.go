@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -111,6 +112,26 @@ func TestHandlerGetsBrowserTokenAndUpgradesOnlyToWebSocket(t *testing.T) {
 		expect(t, received.Header.Get("Upgrade"), kept)
 		expect(t, quorate.TokenFrom(received.Context()), "sent")
 	}
+}
+
+func TestUploadsAreRemoved(t *testing.T) {
+	directory := t.TempDir()
+	t.Setenv("TMPDIR", directory)
+
+	files := func() int { return len(quorate.Must(os.ReadDir(directory))) }
+	filesInHandler := 0
+	handler := protect(configFor(t, permit), func(_ http.ResponseWriter, r *http.Request) {
+		expect(t, r.ParseMultipartForm(1), nil)
+		filesInHandler = files()
+	})
+
+	const body = "--b\r\nContent-Disposition: form-data; name=f; filename=f\r\n\r\ncontent\r\n--b--\r\n"
+	request := httptest.NewRequest("POST", "/", strings.NewReader(body))
+	request.Header.Set("Content-Type", "multipart/form-data; boundary=b")
+	handler.ServeHTTP(httptest.NewRecorder(), request)
+
+	expect(t, filesInHandler, 1)
+	expect(t, files(), 0)
 }
 
 func TestMetadataComesFromTheNode(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 // ErrStreamEnded is the [context.Cause] of a stream that has failed a repeated check.
 var ErrStreamEnded = errors.New("quorate: the stream is no longer permitted")
 
-var streamType = regexp.MustCompile(`(?i)^\s*(text/event-stream|application/x-ndjson)\s*(;|$)`)
+var streamType = regexp.MustCompile(`(?i)^[^;]*(event-stream|ndjson|jsonl|json-seq|stream\+|mixed|grpc|connect\+)`)
 
 // watchedResponse notices when a response becomes a stream, and ends it when its access is withdrawn.
 type watchedResponse struct {

@@ -43,6 +43,11 @@ export interface ProtectOptions {
   recheckMs?: number;
   /** Whether handlers get `Forwarded`, `X-Forwarded-*` and `X-Real-IP` regardless of Express's `trust proxy`. */
   keepProxyHeaders?: boolean;
+  /**
+   * Gets a permitted CORS preflight in place of the application, such as `cors()`. `next` responds with 204.
+   * By default, `protectServer` responds with 204, and `protect` runs the application but drops its body.
+   */
+  onPreflight?: (request: IncomingMessage, response: ServerResponse, next: () => void) => unknown;
   /** Reports a failed node. By default `console.warn`. */
   warn?: (message: string) => void;
 }

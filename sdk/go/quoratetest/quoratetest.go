@@ -29,7 +29,10 @@ func Protect(caller *quorate.Caller) func(http.Handler) http.Handler {
 		}
 
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			next.ServeHTTP(w, r.WithContext(WithCaller(r.Context(), *caller)))
+			permitted := r.WithContext(WithCaller(r.Context(), *caller))
+			defer check.RemoveUploads(permitted, r)
+
+			next.ServeHTTP(w, permitted)
 		})
 	}
 }

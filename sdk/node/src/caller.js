@@ -25,4 +25,17 @@ function callerOf(identity, token) {
   return Object.freeze(caller);
 }
 
-module.exports = { callerOf };
+/**
+ * The handler of a stream still relies on the first caller, also where the route needs none.
+ * @param {Caller | null} first
+ * @param {Caller | null} current
+ */
+function keepsAccess(first, current) {
+  if (!first) return true;
+  if (current?.subject !== first.subject) return false;
+
+  const keepsScopes = first.scopes.every((scope) => current.scopes.includes(scope));
+  return keepsScopes && first.groups.every((group) => current.groups.includes(group));
+}
+
+module.exports = { callerOf, keepsAccess };

@@ -1,5 +1,5 @@
 // The check, independent of any framework. docs/reference/check.md specifies it.
-const { callerOf } = require('./caller.js');
+const { callerOf, keepsAccess } = require('./caller.js');
 const { CHECKED, IDENTITY, METHOD_OVERRIDES, RELAYED, SUBPROTOCOLS, pick } = require('./headers.js');
 const { Pool } = require('./pool.js');
 const { apiName, baseUrl, probePaths, recheckInterval } = require('./settings.js');
@@ -64,8 +64,9 @@ class Check {
     if (reply?.status !== 200) return relay(reply);
 
     const identity = pick(reply.headers, IDENTITY);
-    const token = headers.authorization?.replace(/^\S+\s+/, '') ?? offeredToken(headers[SUBPROTOCOLS]);
-    return { caller: callerOf(identity, token), identity, recheck: this.#recheck(headers) };
+    const token = headers.authorization?.replace(/^\S+\s+/, '') || offeredToken(headers[SUBPROTOCOLS]);
+    const caller = callerOf(identity, token);
+    return { caller, identity, recheck: this.#recheck(headers, caller) };
   }
 
   /** @param {Record<string, string>} headers */
@@ -75,9 +76,10 @@ class Check {
 
   /**
    * @param {Record<string, string>} headers
+   * @param {Caller | null} caller
    * @returns {Recheck | undefined}
    */
-  #recheck(headers) {
+  #recheck(headers, caller) {
     if (this.#recheckMs === 0) return undefined;
 
     const ask = async () => {
@@ -85,7 +87,9 @@ class Check {
       delete withoutProof.dpop;
 
       const reply = await this.#ask(withoutProof);
-      return reply?.status;
+      if (!reply) return undefined;
+
+      return reply.status === 200 && keepsAccess(caller, callerOf(pick(reply.headers, IDENTITY), ''));
     };
 
     const needsProof = /^dpop\s/i.test(headers.authorization ?? '');

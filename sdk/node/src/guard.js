@@ -1,6 +1,7 @@
 // Applies the check to a request or an upgrade of Node.js's HTTP server.
 const { STATUS_CODES } = process.getBuiltinModule('node:http');
 const { Check, errorReply } = require('./check.js');
+const { NO_CONTENT, dropBody, isPreflight } = require('./preflight.js');
 const { attachIdentity, originalRequest } = require('./request.js');
 const { onStream, watch } = require('./streams.js');
 
@@ -33,7 +34,8 @@ class Guard {
    */
   async admit(request, response) {
     const { socket } = request;
-    const { denial, recheck, isHandshake } = await this.#decide(request);
+    const { denial, recheck, isHandshake, isPermittedPreflight } = await this.#decide(request);
+    if (isPermittedPreflight) return this.#admitPreflight(request, response);
     if (denial) respond(request, response, denial);
     if (!recheck) return !denial;
 
@@ -73,6 +75,21 @@ class Guard {
     return !denial;
   }
 
+  /**
+   * @param {Request} request
+   * @param {ServerResponse} response
+   */
+  async #admitPreflight(request, response) {
+    const { onPreflight } = this.#options;
+    if (!onPreflight) {
+      dropBody(response);
+      return true;
+    }
+
+    await onPreflight(request, response, () => respond(request, response, NO_CONTENT));
+    return false;
+  }
+
   /** @param {Request} request */
   async #decide(request) {
     const { api, nodes, origin, keepProxyHeaders = false } = this.#options;
@@ -85,6 +102,10 @@ class Guard {
     if ('status' in outcome) return { denial: outcome };
 
     attachIdentity(request, outcome, keepProxyHeaders);
+
+    // The handler of a handshake would write to the socket.
+    if (isPreflight(original)) return original.isHandshake ? { denial: NO_CONTENT } : { isPermittedPreflight: true };
+
     if (outcome.caller) permitted.set(request, key);
 
     return { recheck: outcome.recheck, isHandshake: original.isHandshake };

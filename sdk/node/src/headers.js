@@ -64,4 +64,23 @@ function pick(headers, names) {
   return Object.fromEntries(present.map((name) => [name, String(headers[name])]));
 }
 
-module.exports = { METHOD_OVERRIDES, SUBPROTOCOLS, CHECKED, IDENTITY, RELAYED, mayReachHandler, pick };
+/**
+ * Reads the headers that `writeHead` got as an object, a list, or a list of pairs.
+ * @param {unknown} headers
+ */
+function givenHeaders(headers) {
+  /** @type {Map<string, string[]>} */
+  const values = new Map();
+  if (!headers || typeof headers !== 'object') return values;
+
+  const list = Array.isArray(headers) ? headers : Object.entries(headers);
+  const fields = Array.isArray(list[0]) ? list.flat() : list;
+
+  for (let index = 0; index < fields.length; index += 2) {
+    const name = fields[index].toLowerCase();
+    values.set(name, [values.get(name) ?? [], fields[index + 1]].flat());
+  }
+  return values;
+}
+
+module.exports = { METHOD_OVERRIDES, SUBPROTOCOLS, CHECKED, IDENTITY, RELAYED, mayReachHandler, pick, givenHeaders };

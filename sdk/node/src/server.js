@@ -15,7 +15,9 @@ function protectServer(server, options) {
     throw new TypeError('Pass an http.Server or https.Server, such as the result of app.listen().');
   }
 
-  intercept(server, new Guard(options));
+  const onPreflight = options.onPreflight || ((_request, _response, next) => next());
+
+  intercept(server, new Guard({ ...options, onPreflight }));
   return server;
 }
 

@@ -1,18 +1,20 @@
 // Ends an open stream when its access ends. sdk/conformance/README.md specifies this.
 const { setTimeout: sleep } = process.getBuiltinModule('node:timers/promises');
+const { givenHeaders } = require('./headers.js');
 
 /** @import { ServerResponse } from 'node:http' */
 
 /**
  * @typedef {object} Recheck
  * @property {number} intervalMs
- * @property {(() => Promise<number | undefined>) | null} ask
- *   Repeats the check, and returns the status of its decision. It is null for DPoP, whose proof is accepted once.
+ * @property {(() => Promise<boolean | undefined>) | null} ask
+ *   Repeats the check, and returns whether the stream may continue, or undefined without a decision.
+ *   It is null for DPoP, whose proof is accepted once.
  */
 
 const MAX_FAILED_CHECKS = 3;
 const MAX_DPOP_INTERVALS = 30;
-const STREAM_TYPE = /^(text\/event-stream|application\/x-ndjson)\s*(;|$)/i;
+const STREAM_TYPE = /^[^;]*(event-stream|ndjson|jsonl|json-seq|stream\+|mixed|grpc|connect\+)/i;
 
 /**
  * @param {{ destroy(): unknown }} stream
@@ -27,10 +29,10 @@ async function watch(stream, isOpen, { intervalMs, ask }) {
     await sleep(intervalMs, null, { ref: false });
     if (!isOpen()) return;
 
-    const status = await ask?.();
-    if (status && status !== 200) break;
+    const mayContinue = await ask?.();
+    if (mayContinue === false) break;
 
-    undecided = status ? 0 : undecided + 1;
+    undecided = mayContinue ? 0 : undecided + 1;
   }
 
   if (isOpen()) stream.destroy();
@@ -46,22 +48,12 @@ function onStream(response, listener) {
 
   response.writeHead = (/** @type {unknown[]} */ ...parameters) => {
     const result = Reflect.apply(writeHead, response, parameters);
-    const type = response.getHeader('content-type') ?? contentType(parameters.at(-1));
+    // `getHeader` can lack the headers that `writeHead` got.
+    const type = response.getHeader('content-type') ?? givenHeaders(parameters.at(-1)).get('content-type');
 
     if (STREAM_TYPE.test(String(type))) listener();
     return result;
   };
-}
-
-/**
- * `getHeader` can lack the headers that `writeHead` got as an object, a list, or a list of pairs.
- * @param {unknown} headers
- */
-function contentType(headers) {
-  const list = Array.isArray(headers) ? headers : Object.entries(headers ?? {});
-  const fields = Array.isArray(list[0]) ? list.flat() : list;
-
-  return fields.find((_, index) => index % 2 === 1 && /^content-type$/i.test(fields[index - 1]));
 }
 
 module.exports = { watch, onStream };

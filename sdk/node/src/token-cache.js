@@ -50,7 +50,7 @@ class CachedToken {
   }
 
   /**
-   * A scope may have been granted since this token was issued. If not, the issuer must not get a request for each call.
+   * A new token may be accepted. If not, the issuer must not get a request for each call.
    * @param {string} insufficient
    */
   discardIfOutdated(insufficient) {

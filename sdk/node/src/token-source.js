@@ -51,7 +51,7 @@ function apiClient(cache, base, grant) {
 
     const response = await fetch(target, { ...init, headers, redirect: 'manual' });
     if (rejectsToken(response)) entry.discard(token);
-    if (hasChallenge(response, 403, 'insufficient_scope')) entry.discardIfOutdated(token);
+    if (response.status === 401 || hasChallenge(response, 403, 'insufficient_scope')) entry.discardIfOutdated(token);
     return response;
   }
 

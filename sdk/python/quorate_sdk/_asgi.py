@@ -12,6 +12,7 @@ from ._check import PATH_PUNCTUATION, Check, OriginalRequest
 from ._connections import AsyncConnections, Reply
 from ._headers import decoded, encoded, for_handler
 from ._pool import Pool
+from ._preflight import NO_CONTENT, send_without_body
 from ._subprotocols import SUBPROTOCOLS, without_token
 
 # The ASGI extension with which an application responds to a handshake by HTTP, and the prefix of its messages.
@@ -32,6 +33,7 @@ class Protect:
         keep_proxy_headers: Whether the application gets `Forwarded`, `X-Forwarded-*` and `X-Real-IP`.
         probe_paths: Exact paths, such as `/livez`, at which GET and HEAD skip the check.
         recheck_ms: The time between the checks of an open stream. 0 turns them off.
+        pass_preflights: Whether a CORS preflight reaches the application, whose body is dropped. Otherwise it gets 204.
     """
 
     def __init__(
@@ -46,9 +48,11 @@ class Protect:
         keep_proxy_headers: bool = False,
         probe_paths: Sequence[str] = (),
         recheck_ms: int = 10_000,
+        pass_preflights: bool = True,
     ):
         self._app = app
         self._keep_proxy_headers = keep_proxy_headers
+        self._pass_preflights = pass_preflights
         self._check: Check | Exception
 
         try:
@@ -76,6 +80,10 @@ class Protect:
             await respond(scope, send, outcome)
             return
 
+        if request.is_preflight and not self._pass_preflights:
+            await respond(scope, send, NO_CONTENT)
+            return
+
         # Outer middleware reads this scope afterwards. The state is copied, because a server may share it
         # between requests.
         scope["headers"] = encoded(for_handler(request.headers, outcome.identity, self._keep_proxy_headers))
@@ -83,7 +91,9 @@ class Protect:
         if request.is_handshake:
             scope["subprotocols"] = without_token(scope.get("subprotocols", ()))
 
-        if outcome.recheck is None:
+        if request.is_preflight:
+            await self._app(scope, receive, send_without_body(send))
+        elif outcome.recheck is None:
             await self._app(scope, receive, send)
         else:
             await WatchedCall(outcome.recheck, scope, receive, send).run(self._app)

@@ -8,7 +8,8 @@ from typing import Self
 import httpx2
 
 from ._caller import Caller
-from ._token_cache import TokenCache
+from ._process import PerProcess
+from ._token_cache import CachedToken, TokenCache
 from ._token_endpoint import Grant, TokenError
 
 # Quoted values are matched whole, so that text inside them is not read as a parameter.
@@ -19,20 +20,25 @@ CHALLENGE_PARAMETER = re.compile(r'(?<![\w-])([\w-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*
 class BearerAuth(httpx2.Auth):
     """Sends a token, and retries once after the challenge `invalid_token`. `TokenSource.auth` creates it."""
 
-    cache: TokenCache
+    cache: PerProcess[TokenCache]
     url: httpx2.URL
     grant: Grant
+    repeatable_body: type = httpx2.ByteStream
+
+    @property
+    def _entry(self) -> CachedToken:
+        return self.cache.get().entry(self.grant)
 
     async def token(self) -> str:
         """Returns the current token, for another HTTP or gRPC client."""
-        return await self.cache.entry(self.grant).get()
+        return await self._entry.get()
 
     def sync_token(self) -> str:
-        return self.cache.entry(self.grant).get_blocking()
+        return self._entry.get_blocking()
 
     def discard(self, token: str) -> None:
         """Reports that the API has rejected this token, so that the next call gets a new one."""
-        self.cache.entry(self.grant).discard(token)
+        self._entry.discard(token)
 
     def on_behalf_of(self, caller: Caller | None) -> Self:
         """Returns the `auth` for a request that exchanges the caller's token."""
@@ -61,11 +67,12 @@ class BearerAuth(httpx2.Auth):
                 return
 
     def _attempts(self, request: httpx2.Request) -> range:
-        if request.url.origin != self.url.origin:
+        # A URL of httpx has no origin.
+        if httpx2.URL(str(request.url)).origin != self.url.origin:
             raise ValueError(f"This token is only for {self.url}. Use another client for that URL.")
 
         # The first request consumes a stream or a file.
-        return range(2 if isinstance(request.stream, httpx2.ByteStream) else 1)
+        return range(2 if isinstance(request.stream, self.repeatable_body) else 1)
 
     def _handle_challenge(self, request: httpx2.Request, response: httpx2.Response, token: str) -> bool:
         """Discards a token that cannot work, and returns whether to send the request again."""
@@ -73,8 +80,8 @@ class BearerAuth(httpx2.Auth):
         if response.request is not request:
             return False
 
-        if has_challenge(response, 403, "insufficient_scope"):
-            self.cache.entry(self.grant).discard_if_outdated(token)
+        if response.status_code == 401 or has_challenge(response, 403, "insufficient_scope"):
+            self._entry.discard_if_outdated(token)
 
         # Any other 401 can come from a handler that has run.
         if not has_challenge(response, 401, "invalid_token"):

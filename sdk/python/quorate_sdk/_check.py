@@ -40,6 +40,10 @@ class OriginalRequest:
         overrides_method = any(name in METHOD_OVERRIDES for name, _ in self.headers)
         return self.method in ("GET", "HEAD") and not self.is_handshake and not overrides_method
 
+    @property
+    def is_preflight(self) -> bool:
+        return self.method == "OPTIONS" and {"origin", "access-control-request-method"} <= dict(self.headers).keys()
+
 
 @dataclass(frozen=True)
 class Permit:
@@ -74,19 +78,20 @@ class Check:
 
         identity = pick(reply.headers, IDENTITY)
         token = headers.get("authorization", "").rpartition(" ")[2] or offered_token(headers.get(SUBPROTOCOLS, ""))
-        return Permit(caller_of(identity, token), identity, self._recheck(headers))
+        caller = caller_of(identity, token)
+        return Permit(caller, identity, self._recheck(headers, caller))
 
     async def _ask(self, headers: Mapping[str, str]) -> Reply | None:
         return await self._pool.ask(f"/apis/{self._api}/forward-auth", headers, self._is_decision)
 
-    def _recheck(self, headers: Mapping[str, str]) -> Recheck | None:
+    def _recheck(self, headers: Mapping[str, str], caller: Caller | None) -> Recheck | None:
         if not self._recheck_seconds:
             return None
         if headers.get("authorization", "").lower().startswith("dpop "):
-            return Recheck(self._recheck_seconds, None)
+            return Recheck(self._recheck_seconds, caller, None)
 
         without_proof = {name: value for name, value in headers.items() if name != "dpop"}
-        return Recheck(self._recheck_seconds, lambda: self._ask(without_proof))
+        return Recheck(self._recheck_seconds, caller, lambda: self._ask(without_proof))
 
     def _describe(self, request: OriginalRequest) -> dict[str, str]:
         scheme = self._origin.scheme if self._origin else request.scheme

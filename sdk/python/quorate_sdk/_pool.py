@@ -9,6 +9,7 @@ from time import monotonic
 import httpx2
 
 from ._connections import Connections, Reply
+from ._process import PerProcess
 from ._settings import base_url
 
 # Four attempts outlast an election and a lease together.
@@ -63,7 +64,8 @@ class Pool:
         if not isinstance(timeout_ms, int) or not 500 <= timeout_ms <= 30_000:
             raise ValueError("timeout_ms must be an integer from 500 to 30000.")
 
-        self._nodes = [Node(base_url("Each node", url), connections(ssl_context)) for url in nodes]
+        urls = [base_url("Each node", url) for url in nodes]
+        self._nodes = PerProcess(lambda: [Node(url, connections(ssl_context)) for url in urls])
         self._timeout_ms = timeout_ms
 
     async def ask(self, path: str, headers: Mapping[str, str], is_expected: Callable[[Reply], bool]) -> Reply | None:
@@ -92,7 +94,8 @@ class Pool:
 
     def _choose(self, tried: Sequence[Node]) -> Node:
         """A node that hangs has pending requests, so it gets few new ones even before the first timeout."""
-        return min(self._nodes, key=lambda node: (node.is_avoided, tried.count(node), node.pending, node.last_used))
+        nodes = self._nodes.get()
+        return min(nodes, key=lambda node: (node.is_avoided, tried.count(node), node.pending, node.last_used))
 
     async def _attempt(self, node: Node, path: str, headers: Mapping[str, str]) -> Reply | None:
         with_timeout = {**headers, "x-quorate-timeout-ms": str(self._timeout_ms)}

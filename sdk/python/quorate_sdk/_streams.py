@@ -1,13 +1,15 @@
 """Decides when an open stream has to end. sdk/conformance/README.md specifies this."""
 
+import re
 from collections.abc import Awaitable, Callable, Iterable
 
+from ._caller import Caller, caller_of
 from ._connections import Reply
 from ._headers import Header
 
 MAX_FAILED_CHECKS = 3
 MAX_DPOP_INTERVALS = 30
-STREAM_TYPES = ("text/event-stream", "application/x-ndjson")
+STREAM_TYPE = re.compile(r"event-stream|ndjson|jsonl|json-seq|stream\+|mixed|grpc|connect\+", re.IGNORECASE)
 
 
 class AccessEndedError(ConnectionAbortedError):
@@ -16,9 +18,12 @@ class AccessEndedError(ConnectionAbortedError):
 
 
 class Recheck:
-    def __init__(self, interval_seconds: float, ask: Callable[[], Awaitable[Reply | None]] | None):
+    def __init__(
+        self, interval_seconds: float, caller: Caller | None, ask: Callable[[], Awaitable[Reply | None]] | None
+    ):
         """`ask` repeats the check. It is None for DPoP, whose proof is accepted once."""
         self.interval_seconds = interval_seconds
+        self._caller = caller
         self._ask = ask
         self._limit = MAX_FAILED_CHECKS if ask else MAX_DPOP_INTERVALS
         self._undecided = 0
@@ -31,9 +36,19 @@ class Recheck:
             return self._undecided < self._limit
 
         self._undecided = 0
-        return reply.status == 200
+        return reply.status == 200 and keeps_access(self._caller, caller_of(reply.headers, ""))
+
+
+def keeps_access(first: Caller | None, current: Caller | None) -> bool:
+    """The handler still relies on the first caller, also where the route needs none."""
+    if first is None:
+        return True
+    if current is None or current.subject != first.subject:
+        return False
+
+    return set(first.scopes) <= set(current.scopes) and set(first.groups) <= set(current.groups)
 
 
 def is_stream(response_headers: Iterable[Header]) -> bool:
     types = (value.partition(";")[0] for name, value in response_headers if name.lower() == "content-type")
-    return any(media_type.strip().lower() in STREAM_TYPES for media_type in types)
+    return any(STREAM_TYPE.search(media_type) for media_type in types)

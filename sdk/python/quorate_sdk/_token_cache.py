@@ -4,7 +4,6 @@ Each request has its own thread, so the cache belongs to no event loop.
 """
 
 import asyncio
-import os
 from collections import OrderedDict
 from concurrent.futures import Future
 from threading import Lock, Thread
@@ -67,7 +66,7 @@ class CachedToken:
                 self._usable_until = 0
 
     def discard_if_outdated(self, insufficient: str) -> None:
-        """A scope may have been granted since. If not, the issuer must not get a request for each call."""
+        """A new token may be accepted. If not, the issuer must not get a request for each call."""
         if monotonic() >= self._requested_at + OUTDATED_AFTER_SECONDS:
             self.discard(insufficient)
 
@@ -117,20 +116,12 @@ def unwrap(result: str | TokenError) -> str:
 class TokenCache:
     def __init__(self, endpoint: TokenEndpoint):
         self._endpoint = endpoint
-        self._reset()
-
-    def _reset(self) -> None:
         self._lock = Lock()
         # The least recently used is the first.
         self._entries: OrderedDict[Grant, CachedToken] = OrderedDict()
-        self._process = os.getpid()
 
     def entry(self, grant: Grant) -> CachedToken:
         """An exchanged token ends with its subject token, so the key is that token, not its user."""
-        # A forked worker lacks the threads that would finish the pending renewals.
-        if self._process != os.getpid():
-            self._reset()
-
         with self._lock:
             entry = self._entries.pop(grant, None) or CachedToken(self._endpoint, grant)
             self._entries[grant] = entry

@@ -12,10 +12,11 @@ import httpx2
 
 from ._auth import BearerAuth
 from ._caller import Caller
+from ._process import PerProcess
 from ._settings import api_name, base_url
 from ._token_cache import TokenCache
 from ._token_endpoint import Grant, TokenEndpoint
-from ._transport import PerLoopTransport
+from ._transport import PerLoopTransport, PerProcessTransport
 
 # Longer than the API's check takes while a node fails.
 TIMEOUT_SECONDS = 30
@@ -58,7 +59,9 @@ class SyncApiClient(httpx2.Client, WithBearer):
     """An HTTP client with a `BearerAuth`, for any thread. `TokenSource.sync_api` creates it."""
 
     def __init__(self, auth: BearerAuth, ssl_context: SSLContext):
-        super().__init__(verify=ssl_context, **client_options(auth))
+        transport = PerProcessTransport(lambda: httpx2.HTTPTransport(verify=ssl_context))
+
+        super().__init__(transport=transport, **client_options(auth))
         self._bearer = auth
 
     def build_request(self, method: str, url: httpx2.URL | str, **options: Any) -> httpx2.Request:
@@ -110,7 +113,7 @@ class TokenSource:
         self._ssl_context = ssl_context or httpx2.create_ssl_context()
 
         endpoint = TokenEndpoint(base_url("issuer", issuer), client_id, secret, workload_token_file, self._ssl_context)
-        self._cache = TokenCache(endpoint)
+        self._cache = PerProcess(lambda: TokenCache(endpoint))
 
     def api(self, name: str, url: str, scopes: Sequence[str] = (".default",)) -> ApiClient:
         """Returns a client for the API at `url`. Without `scopes`, its tokens have all that are allowed."""

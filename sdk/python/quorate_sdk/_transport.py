@@ -1,10 +1,23 @@
-"""An HTTP transport that works in any event loop. Flask, Django and test clients start a loop for each request."""
+"""HTTP transports that work in any process and event loop."""
 
 import asyncio
 from collections.abc import AsyncGenerator, Callable
 from typing import NamedTuple
 
 import httpx2
+
+from ._process import PerProcess
+
+
+class PerProcessTransport(httpx2.BaseTransport):
+    def __init__(self, create: Callable[[], httpx2.HTTPTransport]):
+        self._transport = PerProcess(create)
+
+    def handle_request(self, request: httpx2.Request) -> httpx2.Response:
+        return self._transport.get().handle_request(request)
+
+    def close(self) -> None:
+        self._transport.get().close()
 
 
 class LoopEntry(NamedTuple):
@@ -14,9 +27,15 @@ class LoopEntry(NamedTuple):
 
 
 class PerLoopTransport(httpx2.AsyncBaseTransport):
+    """Flask, Django and test clients start a loop for each request."""
+
     def __init__(self, create: Callable[[], httpx2.AsyncHTTPTransport]):
         self._create = create
-        self._entries: dict[asyncio.AbstractEventLoop, LoopEntry] = {}
+        self._loops: PerProcess[dict[asyncio.AbstractEventLoop, LoopEntry]] = PerProcess(dict)
+
+    @property
+    def _entries(self) -> dict[asyncio.AbstractEventLoop, LoopEntry]:
+        return self._loops.get()
 
     async def handle_async_request(self, request: httpx2.Request) -> httpx2.Response:
         loop = asyncio.get_running_loop()

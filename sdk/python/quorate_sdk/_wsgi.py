@@ -13,6 +13,7 @@ from ._check import PATH_PUNCTUATION, Check, OriginalRequest, error_reply
 from ._connections import BlockingConnections, Reply, run_blocking
 from ._headers import Header, for_handler
 from ._pool import Pool
+from ._preflight import NO_CONTENT, run_without_body
 from ._wsgi_stream import WatchedResponse
 
 # A server joins repeated headers with commas. These are split again, so that the check rejects them.
@@ -34,11 +35,13 @@ class ProtectWSGI:
         keep_proxy_headers: bool = False,
         probe_paths: Sequence[str] = (),
         recheck_ms: int = 10_000,
+        pass_preflights: bool = False,
     ):
         pool = Pool(nodes, timeout_ms, ssl_context or httpx2.create_ssl_context(), BlockingConnections)
 
         self._app = app
         self._keep_proxy_headers = keep_proxy_headers
+        self._pass_preflights = pass_preflights
         self._check = Check(api, origin, pool, probe_paths, recheck_ms)
 
     def __call__(self, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
@@ -52,9 +55,15 @@ class ProtectWSGI:
         if isinstance(outcome, Reply):
             return respond(start_response, outcome)
 
+        # The handler of a handshake would write to the socket.
+        if request.is_preflight and (request.is_handshake or not self._pass_preflights):
+            return respond(start_response, NO_CONTENT)
+
         replace_headers(environ, for_handler(request.headers, outcome.identity, self._keep_proxy_headers))
         environ["quorate.caller"] = outcome.caller
 
+        if request.is_preflight:
+            return run_without_body(self._app, environ, start_response)
         if outcome.recheck is None:
             return self._app(environ, start_response)
 

@@ -53,6 +53,11 @@ func (c *Checker) Decide(ctx context.Context, request Request) (*Permit, *Reply)
 		return nil, reply.relayed()
 	}
 
+	// A node permits a preflight at any path, and a handler may serve every method.
+	if request.isPreflight() {
+		return nil, &Reply{Status: http.StatusNoContent}
+	}
+
 	return &Permit{
 		Identity: identityOf(reply.Header, tokenOf(sent)),
 		Header:   c.handlerHeader(request, reply.Header),

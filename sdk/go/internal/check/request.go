@@ -34,6 +34,10 @@ func (r Request) isHandshake() bool {
 	})
 }
 
+func (r Request) isPreflight() bool {
+	return r.Method == http.MethodOptions && r.Header["Origin"] != nil && r.Header["Access-Control-Request-Method"] != nil
+}
+
 func (r Request) mayBeProbe() bool {
 	isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
 	overrides := pick(r.Header, methodOverrides...)

@@ -3,6 +3,7 @@ package check
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 )
@@ -43,6 +44,8 @@ func (p *Permit) repeatCheck(ctx context.Context, interval time.Duration) *Reply
 		switch {
 		case ctx.Err() != nil:
 			return nil
+		case reply.Status == http.StatusOK && !keepsAccess(p.Identity, identityOf(reply.Header, "")):
+			return errorReply(http.StatusUnauthorized, "invalid_token", "Open the stream again with a current token.")
 		case reply.Status == http.StatusOK:
 			undecided = 0
 		case reply.Status == http.StatusServiceUnavailable:
@@ -52,6 +55,22 @@ func (p *Permit) repeatCheck(ctx context.Context, interval time.Duration) *Reply
 		}
 	}
 	return noDecision()
+}
+
+// The handler still relies on the first caller, also where the route needs none.
+func keepsAccess(first, current *Identity) bool {
+	if first == nil {
+		return true
+	}
+
+	return current != nil &&
+		current.Caller.Subject == first.Caller.Subject &&
+		containsAll(current.Caller.Scopes, first.Caller.Scopes) &&
+		containsAll(current.Caller.Groups, first.Caller.Groups)
+}
+
+func containsAll(values, required []string) bool {
+	return !slices.ContainsFunc(required, func(value string) bool { return !slices.Contains(values, value) })
 }
 
 // sleep returns false if ctx is done first.

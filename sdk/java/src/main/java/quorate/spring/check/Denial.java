@@ -14,6 +14,8 @@ public record Denial(int status, Map<String, String> headers, String body) imple
 
     static final Denial PROOF_EXPIRED = new Denial(401, Map.of("www-authenticate", "DPoP"), "");
 
+    static final Denial ACCESS_REDUCED = new Denial(401, Map.of("www-authenticate", "Bearer"), "");
+
     static Denial relayed(Reply reply) {
         return new Denial(reply.status(), reply.pick(Headers.RELAYED), reply.body());
     }

@@ -37,6 +37,22 @@ public record Permit(CallerAuthentication authentication, Map<String, String> id
         return new Permit(new CallerAuthentication(caller, request.token()), identity);
     }
 
+    /** The handler of a stream still relies on the first caller, also where the route needs none. */
+    boolean keepsAccessOf(Permit first) {
+        if (first.authentication == null) {
+            return true;
+        }
+        if (authentication == null) {
+            return false;
+        }
+
+        Caller former = first.authentication.getPrincipal();
+        Caller current = authentication.getPrincipal();
+        return current.subject().equals(former.subject())
+                && current.scopes().containsAll(former.scopes())
+                && current.groups().containsAll(former.groups());
+    }
+
     private static List<String> decodeList(String values, String separator) {
         String[] encoded = StringUtils.delimitedListToStringArray(values, separator);
         return Arrays.stream(encoded).map(Permit::decode).toList();

@@ -42,8 +42,8 @@ public final class Rechecks implements AutoCloseable {
     }
 
     /** Repeats the check after each interval if {@code isStream} holds, and calls {@code end} at most once. */
-    public Watch watch(CheckRequest request, BooleanSupplier isStream, Consumer<Denial> end) {
-        var watch = new Watch(request.withoutProof(), isStream, end);
+    public Watch watch(CheckRequest request, Permit first, BooleanSupplier isStream, Consumer<Denial> end) {
+        var watch = new Watch(request.withoutProof(), first, isStream, end);
         watch.schedule();
         return watch;
     }
@@ -56,6 +56,7 @@ public final class Rechecks implements AutoCloseable {
     /** The repeated checks of one request. */
     public final class Watch {
         private final CheckRequest request;
+        private final Permit first;
         private final BooleanSupplier isStream;
         private final Consumer<Denial> end;
 
@@ -65,8 +66,9 @@ public final class Rechecks implements AutoCloseable {
         private int intervals;
         private int undecided;
 
-        private Watch(CheckRequest request, BooleanSupplier isStream, Consumer<Denial> end) {
+        private Watch(CheckRequest request, Permit first, BooleanSupplier isStream, Consumer<Denial> end) {
             this.request = request;
+            this.first = first;
             this.isStream = isStream;
             this.end = end;
         }
@@ -116,7 +118,10 @@ public final class Rechecks implements AutoCloseable {
             }
 
             undecided = 0;
-            return decision instanceof Denial denial ? Optional.of(denial) : Optional.empty();
+            if (decision instanceof Permit permit) {
+                return permit.keepsAccessOf(first) ? Optional.empty() : Optional.of(Denial.ACCESS_REDUCED);
+            }
+            return Optional.of((Denial) decision);
         }
     }
 }

@@ -43,7 +43,7 @@ public final class QuorateServerInterceptor implements ServerInterceptor {
         var permitted = new PermittedCall<>(call, permit);
 
         if (call.getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY) {
-            Rechecks.Watch watch = rechecks.watch(request, () -> true, permitted::end);
+            Rechecks.Watch watch = rechecks.watch(request, permit, () -> true, permitted::end);
             // gRPC cancels the context of every call when it is over.
             Context.current().addListener(context -> watch.stop(), Runnable::run);
         }

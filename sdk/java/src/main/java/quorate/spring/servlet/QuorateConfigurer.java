@@ -26,8 +26,9 @@ public final class QuorateConfigurer extends AbstractHttpConfigurer<QuorateConfi
         ApplicationContext context = http.getSharedObject(ApplicationContext.class);
         Check check = context.getBean(Check.class);
         Rechecks rechecks = context.getBean(Rechecks.class);
+        var filter = new QuorateFilter(check, rechecks, new Preflights(context), getSecurityContextHolderStrategy());
 
         // This is after the filter for CORS, and before all that authenticate or authorize.
-        http.addFilterBefore(new QuorateFilter(check, rechecks, getSecurityContextHolderStrategy()), CsrfFilter.class);
+        http.addFilterBefore(filter, CsrfFilter.class);
     }
 }

@@ -19,6 +19,7 @@ import org.springframework.security.core.context.SecurityContextHolderStrategy;
 import org.springframework.security.core.context.SecurityContextImpl;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
+import org.springframework.web.cors.CorsUtils;
 import quorate.spring.check.Check;
 import quorate.spring.check.CheckRequest;
 import quorate.spring.check.Decision;
@@ -33,9 +34,10 @@ public final class QuorateFilter implements Filter {
 
     private final Check check;
     private final Rechecks rechecks;
+    private final Preflights preflights;
     private final SecurityContextHolderStrategy contexts;
 
-    QuorateFilter(Check check, Rechecks rechecks, SecurityContextHolderStrategy contexts) {
+    QuorateFilter(Check check, Rechecks rechecks, Preflights preflights, SecurityContextHolderStrategy contexts) {
         boolean hasTomcat = ClassUtils.isPresent("org.apache.catalina.connector.ResponseFacade", null);
         Assert.state(
                 hasTomcat || !rechecks.isEnabled(),
@@ -43,6 +45,7 @@ public final class QuorateFilter implements Filter {
 
         this.check = check;
         this.rechecks = rechecks;
+        this.preflights = preflights;
         this.contexts = contexts;
     }
 
@@ -77,12 +80,17 @@ public final class QuorateFilter implements Filter {
             return;
         }
 
+        if (CorsUtils.isPreFlightRequest(request)) {
+            preflights.respond(request, response);
+            return;
+        }
+
         request.setAttribute(PERMIT, permit);
         authenticate(permit);
 
         var permitted = new PermittedRequest(request, response, checked, permit);
         if (rechecks.isEnabled()) {
-            TomcatStream.watch(rechecks, checked, permitted, response, chain);
+            TomcatStream.watch(rechecks, checked, permit, permitted, response, chain);
         } else {
             chain.doFilter(permitted, response);
         }

@@ -15,12 +15,13 @@ import org.apache.coyote.ActionCode;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.web.util.WebUtils;
 import quorate.spring.check.CheckRequest;
+import quorate.spring.check.Permit;
 import quorate.spring.check.Rechecks;
 
 /** Aborts a streamed response when its access ends. The Servlet API has no method for that, so this uses Tomcat's. */
 final class TomcatStream implements AsyncListener {
     private static final Pattern STREAM_TYPE =
-            Pattern.compile("(?i)(text/event-stream|application/x-ndjson)\\s*(;.*)?");
+            Pattern.compile("(?i)[^;]*(event-stream|ndjson|jsonl|json-seq|stream\\+|mixed|grpc|connect\\+).*");
 
     private final Response response;
     private final Rechecks.Watch watch;
@@ -29,15 +30,16 @@ final class TomcatStream implements AsyncListener {
     private boolean isComplete;
     private volatile IOException abortion;
 
-    private TomcatStream(ResponseFacade facade, Rechecks rechecks, CheckRequest checked) {
+    private TomcatStream(ResponseFacade facade, Rechecks rechecks, CheckRequest checked, Permit permit) {
         response = (Response) new DirectFieldAccessor(facade).getPropertyValue("response");
-        watch = rechecks.watch(checked, this::isStream, denial -> abort());
+        watch = rechecks.watch(checked, permit, this::isStream, denial -> abort());
     }
 
     /** Runs the chain, and watches the response or the WebSocket that it starts. */
     static void watch(
             Rechecks rechecks,
             CheckRequest checked,
+            Permit permit,
             HttpServletRequest request,
             HttpServletResponse response,
             FilterChain chain)
@@ -49,11 +51,11 @@ final class TomcatStream implements AsyncListener {
             return;
         }
 
-        var stream = new TomcatStream(facade, rechecks, checked);
+        var stream = new TomcatStream(facade, rechecks, checked, permit);
         var guarded = new GuardedResponse(response, () -> stream.abortion);
 
         try {
-            chain.doFilter(new TomcatWebSocket.Handshake(request, rechecks, checked), guarded);
+            chain.doFilter(new TomcatWebSocket.Handshake(request, rechecks, checked, permit), guarded);
         } finally {
             stream.awaitCompletion();
         }
@@ -69,7 +71,17 @@ final class TomcatStream implements AsyncListener {
     }
 
     private synchronized boolean isStream() {
-        String type = isComplete ? null : response.getContentType();
+        if (isComplete) {
+            return false;
+        }
+
+        // With Accept, the caller chooses the type of such a response.
+        boolean hasLength = response.getCoyoteResponse().getContentLengthLong() >= 0;
+        if (response.getRequest().isAsync() && response.isCommitted() && !hasLength) {
+            return true;
+        }
+
+        String type = response.getContentType();
         return type != null && STREAM_TYPE.matcher(type).matches();
     }
 

@@ -10,12 +10,14 @@ import org.apache.tomcat.util.net.SocketEvent;
 import org.apache.tomcat.util.net.SocketWrapperBase;
 import org.apache.tomcat.websocket.server.WsHttpUpgradeHandler;
 import quorate.spring.check.CheckRequest;
+import quorate.spring.check.Permit;
 import quorate.spring.check.Rechecks;
 
 /** Closes the connection of a WebSocket when its access ends. It is public because Tomcat instantiates it. */
 public final class TomcatWebSocket extends WsHttpUpgradeHandler {
     private Rechecks rechecks;
     private CheckRequest checked;
+    private Permit permit;
     private SocketWrapperBase<?> socket;
     private volatile Rechecks.Watch watch;
 
@@ -28,7 +30,7 @@ public final class TomcatWebSocket extends WsHttpUpgradeHandler {
     @Override
     public void init(WebConnection connection) {
         // The endpoint may already send messages while it opens.
-        watch = rechecks.watch(checked, this::isOpen, denial -> disconnect());
+        watch = rechecks.watch(checked, permit, this::isOpen, denial -> disconnect());
         super.init(connection);
     }
 
@@ -61,11 +63,13 @@ public final class TomcatWebSocket extends WsHttpUpgradeHandler {
     static final class Handshake extends HttpServletRequestWrapper {
         private final Rechecks rechecks;
         private final CheckRequest checked;
+        private final Permit permit;
 
-        Handshake(HttpServletRequest request, Rechecks rechecks, CheckRequest checked) {
+        Handshake(HttpServletRequest request, Rechecks rechecks, CheckRequest checked, Permit permit) {
             super(request);
             this.rechecks = rechecks;
             this.checked = checked;
+            this.permit = permit;
         }
 
         @Override
@@ -77,6 +81,7 @@ public final class TomcatWebSocket extends WsHttpUpgradeHandler {
             TomcatWebSocket handler = super.upgrade(TomcatWebSocket.class);
             handler.rechecks = rechecks;
             handler.checked = checked;
+            handler.permit = permit;
             return type.cast(handler);
         }
     }

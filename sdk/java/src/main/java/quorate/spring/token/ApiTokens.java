@@ -14,8 +14,8 @@ import quorate.spring.http.Settings;
 
 /** The tokens for one API. Methods throw a {@link TokenException} if there is none. */
 public final class ApiTokens {
-    // A scope that stays missing must not cause a token request for each call.
-    private static final Duration SCOPE_RENEWAL_AGE = Duration.ofSeconds(5);
+    // A denial that persists must not cause a token request for each call.
+    private static final Duration MIN_RENEWAL_AGE = Duration.ofSeconds(5);
 
     // Consumes whole quoted strings, so that text inside one is never read as a parameter.
     private static final Pattern PARAMETER =
@@ -85,8 +85,8 @@ public final class ApiTokens {
             return true;
         }
 
-        if (status == 403 && hasError(challenges, "insufficient_scope")) {
-            entry().discard(token, SCOPE_RENEWAL_AGE);
+        if (status == 401 || (status == 403 && hasError(challenges, "insufficient_scope"))) {
+            entry().discard(token, MIN_RENEWAL_AGE);
         }
         return false;
     }

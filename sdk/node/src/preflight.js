@@ -1,0 +1,36 @@
+// A node permits a CORS preflight at any path, so it must not get a handler's body.
+const { givenHeaders } = require('./headers.js');
+
+/** @import { ServerResponse } from 'node:http' */
+
+const NO_CONTENT = { status: 204, headers: {}, body: Buffer.alloc(0) };
+const BODY_HEADERS = ['content-length', 'content-encoding', 'etag', 'x-accel-redirect', 'x-sendfile'];
+
+/** @param {import('./check.js').OriginalRequest} request */
+function isPreflight({ method, headers }) {
+  const names = headers.map(([name]) => name);
+  return method === 'OPTIONS' && names.includes('origin') && names.includes('access-control-request-method');
+}
+
+/** @param {ServerResponse} response */
+function dropBody(response) {
+  const { writeHead } = response;
+
+  response.writeHead = (/** @type {unknown[]} */ ...parameters) => {
+    for (const [name, values] of givenHeaders(parameters.at(-1))) response.setHeader(name, values);
+    for (const name of BODY_HEADERS) response.removeHeader(name);
+
+    return Reflect.apply(writeHead, response, [parameters[0]]);
+  };
+
+  for (const method of /** @type {const} */ (['write', 'end'])) {
+    const original = response[method];
+
+    response[method] = (/** @type {unknown[]} */ ...parameters) => {
+      const callback = parameters.find((parameter) => typeof parameter === 'function');
+      return Reflect.apply(original, response, ['', 'utf8', callback]);
+    };
+  }
+}
+
+module.exports = { NO_CONTENT, isPreflight, dropBody };
