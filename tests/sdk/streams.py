@@ -20,13 +20,14 @@ POLICY_VIOLATION = 1008
 
 
 @contextmanager
-def open_stream(port: int, path: str, headers: Headers) -> Iterator[HTTPResponse]:
+def open_stream(port: int, path: str, headers: Headers, accept: str = "text/event-stream") -> Iterator[HTTPResponse]:
     """Opens server-sent events at `EVENTS`, and a WebSocket at any other path."""
     if path != EVENTS:
         headers = [*headers, *UPGRADE, *HANDSHAKE]
 
     with closing(HTTPConnection("127.0.0.1", port, timeout=WAIT_SECONDS)) as connection:
         connection.putrequest("GET", path)
+        connection.putheader("Accept", accept)
         for name, value in headers:
             connection.putheader(name, value)
         connection.endheaders()

@@ -56,6 +56,7 @@ def test_node(case: Case, service_with_mock: Service, mock: MockServer) -> None:
     expect_attempts(case, service_with_mock, mock)
 
 
+@pytest.mark.extended
 def test_node_that_exceeds_the_default_timeout(service_name: str, installed: Installed) -> None:
     assert TIMEOUT_CASES
 

@@ -24,6 +24,8 @@ from tests.harness.seed import seeds
 from .realm import PASSWORD
 from .service import FRAMEWORKS, LONG_TIMEOUT_MS, Service
 
+pytestmark = pytest.mark.extended
+
 ROUTE_TABLES = 5
 
 GatewayTest = Callable[[Gateway, Script], None]

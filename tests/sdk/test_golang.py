@@ -7,7 +7,7 @@ from tests.harness.node import run
 
 from .packages import ROOT
 
-MODULES = ["sdk/go", "sdk/go/quorategrpc"]
+MODULES = ["sdk/go", pytest.param("sdk/go/quorategrpc", marks=pytest.mark.extended)]
 
 
 def test_format() -> None:

@@ -95,6 +95,7 @@ def test_each_side_takes_three_lines() -> None:
         assert len(block_with(text).splitlines()) == 3
 
 
+@pytest.mark.extended
 def test_a_new_project_protects_and_calls_http_and_grpc(shop: Realm, tmp_path: Path) -> None:
     [port] = free_ports(1)
     source = source_of("module").replace(":8080", f":{shop.node.port}").replace(":8000", f":{port}")

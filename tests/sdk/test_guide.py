@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from tests.frameworks.test_routers import is_listening
-from tests.gateways.expectations import wait_until
+from tests.gateways.expectations import READ, wait_until
+from tests.harness.guide import Guide
 from tests.harness.node import free_ports, run
 
 from .mock_server import Reply, mock_server
@@ -58,6 +59,31 @@ app = Starlette()
 {0}; {1}; {2}
 print(TestClient(app).get("/items/7").text)
 """
+FASTIFY = """
+import dns from 'node:dns';
+import Fastify from 'fastify';
+import { protectServer } from 'quorate-sdk';
+
+// On most machines, localhost has two addresses.
+const { lookup } = dns;
+const addresses = ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 }));
+dns.lookup = (host, options, done) => {
+  if (host !== 'localhost') return lookup(host, options, done);
+  return options.all ? setImmediate(done, null, addresses) : lookup('127.0.0.1', options, done);
+};
+
+RECIPE
+app.get('/items/7', async (request) => request.raw.caller.client);
+await app.listen({ port: 0 });
+
+for (const { address, port } of app.addresses()) {
+  const url = `http://${address}:${port}/items/7`;
+  const anonymous = await fetch(url);
+  const permitted = await fetch(url, { headers: { authorization: `Bearer ${process.env.TOKEN}` } });
+  console.log(anonymous.status, await permitted.text());
+}
+process.exit();
+"""
 
 
 def three_lines(guide: str, heading: str, language: str) -> list[str]:
@@ -98,3 +124,10 @@ def test_the_python_handler_works_without_a_caller(packages: Path) -> None:
         output = run([*INTERPRETERS["python"], program], packages)
 
     assert json.loads(output) == {"client": None}
+
+
+def test_each_listener_of_fastify_is_protected(packages: Path, realm: Realm) -> None:
+    recipe = Guide("sdk.md", {8080: realm.node.port, 8000: 0}).block("Fastify", "js")
+    output = run([*INTERPRETERS["js"], FASTIFY.replace("RECIPE", recipe)], packages, {"TOKEN": realm.token(READ)})
+
+    assert set(output.splitlines()) == {"401 orders"}

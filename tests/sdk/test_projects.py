@@ -51,6 +51,17 @@ def test_a_project_in_python(packages: Path, mock: MockServer) -> None:
     assert [request.path for request in api.requests].count("/loops") == 8
 
 
+def test_a_forked_worker_has_its_own_connections_and_tokens(packages: Path, mock: MockServer) -> None:
+    with mock_server() as issuer:
+        issuer.play(Reply(body={"access_token": "A", "token_type": "Bearer", "expires_in": 3600}))
+        run([sys.executable, "forked_worker.py", issuer.url, mock.url], packages)
+
+    ports = [request.source_port for request in mock.requests]
+    assert len(ports) == 9
+    assert set(ports[3:6]).isdisjoint(ports[:3])
+    assert len(issuer.requests) == 2
+
+
 def test_the_unit_tests_of_the_example(packages: Path) -> None:
     shop = shutil.copytree(ROOT / "examples/shop", packages / "shop", ignore=shutil.ignore_patterns("node_modules"))
 

@@ -12,10 +12,13 @@ from tests.harness.guide import Guide
 from tests.harness.maven import JVM_OPTIONS, SPRING_BOOT, build_project, dependency, java_server, maven, spring_starter
 from tests.harness.node import free_ports
 
+from .mock_server import MockServer, Reply
 from .realm import SECRET, Realm
 from .spring import install_starter, with_test_version
 from .streams import EVENTS, SOCKET, expect_end, open_stream
 from .test_conformance import CASES
+
+pytestmark = pytest.mark.extended
 
 SPRING_BOOT_3 = "3.5.16"
 # The first two are rejected before the check. Tomcat reduces an absolute URL to its path.
@@ -85,6 +88,37 @@ class Items {
 }
 """)
 
+CALLING_APPLICATION = Template("""
+package example;
+
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.annotation.Bean;
+import org.springframework.web.bind.annotation.*;
+import org.springframework.web.client.RestClient;
+import quorate.spring.token.TokenSource;
+
+@SpringBootApplication
+@RestController
+class Application {
+    @Autowired
+    ObjectProvider<RestClient> stock;
+
+    public static void main(String[] arguments) {
+        SpringApplication.run(Application.class, arguments);
+    }
+
+    $client
+
+    @PostMapping("/orders")
+    String order() {
+        return stock.getObject().get().uri("/items/7").retrieve().body(String.class);
+    }
+}
+""")
+
 TEST_IMPORTS = """
 package example;
 
@@ -133,7 +167,7 @@ def create_project(directory: Path, guide: Guide, spring_boot: str, *dependencie
     build_project(directory, [spring_starter("websocket"), starter, *dependencies], spring_boot)
 
 
-@pytest.fixture(scope="module", params=[SPRING_BOOT, pytest.param(SPRING_BOOT_3, marks=pytest.mark.extended)])
+@pytest.fixture(scope="module", params=[SPRING_BOOT, SPRING_BOOT_3])
 def application(
     request: pytest.FixtureRequest, realm: Realm, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Application]:
@@ -163,6 +197,32 @@ def test_the_client_calls_the_handler(application: Application, realm: Realm) ->
     assert application.send("GET", "/items/relayed", bearer(realm.token(READ))).text == "Hello, orders"
 
 
+@pytest.mark.parametrize("spring_boot", [SPRING_BOOT, SPRING_BOOT_3])
+def test_an_application_that_only_calls_stays_open(
+    spring_boot: str, realm: Realm, mock: MockServer, tmp_path: Path
+) -> None:
+    [port] = free_ports(1)
+    guide = Guide("spring-boot.md", {8080: realm.node.port, 8000: mock.server_port})
+    mock.play(Reply(body=7))
+
+    source = CALLING_APPLICATION.substitute(client=guide.block("Call a service", "java"))
+    settings = guide.block("Call a service", "properties") + guide.block("Only call", "properties")
+    (tmp_path / "java").mkdir()
+    (tmp_path / "java/Application.java").write_text(source)
+    (tmp_path / "application.properties").write_text(settings)
+
+    install_starter()
+    starter = with_test_version(guide.block("Install", "xml"))
+    starter = starter.replace("</version>", "</version>" + guide.block("Only call", "xml"))
+    build_project(tmp_path, [spring_starter("websocket"), starter], spring_boot)
+
+    address = ["--server.address=127.0.0.1", f"--server.port={port}"]
+    with java_server(tmp_path, port, "example.Application", *address, f"--ORDERS_SECRET={SECRET}"):
+        assert Application(port).send("POST", "/orders").text == "7"
+
+    assert mock.requests[0].headers.get("Authorization", "").startswith("Bearer ")
+
+
 def test_the_shared_denials_hold_with_the_defaults(application: Application, realm: Realm) -> None:
     tokens = {"read": realm.token(READ), "wiki": realm.token("api://wiki/read")}
     denials = [case for case in CASES["requests"] if case["status"] != 200]
@@ -170,7 +230,7 @@ def test_the_shared_denials_hold_with_the_defaults(application: Application, rea
 
     for case in denials:
         headers = [(name, value.format(**tokens)) for name, value in case["headers"]]
-        status = OTHER_STATUSES.get(case["name"], case["status"])
+        status = OTHER_STATUSES.get(case["name"], int(case["status"]))
         expect(application.send(case["method"], case["target"], headers), status, case["name"])
 
 
@@ -183,7 +243,6 @@ def test_a_stream_ends_when_its_token_is_revoked(path: str, application: Applica
         expect_end(stream)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("spring_boot", "package", "dependencies"),
     [

@@ -6,6 +6,7 @@ import pytest
 
 from tests.gateways.expectations import READ, bearer, expect
 
+from .conftest import SharedServices
 from .mock_server import DENIAL, PERMIT, MockServer, Reply
 from .realm import Realm
 from .service import Service
@@ -57,6 +58,44 @@ def test_a_stream_ends_when_its_token_is_revoked(path: str, service: Service, re
     with open_stream(service.port, path, bearer(token)) as stream:
         realm.revoke(token)
         expect_end(stream)
+
+
+@each_stream
+@pytest.mark.parametrize("loss", [{"X-Auth-Subject": ""}, {"X-Auth-Scope": "read"}, {"X-Auth-Groups": "b,c"}], ids=str)
+def test_a_stream_ends_when_its_permit_shrinks(
+    path: str, loss: dict[str, str], service_with_mock: Service, mock: MockServer
+) -> None:
+    first = {**PERMIT.headers, "X-Auth-Scope": "read write", "X-Auth-Groups": "a,b"}
+    larger = {**first, "X-Auth-Scope": "write admin read", "X-Auth-Groups": "c,b,a"}
+    mock.play(Reply(200, first), Reply(200, larger).held(), Reply(200, first), Reply(200, first | loss), DENIAL)
+
+    with open_stream(service_with_mock.port, path, bearer("sent")) as stream:
+        mock.release.set()
+        expect_end(stream)
+
+    assert len(mock.requests) == 4
+
+
+def expect_rechecks(media_type: str, service: Service, mock: MockServer) -> None:
+    anonymous = Reply(200, {"X-Auth-Api": "stock"})
+    mock.play(anonymous, anonymous.held(), DENIAL)
+
+    with open_stream(service.port, EVENTS, [], media_type) as stream:
+        mock.release.set()
+        expect_end(stream)
+
+    assert len(mock.requests) == 3
+
+
+@pytest.mark.parametrize(
+    "media_type", ["application/jsonl", "application/a+x-ndjson", "application/stream+json", "multipart/mixed"]
+)
+def test_accept_avoids_no_recheck(media_type: str, service_with_mock: Service, mock: MockServer) -> None:
+    expect_rechecks(media_type, service_with_mock, mock)
+
+
+def test_spring_watches_an_asynchronous_response_of_any_type(shared_services: SharedServices, mock: MockServer) -> None:
+    expect_rechecks("text/plain", shared_services("spring", mock.server_port), mock)
 
 
 def test_a_dpop_stream_ends_without_a_second_use_of_its_proof(service_with_mock: Service, mock: MockServer) -> None:

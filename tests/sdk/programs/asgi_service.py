@@ -50,12 +50,12 @@ async def stream() -> Response:
 
 
 @app.get("/items/events")
-async def idle_events() -> Response:
+async def idle_events(request: Request) -> Response:
     async def chunks() -> AsyncIterator[str]:
         yield "data: open\n\n"
         await asyncio.Event().wait()
 
-    return StreamingResponse(chunks(), media_type="text/event-stream")
+    return StreamingResponse(chunks(), media_type=request.headers["Accept"])
 
 
 @app.get("/items/download")
@@ -93,7 +93,9 @@ async def echo(request: Request) -> Response:
         "body": body.decode(),
         "caller": request.state.caller and describe(request.state.caller),
     }
-    return JSONResponse(received, 500 if target == "/items/error" else 200)
+    # The response to a preflight loses its body.
+    headers = {"X-Received": json.dumps(received)} if request.method == "OPTIONS" else {}
+    return JSONResponse(received, 500 if target == "/items/error" else 200, headers)
 
 
 served = app

@@ -52,8 +52,8 @@ router.get('/items/stream', (_request, response) => {
   get(stream, (events) => events.pipe(response));
 });
 
-router.get('/items/events', (_request, response) => {
-  response.writeHead(200, { 'Content-Type': 'text/event-stream' }).write('data: open\n\n');
+router.get('/items/events', (request, response) => {
+  response.writeHead(200, { 'Content-Type': request.headers.accept }).write('data: open\n\n');
 });
 
 router.get('/items/download', (_request, response) => {
@@ -71,6 +71,9 @@ router.use(async (request, response) => {
   assert.deepEqual(Object.keys(request.headersDistinct), Object.keys(headers));
 
   const body = await text(request);
+  // The response to a preflight loses its body.
+  if (method === 'OPTIONS') response.set('X-Received', JSON.stringify({ headers, caller }));
+
   response.status(target === '/items/error' ? 500 : 200).json({ method, target, headers, body, caller });
 });
 

@@ -59,8 +59,46 @@ test('a token from a subprotocol is that of the caller', async () => {
   const middleware = protect({ api: 'stock', nodes: [node], timeoutMs: 30_000 });
   const url = await serve((request, reply) => middleware(request, reply, () => reply.end(request.caller?.token)));
 
-  const response = await fetch(url, { headers: { 'sec-websocket-protocol': 'a, base64url.bearer.quorate.c2VudA' } });
-  assert.equal(await response.text(), 'sent');
+  const offer = { 'sec-websocket-protocol': 'a, base64url.bearer.quorate.c2VudA' };
+  for (const headers of [offer, { ...offer, authorization: '' }]) {
+    const response = await fetch(url, { headers });
+    assert.equal(await response.text(), 'sent');
+  }
+});
+
+test('a preflight gets the headers of the hook, or else those of the application', async () => {
+  const node = await serve((_request, response) => response.writeHead(200, { 'x-auth-api': 'stock' }).end());
+  const options = { api: 'stock', nodes: [node], timeoutMs: 30_000 };
+  const allowed = 'access-control-allow-origin';
+
+  /** @type {import('quorate-sdk').ProtectOptions['onPreflight']} */
+  const onPreflight = (_request, response, next) => {
+    response.setHeader(allowed, 'hook');
+    next();
+  };
+
+  /** @type {import('node:http').RequestListener} */
+  const handler = (_request, response) => {
+    response.writeHead(200, { [allowed]: 'handler', 'Content-Length': 2 }).write('a');
+    response.end('b');
+  };
+
+  /** @param {string} url */
+  async function preflight(url) {
+    const headers = { origin: url, 'access-control-request-method': 'GET' };
+    const response = await fetch(url, { method: 'OPTIONS', headers });
+    return [response.status, response.headers.get(allowed), await response.text()];
+  }
+
+  const byDefault = await serve(express().use(protect(options), handler));
+  assert.deepEqual(await preflight(byDefault), [200, 'handler', '']);
+
+  const withHook = await serve(express().use(protect({ ...options, onPreflight }), handler));
+  assert.deepEqual(await preflight(withHook), [204, 'hook', '']);
+
+  const wholeServer = await serve(handler);
+  protectServer(servers[servers.length - 1], { ...options, onPreflight });
+  assert.deepEqual(await preflight(wholeServer), [204, 'hook', '']);
 });
 
 test('fetch sends a Request as it is, and repeats it unless its body is a stream', async () => {

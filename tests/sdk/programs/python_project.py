@@ -5,11 +5,14 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 
 import flask
+import httpx
 import httpx2
 import pytest
 from quorate_sdk import Protect, ProtectWSGI, TokenSource
+from quorate_sdk.httpx import HttpxAuth
 from quorate_sdk.testing import mock_caller, mock_no_caller
 from starlette.applications import Starlette
+from starlette.middleware.cors import CORSMiddleware
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.testclient import TestClient
@@ -17,6 +20,7 @@ from werkzeug.test import Client
 
 API = os.environ["API"]
 NODES = [os.environ["DENYING_NODE"]]
+PREFLIGHT = {"Origin": "https://localhost", "Access-Control-Request-Method": "GET"}
 
 tokens = TokenSource(os.environ["ISSUER"], "orders", secret="secret")
 stock = tokens.api("stock", API)
@@ -39,6 +43,42 @@ def test_the_auth_works_in_own_clients() -> None:
 
     for response in (asyncio.run(call()), httpx2.get(API, auth=auth, trust_env=False, timeout=60)):
         assert response.request.headers["Authorization"] == "Bearer A"
+
+
+def test_httpx_repeats_a_request_with_an_invalid_token() -> None:
+    sent = []
+
+    def reject(request: httpx.Request) -> httpx.Response:
+        sent.append(request.headers["Authorization"])
+        return httpx.Response(401, headers={"WWW-Authenticate": "Bearer error=invalid_token"})
+
+    auth = HttpxAuth(tokens.auth("stock", API))
+    transport = httpx.MockTransport(reject)
+
+    with mock_caller(), httpx.Client(auth=auth, transport=transport) as client:
+        client.post(API, content="body")
+        asyncio.run(httpx.AsyncClient(auth=auth, transport=transport).get(API))
+
+        with pytest.raises(ValueError, match="only for"):
+            client.get(NODES[0])
+
+    assert sent == ["Bearer test-token"] * 4
+
+
+@pytest.mark.parametrize(("passes", "status", "origin"), [(True, 200, "*"), (False, 204, None)])
+def test_a_preflight_reaches_inner_cors_only_if_it_may_pass(passes: bool, status: int, origin: str | None) -> None:
+    asgi = CORSMiddleware(Starlette(), allow_origins=["*"])
+    wsgi = flask.Response("hidden", headers={"Access-Control-Allow-Origin": "*"})
+    nodes = [os.environ["PERMITTING_NODE"]]
+
+    for client in (
+        TestClient(Protect(asgi, api="stock", nodes=nodes, pass_preflights=passes)),
+        Client(ProtectWSGI(wsgi, api="stock", nodes=nodes, pass_preflights=passes)),
+    ):
+        response = client.options("/", headers=PREFLIGHT)
+
+        assert (response.status_code, response.text) == (status, "")
+        assert response.headers.get("Access-Control-Allow-Origin") == origin
 
 
 def test_the_double_replaces_the_nodes_in_asgi() -> None:

@@ -38,7 +38,7 @@ def events() -> Response:
         # Waits until the connection ends.
         connection.recv(1)
 
-    return Response(chunks(), mimetype="text/event-stream")
+    return Response(chunks(), mimetype=request.headers["Accept"])
 
 
 @app.get("/items/download")

@@ -31,7 +31,7 @@ func route(w http.ResponseWriter, r *http.Request) {
 	case websocket.IsWebSocketUpgrade(r):
 		socket(w, r)
 	case r.URL.Path == "/items/events":
-		flush(w, "text/event-stream", "data: open\n\n")
+		flush(w, r.Header.Get("Accept"), "data: open\n\n")
 		<-r.Context().Done()
 	case r.URL.Path == "/items/download":
 		flush(w, "text/plain", "a")

@@ -2,20 +2,24 @@ package conformance;
 
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.util.Set;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.CrossOrigin;
 import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.servlet.mvc.method.annotation.SseEmitter;
+import org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter;
 
 @RestController
 final class Streams {
     @GetMapping("/items/events")
-    SseEmitter events() throws IOException {
-        var emitter = new SseEmitter();
-        emitter.send(Set.of(new SseEmitter.DataWithMediaType("data: open\n\n", null)));
-        return emitter;
+    ResponseEntity<ResponseBodyEmitter> events(@RequestHeader("Accept") String type) throws IOException {
+        var emitter = new ResponseBodyEmitter();
+        emitter.send("data: open\n\n");
+        return ResponseEntity.ok().contentType(MediaType.valueOf(type)).body(emitter);
     }
 
+    @CrossOrigin
     @GetMapping("/items/download")
     void download(HttpServletResponse response) throws IOException, InterruptedException {
         response.setContentType("text/plain");
