@@ -3,7 +3,7 @@
 Each route has a scope of its own. Whenever a check passes, the token must have the scope of the handler that runs. Some
 tables have a last handler that is not declared, which a request may reach only because of encoded punctuation in a
 fixed segment. None may reach a handler whose route denies, and a handler whose route compares a parameter must get the
-caller's value.
+caller's value. If chi skips a route that matches, neither that last handler nor a denial of `/*` counts.
 ROUTER_SEEDS=0..5000 tries more tables.
 """
 
@@ -28,7 +28,7 @@ from tests.gateways.expectations import wait_until
 from tests.harness.node import Node, free_ports
 from tests.harness.seed import seeds
 
-from . import tables
+from . import golang, tables
 from .frameworks import EXPRESS, FRAMEWORKS, Framework
 from .packages import HERE
 from .tables import MAX_ROUTES, Route
@@ -87,9 +87,17 @@ class Router:
         assert response.status < 500, f"{self.name} cannot serve {routes}"
 
         index = response.getheader("X-Route")
-        if index is None:
+        if index is None or self.is_unprotected_fallback(routes, int(index), method, path):
             return None
         return Handler(int(index), json.loads(unquote(response.headers["X-Parameters"])))
+
+    def is_unprotected_fallback(self, routes: list[Route], index: int, method: str, path: str) -> bool:
+        """A request with only one route must pass, even if chi gives it to the handler for all other paths."""
+        route = routes[index]
+        is_for_other_paths = route is UNDECLARED or (route.denies and route.path == "/*")
+        earlier = (it for it in routes[:index] if method in (it.methods or tables.METHODS))
+
+        return self.name == "chi" and is_for_other_paths and any(golang.chi_skips(it, path) for it in earlier)
 
 
 def declaration(route: Route, scope: str) -> dict[str, object]:

@@ -97,8 +97,6 @@ func chiParameter(r *http.Request, name string) string {
 
 func ginEngine(routes []route) http.Handler {
 	engine := gin.New()
-	// docs/guides/go.md requires this for allowEncodedSlashes.
-	engine.RemoveExtraSlash = true
 
 	for index, route := range routes {
 		path := strings.NewReplacer("*", "*rest", ":", `\:`, "{", ":", "}", "").Replace(route.Path)

@@ -59,7 +59,7 @@ async fn a_path_is_also_decided_as_it_was_sent() {
         ("/users/me", "/users/{id}", &["/users/me"], &["/users/%6De", "/users/m%65"]),
         ("/users/me", "/USERS/{id}/", &[], &["/users/%6De"]),
         ("/items/{id}", "/*", &["/items/a%20b", "/items/a%40b.c", "/items/100%25"], &["/%69tems/7"]),
-        ("/größen/a b", "/*", &["/gr%C3%B6%C3%9Fen/a%20b", "/gr%c3%b6%c3%9fen/a%20b"], &["/%67r%C3%B6%C3%9Fen/a%20b"]),
+        ("/größen/a b", "/*", &["/gr%C3%B6%C3%9Fen/a%20b"], &["/%67r%C3%B6%C3%9Fen/a%20b"]),
         ("/ä/{id}:undo", "/ä/{id}", &["/%C3%A4/7:undo"], &["/%C3%A4/7%3Aundo"]),
         ("/{name}.{type}", "/{id}", &["/a.tar.gz", "/.a.b"], &["/a.b."]),
     ] {
@@ -72,6 +72,23 @@ async fn a_path_is_also_decided_as_it_was_sent() {
             for path in denied {
                 assert_status(&server, &token, "GET", path, 403).await;
             }
+        }
+    }
+}
+
+#[apply(async_test!)]
+async fn a_path_whose_route_chi_skips_needs_the_next_route_if_there_is_one() {
+    let server = TestServer::for_oauth2().await;
+    let token = setup(&server, stock()).await;
+
+    for (weak, path) in [("/größen/a b", "/gr%c3%b6%c3%9fen/a%20b"), ("/inv/{id}.pdf", "/inv/v1.0.pdf")] {
+        for (routes, status) in [
+            (json!([route(weak, "read")]), 200),
+            (json!([route(weak, "read"), {"path": "/*", "deny": true}]), 200),
+            (json!([route(weak, "read"), route("/*", "admin")]), 403),
+        ] {
+            declare(&server, "/realms/alpha", "stock", with_routes(routes)).await;
+            assert_status(&server, &token, "GET", path, status).await;
         }
     }
 }

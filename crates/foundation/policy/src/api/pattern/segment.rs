@@ -96,6 +96,22 @@ impl Segment {
         rest.is_some_and(|rest| if is_open { rest.contains(last.as_str()) } else { rest.ends_with(last.as_str()) })
     }
 
+    /// Whether fixed text follows one of its parameters.
+    pub fn has_text_after_parameter(&self) -> bool {
+        self.texts.get(1).is_some_and(|text| !text.is_empty())
+    }
+
+    /// Whether it matches if each parameter ends at the first occurrence of the byte that follows it in the pattern.
+    pub fn matches_without_backtracking(&self, segment: &str, is_open: bool) -> bool {
+        let Some(rest) = segment.strip_prefix(self.texts[0].as_str()) else { return false };
+
+        let rest = self.texts[1..].iter().try_fold(rest.as_bytes(), |rest, text| {
+            let end = rest.iter().position(|byte| text.as_bytes().first() == Some(byte));
+            rest[end.unwrap_or(rest.len())..].strip_prefix(text.as_bytes())
+        });
+        rest.is_some_and(|rest| is_open || rest.is_empty())
+    }
+
     /// Whether it has a parameter that a router could leave empty for some path.
     pub const fn has_uncertain_parameter(&self, is_open: bool) -> bool {
         self.texts.len() >= if is_open { 2 } else { 3 }

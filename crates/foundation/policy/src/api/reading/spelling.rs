@@ -17,6 +17,9 @@ const RESERVED: &[u8] = b"#$&+,/:;=?@";
 /// Characters that a route can have as fixed text, and that common encoders of a path segment escape.
 const PUNCTUATION: &[u8] = b"!$&'()+,:=@[]~";
 
+/// Reserved characters that Go does not escape in a path.
+const UNESCAPED_IN_GO: &[u8] = b"$&+,/:;=@";
+
 /// A path as one kind of router sees it.
 #[derive(Debug)]
 pub(super) struct Spelling {
@@ -65,6 +68,12 @@ impl Spelling {
         decode_where(&self.declared, |byte| PUNCTUATION.contains(&byte))
     }
 
+    /// Returns the text if chi compares even its unavoidable escapes with routes that have none. It does so if Go sets
+    /// `URL.RawPath`.
+    pub fn go_raw_path(&self) -> Option<&str> {
+        (self.text != self.declared && !has_go_encoding(&self.text)).then_some(self.text.as_str())
+    }
+
     /// Returns the texts that a route may match. The digits of an escape count too: `/{days}d` matches `/7%3D`.
     pub fn texts(&self) -> impl Iterator<Item = &str> + Clone {
         let text = Some(&*self.text).filter(|text| *text != self.declared);
@@ -82,6 +91,17 @@ pub(super) fn caseless(path: &str) -> String {
 fn is_plain(raw: &str) -> bool {
     let is_ordinary = |byte: u8| byte.is_ascii_graphic() && byte != b'%' && byte != b';';
     raw.bytes().all(is_ordinary) && !raw.ends_with('.') && !raw.contains("./")
+}
+
+/// Whether a path has exactly the escapes that Go would write for it, which are in upper case.
+fn has_go_encoding(path: &str) -> bool {
+    let is_unescaped = |byte: u8| is_unreserved(byte) || UNESCAPED_IN_GO.contains(&byte);
+    let is_needed = |digits: [u8; 2]| {
+        !digits.iter().any(u8::is_ascii_lowercase) && hex::decode_byte(digits).is_some_and(|byte| !is_unescaped(byte))
+    };
+
+    path.bytes().all(|byte| byte == b'%' || is_unescaped(byte))
+        && path.split('%').skip(1).all(|rest| rest.as_bytes().first_chunk::<2>().copied().is_some_and(is_needed))
 }
 
 /// Whether a character is unreserved (RFC 3986 §2.3).
