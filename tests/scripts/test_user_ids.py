@@ -25,8 +25,8 @@ def hire(realm: Realm, name: str) -> None:
     realm.admin("PUT", f"users/{name}", {"userpassword": PASSWORD})
 
 
-def pass_name_on(realm: Realm) -> None:
-    """Renames `sam` to `samuel`, and creates another `sam`."""
+def rename_sam(realm: Realm) -> None:
+    """Renames `sam` to `samuel`."""
     scope = "quorate:scim:privileged"
     realm.edit_wiki(scopes=["read", scope])
     token = realm.as_wiki("access_token", grant_type="client_credentials", scope=scope)["access_token"]
@@ -37,6 +37,9 @@ def pass_name_on(realm: Realm) -> None:
     rename = {"Operations": [{"op": "replace", "path": "userName", "value": "samuel"}]}
     assert realm.node.request("PATCH", f"{users}/{sam['id']}", headers, rename)[0] < 300
 
+
+def pass_name_on(realm: Realm) -> None:
+    rename_sam(realm)
     hire(realm, "sam")
 
 
@@ -102,6 +105,9 @@ def test_the_owner_of_a_token_is_no_other_users_name(realm: Realm) -> None:
     assert import_failures(realm, script(CUSTOM, source, "JAVASCRIPT") | client(**selecting(CUSTOM))) == {}
     hire(realm, "sam")
     hire(realm, "kim")
-    pass_name_on(realm)
 
+    rename_sam(realm)
+    assert realm.password_grant("samuel", scope="read")["owner"] == "sam"
+
+    hire(realm, "sam")
     assert {name: realm.password_grant(name, scope="read")["owner"] for name in IDS} == IDS

@@ -6,8 +6,8 @@ use quorate_app::{
     state::{
         attributes::text,
         principal::{
-            addressed_user, exists, name_of, name_of_user, named_user, pinned, realm_dn, resolve_user, universal_id,
-            unpinned, user_id, user_named, user_of,
+            addressed_user, exists, name_of, named_user, pinned, realm_dn, resolve_user, universal_id, unpinned,
+            user_id, user_key, user_named, user_of,
         },
         user_profile::USERNAME,
         views::Views,
@@ -42,9 +42,13 @@ pub fn script_id(id: &str, name: &str) -> String {
     if user_id(id) == user_id(name) { id.to_owned() } else { pinned(id) }
 }
 
-/// Like [`script_id`], for the user whom a token or journey names by `id`.
+/// Returns the id of a token's user as scripts get it. They copy it into claims, so it has the form `sam~~1` only if it
+/// is now another user's name.
 pub fn script_id_of(views: &Views, realm: &RealmPath, id: &str) -> String {
-    script_id(id, &name_of_user(views, realm, id))
+    let named = user_named(views, realm, id);
+    let is_of_another = exists(views, &named) && named != user_key(views, realm, id);
+
+    if is_of_another { pinned(id) } else { id.to_owned() }
 }
 
 /// Returns the user whom a script means by an id of the form `sam~~1`; `None` for other text, and for a deleted user.
