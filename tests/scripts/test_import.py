@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.keycloak.exports import Json
+from tests.keycloak.exports import PASSWORD, Json
 from tests.keycloak.realm import Realm
 
 from .exports import (
@@ -66,7 +66,6 @@ LOST = {
     "script of the group": (script(CUSTOM, GROOVY) | client_in_group(), "agent group jobs"),
     "script of the provider": (script(CUSTOM, GROOVY) | provider(**selecting(CUSTOM)) | client(), CUSTOM),
     "older provider": (script(CUSTOM, GROOVY) | LEGACY | client(), CUSTOM),
-    "claims": (script(CUSTOM, "x", context="OIDC_CLAIMS") | provider(oidcClaimsScript=CUSTOM) | client(), CUSTOM),
     "edited default": (script(BUILT_IN, GROOVY) | client(), BUILT_IN),
     "default of the provider": (script(BUILT_IN, GROOVY) | provider() | client(), BUILT_IN),
     "rejected script": (script(BUILT_IN, "x", "RUBY") | client(), BUILT_IN),
@@ -94,6 +93,83 @@ def test_a_client_fails_without_its_restriction(realm: Realm, export: Json, caus
     applied = realm.run("apply", "--realm", realm.name, write(realm, export))
     assert applied.status == 1 and cause in applied.text, applied.text
     assert granted(realm) == []
+
+
+# Each export with the client that a second command imports.
+SPLIT = {
+    "built-in script": (script(BUILT_IN, GROOVY), client(**selecting(BUILT_IN))),
+    "default script": (script(BUILT_IN, GROOVY), client()),
+    "rejected script": (script(BUILT_IN, "x", "RUBY"), client()),
+    "script of the provider": (script(CUSTOM, GROOVY) | provider(**selecting(CUSTOM)), client()),
+    "class of the provider": (provider(validateScopeClass=CLASS), client()),
+    "script of the group": (
+        script(CUSTOM, GROOVY) | {"agentGroup": client_in_group()["agentGroup"]},
+        {"application": client_in_group()["application"]},
+    ),
+}
+
+
+@pytest.mark.parametrize(("first", "second"), SPLIT.values(), ids=SPLIT)
+def test_a_client_of_a_later_import_fails(realm: Realm, first: Json, second: Json) -> None:
+    assert import_failures(realm, first) != {}
+
+    assert "is a placeholder" in import_failures(realm, second)[WIKI]
+    assert granted(realm) == []
+
+
+@pytest.mark.parametrize("command", ["import", "apply"])
+def test_a_lost_script_fails_nothing_until_it_is_used(realm: Realm, command: str) -> None:
+    report = realm.run(command, "--realm", realm.name, write(realm, script(CUSTOM, GROOVY) | client()))
+    assert report.status == 0, report.text
+    assert granted(realm) == ["admin", "read"]
+
+    assert "is a placeholder" in import_failures(realm, client(**selecting(CUSTOM)))[WIKI]
+    assert granted(realm) == []
+
+
+def test_a_lost_claims_script_releases_no_claims(realm: Realm) -> None:
+    export = script(CUSTOM, "x", context="OIDC_CLAIMS") | provider(oidcClaimsScript=CUSTOM) | client()
+    assert CUSTOM in import_failures(realm, export)[WIKI]
+
+    realm.edit_wiki(scopes=["openid"])
+    realm.admin("PUT", "users/ann", {"userpassword": PASSWORD})
+    headers = {"Authorization": f"Bearer {realm.password_grant(scope='openid')['access_token']}"}
+
+    assert realm.node.request("GET", f"{realm.oauth2}/userinfo", headers)[1]["error"] == "server_error"
+
+
+@pytest.mark.parametrize("case", ["script of the client", "edited default", "class of the client"])
+def test_a_repeated_import_keeps_a_rewritten_placeholder(realm: Realm, case: str) -> None:
+    export = LOST[case][0]
+    script_id = import_failures(realm, export)[WIKI].split("depends on the script ")[1].split(",")[0]
+
+    stored = realm.admin("GET", f"scripts/{script_id}")
+    realm.admin("PUT", f"scripts/{script_id}", stored | {"script": base64.b64encode(JAVASCRIPT.encode()).decode()})
+    assert granted(realm) == ["read"]
+
+    assert import_failures(realm, export) == {}
+    assert granted(realm) == ["read"]
+
+
+@pytest.mark.parametrize("name", ["ldapService", "Example"])
+@pytest.mark.parametrize("script_id", [CUSTOM, BUILT_IN_DECISION])
+@pytest.mark.parametrize("is_skipped", [False, True])
+def test_a_failed_journey_replaces_the_built_in_one(realm: Realm, name: str, script_id: str, is_skipped: bool) -> None:
+    assert import_failures(realm, client() | {"authentication": {"_id": "", "core": {"orgConfig": name}}}) == {}
+    realm.admin("PUT", "users/ann", {"userpassword": PASSWORD})
+    assert realm.session()
+
+    types = ["UsernameCollectorNode", "PasswordCollectorNode", "DataStoreDecisionNode"]
+    steps: list[tuple[str, Json]] = [(node_type, {}) for node_type in types]
+    export = script(script_id, 'outcome = "false"', context=DECISION)
+    export["trees"] = journey(name, *steps, decided_by(script_id))
+
+    path = f"/realms/root/realms/{realm.name}/scripts/{script_id}"
+    failures = console_failures(realm, export, path) if is_skipped else import_failures(realm, export)
+
+    assert script_id in failures[f"journey {name}"]
+    assert not realm.accepts_password()
+    assert "access_token" not in realm.password_grant(scope="read")
 
 
 @pytest.mark.parametrize("export", NOTHING_LOST.values(), ids=NOTHING_LOST)
@@ -144,6 +220,7 @@ def test_journeys_fail_with_their_script(realm: Realm) -> None:
 
     failed = [name for name in import_failures(realm, export) if name.startswith("journey")]
     assert failed == ["journey Inner", "journey Outer"]
+    assert BUILT_IN_DECISION in import_failures(realm, {"trees": outer})["journey Outer"]
 
 
 def test_a_social_provider_fails_with_its_script(realm: Realm) -> None:

@@ -14,6 +14,7 @@
 
 mod dependencies;
 pub mod identities;
+mod java_classes;
 pub mod journeys;
 pub mod order;
 pub mod restrictions;
@@ -34,6 +35,7 @@ use quorate_app::app::staging_copy::Purpose;
 use restrictions::Restrictions;
 use serde_json::Value;
 use sources::Sources;
+use std::collections::BTreeSet;
 use work::Work;
 
 /// Reason why nothing was imported.
@@ -110,10 +112,11 @@ pub fn import_all(
 /// If the import cannot begin.
 pub fn prepare(mut session: Session, found: Sources, realm: &str) -> Result<(Work, Contents), Stopped> {
     let known = realms(&mut session)?;
-    let contents = found.contents(&realm_named(realm), &known).map_err(Stopped::Unreadable)?;
+    let mut contents = found.contents(&realm_named(realm), &known).map_err(Stopped::Unreadable)?;
     let of_file = contents.items.iter().filter(|item| item.kind.shape == Shape::Realm);
-    let realms = of_file.filter_map(|item| path_of_realm(&Value::Object(item.body.clone()))).chain(known).collect();
-    let restrictions = Restrictions::of(&mut session, &contents)?;
+    let realms: BTreeSet<Realm> =
+        of_file.filter_map(|item| path_of_realm(&Value::Object(item.body.clone()))).chain(known).collect();
+    let restrictions = Restrictions::of(&mut session, &realms, &mut contents)?;
     let work = Work::new(session, realms, restrictions);
     Ok((work, Contents { items: order::ordered(contents.items), ..contents }))
 }

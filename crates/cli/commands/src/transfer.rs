@@ -22,6 +22,7 @@ mod groovy;
 pub mod kinds;
 pub mod managed_users;
 pub mod microservices;
+pub mod placeholder_script;
 pub mod placeholders;
 pub mod references;
 pub mod report;
@@ -128,6 +129,8 @@ pub struct Contents {
     pub declared_realms: BTreeSet<Realm>,
     /// Ids of the scripts with custom code that AM shares among its realms.
     pub global_scripts: BTreeSet<String>,
+    /// A placeholder for each script, in case it cannot be imported.
+    pub placeholder_scripts: Vec<placeholder_script::Placeholder>,
 }
 
 /// Reason why a file cannot be read.

@@ -415,14 +415,19 @@ async fn nested_apis_are_renamed_and_deleted_by_one_apply() {
 }
 
 #[actix_web::test]
-async fn a_variable_with_a_final_line_break_is_applied_with_a_warning() {
-    let mut it = Described::in_realm().await;
-    it.secret = "a-secret-from-echo\n";
-    it.save("stock.yaml", STOCK);
+async fn a_variable_with_a_suspicious_value_is_applied_with_a_warning() {
+    for (secret, warning) in [
+        ("a-secret-from-echo\n", "warning: SECRET_SHARED ends with a line break"),
+        ("$ORDERS_SECRET", "warning: SECRET_SHARED looks like an unexpanded variable"),
+    ] {
+        let mut it = Described::in_realm().await;
+        it.secret = secret;
+        it.save("stock.yaml", STOCK);
 
-    has(&it.run(&["apply", "--strict"], 0), &["warning: SECRET_SHARED ends with a line break"]);
+        has(&it.run(&["apply", "--strict"], 0), &[warning]);
 
-    let request = it.cluster.request(0, Method::POST, &it.path("/oauth2/introspect"));
-    let response = request.basic_auth("orders", Some(it.secret)).form(&[("token", "unknown")]).send().await;
-    assert_eq!(response.expect("a response").status(), StatusCode::OK);
+        let request = it.cluster.request(0, Method::POST, &it.path("/oauth2/introspect"));
+        let response = request.basic_auth("orders", Some(it.secret)).form(&[("token", "unknown")]).send().await;
+        assert_eq!(response.expect("a response").status(), StatusCode::OK);
+    }
 }

@@ -1,6 +1,6 @@
 //! What an exported object depends on to grant no more than it did in its source.
 
-use crate::transfer::{Item, compare};
+use crate::transfer::{Item, Kind, compare};
 use quorate_app::state::{layers::PROVIDER, settings::SettingsGroup};
 use quorate_authn::journey::{nodes::is_supported, unsupported::listed};
 use quorate_crest::Object;
@@ -14,22 +14,16 @@ use quorate_tokens::settings::{
 use serde_json::Value;
 use std::fmt;
 
-/// Attributes with a Java class that can restrict tokens, each with the attribute that can select a script instead.
-const CLASSES: [(&str, Option<&str>); 4] = [
-    ("validateScopeClass", Some("validateScopePluginType")),
-    ("accessTokenModifierClass", Some("accessTokenModificationPluginType")),
-    ("oidcClaimsClass", Some("oidcClaimsPluginType")),
-    ("scopeImplementationClass", None),
-];
-
 /// An object of a realm, or something else that one depends on.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Part {
     Script(String),
-    JavaClass(String),
     Provider,
     ClientGroup(String),
-    Node(String),
+    Node {
+        id: String,
+        node_type: String,
+    },
     Journey(String),
     Policy(String),
     /// All policies of a policy set that deny an action.
@@ -46,11 +40,25 @@ impl Part {
             "script" => Self::Script(id),
             "service" if id == PROVIDER => Self::Provider,
             "agentGroup" if is_for_clients(item) => Self::ClientGroup(id),
-            "nodes" => Self::Node(id),
-            "trees" => Self::Journey(id.to_lowercase()),
+            "nodes" => Self::Node { id, node_type: item.subtype.clone().unwrap_or_default() },
+            "trees" => Self::Journey(id),
             "policy" => Self::Policy(id),
             _ => Self::Other(item.path()),
         }
+    }
+
+    /// Returns an object without content that has the path of this dependency.
+    pub fn address(&self, realm: &str) -> Option<Item> {
+        let (member, subtype, id) = match self {
+            Self::Script(id) => ("script", None, id.as_str()),
+            Self::Provider => ("service", None, PROVIDER),
+            Self::ClientGroup(id) => ("agentGroup", Some("OAuth2Client".to_owned()), id.as_str()),
+            Self::Node { id, node_type } => ("nodes", Some(node_type.clone()), id.as_str()),
+            Self::Journey(id) => ("trees", None, id.as_str()),
+            Self::Policy(_) | Self::Denials(_) | Self::Other(_) => return None,
+        };
+
+        Some(Item::new(Kind::of_member(member)?, realm.to_owned(), subtype, id.to_owned(), Object::new()))
     }
 
     /// Returns the denials in the set of a policy.
@@ -63,10 +71,9 @@ impl fmt::Display for Part {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Script(id) => write!(f, "the script {id}"),
-            Self::JavaClass(name) => write!(f, "the Java class {name}"),
             Self::Provider => write!(f, "the service {PROVIDER}"),
             Self::ClientGroup(id) => write!(f, "the agent group {id}"),
-            Self::Node(id) => write!(f, "the node {id}"),
+            Self::Node { id, .. } => write!(f, "the node {id}"),
             Self::Journey(id) => write!(f, "the journey {id}"),
             Self::Policy(id) => write!(f, "the policy {id}"),
             Self::Denials(set) => write!(f, "the denials of the policy set {set}"),
@@ -79,7 +86,7 @@ impl fmt::Display for Part {
 pub(super) fn of(item: &Item) -> Vec<Part> {
     let body = &item.body;
     let script = |name: &str| text(body, name).map(|id| Part::Script(id.to_owned()));
-    let nodes = || listed(body).into_iter().map(|(id, _)| Part::Node(id));
+    let nodes = || listed(body).into_iter().map(|(id, node_type)| Part::Node { id, node_type });
 
     match item.kind.member {
         "service" if item.id == PROVIDER => of_provider(body),
@@ -94,7 +101,7 @@ pub(super) fn of(item: &Item) -> Vec<Part> {
         // A node of another type fails each login that reaches it.
         "nodes" if item.subtype.as_deref().is_some_and(is_supported) => {
             let script = script("script").filter(|_| flag(body, "useScript") != Some(false));
-            let journey = text(body, "tree").map(|name| Part::Journey(name.to_lowercase()));
+            let journey = text(body, "tree").map(|name| Part::Journey(name.to_owned()));
 
             nodes().chain(script).chain(journey).collect()
         }
@@ -129,7 +136,7 @@ fn of_condition(condition: &Value) -> Vec<Part> {
 }
 
 /// Returns the dependencies of an OAuth 2.0 provider. They include the scripts that it selects by default.
-pub(super) fn of_provider(body: &Object) -> Vec<Part> {
+fn of_provider(body: &Object) -> Vec<Part> {
     let mut settings = body.get(PluginsConfig::SECTION.name).and_then(Value::as_object).cloned().unwrap_or_default();
     settings.retain(|_, value| !value.is_null());
     for attribute in PluginsConfig::SECTION.attributes {
@@ -166,27 +173,13 @@ fn of_plugins(plugins: Plugins, body: &Object) -> Vec<Part> {
         }
     }
 
-    for (name, selector) in CLASSES {
-        let plugin_type = selector.and_then(|selector| text(body, selector));
-        let is_selected = plugin_type.is_none_or(|plugin_type| plugin_type.eq_ignore_ascii_case("JAVA"));
-        let class = text(body, name).filter(|class| is_selected && !is_default_class(class));
-
-        parts.extend(class.map(|class| Part::JavaClass(class.to_owned())));
-    }
-
     if flag(body, "usePolicyEngineForScope") == Some(true) {
         parts.push(Part::Denials(text(body, "scopesPolicySet").unwrap_or("oauth2Scopes").to_lowercase()));
     }
     parts
 }
 
-/// Whether a class implements AM's default behavior. Custom classes are often in AM's packages too.
-fn is_default_class(class: &str) -> bool {
-    class == "org.forgerock.openam.oauth2.OpenAMScopeValidator"
-        || class.starts_with("org.forgerock.oauth2.core.plugins.registry.Default")
-}
-
-fn is_for_clients(item: &Item) -> bool {
+pub(super) fn is_for_clients(item: &Item) -> bool {
     item.subtype.as_deref() == Some("OAuth2Client")
 }
 
@@ -197,11 +190,11 @@ fn attribute<'b>(body: &'b Object, name: &str) -> Option<&'b Value> {
     body.get(name).into_iter().chain(in_sections).find_map(compare::value)
 }
 
-fn text<'b>(body: &'b Object, name: &str) -> Option<&'b str> {
+pub(super) fn text<'b>(body: &'b Object, name: &str) -> Option<&'b str> {
     attribute(body, name)?.as_str().filter(|text| *text != "[Empty]")
 }
 
-fn flag(body: &Object, name: &str) -> Option<bool> {
+pub(super) fn flag(body: &Object, name: &str) -> Option<bool> {
     let value = attribute(body, name)?;
 
     value.as_bool().or_else(|| value.as_str()?.to_lowercase().parse().ok())

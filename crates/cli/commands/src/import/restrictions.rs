@@ -1,37 +1,55 @@
-//! Makes an import fail closed: an object is not written if a restriction that it depends on, directly or through other
-//! objects, cannot be imported.
+//! Makes an import fail closed. A script that cannot be imported is stored as a placeholder, so the objects that depend
+//! on it are written, deny at run time, and are reported as failed. An object that would grant more than in its source
+//! is not written.
 
-use super::dependencies::{self, Part};
+use super::{
+    dependencies::{self, Part},
+    java_classes,
+};
 use crate::{
     admin::{Session, Unreachable},
     transfer::{
-        Contents, Item, Kind, Realm,
+        Contents, Item, Realm,
+        placeholder_script::{Placeholder, is_placeholder},
         script_conversion::{SHIPPED, is_edited},
     },
 };
 use quorate_app::state::layers::PROVIDER;
-use quorate_crest::Object;
-use quorate_scripts::built_in;
+use quorate_tokens::settings::plugins::is_default_script;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Reason why a dependency is missing.
-#[derive(Clone, Copy, PartialEq, Eq)]
+/// State of a dependency that is not as in the source.
 enum Loss {
-    Failed,
-    Skipped,
-    GlobalScript,
-    JavaClass,
+    /// A placeholder with this name.
+    Placeholder(String),
+    /// A script that the server does not have.
+    Missing,
+    /// The server has a default or an earlier version, which may grant more.
+    NotWritten,
 }
 
 impl Loss {
-    const fn explanation(self) -> &'static str {
+    fn of(item: &Item) -> Option<Self> {
+        let name = item.body.get("name")?.as_str()?;
+
+        is_placeholder(&item.body).then(|| Self::Placeholder(name.to_owned()))
+    }
+
+    fn explanation(&self) -> String {
         match self {
-            Self::Failed => "which has failed: correct that first",
-            Self::Skipped => "which is not imported: provide it in JavaScript, in the files or on the server",
-            Self::GlobalScript => "which AM shares among its realms: add it in JavaScript to the files of this realm",
-            Self::JavaClass => "which cannot run here: select a script instead",
+            Self::Placeholder(name) => {
+                format!("which is a placeholder: requests that use it fail until you write \"{name}\" in JavaScript")
+            }
+            Self::Missing => "which is not imported: requests that use it fail until you add it to this realm".into(),
+            Self::NotWritten => "which has failed or was left out: import that first".into(),
         }
     }
+}
+
+/// Reason why an object is reported as failed.
+pub(super) struct Obstacle {
+    pub why: String,
+    pub prevents_write: bool,
 }
 
 /// Dependencies of the objects of one realm.
@@ -43,74 +61,142 @@ struct Graph {
 
 impl Graph {
     fn add(&mut self, item: &Item) {
-        let needed = dependencies::of(item);
-        let classes = needed.iter().filter(|part| matches!(part, Part::JavaClass(_)));
-
-        self.lost.extend(classes.map(|class| (class.clone(), Loss::JavaClass)));
-        self.dependencies.insert(Part::of(item), needed);
+        self.lost.extend(Loss::of(item).map(|loss| (Part::of(item), loss)));
+        self.dependencies.insert(Part::of(item), dependencies::of(item));
 
         if dependencies::is_denial(item) {
             self.dependencies.entry(Part::denials_beside(item)).or_default().push(Part::of(item));
         }
     }
 
-    /// Records what the files have for `realm`, but cannot provide.
-    fn add_losses(&mut self, realm: &str, contents: &Contents) {
-        self.lost.extend(contents.global_scripts.iter().map(|id| (Part::Script(id.clone()), Loss::GlobalScript)));
+    /// Reads from the server those `pending` parts that are in no file, and their dependencies.
+    fn add_stored(&mut self, session: &mut Session, realm: &str, mut pending: Vec<Part>) -> Result<(), Unreachable> {
+        while let Some(part) = pending.pop() {
+            let unknown = part.address(realm).filter(|_| !self.dependencies.contains_key(&part));
+            let Some(mut item) = unknown else { continue };
 
-        let left = contents.left.iter().filter(|left| left.realm == realm);
-        let (shipped, others): (Vec<_>, Vec<_>) = left.partition(|left| left.why == SHIPPED);
-        for script in shipped {
-            self.lost.remove(&Part::Script(script.id.clone()));
-        }
+            let reply = session.send("GET", &item.path(), item.kind.version, None)?;
+            item.body = reply.json.as_object().filter(|_| reply.is_ok()).cloned().unwrap_or_default();
 
-        for left in others {
-            let part = match left.what.as_str() {
-                "script" => Part::Script(left.id.clone()),
-                "service" if left.broken && left.id == PROVIDER => Part::Provider,
-                _ => continue,
-            };
-            self.lost.insert(part, if left.broken { Loss::Failed } else { Loss::Skipped });
-        }
-
-        // Another file may have a usable version.
-        self.lost.retain(|part, _| !self.dependencies.contains_key(part));
-    }
-
-    /// Takes into account what the server has: scripts that were rewritten there, and a provider that is in no file.
-    fn add_stored(&mut self, session: &mut Session, realm: &str) -> Result<(), Unreachable> {
-        for (part, loss) in self.lost.clone() {
-            if let Part::Script(id) = &part
-                && loss != Loss::Failed
-                && has_own_script(session, realm, id)?
-            {
-                self.lost.remove(&part);
-            }
-        }
-
-        let mut parts = self.lost.keys().chain(self.dependencies.keys());
-        if parts.any(|part| matches!(part, Part::Script(_))) && !self.dependencies.contains_key(&Part::Provider) {
-            let provider = stored(session, realm, "service", PROVIDER)?.unwrap_or_default();
-            self.dependencies.insert(Part::Provider, dependencies::of_provider(&provider));
+            pending.extend(dependencies::of(&item));
+            self.add(&item);
         }
         Ok(())
     }
 
-    fn obstacle(&self, object: &Part) -> Option<String> {
+    /// Returns the graph of a realm, and adds the placeholders that it needs to `contents`.
+    fn of(session: &mut Session, realm: &str, contents: &mut Contents) -> Result<Self, Unreachable> {
+        let mut graph = Self::default();
+        let mut lost_scripts: BTreeSet<String> = BTreeSet::new();
+        let mut needed: Vec<Part> = Vec::new();
+
+        for item in contents.items.iter_mut().filter(|item| item.realm == realm) {
+            for placeholder in java_classes::replace(item) {
+                lost_scripts.insert(placeholder.id.clone());
+                contents.placeholder_scripts.push(placeholder);
+            }
+
+            graph.add(item);
+
+            // The owner of an API file may not read the realm's settings.
+            if item.origin.is_none() {
+                needed.extend(dependencies::of(item));
+            }
+        }
+
+        let in_files: BTreeSet<Part> = graph.dependencies.keys().cloned().collect();
+        let mut global_scripts = contents.global_scripts.clone();
+
+        for left in contents.left.iter().filter(|left| left.realm == realm) {
+            let part = match left.what.as_str() {
+                "script" if left.why == SHIPPED => {
+                    global_scripts.remove(&left.id);
+                    continue;
+                }
+                "script" => {
+                    lost_scripts.insert(left.id.clone());
+                    needed.push(Part::Provider);
+                    Part::Script(left.id.clone())
+                }
+                "service" if left.id == PROVIDER => Part::Provider,
+                _ => continue,
+            };
+
+            if left.broken && !in_files.contains(&part) {
+                graph.lost.insert(part, Loss::NotWritten);
+            }
+        }
+
+        graph.add_stored(session, realm, needed)?;
+
+        global_scripts.retain(|id| graph.dependencies.contains_key(&Part::Script(id.clone())));
+        lost_scripts.extend(global_scripts);
+        lost_scripts.retain(|id| !in_files.contains(&Part::Script(id.clone())));
+
+        for id in &lost_scripts {
+            graph.add_placeholder(session, realm, id, contents)?;
+        }
+        Ok(graph)
+    }
+
+    fn add_placeholder(
+        &mut self,
+        session: &mut Session,
+        realm: &str,
+        id: &str,
+        contents: &mut Contents,
+    ) -> Result<(), Unreachable> {
+        if !needs_placeholder(session, realm, id)? {
+            return Ok(());
+        }
+
+        let of_files = contents.placeholder_scripts.iter().find(|placeholder| placeholder.id == id).cloned();
+        let placeholder = of_files.or_else(|| Placeholder::of_built_in(id));
+
+        if let Some(item) = placeholder.and_then(|placeholder| placeholder.into_item(realm)) {
+            self.add(&item);
+            contents.items.push(item);
+        } else {
+            let loss = if is_default_script(id) { Loss::NotWritten } else { Loss::Missing };
+            self.lost.insert(Part::Script(id.to_owned()), loss);
+        }
+        Ok(())
+    }
+
+    fn obstacle(&self, object: &Part) -> Option<Obstacle> {
         let mut seen = BTreeSet::from([object]);
         let mut pending = vec![object];
+        let mut first = None;
 
         while let Some(user) = pending.pop() {
             for part in self.dependencies.get(user).into_iter().flatten().filter(|part| seen.insert(*part)) {
-                if let Some(loss) = self.lost.get(part) {
-                    let through = if user == object { String::new() } else { format!("through {user}, ") };
-                    return Some(format!("{through}it depends on {part}, {}", loss.explanation()));
-                }
-
                 pending.push(part);
+
+                let Some(loss) = self.lost.get(part) else { continue };
+                let through = if user == object { String::new() } else { format!("through {user}, ") };
+                let why = format!("{through}it depends on {part}, {}", loss.explanation());
+
+                // A client does not run the scripts of its group, so their placeholders would not stop it.
+                let is_of_group = user != object && matches!(user, Part::ClientGroup(_));
+                let may_grant_more = is_of_group || matches!(loss, Loss::NotWritten);
+
+                // A journey denies at a node that was not written. Without it, a built-in journey could stay in effect.
+                if may_grant_more && !matches!(object, Part::Journey(_)) {
+                    return Some(Obstacle { why, prevents_write: true });
+                }
+                first = first.or(Some(why));
             }
         }
-        None
+
+        first.or_else(|| self.use_by_provider(object)).map(|why| Obstacle { why, prevents_write: false })
+    }
+
+    /// Describes a placeholder that the provider selects. It also affects the clients that are in no file.
+    fn use_by_provider(&self, script: &Part) -> Option<String> {
+        let loss = self.lost.get(script).filter(|loss| matches!(loss, Loss::Placeholder(_)))?;
+        let is_selected = self.dependencies.get(&Part::Provider)?.contains(script);
+
+        is_selected.then(|| format!("{} selects this script, {}", Part::Provider, loss.explanation()))
     }
 }
 
@@ -119,56 +205,53 @@ impl Graph {
 pub struct Restrictions(BTreeMap<Realm, Graph>);
 
 impl Restrictions {
-    /// Finds what is missing before anything is written.
-    pub(super) fn of(session: &mut Session, contents: &Contents) -> Result<Self, Unreachable> {
-        let mut realms: BTreeMap<Realm, Graph> = BTreeMap::new();
-        for item in &contents.items {
-            realms.entry(item.realm.clone()).or_default().add(item);
+    /// Finds what is missing in `realms` before anything is written, and adds placeholders to `contents`.
+    pub(super) fn of(
+        session: &mut Session,
+        realms: &BTreeSet<Realm>,
+        contents: &mut Contents,
+    ) -> Result<Self, Unreachable> {
+        let mut graphs = BTreeMap::new();
+        for realm in realms {
+            graphs.insert(realm.clone(), Graph::of(session, realm, contents)?);
         }
-
-        for (realm, graph) in &mut realms {
-            graph.add_losses(realm, contents);
-            graph.add_stored(session, realm)?;
-        }
-        Ok(Self(realms))
+        Ok(Self(graphs))
     }
 
-    /// Returns the reason why an object must not be written.
-    pub(super) fn obstacle(&self, item: &Item) -> Option<String> {
+    /// Returns the reason why an object cannot work as in its source.
+    pub(super) fn obstacle(&self, item: &Item) -> Option<Obstacle> {
         self.0.get(&item.realm).filter(|graph| !graph.lost.is_empty())?.obstacle(&Part::of(item))
     }
 
     /// Records the result of an attempt to write an object.
     pub(super) fn record(&mut self, item: &Item, has_failed: bool) {
         let Some(graph) = self.0.get_mut(&item.realm) else { return };
+        let loss = if has_failed { Some(Loss::NotWritten) } else { Loss::of(item) };
 
-        match Part::of(item) {
+        match (Part::of(item), loss) {
             // A journey fails each login that reaches a missing node or journey.
-            Part::Node(_) | Part::Journey(_) | Part::Other(_) => None,
-            part if has_failed => graph.lost.insert(part, Loss::Failed),
-            part => graph.lost.remove(&part),
+            (Part::Node { .. } | Part::Journey(_) | Part::Other(_), _) => None,
+            (part, Some(loss)) => graph.lost.insert(part, loss),
+            (part, None) => graph.lost.remove(&part),
         };
     }
 
     /// Records that the caller leaves an object out. For a built-in script, the server's version would run in its place.
     pub(super) fn skip(&mut self, session: &mut Session, item: &Item) -> Result<(), Unreachable> {
-        let is_built_in = item.kind.member == "script" && built_in::find(&item.id).is_some();
+        let is_built_in = item.kind.member == "script" && is_default_script(&item.id);
 
-        if is_built_in && !has_own_script(session, &item.realm, &item.id)? {
-            self.0.entry(item.realm.clone()).or_default().lost.insert(Part::of(item), Loss::Skipped);
+        if is_built_in && needs_placeholder(session, &item.realm, &item.id)? {
+            self.record(item, true);
         }
         Ok(())
     }
 }
 
-fn has_own_script(session: &mut Session, realm: &str, id: &str) -> Result<bool, Unreachable> {
-    Ok(stored(session, realm, "script", id)?.is_some_and(|script| is_edited(&script)))
-}
+/// Whether the server has no version of a script that a person has written.
+pub(super) fn needs_placeholder(session: &mut Session, realm: &str, id: &str) -> Result<bool, Unreachable> {
+    let Some(item) = Part::Script(id.to_owned()).address(realm) else { return Ok(false) };
+    let reply = session.send("GET", &item.path(), item.kind.version, None)?;
+    let stored = reply.json.as_object().filter(|_| reply.is_ok());
 
-fn stored(session: &mut Session, realm: &str, member: &str, id: &str) -> Result<Option<Object>, Unreachable> {
-    let Some(kind) = Kind::of_member(member) else { return Ok(None) };
-    let path = Item::new(kind, realm.to_owned(), None, id.to_owned(), Object::new()).path();
-    let reply = session.send("GET", &path, kind.version, None)?;
-
-    Ok(reply.json.as_object().filter(|_| reply.is_ok()).cloned())
+    Ok(stored.is_none_or(|script| !is_edited(script) || is_placeholder(script)))
 }

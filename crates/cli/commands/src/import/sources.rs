@@ -8,8 +8,9 @@ use crate::{
     transfer::{
         self, Contents, DefaultRealm, Item, Kind, Realm, SkippedObject, Unreadable, amster,
         declarations::{self, InvalidField, detection},
-        microservices, placeholders, realm_named, realm_of_key, references, script_conversion, scripts,
-        shipped_scripts,
+        microservices,
+        placeholder_script::Placeholder,
+        placeholders, realm_named, realm_of_key, references, script_conversion, scripts, shipped_scripts,
         user_format::{self, DetectUsers},
         yaml::{self, Node},
     },
@@ -264,6 +265,7 @@ impl Sources {
         let (mut items, mut left_out, mut bad) = (Vec::new(), self.left, Vec::new());
         let (mut unknown, mut declared_realms) = (Vec::new(), BTreeSet::new());
         let mut global_scripts = BTreeSet::new();
+        let mut placeholder_scripts = Vec::new();
         bad.extend(
             self.user_files.iter().map(|(path, format)| format!("{}: {}", path.display(), needs_import(*format))),
         );
@@ -314,7 +316,8 @@ impl Sources {
                         }
                         item.body.values_mut().for_each(|value| placeholders::fill(value, &self.options.values));
                         item.id = placeholders::filled(&item.id, &self.options.values);
-                        bad.extend(declarations::clients::secret_with_line_break(&item));
+                        bad.extend(declarations::clients::mistake_in_secret(&item));
+                        placeholder_scripts.extend(Placeholder::of(&item));
                         let item = match self.uploaded {
                             Some(_) => Ok(item),
                             None => with_secrets(item, self.options.secrets.as_deref(), self.skips_secrets),
@@ -363,7 +366,7 @@ impl Sources {
         left_out
             .extend(unread.iter().map(|path| SkippedObject { realm: realm.to_owned(), ..left(path, false, NOT_READ) }));
         if bad.is_empty() {
-            Ok(Contents { items, left: left_out, unknown, declared_realms, global_scripts })
+            Ok(Contents { items, left: left_out, unknown, declared_realms, global_scripts, placeholder_scripts })
         } else {
             Err(bad)
         }

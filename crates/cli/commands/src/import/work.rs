@@ -9,15 +9,16 @@
 use super::{
     identities::{self, Identities, UNIVERSAL_ID},
     journeys::Journeys,
-    restrictions::Restrictions,
+    restrictions::{Obstacle, Restrictions, needs_placeholder},
 };
 use crate::{
-    admin::{Expected, Reply, RetryTimer, Session, Unreachable},
+    admin::{Expected, Reply, RetryTimer, SecretCheck, Session, Unreachable},
     transfer::{
         Item, Kind, Realm, Shape,
         compare::{self, Described, Difference},
         declarations::{clients, groups, issuers},
         frodo::path_of_realm,
+        placeholder_script::{Placeholder, is_placeholder},
         placeholders, references,
         report::{Entry, Verdict},
     },
@@ -96,10 +97,29 @@ impl Work {
     /// If the server does not respond for too long.
     pub fn persist(&mut self, item: &Item) -> Result<Entry, Unreachable> {
         (self.underway, self.former) = (None, Object::new());
-        if let Some(why) = self.restrictions.obstacle(item) {
-            return Ok(Entry::new(item, Verdict::Failed, [why]));
+        let obstacle = match self.restrictions.obstacle(item) {
+            Some(Obstacle { why, prevents_write: true }) => return Ok(Entry::new(item, Verdict::Failed, [why])),
+            other => other,
+        };
+
+        let mut entry = self.retried(item)?;
+        if entry.verdict == Verdict::Failed
+            && !is_placeholder(&item.body)
+            && let Some(placeholder) = Placeholder::of(item).and_then(|script| script.into_item(&item.realm))
+            && needs_placeholder(&mut self.session, &item.realm, &item.id)?
+            && self.retried(&placeholder)?.verdict != Verdict::Failed
+        {
+            entry.notes.extend(placeholder.notes);
         }
 
+        if let Some(obstacle) = obstacle {
+            entry.verdict = Verdict::Failed;
+            entry.notes.push(obstacle.why);
+        }
+        Ok(entry)
+    }
+
+    fn retried(&mut self, item: &Item) -> Result<Entry, Unreachable> {
         let mut patience = RetryTimer::default();
         loop {
             match self.item(item.clone()) {
@@ -196,7 +216,7 @@ impl Work {
                 verdict
             }
             Plan::Create | Plan::Update => {
-                notes.clear();
+                notes.retain(|note| note == UNCOMPARED);
                 let create = matches!(plan, Plan::Create);
                 let done = if create { Verdict::Created } else { Verdict::Updated };
                 self.underway.get_or_insert(done);
@@ -301,7 +321,7 @@ impl Work {
                 notes.extend(secret(&item.body).map(|_| UNTRIED.to_owned()));
                 Plan::Nothing
             }
-            true if self.has_its_secret(item)? => Plan::Nothing,
+            true if self.has_its_secret(item, &mut notes)? => Plan::Nothing,
             _ => placeholders_in(item).map_or(Plan::Update, failed),
         };
         self.former = match plan {
@@ -343,7 +363,7 @@ impl Work {
     }
 
     /// Whether the secret in the file, if there is one, is already set on the server.
-    fn has_its_secret(&mut self, item: &Item) -> Result<bool, Unreachable> {
+    fn has_its_secret(&mut self, item: &Item, notes: &mut Vec<String>) -> Result<bool, Unreachable> {
         let Some(secret) = secret(&item.body) else {
             return Ok(true);
         };
@@ -351,7 +371,7 @@ impl Work {
         if self.wrong_secrets >= MAX_WRONG_SECRETS || password_schemes::of(secret).is_some() {
             return Ok(false);
         }
-        let fits = match item.kind.member {
+        let check = match item.kind.member {
             "application" => {
                 let method =
                     item.body.get("advancedOAuth2ClientConfig").and_then(|it| it.get("tokenEndpointAuthMethod"));
@@ -363,8 +383,14 @@ impl Work {
             "agent" => self.session.knows_password(&item.realm, "Agent", &item.id, secret)?,
             _ => return Ok(false), // nobody signs in with it
         };
-        self.wrong_secrets += usize::from(!fits);
-        Ok(fits)
+
+        // The repair of a closed cluster must be able to replace a leaked secret.
+        if check == SecretCheck::Unavailable {
+            notes.push(UNCOMPARED.to_owned());
+        }
+
+        self.wrong_secrets += usize::from(check == SecretCheck::Wrong);
+        Ok(check == SecretCheck::Correct)
     }
 
     /// Writes an object. `Err` contains the reason why the server rejected it.
@@ -550,6 +576,8 @@ const NO_BEARER_TOKEN: &str =
 /// Note for the password of an inactive user, who cannot log in even with the right one. Writing it each time would
 /// report an update in every import, and trying it would count as a failed login.
 const UNTRIED: &str = "whether it has this password cannot be told while it is inactive; it was left as it is";
+
+const UNCOMPARED: &str = "the server cannot compare its secret now, so the import writes it";
 
 fn signs_in_no_more(item: &Item, current: &Object) -> bool {
     item.kind.member == "user" && user_profile::STATUS.get(current) == Status::Inactive

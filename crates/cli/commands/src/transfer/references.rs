@@ -3,7 +3,7 @@
 //! The author of a file must not get at other data of the machine that reads it. So a value comes only from the directory
 //! or the variables that are meant for this, and goes only into an attribute for secrets.
 
-use super::Kind;
+use super::{Kind, variables::is_variable};
 use quorate_app::identity::workloads::config::BEARER_TOKEN;
 use quorate_base::{
     host,
@@ -25,20 +25,24 @@ type Lookup<'l> = &'l dyn Fn(&str) -> Result<Secret, String>;
 pub fn secret(name: &str, directory: Option<&Path>) -> Result<Secret, String> {
     if let Some(path) = directory.map(|directory| directory.join(name)) {
         let secret = Secret::read(&path).map_err(|error| format!("{}: {error}", path.display()));
-        return secret.inspect(|secret| warn_of_line_break(secret, path.display()));
+        return secret.inspect(|secret| warn_of_mistakes(secret, path.display()));
     }
     let variable = format!("SECRET_{}", name.to_ascii_uppercase().replace(['-', '.'], "_"));
     let value = env::var(&variable).map_err(|_| format!("set {variable}, or name a directory with --secrets"));
 
-    value.map(Secret::new).inspect(|secret| warn_of_line_break(secret, &variable))
+    value.map(Secret::new).inspect(|secret| warn_of_mistakes(secret, &variable))
 }
 
 /// The value is not trimmed, because applications may read it from the same place. A note in the report would fail `--strict`.
-fn warn_of_line_break(secret: &Secret, place: impl Display) {
+fn warn_of_mistakes(secret: &Secret, place: impl Display) {
     if secret.expose().ends_with('\n') {
         eprintln!(
             "quorate: warning: {place} ends with a line break, which is part of the secret; remove it if unintended"
         );
+    }
+
+    if is_variable(secret.expose()) {
+        eprintln!("quorate: warning: {place} looks like an unexpanded variable, and is used as it is; check its value");
     }
 }
 

@@ -73,26 +73,30 @@ pub(super) fn attributes(id: &str, fields: &Object) -> Result<Object, InvalidFie
     Ok(body)
 }
 
+const REFERENCE: &str = r#"write "&{secret:NAME}" to read it from the variable SECRET_NAME"#;
+
 fn secret(value: &Value) -> Result<&str, InvalidField> {
-    const REFERENCE: &str = r#"write "&{secret:NAME}" to read it from the variable SECRET_NAME"#;
     match value.as_str() {
-        // Stored as written, this text would be a secret that anyone can guess.
-        Some(text) if !text.contains("&{") && is_variable(text) => {
-            invalid("secret", format!("looks like a variable of another tool, which is not expanded; {REFERENCE}"))
-        }
         Some(text) if !text.is_empty() => Ok(text),
         _ => invalid("secret", format!("must be a text that is not empty; put it in quotes, or {REFERENCE}")),
     }
 }
 
-/// Returns the error for a secret that ends with a line break in the file itself, before references are resolved.
-pub fn secret_with_line_break(item: &Item) -> Option<String> {
-    const PROBLEM: &str = "ends with a line break; write it on one line, or begin the block with `|-`";
-
+/// Returns the error for a secret as the file itself has it, before references are resolved.
+pub fn mistake_in_secret(item: &Item) -> Option<String> {
     let origin = item.origin.as_ref().filter(|_| is_short(item))?;
     let secret = item.body.get("secret")?.as_str()?;
 
-    secret.ends_with('\n').then(|| format!("{}: {item}: secret: {PROBLEM}", origin.of("secret")))
+    let problem = if !secret.contains("&{") && is_variable(secret) {
+        // Stored as written, this text would be a secret that anyone can guess.
+        format!("looks like a variable of another tool, which is not expanded; {REFERENCE}")
+    } else if secret.ends_with('\n') {
+        "ends with a line break; write it on one line, or begin the block with `|-`".to_owned()
+    } else {
+        return None;
+    };
+
+    Some(format!("{}: {item}: secret: {problem}", origin.of("secret")))
 }
 
 /// Reads a list of texts. A key without a value is an empty list.
