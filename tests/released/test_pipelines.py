@@ -98,6 +98,18 @@ def test_nodes_do_not_finalize_while_objects_would_change(binary: Path, tmp_path
         assert administrator.changes_of_finalization() == ""
 
 
+def test_doctor_lists_the_teams_whose_tests_will_be_skipped(binary: Path, tmp_path: Path) -> None:
+    unpack(binary, ARCHIVES["0.4"], tmp_path)
+
+    with Node([binary], tmp_path) as node:
+        commands = CommandLine(binary, tmp_path, node)
+        commands.log_in("corp", "owner", "released-owner-1")
+        commands.apply(file_of("0.4"))
+
+        commands.log_in("/", "amAdmin", "released-Admin-1")
+        assert "recreated APIs of these teams: hr" in commands.changes_of_finalization()
+
+
 def test_new_commands_work_or_name_the_remedy_before_finalization(binary: Path, tmp_path: Path) -> None:
     client = {"clientId": "imported", "secret": "k3Xw9-secret-of-the-export", "serviceAccountsEnabled": True}
     (tmp_path / "realm.json").write_text(json.dumps({"realm": "corp", "enabled": True, "clients": [client]}))

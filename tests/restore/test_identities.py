@@ -60,6 +60,31 @@ def test_a_name_stays_retired_through_restores(site: Site) -> None:
         site.import_file({"groups": {"staff": {"members": ["sam"]}}})
 
 
+@pytest.mark.parametrize("kind", ["groups", "apis"])
+def test_a_file_needs_the_id_of_a_user_who_registered_after_a_restore(site: Site, kind: str) -> None:
+    def grant(user: str) -> None:
+        api = {"scopes": ["read"], "access": [{"client": "web", "user": user, "scopes": ["read"]}]}
+        site.import_file({kind: {"finance": api if kind == "apis" else {"members": [user]}}})
+
+    site.register("kim")
+    backup = site.back_up()
+    site.register("alex")
+    grant("alex")
+
+    site.restore(backup)
+    with pytest.raises(CheckFailedError, match="alex"):
+        grant("alex")
+
+    site.register("alex")
+    stranger = site.subject("web", "alex")
+    with pytest.raises(CheckFailedError, match=f"registered after a restore.*write `{stranger}`"):
+        grant("alex")
+
+    grant("kim")
+    grant(stranger)
+    grant("alex")
+
+
 @pytest.mark.parametrize("release", ["0.3.0-8f379fe", "0.4.0-eeac692", "0.5.0-0e3b2d6"])
 def test_a_backup_of_an_earlier_release(binary: Path, tmp_path: Path, release: str) -> None:
     unpack(binary, Path(__file__).parents[1] / "released" / release / "backup.tar.xz", tmp_path)

@@ -12,6 +12,7 @@ use quorate_app::{
     app::{AppState, closed::is_closed},
     state::consensus::Unavailable,
 };
+use quorate_oauth2::routes::keycloak_endpoint;
 use serde_json::json;
 
 /// The middleware.
@@ -38,7 +39,16 @@ pub(super) async fn restrict(
 
 /// Whether a raw path is one of health and metrics, the REST API, the console, or the login of a browser or the CLI.
 fn is_for_administrators(path: &str, context_path: &str) -> bool {
-    if matches!(path, "/" | "/livez" | "/readyz" | "/metrics") {
+    if quorate_gateway::is_check(path, context_path) {
+        return false;
+    }
+
+    if let Some(endpoint) = keycloak_endpoint(path) {
+        let segments: Vec<&str> = endpoint.path().split('/').collect();
+        return is_for_login(&segments);
+    }
+
+    if matches!(path, "/" | "/livez" | "/readyz" | "/metrics") || is_of_environment(path) {
         return true;
     }
 
@@ -48,9 +58,15 @@ fn is_for_administrators(path: &str, context_path: &str) -> bool {
     match segments.as_slice() {
         [""] | ["", "" | "account"] | ["", "UI", "Login" | "Logout" | "logo" | "passkey", ..] => true,
         ["", "json" | "console" | "assets" | "XUI" | "oauth2c", ..] => true,
-        ["", "oauth2", endpoint @ ..] => is_for_login(endpoint) && !quorate_gateway::is_check(path, context_path),
+        ["", "oauth2", endpoint @ ..] => is_for_login(endpoint),
         _ => false,
     }
+}
+
+fn is_of_environment(path: &str) -> bool {
+    let resource = path.strip_prefix("/environment/").and_then(|rest| rest.split('/').next());
+
+    matches!(resource, Some("variables" | "secrets" | "startup" | "count"))
 }
 
 fn is_for_login(mut endpoint: &[&str]) -> bool {
@@ -60,7 +76,8 @@ fn is_for_login(mut endpoint: &[&str]) -> bool {
 
     matches!(
         endpoint,
-        ["authorize" | "access_token"]
+        ["authorize" | "access_token" | "par"]
+            | ["device", "code" | "user"]
             | ["token", "revoke"]
             | [".well-known", "openid-configuration"]
             // APIs that verify tokens themselves learn here that the former keys have ended.

@@ -1,11 +1,15 @@
 //! The documents by which a cluster knows that it was restored.
 //!
-//! They are written at the format level of the source. The first node raises that level before it becomes ready.
+//! An open cluster keeps the format level of the source, which its first node raises before it becomes ready.
 
-use quorate_app::state::records::cluster::{Closure, RESTORES, Restores};
+use quorate_app::{
+    app::put,
+    state::records::cluster::{Closure, RESTORES, Restores},
+};
 use quorate_base::host;
 use quorate_cluster::backup::{BackupError, SourceDocuments};
-use quorate_raft::{DocumentKey, Precondition, Write};
+use quorate_raft::{DocumentKey, FormatLevel, Precondition, Write, formats};
+use serde_json::json;
 
 pub(super) struct Records {
     restores: Restores,
@@ -38,6 +42,10 @@ impl Records {
 
         if self.is_closed {
             writes.push(Closure::key().put(Precondition::Any, &Closure {}));
+
+            // Earlier releases would serve everybody. They cannot read a snapshot of this level.
+            let level = json!({"level": FormatLevel::LATEST});
+            writes.push(put(formats::key().clone(), Precondition::Any, &level, Vec::new(), false));
         }
         writes
     }

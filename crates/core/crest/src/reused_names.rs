@@ -147,5 +147,11 @@ fn advice(reused: &ReusedName) -> String {
     let name = excerpt(&reused.name);
     let id = reused.pinned();
 
-    format!("Another {kind} has had the name `{name}`. Remove it, or write `{id}` if you mean its present holder.")
+    let cause = if reused.follows_restore {
+        format!("The user `{name}` registered after a restore, which may have lost another user with that name")
+    } else {
+        format!("Another {kind} has had the name `{name}`")
+    };
+
+    format!("{cause}. Remove it, or write `{id}` if you mean its present holder.")
 }

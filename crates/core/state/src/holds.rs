@@ -10,6 +10,7 @@ pub use removals::{ListChange, RESTRICTED_REQUESTS, RESTRICTED_RULES, Removal, R
 pub use settings::{FORMER_SECRET_LIFETIME, OF_APIS, OF_CLIENTS, Setting};
 
 use super::{inheritance, owners::OWNERS};
+use quorate_raft::FormatLevel;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use settings::{AUTH_METHOD, CLIENT_TYPE, STATUS};
@@ -117,17 +118,23 @@ fn has_overlap(client: &Value) -> bool {
 
 impl Holds {
     /// Reads the holds of an object. A value that is stricter than its default is held if there is no record of its
-    /// author, or if it comes from an agent group. An API that [`predates_record`] holds nothing.
-    pub fn of(settings: &'static [Setting], document: &Value) -> Self {
-        let is_api = settings.iter().map(|it| it.name).eq(OF_APIS.iter().map(|it| it.name));
-        if is_api && predates_record(document) {
-            let record = Record { disclosed_groups: disclosed_groups(document), ..Record::default() };
-            return Self { settings, record };
-        }
-
+    /// author, or if it comes from an agent group.
+    ///
+    /// An API that [`predates_record`] has holds only at format level 6, at which release 0.5 infers them too.
+    pub fn of(settings: &'static [Setting], document: &Value, level: FormatLevel) -> Self {
         let stored = Record::deserialize(&document[HELD]).ok();
         let has_record = stored.is_some();
         let mut record = stored.unwrap_or_default();
+
+        let is_api = settings.iter().map(|it| it.name).eq(OF_APIS.iter().map(|it| it.name));
+        if is_api && predates_record(document) {
+            record.disclosed_groups = disclosed_groups(document);
+
+            if level != FormatLevel::L6 {
+                return Self { settings, record };
+            }
+        }
+
         record.is_overlap_of_owner |= !has_record && are_recorded(document) && has_overlap(document);
 
         for setting in settings {
@@ -251,8 +258,8 @@ impl Holds {
 }
 
 /// Returns all that is held in an object: the limit of each setting, each removal, and the number of [`REPLACED_SECRETS`].
-pub fn listed(settings: &'static [Setting], document: &Value) -> BTreeMap<String, Value> {
-    let record = Holds::of(settings, document).record;
+pub fn listed(settings: &'static [Setting], document: &Value, level: FormatLevel) -> BTreeMap<String, Value> {
+    let record = Holds::of(settings, document, level).record;
     let mut listed: BTreeMap<_, _> = record.removals.0.iter().map(|it| (it.name(), it.shown())).collect();
 
     for (name, limit) in record.limits {

@@ -6,6 +6,7 @@ use super::{
     groups::SCIM,
     layers::{AUTHENTICATION, Layers},
     principal::PRESENT_NAME,
+    user_profile::THING_TYPE,
     views::{Object, Views, offload},
 };
 use quorate_policy::api::{SCIM_PRIVILEGED_SCOPE, SCIM_SCOPE};
@@ -21,6 +22,14 @@ pub const CLIENT: &str = "_scimClient";
 
 /// Indexed member of a user with its `externalId`.
 pub const EXTERNAL_ID: &str = "_scimExternalId";
+
+/// Member of a user whom a journey has created.
+pub const SELF_REGISTERED: &str = "_selfRegistered";
+
+/// Whether an account was created by a journey, or is that of a thing. Anybody may have chosen its name.
+pub fn is_self_registered(user: &Value) -> bool {
+    user.get(SELF_REGISTERED).is_some() || THING_TYPE.first(user).is_some()
+}
 
 /// Entry of `scimPasswordClients` that stands for all clients.
 const ALL_CLIENTS: &str = "*";

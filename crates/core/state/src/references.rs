@@ -9,6 +9,7 @@ use super::{
         exists, holder, is_deleted, name_of, original_name, pinned, reference_to, referenced, renumbered,
         tombstone_key, user_id, user_key,
     },
+    restores::is_registered_after_restore,
     views::Views,
 };
 use crate::records::{
@@ -151,7 +152,7 @@ pub fn to_store(views: &Views, realm: &RealmPath, kind: Kind, text: &str) -> Doc
     if renumbered(views, key.clone()) == key { key } else { DocumentKey::new(realm, kind, &nobody(&key.id)) }
 }
 
-/// Whether a user or group other than `identity` has had a name.
+/// Whether a user or group other than `identity` has had a name, or may have had it before a restore.
 pub fn has_had_other_holder(views: &Views, name: &str, identity: &DocumentKey) -> bool {
     let DocumentKey { realm, kind, .. } = identity;
 
@@ -165,7 +166,12 @@ pub fn has_had_other_holder(views: &Views, name: &str, identity: &DocumentKey) -
         Err(Unreadable) => true,
     };
 
-    is_of_other(name) || is_of_other(&format!("{name}~~2")) || (*kind == Kind::User && was_released_by_other())
+    // An id with its number is never ambiguous.
+    let may_be_of_lost_user = || original_name(name) == name && is_registered_after_restore(views, identity);
+
+    is_of_other(name)
+        || is_of_other(&format!("{name}~~2"))
+        || (*kind == Kind::User && (was_released_by_other() || may_be_of_lost_user()))
 }
 
 /// Returns the write by which a group that is renamed gets the references that were written for the next holder of its

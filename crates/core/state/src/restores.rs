@@ -4,11 +4,21 @@
 //! numbers, from which all realms number their new users, groups and clients.
 
 use crate::{
-    principal::syntax::{LOWEST_SERIES, SERIES_LENGTH},
+    principal::syntax::{LOWEST_SERIES, SERIES_LENGTH, series_and_ordinal},
+    provisioned::is_self_registered,
     records::cluster::{RESTORES, Restores},
     views::Views,
 };
+use quorate_raft::DocumentKey;
 use std::{iter, sync::Arc};
+
+/// Whether a user has registered after a restore, and so may have taken the name of a user whom the restore has lost.
+/// Blocks on the disk.
+pub(crate) fn is_registered_after_restore(views: &Views, user: &DocumentKey) -> bool {
+    let (series, _) = series_and_ordinal(&user.id);
+
+    series != 0 && views.entry(user).is_some_and(|entry| entry.glance(is_self_registered))
+}
 
 impl Restores {
     /// Returns the record; `None` if the cluster was never restored.

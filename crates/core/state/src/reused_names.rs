@@ -6,6 +6,7 @@
 use super::{
     principal::{holder, pinned},
     references::has_had_other_holder,
+    restores::is_registered_after_restore,
     views::Views,
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath};
@@ -17,14 +18,20 @@ pub struct ReusedName {
     pub name: String,
     /// Its present holder.
     pub holder: DocumentKey,
+    /// Whether the holder has registered after a restore, so that earlier holders may be unknown.
+    pub follows_restore: bool,
 }
 
 impl ReusedName {
-    /// Returns `name` if it has a holder, and another identity has had it.
+    /// Returns `name` if it has a holder, and another identity may have had it.
     pub fn find(views: &Views, realm: &RealmPath, kind: Kind, name: &str) -> Option<Self> {
         let holder = holder(views, realm, kind, name)?;
 
-        has_had_other_holder(views, name, &holder).then(|| Self { name: name.to_owned(), holder })
+        has_had_other_holder(views, name, &holder).then(|| {
+            let follows_restore = is_registered_after_restore(views, &holder);
+
+            Self { name: name.to_owned(), holder, follows_restore }
+        })
     }
 
     /// Returns the text that means only the present holder.

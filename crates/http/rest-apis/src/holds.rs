@@ -108,8 +108,9 @@ impl HoldsOf {
     }
 
     fn shown(&self, call: &Call<'_>, stored: &Entry, body: &Value) -> Object {
-        let mut held = holds::listed(self.kind.holdable(), &with_inherited(call, stored, body));
-        if call.app.format_level() < FormatLevel::L6 {
+        let level = call.app.format_level();
+        let mut held = holds::listed(self.kind.holdable(), &with_inherited(call, stored, body), level);
+        if level < FormatLevel::L6 {
             held.clear();
         }
 
@@ -134,7 +135,7 @@ impl HoldsOf {
         let body = self.body(call, stored);
         let whole = with_inherited(call, stored, &body);
         let Value::Object(mut body) = body else { return Err(Error::not_found()) };
-        let mut holds = Holds::of(self.kind.holdable(), &whole);
+        let mut holds = Holds::of(self.kind.holdable(), &whole, call.app.format_level());
 
         for name in names {
             if let Some(routes) = SelectedRoutes::named(name).filter(|_| self.kind == Ownable::Api) {

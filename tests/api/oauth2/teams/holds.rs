@@ -387,7 +387,7 @@ async fn the_codes_of_a_client_that_skips_consent_stay_with_its_team() {
 }
 
 #[apply(async_test!)]
-async fn finalization_holds_the_values_of_unknown_authors_in_clients_but_not_in_apis() {
+async fn values_of_unknown_authors_are_held_in_clients_and_at_level_6_in_apis() {
     let server = TestServer::for_oauth2().await;
     set_level(&server, 5).await;
     let company = Company::on(server).await;
@@ -399,14 +399,39 @@ async fn finalization_holds_the_values_of_unknown_authors_in_clients_but_not_in_
     assert_eq!(act(&company, &company.server.admin, API, "hold", "enforcement").await.status, 503);
 
     set_level(&company.server, 6).await;
+    assert_eq!(held(&company, API).await, json!({"senderConstraint": "dpop"}));
+    fails(&as_owner(&company, API, &api(&json!({"tokenLifetime": 301}))).await, 403, "senderConstraint");
+
     let review = company.server.admin_get("/global-config/security-review").await;
-    assert!(review.text.contains("shop-api (senderConstraint)"), "{}", review.text);
+    assert!(review.text.contains("author is not recorded: shop-api (senderConstraint)"), "{}", review.text);
+    assert!(!review.text.contains("Owners can loosen"), "{}", review.text);
+
+    set_level(&company.server, 7).await;
+    let review = company.server.admin_get("/global-config/security-review").await;
+    assert!(review.text.contains("chosen them: shop-api (senderConstraint)"), "{}", review.text);
 
     assert_eq!(held(&company, API).await, json!({}));
     succeeds(as_owner(&company, API, &api(&json!({"tokenLifetime": 301}))).await);
 
     as_admin(&company, APP, &with_secret("second secret", 3600)).await;
     assert!(!authenticates(&company, SECRET).await);
+}
+
+#[apply(async_test!)]
+async fn a_hold_that_is_added_at_level_6_outlasts_finalization() {
+    let server = TestServer::for_oauth2().await;
+    set_level(&server, 5).await;
+    let company = Company::on(server).await;
+    succeeds(as_owner(&company, API, &api(&json!({"senderConstraint": "dpop"}))).await);
+
+    set_level(&company.server, 6).await;
+    succeeds(act(&company, &company.server.admin, API, "hold", "senderConstraint").await);
+
+    let review = company.server.admin_get("/global-config/security-review").await;
+    assert!(!review.text.contains("Finalizing"), "{}", review.text);
+
+    set_level(&company.server, 7).await;
+    assert_eq!(held(&company, API).await, json!({"senderConstraint": "dpop"}));
 }
 
 #[apply(async_test!)]

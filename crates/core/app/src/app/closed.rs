@@ -3,8 +3,8 @@
 //! A restore ends all sessions and tokens. So it is enough that nobody else gets new ones, and that the endpoints which
 //! need neither do not respond.
 
-use crate::state::{cli_client, consensus::Unavailable, privileges, views::Views};
-use quorate_raft::{DocumentKey, Kind, RealmPath, Write, documents::Change};
+use crate::state::{consensus::Unavailable, privileges, views::Views};
+use quorate_raft::{DocumentKey, Kind, Write, documents::Change};
 use std::sync::LazyLock;
 
 tokio::task_local! {
@@ -24,17 +24,6 @@ pub fn is_closed(views: &Views) -> bool {
 /// If the cluster is closed, and it is no administrator.
 pub fn check_subject(views: &Views, subject: &DocumentKey) -> Result<(), Unavailable> {
     if is_closed(views) && !privileges::may_use_reserve(views, subject) {
-        return Err(Unavailable::Closed);
-    }
-    Ok(())
-}
-
-/// Checks that a client may get tokens.
-///
-/// # Errors
-/// If the cluster is closed, and it is not the client of `quorate login`, whose grant needs a session.
-pub fn check_client(views: &Views, realm: &RealmPath, id: &str) -> Result<(), Unavailable> {
-    if is_closed(views) && !cli_client::is_built_in(views, realm, id) {
         return Err(Unavailable::Closed);
     }
     Ok(())

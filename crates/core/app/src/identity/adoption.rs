@@ -7,15 +7,12 @@ use super::look_alikes;
 use crate::state::{
     credentials, links,
     providers::StoredProvider,
-    provisioned::{self, Identifier, Lookup},
-    user_profile::{SCIM_ADOPTION, THING_TYPE, USERNAME},
+    provisioned::{self, Identifier, Lookup, SELF_REGISTERED},
+    user_profile::{SCIM_ADOPTION, USERNAME},
     views::{Object, Views},
 };
 use quorate_raft::{DocumentKey, RealmPath};
 use serde_json::Value;
-
-/// Member of a user whom a journey has created.
-const SELF_REGISTERED: &str = "_selfRegistered";
 
 /// Records that a journey creates this user.
 pub fn mark_self_registered(user: &mut Object) {
@@ -36,9 +33,7 @@ pub fn is_prepared(views: &Views, key: &DocumentKey, user: &Value) -> bool {
 
     // Release 0.4 wrote no marker, but only its self-registration reserved the look of a name.
     let id = USERNAME.get(user).unwrap_or(&key.id);
-    user.get(SELF_REGISTERED).is_some()
-        || THING_TYPE.first(user).is_some()
-        || look_alikes::is_reserved(views, &key.realm, id)
+    provisioned::is_self_registered(user) || look_alikes::is_reserved(views, &key.realm, id)
 }
 
 /// Whether a user is linked to the account that a SCIM client means by `value`, at a provider of that client. A link that

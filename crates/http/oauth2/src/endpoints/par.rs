@@ -18,6 +18,7 @@ use crate::{
     client_auth::authenticate,
     params::Params,
     request::Request,
+    tokens::admission,
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::audit::redact;
@@ -26,7 +27,7 @@ use quorate_tokens::{
     dpop::Proof,
     error::{Code, Error, Result},
     response,
-    settings::provider::Provider,
+    settings::{grant_type::GrantType, provider::Provider},
 };
 use serde_json::json;
 
@@ -40,6 +41,8 @@ const CREDENTIALS: [&str; 3] = ["client_secret", "client_assertion", "client_ass
 pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let Request { app, realm, http, params, reads, .. } = request;
     let client = authenticate(app, realm, http, params, *reads).await?;
+    admission::check_closure(request, &client, GrantType::AuthorizationCode)?;
+
     if app.format_level() < FormatLevel::L2 {
         // They would not know the reference.
         return Err(Error::upgrading());

@@ -6,7 +6,10 @@
 //! | 8705 §3, 9449 §5; AM | tokens bound to a certificate or key            | [`Binding`]             |
 
 use crate::{client_auth::authenticated::AuthenticatedClient, request::Request, tokens::binding::Binding};
-use quorate_app::app::closed;
+use quorate_app::{
+    app::closed::is_closed,
+    state::{cli_client, consensus::Unavailable},
+};
 use quorate_tokens::{
     confirmation::Confirmation,
     error::{Code, Error, Result},
@@ -53,7 +56,7 @@ impl<'r> TokenRequest<'r> {
         grant_type: GrantType,
         scope: Option<&str>,
     ) -> Result<Self> {
-        closed::check_client(request.app.views(), &request.realm, client.id.as_str())?;
+        check_closure(request, &client, grant_type)?;
 
         let provider = Provider::of(request.app, &request.realm);
         check_grant_type(&provider, &client.client, grant_type, scope)?;
@@ -106,6 +109,21 @@ impl Admission {
     pub const fn confirmation(&self) -> Option<&Confirmation> {
         self.cnf.as_ref()
     }
+}
+
+/// Limits a closed cluster to the grants of `quorate login`. They begin with a session, which only administrators get.
+///
+/// # Errors
+/// `temporarily_unavailable`.
+pub fn check_closure(request: &Request<'_>, client: &AuthenticatedClient, grant_type: GrantType) -> Result<()> {
+    let needs_session =
+        matches!(grant_type, GrantType::AuthorizationCode | GrantType::Device | GrantType::RefreshToken);
+    let is_cli_login = needs_session && client.id.as_str() == cli_client::ID;
+
+    if !is_cli_login && is_closed(request.app.views()) {
+        return Err(Unavailable::Closed.into());
+    }
+    Ok(())
 }
 
 /// Checks that provider and client list a grant type. The client may have `scope` instead.

@@ -25,7 +25,7 @@ fn overrules_owner(call: &Call<'_>, client: &Value) -> bool {
 
 /// Returns the time for which a secret stays valid that an update to `next` replaces.
 pub(super) fn overlap(call: &Call<'_>, next: &Value) -> DurationMs {
-    if overrules_owner(call, next) && Holds::of(OF_CLIENTS, next).is_overlap_of_owner() {
+    if overrules_owner(call, next) && Holds::of(OF_CLIENTS, next, call.app.format_level()).is_overlap_of_owner() {
         let text = "the former secret has ended at once, because an owner may have set formerSecretLifetime: \
                     use secret?_action=rotate for an overlap";
         warnings::warn(call.request, text.to_owned());
@@ -40,7 +40,8 @@ pub(super) fn check_overlap(call: &Call<'_>, client: &Value, seconds: u64) -> Re
         return Ok(());
     }
 
-    let checked = Holds::of(OF_CLIENTS, client).check(&FORMER_SECRET_LIFETIME, &seconds.to_string());
+    let holds = Holds::of(OF_CLIENTS, client, call.app.format_level());
+    let checked = holds.check(&FORMER_SECRET_LIFETIME, &seconds.to_string());
     checked.map_err(|loosened| Error::new(403, format!("{loosened} It also limits keepFormerSeconds.")))
 }
 

@@ -42,7 +42,7 @@ impl Manager<'_> {
             return Ok(None);
         }
 
-        let mut holds = Holds::of(self.kind.holdable(), former);
+        let mut holds = Holds::of(self.kind.holdable(), former, self.call.app.format_level());
         let lists = lists(!holds::are_recorded(former));
         let teams = self.team_change(name, former, next);
 
@@ -71,13 +71,19 @@ impl Manager<'_> {
         }
     }
 
-    /// Returns the names of the holds that bind the caller in a stored object, as a text; `None` if there are none.
-    pub fn binding_holds(&self, stored: &Value) -> Option<String> {
-        if self.is_administrator() || !holds::are_recorded(stored) || self.call.app.format_level() < FormatLevel::L6 {
-            return None;
+    /// Returns the names of the holds that bind the caller in a stored object.
+    pub fn held_names(&self, stored: &Value) -> Vec<String> {
+        let level = self.call.app.format_level();
+        if self.is_administrator() || !holds::are_recorded(stored) || level < FormatLevel::L6 {
+            return Vec::new();
         }
 
-        let held: Vec<String> = holds::listed(self.kind.holdable(), stored).into_keys().collect();
+        holds::listed(self.kind.holdable(), stored, level).into_keys().collect()
+    }
+
+    /// Returns [`held_names`](Self::held_names) as a text; `None` if there are none.
+    pub fn binding_holds(&self, stored: &Value) -> Option<String> {
+        let held = self.held_names(stored);
         (!held.is_empty()).then(|| held.join(", "))
     }
 

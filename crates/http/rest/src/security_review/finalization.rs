@@ -3,7 +3,7 @@
 //! Nodes do not finalize an upgrade by themselves while this list has entries. If a new level changes the meaning of stored
 //! data, add its findings to [`changes`].
 
-use super::{MAX_NAMES, naming};
+use super::{MAX_NAMES, naming, teams};
 use quorate_app::{
     app::{AppState, site::Finding},
     maintenance::renamed_users,
@@ -19,9 +19,16 @@ pub async fn changes(app: &AppState) -> Vec<Finding> {
     if app.format_level() < FormatLevel::L6 {
         for realm in app.views().realms() {
             findings.extend(of_clients(app, &realm));
+            findings.extend(of_tests(app, &realm));
             findings.extend(of_attributes(app, &realm));
             findings.extend(of_renamed_users(app, &realm).await);
             findings.extend(of_memberships(app, &realm).await);
+        }
+    }
+
+    if app.format_level() == FormatLevel::L6 {
+        for realm in app.views().realms() {
+            findings.extend(of_apis(app, &realm));
         }
     }
     findings
@@ -39,7 +46,7 @@ fn of_clients(app: &AppState, realm: &RealmPath) -> Option<Finding> {
     for row in app.rows(realm, Kind::OAuth2Client).iter().filter(|row| row.entry.glance(holds::predates_record)) {
         let group = inheritance::group(app.views(), &row.entry);
         let client = inheritance::merged(row.entry.json(), group.as_deref().map(Entry::json));
-        let held = Vec::from_iter(holds::listed(holds::OF_CLIENTS, &client).into_keys());
+        let held = Vec::from_iter(holds::listed(holds::OF_CLIENTS, &client, FormatLevel::LATEST).into_keys());
 
         if !held.is_empty() {
             affected.push(format!("{} ({})", row.id, held.join(", ")));
@@ -51,6 +58,26 @@ fn of_clients(app: &AppState, realm: &RealmPath) -> Option<Finding> {
         "holds these settings of clients, so that their owners can neither loosen them nor delete the client",
         &affected,
         "Run `quorate cluster upgrade`, and then `quorate holds release SETTING --client NAME` for those that owners decide.",
+    )
+}
+
+fn of_apis(app: &AppState, realm: &RealmPath) -> Option<Finding> {
+    finding(
+        realm,
+        "releases the holds of these settings of APIs, because their author is not recorded",
+        &teams::unrecorded_settings(app, realm),
+        "To keep the holds of an API, run `quorate holds add SETTING --api NAME`. Then run `quorate cluster upgrade`.",
+    )
+}
+
+fn of_tests(app: &AppState, realm: &RealmPath) -> Option<Finding> {
+    let affected = teams::without_allowed_groups(app, realm, |api| api.tests.iter().any(|test| test.user.is_some()));
+
+    finding(
+        realm,
+        "skips the tests of rules for groups in new or recreated APIs of these teams",
+        &affected,
+        "Run `quorate cluster upgrade`, and then list the groups that each team may test in its `allowedGroups`.",
     )
 }
 

@@ -17,7 +17,7 @@ use serde_json::Value;
 /// Returns the body of a stored API without them.
 pub(crate) fn without_obsolete(call: &Call<'_>, stored: &Entry) -> Value {
     let mut body = stored.glance(Value::clone);
-    let mut holds = Holds::of(OF_APIS, &body);
+    let mut holds = Holds::of(OF_APIS, &body, call.app.format_level());
 
     if holds.removals().release(|removal| is_obsolete(call, removal)) {
         body[HELD] = holds.to_json();

@@ -1,6 +1,5 @@
 //! Report mode lets every request pass, so an owner could get around holds with it.
 
-use quorate_app::state::holds::{OF_APIS, listed};
 use quorate_crest::Error;
 use quorate_policy::api::{Api, Enforcement};
 use quorate_rest::ownership::Manager;
@@ -15,8 +14,7 @@ pub(super) fn begins(former: &Api, next: &Api) -> bool {
 /// # Errors
 /// 403.
 pub(crate) fn check(manager: &Manager<'_>, stored: &Value, former: &Api, next: &Api) -> Result<(), Error> {
-    let is_held =
-        || manager.binding_holds(stored).is_some() && listed(OF_APIS, stored).contains_key("senderConstraint");
+    let is_held = || manager.held_names(stored).iter().any(|name| name == "senderConstraint");
     if !begins(former, next) || !is_held() {
         return Ok(());
     }
