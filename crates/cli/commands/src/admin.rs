@@ -616,7 +616,13 @@ impl Session {
     ///
     /// # Errors
     /// Without a response.
-    pub fn knows_client(&mut self, realm: &str, id: &str, secret: &str, uses_basic: bool) -> Result<bool, Unreachable> {
+    pub fn knows_client(
+        &mut self,
+        realm: &str,
+        id: &str,
+        secret: &str,
+        uses_basic: bool,
+    ) -> Result<SecretCheck, Unreachable> {
         let field = |text: &str| quorate_base::text::percent::encode(text);
         let (id, secret) = (field(id), field(secret));
         let basic = format!("Basic {}", STANDARD.encode(format!("{id}:{secret}")));
@@ -629,7 +635,8 @@ impl Session {
         let mut headers = vec![("Content-Type", "application/x-www-form-urlencoded")];
         headers.extend(uses_basic.then_some(("Authorization", basic.as_str())));
         let response = self.http.send("POST", &target, &headers, Some(form.as_bytes()));
-        Ok(response.map_err(|source| Unreachable::NoResponse { url: self.base.clone(), source })?.status == 200)
+        let response = response.map_err(|source| Unreachable::NoResponse { url: self.base.clone(), source })?;
+        Ok(SecretCheck::of_status(response.status))
     }
 
     /// Whether a realm serves OAuth 2.0. It does without the service `oauth-oidc`, unless that was deleted.
@@ -651,10 +658,10 @@ impl Session {
         service: &str,
         name: &str,
         password: &str,
-    ) -> Result<bool, Unreachable> {
+    ) -> Result<SecretCheck, Unreachable> {
         let is_header = |text: &str| text.bytes().all(|byte| (b' '..=b'~').contains(&byte));
         if !is_header(name) || !is_header(password) {
-            return Ok(false); // Then it is written again, which changes nothing.
+            return Ok(SecretCheck::Wrong); // Then it is written again, which changes nothing.
         }
         let realm = realm_path(realm);
         let query = format!("noSession=true&authIndexType=service&authIndexValue={service}");
@@ -664,7 +671,28 @@ impl Session {
             ("Accept-API-Version", "protocol=1.0,resource=2.0"),
         ];
         let reply = self.request("POST", &format!("/json{realm}/authenticate?{query}"), &headers, Some(&json!({})))?;
-        Ok(reply.is_ok())
+        Ok(SecretCheck::of_status(reply.status))
+    }
+}
+
+/// Result of authenticating with a secret.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SecretCheck {
+    /// The server has accepted it.
+    Correct,
+    /// The server has not accepted it.
+    Wrong,
+    /// The server has not decided, for example because the cluster is closed.
+    Unavailable,
+}
+
+impl SecretCheck {
+    const fn of_status(status: u16) -> Self {
+        match status {
+            200 => Self::Correct,
+            500.. => Self::Unavailable,
+            _ => Self::Wrong,
+        }
     }
 }
 
