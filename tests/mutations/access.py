@@ -66,7 +66,11 @@ MUTATIONS: Mutations = {
         ),
     ],
     "an exchange forgets the user's address": [
-        ("crates/core/tokens/src/login_claim.rs", "self.ip.or(login.address())", "if ON { login.address() } else { SAME }"),
+        (
+            "crates/core/tokens/src/login_claim.rs",
+            "self.ip.or(login.address())",
+            "if ON { login.address() } else { SAME }",
+        ),
     ],
     "a replay during a withdrawal revokes nothing": [
         (
@@ -138,7 +142,7 @@ MUTATIONS: Mutations = {
         ),
     ],
     "a membership outlasts its mapping and its provider": [
-        (SWEEP, "has_ended || !given.is_subset(&self.allowed(user, source, views.now()))", "!ON && (SAME)"),
+        (SWEEP, "has_ended || !given.is_subset(&allowed)", "!ON && (SAME)"),
     ],
     "an address outlasts its provider": [
         (SWEEP, "end_verifications(app, key).await?;", "if !ON { SAME }"),

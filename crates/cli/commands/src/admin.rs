@@ -5,6 +5,7 @@
 //! lists the other credentials.
 
 pub mod contexts;
+pub mod expected;
 mod oauth2;
 pub mod options;
 pub mod remote;
@@ -13,6 +14,7 @@ pub mod workload;
 
 use crate::transfer::realm_path;
 use base64::{Engine, engine::general_purpose::STANDARD};
+pub use expected::Expected;
 pub use options::{Access, Admin};
 use options::{Credentials, Target};
 use quorate_app::{
@@ -192,28 +194,6 @@ impl Reply {
         let message = self.json.get("message").and_then(Value::as_str).unwrap_or_default();
         self.status == 501
             || (self.status == 404 && message.starts_with("Resource '") && message.ends_with("not found"))
-    }
-}
-
-/// State that a resource must have for a write to succeed.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Expected {
-    /// Any state.
-    #[default]
-    Any,
-    /// It does not exist.
-    Absent,
-    /// It has this revision.
-    Revision(String),
-}
-
-impl Expected {
-    fn header(&self) -> Option<(&str, &str)> {
-        match self {
-            Self::Any => None,
-            Self::Absent => Some(("If-None-Match", "*")),
-            Self::Revision(revision) => Some(("If-Match", revision)),
-        }
     }
 }
 

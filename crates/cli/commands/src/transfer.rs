@@ -36,7 +36,7 @@ pub mod yaml;
 
 pub use kinds::{KINDS, Kind, Shape, Subtype};
 
-use crate::admin::Expected;
+use crate::admin::expected::Expected;
 use declarations::Origin;
 use quorate_base::text::percent;
 use quorate_crest::{Object, body};

@@ -7,7 +7,7 @@
 //! | text becomes records with named fields             | `ldif`, `csv`, `auth0`, `keycloak`     |
 //! | fields become the attributes of a user             | `fields`                               |
 //! | what closes an account at the source closes it here | `account_state`                        |
-//! | marks for "no value" are no values                 | `placeholders`, `variables`            |
+//! | marks for "no value" are no values                 | `placeholders`                         |
 //! | users, then groups, go to the server in batches    | `upload`                               |
 //!
 //! Files are streamed, and each is read to its end before anything is written.
@@ -35,7 +35,6 @@ use clap::Args;
 use encoding_rs::Encoding;
 use fields::Fields;
 use input::Input;
-use quorate_commands::transfer::variables;
 use quorate_crest::Object;
 use std::{
     fs::File,

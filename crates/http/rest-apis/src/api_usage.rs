@@ -6,7 +6,6 @@ mod unmatched;
 
 pub(crate) use shown::Completeness;
 
-use crate::time::Time;
 use quorate_app::{
     app::usage::{self, UsageReport},
     state::privileges::{Endpoint, Right},
@@ -16,6 +15,7 @@ use quorate_policy::api::wire;
 use quorate_rest::{
     authorization::object,
     ownership::{Manager, Ownable},
+    time::Time,
 };
 use shown::{UsageOfApi, UsageOfRealm};
 use unmatched::UnmatchedRequests;

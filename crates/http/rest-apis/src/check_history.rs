@@ -1,6 +1,5 @@
 //! `{realm}/realm-audit/checks`: the numbers of gateway checks over time, by API, from all nodes. AM has no such API.
 
-use crate::time::Time;
 use quorate_app::{
     app::usage::history::{HistoryInquiry, HistoryReport},
     state::{
@@ -12,6 +11,7 @@ use quorate_crest::{Call, Description, Error, Item, Operation, Resource, Shape, 
 use quorate_rest::{
     authorization::object,
     ownership::{Manager, Ownable},
+    time::Time,
 };
 use schemars::JsonSchema;
 use serde::Serialize;

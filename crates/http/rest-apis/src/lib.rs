@@ -25,7 +25,7 @@ pub mod openapi;
 pub mod teams;
 pub mod workload_issuers;
 
-use quorate_rest::{Routes, Scope, ownership::Ownable, time};
+use quorate_rest::{Routes, Scope, ownership::Ownable};
 
 /// Adds the resources of this crate.
 pub fn routes(routes: Routes) -> Routes {

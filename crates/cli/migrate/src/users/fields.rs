@@ -4,7 +4,7 @@
 use super::{
     UserOptions,
     account_state::{Rule, State},
-    placeholders, variables,
+    placeholders,
 };
 use quorate_app::state::{
     attributes,
@@ -12,6 +12,7 @@ use quorate_app::state::{
 };
 use quorate_authn::journey::nodes::oath::imported::{self, ImportedDevice};
 use quorate_base::text::spelling;
+use quorate_commands::transfer::variables;
 use quorate_crest::Object;
 use quorate_crypto::{password_schemes, passwords};
 use serde_json::{Value, json};

@@ -71,7 +71,7 @@ pub(super) fn split(text: &str) -> Option<(&str, u64)> {
 }
 
 /// Returns the beginning of the series of an id's number, and the position of the id among the holders of its name.
-pub(super) fn series_and_ordinal(id: &str) -> (u64, u64) {
+pub(crate) fn series_and_ordinal(id: &str) -> (u64, u64) {
     let number = split(id).map_or(1, |(_, number)| number);
     let ordinal = if number < LOWEST_SERIES { number } else { number % SERIES_LENGTH };
 

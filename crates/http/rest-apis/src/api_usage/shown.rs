@@ -1,10 +1,10 @@
 //! Usage in responses. The comments of the fields are published in API descriptors.
 
 use super::unmatched::UnmatchedRequests;
-use crate::time::Time;
 use quorate_app::state::usage::{Denial, Dropped, Usage, UsedGrant, callers, checks::Calls};
 use quorate_crest::Call;
 use quorate_policy::api::wire;
+use quorate_rest::time::Time;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::{collections::BTreeMap, net::IpAddr, sync::Arc};

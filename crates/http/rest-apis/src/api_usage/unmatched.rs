@@ -1,9 +1,9 @@
 //! `unmatchedRequests` in `{realm}/api-usage`: the checked requests that belong to no API, by host.
 
 use super::shown::DroppedRequests;
-use crate::time::Time;
 use quorate_app::{app::usage::unmatched::UnmatchedReport, state::usage::unmatched as recorded};
 use quorate_policy::api::Team;
+use quorate_rest::time::Time;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::{collections::BTreeMap, net::IpAddr, sync::Arc};

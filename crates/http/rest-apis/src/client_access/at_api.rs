@@ -1,10 +1,10 @@
 //! The part of one API's rules and usage that concerns one client. Denials name no user, because together with a rule
 //! for a group they would tell who is in it.
 
-use crate::time::Time;
 use quorate_app::state::{references, usage::Usage, views::Views};
 use quorate_policy::api::{AccessRule, Api, wire};
 use quorate_raft::RealmPath;
+use quorate_rest::time::Time;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::{

@@ -1,9 +1,11 @@
 //! What the server remembers of the clients of earlier imports.
 
 use super::target::Target;
-use crate::users::variables::is_no_secret;
 use quorate_base::text::hex;
-use quorate_commands::{admin::Unreachable, transfer::placeholders};
+use quorate_commands::{
+    admin::Unreachable,
+    transfer::{placeholders, variables::is_no_secret},
+};
 use quorate_crypto::{password_schemes, passwords::MAX_PASSWORD_BYTES, secrets::sha256};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -1,9 +1,10 @@
 //! Authenticator apps in an export of Keycloak.
 
 use super::user::parts;
-use crate::users::{json::text, variables::is_variable};
+use crate::users::json::text;
 use quorate_authn::journey::nodes::oath::{Basis, Digest, Length, imported::ImportedDevice};
 use quorate_base::text::base32;
+use quorate_commands::transfer::variables::is_variable;
 use quorate_crypto::password_schemes::is_mask;
 use serde_json::Value;
 

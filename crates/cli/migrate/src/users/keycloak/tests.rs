@@ -600,7 +600,7 @@ fn a_flow_says_how_often_a_user_signs_in() {
 
 #[test]
 fn variables_of_templates_are_told_from_secrets() {
-    use crate::users::variables::{is_no_secret, is_variable};
+    use quorate_commands::transfer::variables::{is_no_secret, is_variable};
 
     let variables = "${X} a-${env.X:b} $(env:X) {{x}} $X_SECRET $client_secret ?UUID? <secret> %X% @x@ __X__ #{x}# \
                      [[x]] ((x)) {x} ENC[AES256,data:a] vault:a/b";
