@@ -121,8 +121,8 @@ def test_one_blocked_thread_restarts_the_node(binary: Path, tmp_path: Path, mana
         manager.wait_for(KEEP_ALIVE)
         pid = node.process.pid
 
-        # Two workers for gRPC, two for HTTP, and one for the management port.
-        workers = [[worker] for worker in threads(pid, EVENT_LOOP)[-5:]]
+        # Two workers for gRPC, two for relayed requests, two for HTTP, and one for the management port.
+        workers = [[worker] for worker in threads(pid, EVENT_LOOP)[-7:]]
         for part in [*workers, [pid]]:
             assert_restart(manager, part)
 

@@ -170,7 +170,11 @@ pub(super) fn listen(
     // At least two, so that the validation of one large API does not delay a withdrawal of access.
     let relay = Relay::start((workers / 2).max(2), {
         let application = application.clone();
-        move || home(application.clone(), address, limits)
+        let threads = threads.clone();
+        move || {
+            threads.add_current();
+            home(application.clone(), address, limits)
+        }
     });
 
     let server = listener::listen(port.clone(), {
