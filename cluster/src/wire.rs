@@ -635,9 +635,11 @@ mod tests {
             _ => FormatLevel::L5,
         };
         for (request, pinned) in requests() {
-            let is_admin = matches!(request, Request::Admin(_));
-            let expected =
-                if is_admin { level(pinned, 1, [6, 10, 11, 12]) } else { level(pinned, 0, [13, 19, 22, 22]) };
+            let expected = match request {
+                Request::Admin(Operation::Open) => FormatLevel::L7,
+                Request::Admin(_) => level(pinned, 1, [6, 10, 11, 12]),
+                _ => level(pinned, 0, [13, 19, 22, 22]),
+            };
             assert_eq!(request.level(), expected, "{request:?}");
         }
         for (response, pinned) in responses() {

@@ -203,6 +203,29 @@ async fn the_keys_of_a_platform_cannot_be_fetched() {
 
 #[actix_web::test]
 #[ignore = "needs promtool"]
+async fn the_mail_server_is_down() {
+    let mut cluster = Cluster::with(1, &[("QUORATE_MAIL_ALLOWED_HOSTS", Path::new("127.0.0.1"))]).await;
+    let mut evening = Evening::begin(&mut cluster).await;
+
+    // The port is reserved, and nothing listens on it.
+    let socket = tokio::net::TcpSocket::new_v4().expect("a socket");
+    socket.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
+    let port = socket.local_addr().expect("an address").port();
+
+    let admin = cluster.admin(0).await;
+    let path = "/json/realms/root/realm-config/services/email";
+    let server = json!({"hostname": "127.0.0.1", "port": port, "sslState": "Non SSL", "from": "us@example.com"});
+    cluster.administer(0, &admin, Method::PUT, path, server).await;
+
+    let test = cluster.request(0, Method::POST, &format!("{path}?_action=test")).header("iPlanetDirectoryPro", &admin);
+    test.header("X-Requested-With", "test").json(&json!({"to": "ops@example.com"})).send().await.expect("a response");
+
+    evening.look(&mut cluster).await;
+    evening.fires(&["QuorateMailUndelivered"]);
+}
+
+#[actix_web::test]
+#[ignore = "needs promtool"]
 async fn the_accounts_of_a_directory_cannot_be_checked() {
     let mut cluster = Cluster::of(1).await;
     let mut evening = Evening::begin(&mut cluster).await;
