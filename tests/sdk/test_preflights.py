@@ -21,6 +21,7 @@ def test_a_preflight_gets_no_body(has_token: bool, service: Service, realm: Real
     expect(response, 200 if service.name in FRAMEWORKS else 204, "a preflight")
     assert response.text == ""
     assert "ETag" not in response.headers
+    assert "json" not in response.headers.get("Content-Type", "")
 
 
 def test_another_options_request_reaches_its_handler(service_with_mock: Service) -> None:

@@ -1,10 +1,10 @@
-// A node permits a CORS preflight at any path, so it must not get a handler's body.
+// A node permits a CORS preflight at any path, so it gets only the status and the CORS headers of a handler.
 const { givenHeaders } = require('./headers.js');
 
 /** @import { ServerResponse } from 'node:http' */
 
 const NO_CONTENT = { status: 204, headers: {}, body: Buffer.alloc(0) };
-const BODY_HEADERS = ['content-length', 'content-encoding', 'etag', 'x-accel-redirect', 'x-sendfile'];
+const CORS_HEADER = /^(access-control-.*|allow|cache-control|vary)$/;
 
 /** @param {import('./check.js').OriginalRequest} request */
 function isPreflight({ method, headers }) {
@@ -18,7 +18,9 @@ function dropBody(response) {
 
   response.writeHead = (/** @type {unknown[]} */ ...parameters) => {
     for (const [name, values] of givenHeaders(parameters.at(-1))) response.setHeader(name, values);
-    for (const name of BODY_HEADERS) response.removeHeader(name);
+    for (const name of response.getHeaderNames()) {
+      if (!CORS_HEADER.test(name)) response.removeHeader(name);
+    }
 
     return Reflect.apply(writeHead, response, [parameters[0]]);
   };
