@@ -94,7 +94,7 @@ async def echo(request: Request) -> Response:
         "caller": request.state.caller and describe(request.state.caller),
     }
     # The response to a preflight loses its body.
-    headers = {"X-Received": json.dumps(received)} if request.method == "OPTIONS" else {}
+    headers = {"Access-Control-Echo": json.dumps(received)} if request.method == "OPTIONS" else {}
     return JSONResponse(received, 500 if target == "/items/error" else 200, headers)
 
 

@@ -72,7 +72,7 @@ router.use(async (request, response) => {
 
   const body = await text(request);
   // The response to a preflight loses its body.
-  if (method === 'OPTIONS') response.set('X-Received', JSON.stringify({ headers, caller }));
+  if (method === 'OPTIONS') response.set('Access-Control-Echo', JSON.stringify({ headers, caller }));
 
   response.status(target === '/items/error' ? 500 : 200).json({ method, target, headers, body, caller });
 });
