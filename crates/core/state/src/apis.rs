@@ -7,7 +7,6 @@
 
 use super::{
     agent_identity::client_subject,
-    declarations::declaration,
     owners,
     principal::{universal_id, user_id},
     views::Views,
@@ -65,7 +64,7 @@ fn with_client_subject(rule: &AccessRule, stored: &Value) -> AccessRule {
 /// # Errors
 /// If it is not the output of [`body`].
 pub fn parse(stored: &Value) -> Result<Api, InvalidApi> {
-    Api::parse(stored["name"].as_str().unwrap_or_default(), &declaration(stored))
+    Api::parse_stored(stored)
 }
 
 /// An API as it is in force: without the rules, alternatives of routes and listed clients that name something deleted.

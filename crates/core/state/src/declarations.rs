@@ -1,8 +1,8 @@
-//! Stored APIs and teams contain their declaration, and members that only the server writes.
+//! Stored teams contain their declaration, and members that only the server writes.
 
 use serde_json::Value;
 
-/// Returns the declaration in the body of a stored API or team.
+/// Returns the declaration in the body of a stored team.
 pub fn declaration(document: &Value) -> Value {
     let members = document.as_object().into_iter().flatten();
     let declared = members.filter(|(name, _)| !name.starts_with('_'));

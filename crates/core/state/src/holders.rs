@@ -25,8 +25,8 @@ use crate::records::{
 };
 use quorate_policy::api::Owner;
 use quorate_raft::{Document, DocumentKey, Kind, RealmPath};
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde::{Deserialize, Serialize, de::IgnoredAny};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// Member of a client's document with the record of its registration.
@@ -160,9 +160,9 @@ pub fn of(key: &DocumentKey, body: &[u8], references: &[DocumentKey]) -> Holding
         Kind::Settings if UserLabels::is_at(key) => references.iter().map(Holder::subject).collect(),
         Kind::AccessRequest => Vec::from_iter(json()["requestedBy"].as_str().map(author)),
         Kind::Api => {
-            let api = json();
-            let memory = memory_of(body) + memory_beside_api(&api);
-            let owners = owners_in(&key.realm, &api, references);
+            let api: ApiSummary = serde_json::from_slice(body).unwrap_or_default();
+            let memory = memory_of(body) + api.memory_beside();
+            let owners = owners_in(&key.realm, &json!({"owners": api.owners}), references);
             return owners.into_iter().map(|owner| (Holder::Owner(owner), memory)).collect();
         }
         Kind::OAuth2Client => {
@@ -190,19 +190,33 @@ fn owners_in(realm: &RealmPath, object: &Value, references: &[DocumentKey]) -> V
     keys.filter(|owner| references.contains(owner)).collect()
 }
 
-/// Returns the estimated memory of the documents that are written with an API: its policy set, a claim for each host,
-/// and a reservation for each resource indicator. They name no owner themselves.
-fn memory_beside_api(api: &Value) -> u64 {
-    const POLICY_SET_JSON: u64 = 500;
-    const ENTRY_JSON: u64 = 10;
-    let length = |member: &str| api[member].as_str().map_or(0, str::len) as u64;
-    let count = |member: &str| api[member].as_array().map_or(0, Vec::len) as u64;
-    let memory = |json_bytes: u64| DOCUMENT_BYTES + BYTES_PER_BYTE * json_bytes;
+/// The members of a stored API that decide whom it counts for. Reading it skips the routes, which may be thousands.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct ApiSummary {
+    name: String,
+    base_path: Option<String>,
+    hosts: Option<Vec<IgnoredAny>>,
+    resources: Option<Vec<IgnoredAny>>,
+    owners: Value,
+}
 
-    let policy_set = memory(POLICY_SET_JSON + 2 * length("name"));
-    let claims = count("hosts") * memory(ENTRY_JSON + length("name") + length("basePath"));
-    let reservations = count("resources") * memory(ENTRY_JSON + length("name"));
-    policy_set + claims + reservations
+impl ApiSummary {
+    /// Returns the estimated memory of the documents that are written with the API: its policy set, a claim for each
+    /// host, and a reservation for each resource indicator. They name no owner themselves.
+    fn memory_beside(&self) -> u64 {
+        const POLICY_SET_JSON: u64 = 500;
+        const ENTRY_JSON: u64 = 10;
+        let name = self.name.len() as u64;
+        let base_path = self.base_path.as_ref().map_or(0, String::len) as u64;
+        let count = |list: &Option<Vec<IgnoredAny>>| list.as_ref().map_or(0, Vec::len) as u64;
+        let memory = |json_bytes: u64| DOCUMENT_BYTES + BYTES_PER_BYTE * json_bytes;
+
+        let policy_set = memory(POLICY_SET_JSON + 2 * name);
+        let claims = count(&self.hosts) * memory(ENTRY_JSON + name + base_path);
+        let reservations = count(&self.resources) * memory(ENTRY_JSON + name);
+        policy_set + claims + reservations
+    }
 }
 
 /// Divides a UMA resource, with its index entries, among those who have written its parts. So no party can use up the
@@ -255,7 +269,6 @@ fn of_uma_resource(realm: &RealmPath, resource: &ProtectedResource, memory: u64)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     #[test]
     fn clients_of_earlier_releases_are_not_in_the_group_of_open_registration() {

@@ -50,10 +50,19 @@ pub fn number_in_file(value: &Value) -> Option<u64> {
     value.as_u64().or_else(|| value.as_str()?.parse().ok())
 }
 
-/// A value of the declaration, with its path. Read numbers and booleans with [`number`](Self::number) and
+/// The step from a field to one below it.
+#[derive(Clone, Copy)]
+enum Step<'v> {
+    Member(&'v str),
+    Element(usize),
+    Descendant(&'v str),
+}
+
+/// A value of the declaration, with its place. Read numbers and booleans with [`number`](Self::number) and
 /// [`boolean`](Self::boolean), so that they work in files.
 pub(super) struct Field<'v> {
-    path: String,
+    /// Only an error spells out the path: every node parses each API while it applies the log.
+    parent: Option<(&'v Field<'v>, Step<'v>)>,
     scalars: Scalars,
     pub value: &'v Value,
 }
@@ -66,28 +75,41 @@ impl<'v> Field<'v> {
 
     /// Returns a declaration.
     pub const fn root_with(value: &'v Value, scalars: Scalars) -> Self {
-        Self { path: String::new(), scalars, value }
+        Self { parent: None, scalars, value }
     }
 
-    fn child(&self, path: String, value: &'v Value) -> Self {
-        Self { path, scalars: self.scalars, value }
+    const fn child(&'v self, step: Step<'v>, value: &'v Value) -> Self {
+        Self { parent: Some((self, step)), scalars: self.scalars, value }
+    }
+
+    /// Returns the path, such as `access[2].scopes`. That of the root is empty.
+    fn path(&self) -> String {
+        let Some((parent, step)) = self.parent else { return String::new() };
+        let above = parent.path();
+        let separator = if above.is_empty() { "" } else { "." };
+
+        match step {
+            Step::Member(name) => format!("{above}{separator}{}", excerpt(name)),
+            Step::Element(index) => format!("{above}[{index}]"),
+            Step::Descendant(path) => format!("{above}{separator}{path}"),
+        }
     }
 
     pub fn invalid<T>(&self, problem: impl Into<String>) -> Result<T> {
-        let field = if self.path.is_empty() { "body".to_owned() } else { self.path.clone() };
+        let path = self.path();
+        let field = if path.is_empty() { "body".to_owned() } else { path };
+
         Err(InvalidApi { field, problem: problem.into() })
     }
 
     /// Returns a member; a missing one is `null`.
-    pub fn member(&self, name: &str) -> Self {
-        let separator = if self.path.is_empty() { "" } else { "." };
-        self.child(format!("{}{separator}{}", self.path, excerpt(name)), &self.value[name])
+    pub fn member(&'v self, name: &'v str) -> Self {
+        self.child(Step::Member(name), &self.value[name])
     }
 
     /// Returns a field at a path below this one, such as `when[1].group`, only to name it in an error.
-    pub fn descendant(&self, path: &str) -> Self {
-        let separator = if self.path.is_empty() { "" } else { "." };
-        self.child(format!("{}{separator}{path}", self.path), &Value::Null)
+    pub const fn descendant(&'v self, path: &'v str) -> Self {
+        self.child(Step::Descendant(path), &Value::Null)
     }
 
     pub fn optional(self) -> Option<Self> {
@@ -96,7 +118,7 @@ impl<'v> Field<'v> {
 
     /// Returns a member whose absence means "all". A key without a value, as YAML reads one whose entries are commented
     /// out, must not mean that.
-    pub fn restriction(&self, name: &str, without: &str) -> Result<Self> {
+    pub fn restriction(&'v self, name: &'v str, without: &str) -> Result<Self> {
         let member = self.member(name);
         match self.value.get(name) {
             Some(Value::Null) => {
@@ -130,14 +152,14 @@ impl<'v> Field<'v> {
     }
 
     /// Parses each element of a list; `null` is an empty list.
-    pub fn list<T>(&self, most: usize, parse: impl Fn(&Self) -> Result<T>) -> Result<Vec<T>> {
+    pub fn list<T>(&'v self, most: usize, parse: impl Fn(&Self) -> Result<T>) -> Result<Vec<T>> {
         let elements = match self.value {
             Value::Null => return Ok(Vec::new()),
             Value::Array(elements) if elements.len() <= most => elements,
             Value::Array(_) => return self.invalid(format!("must have at most {most} elements")),
             _ => return self.invalid("must be a list"),
         };
-        let element = |(index, value)| parse(&self.child(format!("{}[{index}]", self.path), value));
+        let element = |(index, value)| parse(&self.child(Step::Element(index), value));
         elements.iter().enumerate().map(element).collect()
     }
 

@@ -35,7 +35,8 @@ impl Owner {
     /// # Errors
     /// The first invalid field.
     pub fn list_in(object: &Value) -> Result<Option<Vec<Self>>> {
-        let owners = Field::root(object).restriction("owners", "keep the current owners")?;
+        let root = Field::root(object);
+        let owners = root.restriction("owners", "keep the current owners")?;
         owners.optional().map(|owners| owners.list(MAX_OWNERS, Self::parse).map(distinct)).transpose()
     }
 

@@ -24,6 +24,9 @@ pub const MAX_INTROSPECTORS: usize = 100;
 /// Maximum token lifetime, in seconds.
 pub const MAX_LIFETIME: u64 = 86_400;
 
+/// Members that a REST response adds to a declaration.
+const REST_MEMBERS: &[&str] = &["_id", "_rev"];
+
 impl Api {
     /// Parses the declaration of the API `name`. Whether clients, users and groups exist is not checked here, nor
     /// are the [routes as a whole](Self::void_routes), because stored declarations must always load.
@@ -31,7 +34,18 @@ impl Api {
     /// # Errors
     /// The first invalid field.
     pub fn parse(name: &str, declaration: &Value) -> Result<Self> {
-        Self::parse_with(name, declaration, Scalars::Typed)
+        Self::parse_with(name, declaration, Scalars::Typed, REST_MEMBERS)
+    }
+
+    /// Parses a stored API. Its members that begin with `_` are the server's own.
+    ///
+    /// # Errors
+    /// The first invalid field.
+    pub fn parse_stored(stored: &Value) -> Result<Self> {
+        let names = stored.as_object().into_iter().flat_map(|members| members.keys());
+        let own: Vec<&str> = names.map(String::as_str).filter(|name| name.starts_with('_')).collect();
+
+        Self::parse_with(stored["name"].as_str().unwrap_or_default(), stored, Scalars::Typed, &own)
     }
 
     /// Like [`parse`](Self::parse), for a declaration in a file, where a number or a boolean may be text.
@@ -39,12 +53,12 @@ impl Api {
     /// # Errors
     /// The first invalid field.
     pub fn parse_in_file(name: &str, declaration: &Value) -> Result<Self> {
-        Self::parse_with(name, declaration, Scalars::Text)
+        Self::parse_with(name, declaration, Scalars::Text, REST_MEMBERS)
     }
 
-    fn parse_with(name: &str, declaration: &Value, scalars: Scalars) -> Result<Self> {
+    fn parse_with(name: &str, declaration: &Value, scalars: Scalars, ignored: &[&str]) -> Result<Self> {
         let api = Field::root_with(declaration, scalars);
-        api.object(wire::fields::<wire::Api>(), &["_id", "_rev"])?;
+        api.object(wire::fields::<wire::Api>(), ignored)?;
         let in_body = api.member("name");
         if !is_name(name, "._-") {
             return in_body.invalid(name_rule("`.`, `_` and `-`"));
