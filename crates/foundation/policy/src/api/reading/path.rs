@@ -3,8 +3,8 @@
 //! Servers disagree on how to normalize a path. A path whose segments depend on that is rejected. For other differences,
 //! such as letter case, [`RequestPath::lenient`] is what a lenient server could take the path for.
 
-use super::Unroutable;
-use crate::api::{GatewaySettings, fold_case};
+use super::{Unroutable, spelling::push_folded};
+use crate::api::GatewaySettings;
 use quorate_base::text::percent;
 use std::borrow::Cow;
 
@@ -148,14 +148,9 @@ fn lenient_of(decoded: &str) -> String {
     let mut lenient = String::with_capacity(decoded.len() + 1);
     lenient.push('/');
     for name in loose_names(decoded) {
-        if name.is_ascii() {
-            lenient.push_str(name);
-        } else {
-            lenient.extend(fold_case(name));
-        }
+        push_folded(&mut lenient, name);
         lenient.push('/');
     }
-    lenient.make_ascii_lowercase();
     lenient
 }
 

@@ -4,7 +4,7 @@
 use super::{
     RouteTable, Unroutable,
     path::{self, RequestPath},
-    spelling::Spelling,
+    spelling::{self, Spelling},
 };
 use crate::api::RouteIndexes;
 
@@ -15,6 +15,10 @@ impl RouteTable<'_> {
     /// # Errors
     /// If servers disagree on the segments of the path.
     pub fn possible(self, raw: &str) -> Result<RouteIndexes, Unroutable> {
+        if spelling::is_plain(raw) {
+            return Ok(self.begin(raw).possible_matches(&RequestPath::parse(raw)?.decoded));
+        }
+
         let starts = [Some(raw), path::before_semicolon(raw), path::before_encoded_semicolon(raw)];
         let mut found = RouteIndexes::new();
 

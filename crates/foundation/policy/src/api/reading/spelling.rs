@@ -84,11 +84,26 @@ impl Spelling {
 /// Returns a path in one letter case, and with a final slash.
 pub(super) fn caseless(path: &str) -> String {
     let without_slash = path.strip_suffix('/').unwrap_or(path);
-    fold_case(without_slash).chain(['/']).collect()
+    let mut caseless = String::with_capacity(without_slash.len() + 1);
+
+    push_folded(&mut caseless, without_slash);
+    caseless.push('/');
+    caseless
+}
+
+/// Appends a text in one letter case.
+pub(super) fn push_folded(target: &mut String, text: &str) {
+    if !text.is_ascii() {
+        return target.extend(fold_case(text));
+    }
+
+    let start = target.len();
+    target.push_str(text);
+    target[start..].make_ascii_lowercase();
 }
 
 /// Whether a path has nothing that a server could decode or ignore, besides letter case and a final slash.
-fn is_plain(raw: &str) -> bool {
+pub(super) fn is_plain(raw: &str) -> bool {
     let is_ordinary = |byte: u8| byte.is_ascii_graphic() && byte != b'%' && byte != b';';
     raw.bytes().all(is_ordinary) && !raw.ends_with('.') && !raw.contains("./")
 }
