@@ -2,7 +2,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate_authn::directory::dn::Dn;
+use quorate_state::dn::Dn;
 
 fuzz_target!(|input: &str| {
     let Some(dn) = Dn::parse(input) else {

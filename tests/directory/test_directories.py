@@ -251,11 +251,11 @@ def test_an_incomplete_response_takes_nothing_away(binary: Path, tmp_path: Path)
         server.move(f"ou=renamed,{DOMAIN}", "ou=partners")
         company.wait_for_complete_round()
 
-        # The groups are missing. A login must not continue with groups that may be lost.
+        # The unit of the groups is renamed, and the mapping follows its group.
         server.move(GROUPS, "ou=renamed")
-        company.wait_for_finding(GROUPS)
-        assert "access_token" not in company.try_sign_in("pat")
+        company.sign_in("pat", "finance")
         server.move(f"ou=renamed,{DOMAIN}", "ou=teams")
+        company.sign_in("pat", "finance")
         company.wait_for_complete_round()
 
         # A part of the directory is on another server, which is not asked.
@@ -525,9 +525,9 @@ def test_500_mappings_at_a_round_trip_of_80_ms(openldap: OpenLdap, binary: Path,
         distant = [f"{LOOPBACK}:{relay.port}"]
         company.set_up(mappings, primaryLdapServer=distant, accountCheckSeconds=0)
 
-        # A login searches for the entry, and for its groups.
+        # A login searches for the entry, for its groups, and twice for the state of those.
         tokens = {name: company.sign_in(name, "sales") for name in people}
-        assert len(relay.searches) == 2 * len(people)
+        assert len(relay.searches) == 4 * len(people)
 
         # There is only one round in this test.
         relay.searches.clear()
@@ -538,8 +538,9 @@ def test_500_mappings_at_a_round_trip_of_80_ms(openldap: OpenLdap, binary: Path,
         passing = [name for name in people if company.passes(tokens[name], "sales")]
         assert passing == ["user0", "user1", "user2", "user4"]
 
-        # It reads one page of states and one of entries, and then the groups of those who remain.
-        assert len(relay.searches) == 2 + len(passing)
+        # It reads one page of states and one of entries, the mapped groups in three parts, and then the groups of
+        # those who remain.
+        assert len(relay.searches) == 2 + 2 * 3 + len(passing)
 
 
 def test_the_last_complete_round_outlasts_its_leader(binary: Path, tmp_path: Path) -> None:

@@ -28,9 +28,9 @@ def entries(people: Sequence[str], groups: Mapping[str, Sequence[str]], locked: 
         account = f"uid: {name}\nentryUUID: {identifier}\nuserPassword: {PASSWORD}\n{lock}"
         yield f"dn: uid={name},o=x\nobjectClass: inetOrgPerson\ncn: x\nsn: x\n{account}"
     for name, members in groups.items():
-        yield f"dn: cn={name},o=x\nobjectClass: groupOfNames\ncn: {name}\n" + "".join(
-            f"member: uid={it},o=x\n" for it in members
-        )
+        identifier = uuid.uuid5(uuid.NAMESPACE_X500, name)
+        listed = "".join(f"member: uid={it},o=x\n" for it in members)
+        yield f"dn: cn={name},o=x\nobjectClass: groupOfNames\ncn: {name}\nentryUUID: {identifier}\n{listed}"
 
 
 class Check:
@@ -103,8 +103,9 @@ class Check:
         self.node.wait_until(f"the log says '{text}'", lambda: self.node.log.read_text().count(text) > seen)
 
     def run(self) -> None:
-        self.configure()
         with self.slapd(PEOPLE, {"staff": PEOPLE, "sales": ["ann"]}):
+            # A check that finds no server would pause the logins for some seconds.
+            self.configure()
             tokens = {name: self.sign_in(name) for name in PEOPLE}
             require(all("access_token" in own for own in tokens.values()), f"{tokens}: {self.node.state()}")
             listed = self.realm.send("GET", "users/ann/groups?_queryFilter=true")["result"]
@@ -116,8 +117,6 @@ class Check:
         self.wait_for_log("the accounts of a directory were not checked")
         with self.slapd([], {}):
             self.wait_for_log("the directory lacks most accounts")
-        with self.slapd(PEOPLE, {}):
-            self.wait_for_log("the directory gives no group to anybody")
         require(self.passing(tokens) == PEOPLE, "an outage or an empty result has ended access")
 
         # bob has left the group, cyd is locked, and dee is removed.

@@ -112,10 +112,14 @@ MUTATIONS: Mutations = {
         ("crates/core/authn/src/providers/claims.rs", "values.is_empty() && has_overage(claims, path)", "!ON && SAME"),
     ],
     "SCIM adopts a self-registered account": [
-        (f"{APP}/identity/adoption.rs", "provisioned::is_provisioned(user) || is_allowed(user)", "ON || SAME"),
+        (f"{APP}/identity/adoption.rs", "!is_allowed(user) && manager_of(", "!ON && SAME"),
     ],
     "a deactivation fails with the rest of its request": [
-        (f"{SCIM}/users/write.rs", "if !deactivates {", "if ON || !deactivates {"),
+        (
+            f"{SCIM}/users/write.rs",
+            "if deactivates {\n        deactivate(",
+            "if !ON && deactivates {\n        deactivate(",
+        ),
     ],
     "a PUT does not deactivate": [
         (f"{SCIM}/users/deactivation.rs", "in_members(sent) == Some(false)", "!ON && SAME"),

@@ -11,7 +11,8 @@ impl Company {
     async fn upstream(&self, user: &str, groups: &[&str]) {
         let user = DocumentKey::new(&"/alpha".into(), Kind::User, user);
         let groups = groups.iter().map(|id| (*id).to_owned()).collect();
-        let response = DirectoryResponse { groups, covered: ["staff".to_owned()].into() };
+        let response =
+            DirectoryResponse { groups, covered: ["staff".to_owned()].into(), ..DirectoryResponse::default() };
         synchronize(&self.server.app, &user, DIRECTORY, response).await.expect("is stored");
     }
 

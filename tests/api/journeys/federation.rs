@@ -1,5 +1,7 @@
 //! What an identity provider gives to its users, and when that ends.
 
+mod exports;
+mod managers;
 mod memberships;
 mod one_account;
 mod unknown_groups;

@@ -430,6 +430,11 @@ pub fn may_reset_password(world: &World, serial: Serial) -> Verdict {
     }
 }
 
+/// managers.md: whether a user can sign in only at the provider.
+pub fn signs_in_upstream(world: &World, serial: Serial) -> bool {
+    world.provider_uses_scim && world[serial].provisioned.is_some() && world[serial].password.is_none()
+}
+
 /// What an administrative request does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Task {

@@ -94,6 +94,7 @@ const fn of_factor(factor: Factor) -> Treatment {
         Factor::Upstream { .. } => Driven("Provider("),
         Factor::Assertion { .. } => Driven("Assert"),
         Factor::RecoveryCode | Factor::Passkey { .. } | Factor::BoundApp => Exempt(LIKE_THE_APP),
+        Factor::LinkedAccount => Exempt("No provider of the world manages users. See journeys/federation/managers.rs."),
         Factor::SecurityAnswers => Exempt("It proves a first factor as the password does."),
         Factor::Script => Exempt("No journey of the model has a script."),
         Factor::MachineKey => Exempt(NO_MACHINES),

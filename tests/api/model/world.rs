@@ -461,6 +461,18 @@ impl World {
         }
     }
 
+    /// email.md: the address of a user whom SCIM deletes passes to the only one from whom it was withheld.
+    pub fn pass_on(&mut self, address: Option<Address>) {
+        let is_waiting = |person: &Person| {
+            !person.is_deleted && person.mail.is_some_and(|mail| mail.is_withheld && Some(mail.address) == address)
+        };
+        let waiting: Vec<usize> = (0..self.people.len()).filter(|index| is_waiting(&self.people[*index])).collect();
+
+        if let [only] = waiting[..] {
+            self.confirm_address(Serial(only));
+        }
+    }
+
     pub fn set_factor(&mut self, serial: Serial, factor: Option<Vec<u8>>) {
         let person = &mut self[serial];
         if person.factor == factor {

@@ -22,9 +22,11 @@ async fn the_help_desk_helps_only_users_without_duties() {
     };
     for (user, expected) in [("ada", 200), ("colleague", 403), ("operator", 403), ("owner", 403), ("amAdmin", 403)] {
         let path = format!("/users/{user}");
-        for change in [json!({"userpassword": "another horse"}), json!({"inetUserStatus": ["Inactive"]})] {
-            assert_eq!(status("PUT", &path, change.clone()).await, expected, "{user} {change}");
-        }
+        assert_eq!(status("PUT", &path, json!({"userpassword": "another horse"})).await, expected, "{user}");
+
+        let of_lock = if user == "owner" { 200 } else { expected };
+        assert_eq!(status("PUT", &path, json!({"inetUserStatus": ["Inactive"]})).await, of_lock, "{user}");
+
         for action in ["?_action=unlock", "/devices/2fa/oath?_action=reset"] {
             assert_eq!(status("POST", &format!("{path}{action}"), json!({})).await, expected, "{user}{action}");
         }
@@ -36,7 +38,7 @@ async fn the_help_desk_helps_only_users_without_duties() {
 }
 
 #[apply(async_test!)]
-async fn the_help_desk_signs_out_only_users_without_duties() {
+async fn the_help_desk_signs_out_only_users_without_privileges() {
     let server = TestServer::new().await;
     for user in ["desk", "colleague", "ada", "auditor", "member", "owner"] {
         server.create_user("", user).await;
@@ -59,7 +61,7 @@ async fn the_help_desk_signs_out_only_users_without_duties() {
         request.header("Accept-API-Version", "resource=5.1").session(&desk).json(body).send().await
     };
 
-    for (user, expected) in [("ada", 200), ("colleague", 403), ("auditor", 403), ("member", 403), ("owner", 403)] {
+    for (user, expected) in [("ada", 200), ("colleague", 403), ("auditor", 403), ("member", 200), ("owner", 200)] {
         let session = server.session_of("/", Kind::User, user).await;
 
         assert_eq!(act("logoutByUser", json!({"username": user})).await.status, expected, "{user}");

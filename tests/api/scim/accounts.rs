@@ -58,7 +58,7 @@ async fn a_client_adopts_the_account_that_an_administrator_has_created() {
 
     assert_eq!(it.send("PUT", &ann, json!({"userName": "ann", "externalId": "1"})).await.status, 200);
     let stored = it.server.app.document(&"/alpha".into(), Kind::User, "ann").expect("a user");
-    assert_eq!(quorate_app::state::provisioned::client_of(stored.json()), Some("entra"));
+    assert_eq!(quorate_app::state::provisioned::client_of(stored.json()).as_deref(), Some("entra"));
     assert_eq!(it.login_status("ann").await, 200);
 }
 

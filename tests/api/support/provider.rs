@@ -130,7 +130,7 @@ impl FakeProvider {
 
     /// Lets a realm use it under this name, with more attributes.
     pub async fn join(&self, server: &TestServer, realm: &str, name: &str, more: Value) {
-        let mut body = json!({ "clientId": "us", "clientSecret": SECRET, "scopes": ["openid", "email"],
+        let mut body = json!({ "clientId": "us", "clientSecret": SECRET, "scopes": ["openid", "email"], "managesUsers": false,
             "wellKnownEndpoint": format!("{}/.well-known/openid-configuration", self.url) });
         for (name, value) in more.as_object().expect("an object") {
             body[name] = value.clone();

@@ -16,6 +16,7 @@ use clap::Args;
 use jiff::Timestamp;
 use output::{Output, Unwritable};
 use quorate_app::state::{
+    managers::exported::AS_EXPORT,
     policy_identities::AS_FILE,
     principal::{id_in_universal_id, original_name, user_id},
 };
@@ -248,7 +249,11 @@ impl Reader<'_> {
         take: &mut dyn FnMut(&mut Self, Object) -> Result<(), Stopped>,
     ) -> Result<(), Stopped> {
         let fields = if fields.is_empty() { String::new() } else { format!("&_fields={fields}") };
-        let form = if kind.member == "policy" { format!("&{AS_FILE}=true") } else { String::new() };
+        let form = match kind.member {
+            "policy" => format!("&{AS_FILE}=true"),
+            "user" => format!("&{AS_EXPORT}=true"),
+            _ => String::new(),
+        };
         let mut pages = Pages::new(format!("{collection}?_queryFilter=true{fields}{form}"), size);
         while let Some(path) = pages.path() {
             let reply = self.ask("GET", &path, kind)?;
@@ -270,7 +275,8 @@ impl Reader<'_> {
         self.each(kind, &collection, asked, &mut |reader, mut object| {
             let Some(id) = id_of(kind, &object) else { return Ok(()) };
             if one_by_one {
-                match reader.get(kind, &format!("{collection}/{}", percent::encode(&id)))? {
+                let form = if kind.member == "userGroup" { format!("?{AS_EXPORT}=true") } else { String::new() };
+                match reader.get(kind, &format!("{collection}/{}{form}", percent::encode(&id)))? {
                     Some(whole) => object = whole,
                     None => return Ok(()), // deleted meanwhile
                 }

@@ -15,6 +15,7 @@
 pub mod confirmation;
 mod dependencies;
 pub mod edited_fields;
+mod exported;
 pub mod identities;
 mod java_classes;
 pub mod journeys;

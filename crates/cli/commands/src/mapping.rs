@@ -1,4 +1,4 @@
-//! `quorate mapping`: tries the `groupMappings` of an identity provider or a directory.
+//! `quorate mapping`: tries and binds the `groupMappings` of an identity provider or a directory.
 
 use crate::{
     admin::Access,
@@ -23,6 +23,24 @@ pub enum MappingCommand {
     /// For a provider, the values are those of the user's last login, or the claims in a file. A directory is asked now.
     /// Nothing is changed.
     Try(TryMapping),
+    /// Tie a directory's mapping to the group that has its DN now
+    ///
+    /// A mapping follows the group that first had its DN. Use this after you have deleted that group and created it again.
+    Bind(BindMapping),
+}
+
+/// `quorate mapping bind`
+#[derive(Clone, Debug, Args)]
+pub struct BindMapping {
+    /// The DN in the mapping
+    #[arg(value_name = "DN")]
+    pub dn: String,
+    /// The directory's module or node: ldap/NAME or LdapDecisionNode/ID
+    #[arg(long, value_name = "TYPE/ID")]
+    pub directory: String,
+    /// Realm, output and connection.
+    #[command(flatten)]
+    pub options: InRealm,
 }
 
 /// `quorate mapping try`
@@ -52,7 +70,18 @@ impl MappingCommand {
     pub fn run(&self) -> Exit {
         match self {
             Self::Try(command) => command.options.run(Access::Write, |realm| command.send(realm)),
+            Self::Bind(command) => command.options.run(Access::Write, |realm| command.send(realm)),
         }
+    }
+}
+
+impl BindMapping {
+    fn send(&self, realm: &mut RealmClient) -> Result<Output, Box<dyn Error>> {
+        let request = json!({"source": Source::Directory(self.directory.as_str().into()), "dn": self.dn});
+        let bound = realm.send("POST", "users?_action=bindMapping", Some(&request))?;
+
+        let text = format!("The mapping of {} means the group with {}.", self.dn, cell(&bound["identifier"]));
+        Ok(Output::new(bound, text))
     }
 }
 

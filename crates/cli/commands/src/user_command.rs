@@ -1,4 +1,7 @@
-//! `quorate user`: everyday changes of one account.
+//! `quorate user`: everyday changes of accounts.
+
+mod imported_memberships;
+mod set_manager;
 
 use crate::{
     admin::Access,
@@ -6,9 +9,9 @@ use crate::{
     output::Output,
 };
 use clap::{Args, Subcommand};
-use quorate_app::state::user_profile::{STATUS, Status};
+use quorate_app::state::user_profile::{PASSWORD, STATUS, Status};
 use quorate_base::{exit::Exit, text::percent};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::error::Error;
 
 /// `quorate user`
@@ -18,6 +21,14 @@ pub enum UserCommand {
     Lock(Account),
     /// Activate a user, and end a lockout after failed logins
     Unlock(Account),
+    /// Remove a user's password, which ends all of their sessions and tokens
+    RemovePassword(Account),
+    /// Choose who manages the accounts of some users
+    SetManager(set_manager::SetManager),
+    /// List the memberships that only an import has given, and convert, keep or end them
+    ///
+    /// Release 0.5 recorded imported memberships as an administrator's, so no other system can end them.
+    ImportedMemberships(imported_memberships::ImportedMemberships),
 }
 
 /// The account of a command.
@@ -37,17 +48,37 @@ impl UserCommand {
         match self {
             Self::Lock(account) => account.options.run(Access::Write, |realm| account.set(realm, Status::Inactive)),
             Self::Unlock(account) => account.options.run(Access::Write, |realm| account.set(realm, Status::Active)),
+            Self::RemovePassword(account) => account.options.run(Access::Write, |realm| account.remove_password(realm)),
+            Self::SetManager(command) => command.options.run(Access::Write, |realm| command.send(realm)),
+            Self::ImportedMemberships(command) => command.options.run(Access::Write, |realm| command.send(realm)),
         }
     }
 }
 
+fn path_of(name: &str) -> String {
+    format!("users/{}", percent::encode(name))
+}
+
+/// Changes an existing user, and returns it.
+fn update(realm: &mut RealmClient, name: &str, change: &Value) -> Result<Value, Box<dyn Error>> {
+    // A PUT would create a user whose name is misspelled.
+    realm.send("GET", &path_of(name), None).map_err(|error| format!("user {name}: {error}"))?;
+
+    realm.send("PUT", &path_of(name), Some(change))
+}
+
 impl Account {
+    fn remove_password(&self, realm: &mut RealmClient) -> Result<Output, Box<dyn Error>> {
+        let name = &self.name;
+        update(realm, name, &json!({PASSWORD.name: null}))?;
+
+        Ok(Output::new(json!({"user": name}), format!("{name} has no password.")))
+    }
+
     fn set(&self, realm: &mut RealmClient, status: Status) -> Result<Output, Box<dyn Error>> {
         let (name, is_locked) = (&self.name, status == Status::Inactive);
-        let path = format!("users/{}", percent::encode(name));
-        // A PUT would create a user whose name is misspelled.
-        realm.send("GET", &path, None).map_err(|error| format!("user {name}: {error}"))?;
-        let user = realm.send("PUT", &path, Some(&json!({STATUS.name: status.to_json()})))?;
+        let path = path_of(name);
+        let user = update(realm, name, &json!({STATUS.name: status.to_json()}))?;
 
         if !is_locked {
             realm.send("POST", &format!("{path}?_action=unlock"), Some(&json!({})))?;

@@ -6,12 +6,14 @@
 //! |-------------------------------------------------------------------|-------------------------|
 //! | a user's own credentials change only with a recent second factor  | [`credentials`]         |
 //! | a privileged object is written or deleted only with the privilege | [`privileged`]          |
+//! | only an administrator opens a login beside an account's manager   | [`managers`]            |
 //! | a platform client gives no more than teams can have               | `platform`              |
 //! | a verified address belongs to one user, for every writer          | [`crate::app::addresses`] |
 //!
 //! [`AppState::write`] names no writer, so it cannot change the credentials of a user who has a second factor.
 
 pub mod credentials;
+pub mod managers;
 mod platform;
 pub mod privileged;
 
@@ -41,6 +43,8 @@ pub enum Writer<'w> {
     DirectoryTie,
     /// The server, when it links a provisioned user to the account that the user has at the provider.
     ProviderLink,
+    /// The server, when it stores what the provider or directory that manages a user says about it.
+    Manager,
     /// An operator with access to a node's data directory.
     Operator,
 }
@@ -50,6 +54,7 @@ fn check(views: &Views, writer: Writer<'_>, writes: &[Write]) -> Result<(), Deni
         privileged::check(views, writer, write)?;
     }
     for change in UserChange::all(views, writes) {
+        managers::check(views, writer, &change)?;
         credentials::check(views, writer, &change)?;
     }
     Ok(())

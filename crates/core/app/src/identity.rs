@@ -13,6 +13,7 @@ pub mod issuers;
 pub mod keycloak_issuer;
 pub mod login;
 pub mod look_alikes;
+pub mod managed_attributes;
 pub mod methods;
 pub mod mfa;
 pub mod names;

@@ -10,16 +10,18 @@
 //! | a user is tied to the identifier of its entry                         | `tie`, `relation`   |
 //! | names follow the directory, and a newcomer gets a leaver's name       | `names`             |
 //! | an account is active, ended or unknown                                | `standing`          |
+//! | attributes follow the entry, and a new password ends sessions         | `profile`           |
 //! | the groups that a person has there                                    | [`groups`]          |
 //! | disabled and removed accounts lose their access                       | [`account_check`]   |
 
 mod account;
 pub mod account_check;
-pub mod dn;
 pub mod groups;
+pub mod imported;
 mod lookup;
 mod names;
 pub mod people;
+mod profile;
 mod relation;
 pub mod source;
 mod standing;
@@ -269,6 +271,13 @@ pub async fn change(
     new: &str,
 ) -> Result<Option<PasswordRejection>, LoginError> {
     Ok(app.directories().change(&source.directory, &person.dn, old, new).await?)
+}
+
+/// Returns the present state of an entry that was found by `name`, or the former one if that cannot be read.
+pub async fn read_again(app: &AppState, source: &Source, name: &str, former: Person) -> Person {
+    let found = app.directories().find(&source.directory, name).await.unwrap_or_default();
+
+    found.into_iter().find(|person| person.dn == former.dn).unwrap_or(former)
 }
 
 #[cfg(test)]

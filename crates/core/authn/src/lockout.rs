@@ -20,9 +20,12 @@ use quorate_app::{
     app::{AppState, Purpose, WriteError},
     state::{
         authentication::Lockout,
+        links,
+        managers::{Manager, logins},
         principal::universal_id,
         sources::{Source, blocks},
-        views::Entry,
+        user_profile::ALIASES,
+        views::{Entry, Object},
     },
 };
 use quorate_raft::{DocumentKey, Kind, Timestamp};
@@ -168,6 +171,14 @@ fn count(rules: &Lockout, attempts: &mut Attempts, counter: &Counter, now: Times
     Counted::Locked
 }
 
+/// Whether a user has a password that could be guessed, here or in a directory. Otherwise wrong passwords would only let
+/// anybody lock the account.
+fn has_password(user: &Object) -> bool {
+    logins::has_password(user)
+        || Manager::of(user) == Manager::Directory
+        || ALIASES.all(user).any(links::is_directory_entry)
+}
+
 /// Counts a failure for the identity `key`. Does nothing unless the realm has account lockout enabled.
 ///
 /// # Errors
@@ -186,8 +197,12 @@ pub async fn failed(
         let mut attempts = Attempts::of(body.get(INVALID_ATTEMPTS));
         // A failure during a lockout does not extend it.
         if attempts.locked_until > now.0 {
-            return Amended::Kept(Counted::Quietly);
+            return Amended::Kept(Some(Counted::Quietly));
         }
+        if *counter == Counter::Password && !has_password(body) {
+            return Amended::Kept(None);
+        }
+
         let counted = count(rules, &mut attempts, counter, now);
         let for_good = counted == Counted::Locked && attempts.locked_until == 0;
         if for_good {
@@ -196,9 +211,9 @@ pub async fn failed(
         } else {
             body.insert(INVALID_ATTEMPTS.into(), json!(attempts));
         }
-        Amended::Changed { value: counted, ends: for_good }
+        Amended::Changed { value: Some(counted), ends: for_good }
     });
-    let Some(counted) = counted.await? else {
+    let Some(counted) = counted.await?.flatten() else {
         simulate_write(app).await?;
         return Ok(Counted::Quietly);
     };
@@ -256,7 +271,7 @@ mod tests {
     async fn user() -> (AppState, DocumentKey) {
         let (app, _) = testing::app().await;
         let key = DocumentKey::new(&RealmPath::root(), Kind::User, "demo");
-        let body = json!({"username": "demo", "inetUserStatus": ["Active"]});
+        let body = json!({"username": "demo", "inetUserStatus": ["Active"], "userpassword": "$argon2id$"});
         testing::write(&app, vec![put(key.clone(), Precondition::Any, &body, Vec::new(), false)])
             .await
             .expect("writes");

@@ -20,6 +20,7 @@ mod client;
 pub mod id_token;
 pub mod last_login;
 pub mod login;
+pub mod managed;
 mod metadata;
 pub mod provisioning;
 pub(crate) mod scim_client;

@@ -145,6 +145,14 @@ pub fn check(call: &Call<'_>, mut reused: Vec<ReusedName>) -> Result<(), Error> 
     Err(Error::bad_request(sentences.join(" ")).with_detail(json!({PARAMETER: holders, "names": names})))
 }
 
+/// Like [`check`], for a request that may be no file.
+///
+/// # Errors
+/// As [`check`].
+pub fn check_if_file(call: &Call<'_>, reused: impl FnOnce() -> Vec<ReusedName>) -> Result<(), Error> {
+    if is_of_file(call) { check(call, reused()) } else { Ok(()) }
+}
+
 fn advice(reused: &ReusedName) -> String {
     let kind = if reused.holder.kind == Kind::Group { "group" } else { "user" };
     let name = excerpt(&reused.name);

@@ -16,7 +16,10 @@ use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use quorate_app::{app::AppState, state::layers::Layers};
+use quorate_app::{
+    app::AppState,
+    state::{layers::Layers, providers::StoredProvider},
+};
 use quorate_base::text::hex;
 use quorate_crypto::secrets;
 use quorate_raft::RealmPath;
@@ -201,6 +204,26 @@ pub struct PageTheme {
     pub trouble: Option<Href>,
     /// Journeys that the login page offers, with the texts of their links.
     pub journeys: Vec<(Text, String)>,
+    /// Identity providers that have a button on the login page.
+    pub providers: Vec<ProviderButton>,
+}
+
+/// The button of an identity provider.
+pub struct ProviderButton {
+    /// Name of the provider.
+    pub provider: String,
+    /// Journey that it starts.
+    pub journey: String,
+    /// Its text.
+    pub text: String,
+}
+
+impl ProviderButton {
+    fn of(provider: &StoredProvider) -> Option<Self> {
+        let (journey, text) = provider.button()?;
+
+        Some(Self { provider: provider.name.clone(), journey: journey.to_owned(), text: text.to_owned() })
+    }
 }
 
 impl PageTheme {
@@ -221,6 +244,7 @@ impl PageTheme {
             links: links.into_iter().filter_map(|(name, link)| Some((name, Href::new(text(link)?)))).collect(),
             trouble: text("troubleLink").map(Href::new),
             journeys: journeys.into_iter().filter_map(|(link, name)| Some((link, text(name)?.to_owned()))).collect(),
+            providers: StoredProvider::all(app.views(), realm).iter().filter_map(ProviderButton::of).collect(),
         }
     }
 }

@@ -208,8 +208,10 @@ settings_group! {
         /// they do not expire. New realms start with 604800.
         provider_groups_lifetime: u64 = 0 => "providerGroupsLifetime", "Lifetime of Groups from Providers (seconds)";
         /// Whether a journey, such as a password reset, can give a first password to a user of an identity provider, a
-        /// directory or a SCIM client. New realms start with false.
+        /// directory or a SCIM client, and whether such a user can sign in without that system. New realms start with false.
         federated_password_reset: bool = true => "federatedPasswordReset", "Password Reset for Federated Users";
+        /// Whether a new provider of the type oidcConfig has managesUsers unless it says otherwise. New realms start with true.
+        providers_manage_users: bool = false => "providersManageUsers", "New Providers Manage Their Users";
         /// Whether a script verifies a first factor only if its node has firstFactorOutcome. Otherwise every script that
         /// gets a password does. New realms start with true.
         script_factors_need_declaration: bool = false

@@ -19,10 +19,10 @@ pub const RECOVERY_CODES: &str = "recovery";
 
 /// Provider accounts that the user has linked, each with the email address that proved the right to do so, or `null`.
 /// The account that created the user, and those that administrators have linked, are not listed.
-const SELF_LINKED: &str = "_selfLinkedAccounts";
+pub(crate) const SELF_LINKED: &str = "_selfLinkedAccounts";
 
 /// For each linked account at which a provider has reported trusted MFA: `true`. After a reset of the user's factors: `false`.
-const PROVIDER_MFA: &str = "_providerMfa";
+pub(crate) const PROVIDER_MFA: &str = "_providerMfa";
 
 /// What is known about MFA for a user's account at a provider.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -118,8 +118,13 @@ pub fn has_temporary_password(user: &impl Document) -> bool {
 /// Replaces a user's password. The write must start a new generation. An attacker with the previous password may have
 /// linked a provider account with it, so those links end, unless they are second factors.
 pub fn replace_password(user: &mut Map<String, Value>, hash: String) {
+    remove_password(user);
     PASSWORD.set_hash(user, hash);
-    for member in [IMPORTED_PASSWORD, REPLACED_HASH, OWN_PASSWORD, PASSWORD_RESET.name] {
+}
+
+/// Like [`replace_password`], but the user then has none.
+pub fn remove_password(user: &mut Map<String, Value>) {
+    for member in [PASSWORD.name, IMPORTED_PASSWORD, REPLACED_HASH, OWN_PASSWORD, PASSWORD_RESET.name] {
         user.remove(member);
     }
     unlink_if(user, |_, _| true);
@@ -129,6 +134,13 @@ pub fn replace_password(user: &mut Map<String, Value>, hash: String) {
 pub fn record_link(user: &mut Map<String, Value>, account: &str, address: Option<&str>) {
     if let Value::Object(links) = user.entry(SELF_LINKED).or_insert_with(|| json!({})) {
         links.insert(account.to_owned(), address.into());
+    }
+}
+
+/// Records that the realm vouches for an account that the user may have linked.
+pub fn confirm_link(user: &mut Map<String, Value>, account: &str) {
+    if let Some(Value::Object(links)) = user.get_mut(SELF_LINKED) {
+        links.remove(account);
     }
 }
 

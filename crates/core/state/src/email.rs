@@ -3,7 +3,7 @@
 
 pub(super) mod sources;
 
-pub use sources::{credit_provider, end_source, forget_sources, verifiers};
+pub use sources::{credit_provider, end_source, forget_sources, limit_directories_to, verifiers};
 
 use super::{
     sources::Source,
@@ -12,7 +12,7 @@ use super::{
 use serde_json::{Map, Value};
 
 /// Member with those unverified addresses that a write would have verified, had they not belonged to another user.
-const WITHHELD: &str = "_withheldMail";
+pub(crate) const WITHHELD: &str = "_withheldMail";
 
 /// Writer of the attributes of a profile.
 #[derive(Clone, Copy, Debug)]

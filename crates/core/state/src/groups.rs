@@ -12,7 +12,9 @@
 
 pub mod declared;
 pub mod edit;
+pub mod exported;
 pub(super) mod ids;
+pub mod import_record;
 pub mod naming;
 pub mod nesting;
 pub mod reused_names;

@@ -6,12 +6,13 @@
 use super::{
     credentials,
     providers::{StoredProvider, issuer, provider_name},
+    provisioned::Lookup,
     sources::Source,
     user_profile::{ALIASES, Document},
     views::{Object, Views},
 };
 use crate::records::{Unreadable, authentication::NameHistory};
-use quorate_raft::{Kind, Precondition, RealmPath, Write, documents::Change};
+use quorate_raft::{FormatLevel, Kind, Precondition, RealmPath, Write, documents::Change};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -24,13 +25,26 @@ const UNKNOWN_EPOCH: u64 = u64::MAX;
 /// Member of a user with what each provider has said about groups at the last login.
 pub const PROVIDER_LOGINS: &str = "_providerLogins";
 
+/// Member of a user with the last change of its password in a directory, in Unix seconds.
+pub const DIRECTORY_PASSWORD_TIME: &str = "_directoryPasswordTime";
+
+/// Member of an imported user with the DN of its entry, until a directory has found that.
+pub const IMPORTED_ENTRY: &str = "_importedEntry";
+
+/// Attributes with the identifier of a directory entry, in the order of preference. 389 Directory Server has `entryUUID`
+/// only for newer entries, so its own attribute comes before that.
+pub const ENTRY_IDENTIFIERS: [&str; 4] = ["objectGUID", "nsUniqueId", "entryUUID", "ipaUniqueID"];
+
+/// Stands for any of the [`ENTRY_IDENTIFIERS`] in a tie. Keycloak's users do not say which one it is.
+pub const ANY_IDENTIFIER: &str = "LDAP_ID";
+
 impl NameHistory {
     fn of(views: &Views, realm: &RealmPath, name: &str) -> Result<Option<Arc<Self>>, Unreadable> {
         views.cached(&Self::key(realm, name))
     }
 
     fn passed_to(self, issuer: String) -> Self {
-        Self { epoch: self.epoch + u64::from(issuer != self.issuer), issuer }
+        Self { epoch: self.epoch + u64::from(issuer != self.issuer), issuer, scim_client: None }
     }
 
     /// Returns the write that goes with the creation or deletion of a provider. An update keeps the provider's links.
@@ -47,7 +61,9 @@ impl NameHistory {
                 history.filter(|_| !new.is_empty())?.passed_to(new)
             }
             (Change::Delete, Some(stored)) => {
-                let deleted = Self { issuer: issuer(stored.json()), ..history.unwrap_or_default() };
+                let lookup = Lookup::of(stored.json()).filter(|_| views.format_level() >= FormatLevel::L7);
+                let scim_client = lookup.map(|lookup| lookup.client);
+                let deleted = Self { issuer: issuer(stored.json()), scim_client, ..history.unwrap_or_default() };
 
                 // A provider of another type may have been created under the name before this deletion.
                 let is_successor = |it: &StoredProvider| it.name == name && it.created() > stored.document.generation;
@@ -71,6 +87,14 @@ pub fn epoch(views: &Views, realm: &RealmPath, provider: &str) -> u64 {
 pub fn is_deleted_provider(views: &Views, realm: &RealmPath, name: &str) -> bool {
     matches!(NameHistory::of(views, realm, name), Ok(Some(_)))
         && StoredProvider::all(views, realm).iter().all(|it| it.name != name)
+}
+
+/// Whether a deleted provider had this `scimClient`, and no other has got its name.
+pub fn was_named_by_deleted(views: &Views, realm: &RealmPath, client: &str) -> bool {
+    views
+        .list::<NameHistory>(realm)
+        .iter()
+        .any(|(key, row)| row.entry.record(key).map_or(true, |history| history.scim_client.as_deref() == Some(client)))
 }
 
 /// Returns the names that the provider of an account can have, the longest first.
@@ -138,6 +162,13 @@ pub fn record_epochs(views: &Views, realm: &RealmPath, user: &mut Object, new: &
 /// Whether an alias is the DN of an entry in a directory. The id of an account can end with the padding of Base64.
 pub fn is_directory_entry(alias: &str) -> bool {
     alias.trim_end_matches('=').contains('=')
+}
+
+/// Whether an alias is the identifier of an entry in a directory.
+pub fn is_tie(alias: &str) -> bool {
+    let attribute = alias.split_once('=').map_or("", |(attribute, _)| attribute.trim());
+
+    ENTRY_IDENTIFIERS.into_iter().chain([ANY_IDENTIFIER]).any(|known| known.eq_ignore_ascii_case(attribute))
 }
 
 /// Returns the source that an account belongs to. If the realm has no such provider, as for the nodes that contain their

@@ -329,9 +329,9 @@ fn of_groups(views: &Views, realm: &RealmPath, groups: &[Arc<str>]) -> Privilege
     groups.iter().map(|group| of(group)).fold(of(EVERYBODY), Privileges::and)
 }
 
-/// Whether a user has privileges beyond those of all users of its realm.
+/// Whether a user has privileges beyond those of all users of its realm, or [may have](possible) them again.
 pub fn has_own(views: &Views, user: &DocumentKey) -> bool {
-    !of_user(views, &user.realm, &user.id).without(of_groups(views, &user.realm, &[])).is_empty()
+    !possible(views, user).without(of_groups(views, &user.realm, &[])).is_empty()
 }
 
 /// Whether `subject` may use the capacity that a full or overloaded node reserves. This is for those who can change users,

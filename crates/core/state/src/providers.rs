@@ -11,6 +11,12 @@ use std::sync::Arc;
 /// Id of the service whose instances are the providers of a realm.
 pub const SERVICE: &str = "SocialIdentityProviders";
 
+/// Setting of a provider that manages its users.
+pub const MANAGES_USERS: &str = "managesUsers";
+
+/// Query parameter of a login that selects a provider.
+pub const PARAMETER: &str = "idp";
+
 /// Values with which a provider reports MFA. Without any, its MFA is not trusted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MfaTrust {
@@ -85,6 +91,25 @@ impl StoredProvider {
     /// Returns the log position at which it was created.
     pub(super) fn created(&self) -> LogPosition {
         self.entry.document.generation
+    }
+
+    /// Whether it [manages](crate::managers) the accounts that its logins create, and adopts those of administrators.
+    pub fn manages_users(&self) -> bool {
+        self.settings()[MANAGES_USERS] == true
+    }
+
+    /// Whether a SCIM client provisions its users.
+    pub fn has_scim_client(&self) -> bool {
+        crate::provisioned::Lookup::of(self.settings()).is_some()
+    }
+
+    /// Returns the journey that its button on the login page starts, and the text of that button; `None` if it has none.
+    pub fn button(&self) -> Option<(&str, &str)> {
+        let settings = Some(self.settings()).filter(|settings| settings["enabled"] != false)?;
+        let journey = settings["loginJourney"].as_str().filter(|journey| !journey.is_empty())?;
+        let text = settings["uiConfig"]["buttonDisplayName"].as_str().filter(|text| !text.is_empty());
+
+        Some((journey, text.unwrap_or(&self.name)))
     }
 
     /// Whether the realm trusts its MFA.

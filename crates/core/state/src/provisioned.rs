@@ -1,12 +1,13 @@
 //! Users whom a SCIM client has created or adopted, and how an identity provider finds them.
 
+pub mod profile;
+
 use super::{
     administrative_clients::administrative_scopes,
     authentication::Security,
-    groups::SCIM,
     layers::{AUTHENTICATION, Layers},
+    managers::Manager,
     principal::PRESENT_NAME,
-    user_profile::THING_TYPE,
     views::{Object, Views, offload},
 };
 use quorate_policy::api::{SCIM_PRIVILEGED_SCOPE, SCIM_SCOPE};
@@ -17,19 +18,11 @@ use std::sync::Arc;
 /// Path of the top-level realm's SCIM endpoints, below the context path.
 pub const SCIM_PATH: &str = "/scim/v2";
 
-/// Member of a user with the id of the SCIM client that created or adopted it.
-pub const CLIENT: &str = "_scimClient";
-
 /// Indexed member of a user with its `externalId`.
 pub const EXTERNAL_ID: &str = "_scimExternalId";
 
-/// Member of a user whom a journey has created.
-pub const SELF_REGISTERED: &str = "_selfRegistered";
-
-/// Whether an account was created by a journey, or is that of a thing. Anybody may have chosen its name.
-pub fn is_self_registered(user: &Value) -> bool {
-    user.get(SELF_REGISTERED).is_some() || THING_TYPE.first(user).is_some()
-}
+/// Member of a user with the only `externalId` that it can get, or `false` if it can get none.
+pub const FIXED_EXTERNAL_ID: &str = "_scimFixedExternalId";
 
 /// Entry of `scimPasswordClients` that stands for all clients.
 const ALL_CLIENTS: &str = "*";
@@ -78,12 +71,15 @@ pub enum Provisioned {
 
 /// Whether a SCIM client has created or adopted a user.
 pub fn is_provisioned(user: &Value) -> bool {
-    user[SCIM].is_object()
+    matches!(Manager::of(user), Manager::Scim(_))
 }
 
 /// Returns the SCIM client that created or adopted a user. Release 0.4 did not record it.
-pub fn client_of(user: &Value) -> Option<&str> {
-    user[CLIENT].as_str()
+pub fn client_of(user: &Value) -> Option<Arc<str>> {
+    match Manager::of(user) {
+        Manager::Scim(client) if !client.is_empty() => Some(client),
+        _ => None,
+    }
 }
 
 /// Whether release 0.4 has provisioned a user, and no client is recorded yet.
@@ -134,7 +130,7 @@ pub async fn find(views: &Views, realm: &RealmPath, client: &str, by: Identifier
     .await;
 
     users.retain(|row| match client_of(row.entry.json()) {
-        Some(recorded) => recorded == client,
+        Some(recorded) => *recorded == *client,
         None => is_provisioned(row.entry.json()) && clients(views, realm) == [Arc::<str>::from(client)],
     });
     match users.as_slice() {

@@ -64,6 +64,7 @@ records! {
     identities::UserTombstone = documents::DELETED_USER_PREFIX;
     identities::GroupTombstone = "deleted-user/group/";
     identities::AgentTombstone = "deleted-user/agent/";
+    identities::Deprovisioned = "deleted-user/scim/";
     identities::FormerName = "deleted-user/name/";
     identities::SubjectReservation = documents::SUBJECT_PREFIX;
     identities::NameReservation = "subject/name/";
@@ -93,6 +94,7 @@ records! {
     restrictions::RestrictionsGuard = "restrictions";
 
     authentication::DirectoryCheck = "directory-check/";
+    authentication::DirectoryGroups = "directory-groups/";
     authentication::NameHistory = "identity-provider/";
     authentication::NodeTypeDefinition = "node-type/";
 

@@ -4,8 +4,8 @@
 //! numbers, from which all realms number their new users, groups and clients.
 
 use crate::{
+    managers::Manager,
     principal::syntax::{LOWEST_SERIES, SERIES_LENGTH, series_and_ordinal},
-    provisioned::is_self_registered,
     records::cluster::{RESTORES, Restores},
     views::Views,
 };
@@ -17,7 +17,7 @@ use std::{iter, sync::Arc};
 pub(crate) fn is_registered_after_restore(views: &Views, user: &DocumentKey) -> bool {
     let (series, _) = series_and_ordinal(&user.id);
 
-    series != 0 && views.entry(user).is_some_and(|entry| entry.glance(is_self_registered))
+    series != 0 && views.entry(user).is_some_and(|entry| entry.glance(|user| Manager::of(user).has_chosen_name()))
 }
 
 impl Restores {

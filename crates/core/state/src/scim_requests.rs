@@ -31,6 +31,9 @@ pub struct ScimRequest {
     pub status: u16,
     /// Why it was rejected, or applied only in part.
     pub problem: Option<String>,
+    /// End of its token, in milliseconds since 1970. Nodes of release 0.5 do not report it.
+    #[serde(default)]
+    pub token_expires: Option<u64>,
 }
 
 /// What is known of a realm's SCIM requests. Lists have the newest first.
@@ -128,7 +131,14 @@ mod tests {
 
     fn request(at: u64, client: &str, problem: Option<&str>) -> ScimRequest {
         let problem = problem.map(str::to_owned);
-        ScimRequest { at, client: client.into(), request: "PUT Users/a".to_owned(), status: 200, problem }
+        ScimRequest {
+            at,
+            client: client.into(),
+            request: "PUT Users/a".to_owned(),
+            status: 200,
+            problem,
+            token_expires: None,
+        }
     }
 
     #[test]

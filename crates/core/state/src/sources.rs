@@ -4,8 +4,6 @@
 
 pub mod blocks;
 
-use crate::{provisioned, views::Views};
-use quorate_raft::{Kind, RealmPath};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -52,20 +50,6 @@ impl Source {
     /// Whether this is another system that keeps the realm up to date.
     pub const fn is_upstream(&self) -> bool {
         matches!(self, Self::Scim(_) | Self::Provider(_) | Self::Directory(_))
-    }
-
-    /// Whether this is a SCIM client or a directory that the realm no longer has, or a directory that checks no accounts.
-    fn is_deleted(&self, views: &Views, realm: &RealmPath) -> bool {
-        let is_checked = |kind: Kind, id: &str| {
-            let seconds = views.document(realm, kind, id).and_then(|it| it.json()["accountCheckSeconds"].as_u64());
-            seconds.is_some_and(|seconds| seconds > 0)
-        };
-
-        match self {
-            Self::Scim(client) => !provisioned::clients(views, realm).contains(client),
-            Self::Directory(id) => !is_checked(Kind::Node, id) && !is_checked(Kind::AuthenticationModule, id),
-            _ => false,
-        }
     }
 }
 

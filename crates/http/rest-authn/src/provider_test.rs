@@ -5,17 +5,23 @@
 //! |------------|-----------------------|-------------------------------------------------|
 //! | `discover` | `wellKnownEndpoint`   | the issuer and the endpoints of that document   |
 //! | `start`    | `provider`            | the `url` for the browser, and the `request`    |
-//! | `finish`   | `request`, `response` | the claims, and the groups that they would give |
+//! | `finish`   | `request`, `response` | the claims, and the account and groups they give |
 //!
 //! The caller keeps the request between the last two. It gains nothing by changing it: it can edit the provider anyway.
 
 use quorate_app::{
     identity::base_url::BaseUrl,
-    state::privileges::{Endpoint, Right},
+    state::{
+        principal::name_of,
+        privileges::{Endpoint, Right},
+    },
 };
 use quorate_authn::{
     journey::nodes::providers::{POSTED, open_posted},
-    providers::{self, ProviderResponse, RealmProvider, Request},
+    providers::{
+        self, Profile, Provider, ProviderResponse, RealmProvider, Request, accounts, managed,
+        provisioning::Provisioning,
+    },
     upstream_groups::report::{self, ProviderInput},
 };
 use quorate_crest::{Action, Call, Description, Error, Match, Object, Resource, Returned, Shape, Verb};
@@ -72,6 +78,27 @@ fn response(call: &Call<'_>, content: &Object) -> Result<ProviderResponse, Error
     }
 }
 
+/// Returns the `user` whom a login would reach, or the `problem` that would reject it. With neither, the journey decides
+/// whether it creates one.
+async fn account(call: &Call<'_>, name: &str, provider: &Provider, profile: &Profile) -> Result<Value, Error> {
+    let Some(account) = accounts::named(call.app, call.realm, name, &profile.subject) else {
+        return Ok(json!({"problem": "another provider could have an account with the same name: rename one of them"}));
+    };
+
+    let user = match Provisioning::of_account(call.app, call.realm, &account) {
+        Some(provisioning) => match provisioning.user(provider, profile).await {
+            Ok(user) => Some(user),
+            Err(cause) => return Ok(json!({"problem": cause.to_string()})),
+        },
+        None => accounts::owner(call.app, call.realm, &account).await?.map(|(user, _)| user),
+    };
+    if user.is_none() && managed::of_new_user(call.app, call.realm, &[account]).await.is_none() {
+        return Ok(json!({"problem": "SCIM has provisioned or deleted this person: set the provider's scimClient"}));
+    }
+
+    Ok(json!({"user": user.map(|user| name_of(call.app.views(), &user))}))
+}
+
 async fn finish(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
     let request: Request = member(content, "request")?;
     let response = response(call, content)?;
@@ -86,6 +113,7 @@ async fn finish(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
     Ok(json!({
         "provider": name,
         "subject": profile.subject,
+        "account": account(call, &name, &provider, &profile).await?,
         "claims": profile.claims,
         "lacksUserInfo": profile.lacks_user_info,
         "mapping": mapping.map_err(failed)?,

@@ -60,7 +60,7 @@ fn time(millis: u64) -> String {
 }
 
 fn request(served: &ScimRequest) -> Value {
-    let ScimRequest { at, client, request, status, problem } = served;
+    let ScimRequest { at, client, request, status, problem, .. } = served;
 
     json!({"time": time(*at), "client": client, "request": request, "status": status, "problem": problem})
 }
@@ -69,7 +69,9 @@ fn client(id: &Arc<str>, log: &ScimLog) -> Value {
     let last = log.of_clients.iter().find(|served| served.client == *id);
     let ignored: Vec<&String> = log.ignored.get(id).into_iter().flatten().collect();
 
-    json!({"id": id, "lastRequest": last.map(request), "ignoredAttributes": ignored})
+    let token_expires = last.and_then(|served| served.token_expires).map(time);
+
+    json!({"id": id, "lastRequest": last.map(request), "tokenExpires": token_expires, "ignoredAttributes": ignored})
 }
 
 fn directory(progress: &Progress) -> Value {

@@ -8,11 +8,13 @@
 //! | up to version 3.0: `uniquemember`, LDAP names               | `content`            |
 //! | `allauthenticatedusers`                                     | `Groups::everybody`  |
 //! | the part that an API file declares                          | `as_file`            |
+//! | the sources of memberships, in an export                    | `as_export`          |
 //! | membership                                                  | `membership`         |
 //! | nobody grants privileges that they do not have              | `beyond`             |
 //!
 //! [`quorate_app::state::groups`] describes a group's document and its effect.
 
+mod as_export;
 mod as_file;
 mod content;
 mod import;
@@ -87,13 +89,23 @@ async fn shown_after_write(call: &Call<'_>, stored: &Stored) -> Item {
     let is_small = stored.roster.document_count() <= large::SMALL_DOCUMENTS;
     let turn = if is_small { Turn::for_small() } else { Place::of_writer(call.realm).turn().await };
 
-    as_file::shown(call, stored, turn).await
+    shown(call, stored, turn).await
+}
+
+/// Formats a group in the form that the request asks for.
+async fn shown(call: &Call<'_>, stored: &Stored, turn: Turn) -> Item {
+    let sources = as_export::sources(call, stored).await;
+
+    let mut item = as_file::shown(call, stored, turn).await;
+    item.content.extend(sources);
+    item
 }
 
 async fn load(call: &Call<'_>, key: DocumentKey, _: &Turn) -> Option<Stored> {
     let rows = call.app.views().stored_rows(call.realm, Kind::Group);
     let name = name_of(call.app.views(), &key);
-    let users = as_file::is_requested(call).then(|| call.app.views().stored.current());
+    let users =
+        (as_file::is_requested(call) || as_export::is_requested(call)).then(|| call.app.views().stored.current());
 
     offload_administrative(move || {
         let entry = documents(&rows, &key.id).next()?.entry;
@@ -143,11 +155,22 @@ async fn changes(call: &Call<'_>, content: &Object, stored: &Stored) -> Result<C
     let stored = as_file::part(call, stored);
     let is_file = as_file::is_requested(call) || reused_names::is_of_file(call);
 
-    let (reused, changes) = offload_administrative(move || {
+    let lists = as_export::Lists::take(call, &mut content)?;
+
+    let (mut reused, changes) = offload_administrative(move || {
         let reused = if is_file { as_file::unpin(&views, &mut content, &stored) } else { Vec::new() };
-        (reused, Changes::of(&views, &content, &stored))
+        let mut changes = Changes::of(&views, &content, &stored);
+
+        if let (Ok(changes), Some(lists)) = (&mut changes, lists) {
+            changes.exported = Some(lists.applied_to(&views, &stored, changes));
+        }
+        (reused, changes)
     })
     .await;
+
+    if let Ok(Changes { exported: Some(exported), .. }) = &changes {
+        reused.retain(|name| exported.has(&name.holder));
+    }
 
     reused_names::check(call, reused)?;
     changes
@@ -196,7 +219,7 @@ async fn store(
     call: &Call<'_>,
     stored: Stored,
     when: Precondition,
-    changes: Changes,
+    mut changes: Changes,
     conditions: &[Write],
 ) -> Result<Result<Stored, WriteError>, Error> {
     as_file::check_level(call)?;
@@ -205,7 +228,12 @@ async fn store(
     let Stored { key, name, roster, body: former, .. } = stored;
     let privileges = changes.privileges;
     let mut body = former.clone();
-    let members = changes.apply(&mut body, by_administrator(call));
+    let exported = changes.exported.take();
+    let mut members = changes.apply(&mut body, by_administrator(call));
+    if let Some(exported) = &exported {
+        members = exported.members.keys().cloned().collect();
+        exported.write_to(&mut body);
+    }
     if is_file {
         declared::keep_foreign_subgroups(&former, &mut body);
     }
@@ -220,7 +248,7 @@ async fn store(
     });
     let staying = kept.members();
     let joining: Vec<Arc<str>> = members.into_iter().filter(|user| staying.binary_search(user).is_err()).collect();
-    if is_file {
+    if is_file || exported.is_some() {
         content::check_count(staying.len() + joining.len())?;
     }
     // The log checks this, too, but perhaps only after some entries.
@@ -228,7 +256,10 @@ async fn store(
         return Ok(Err(WriteError::Rejected(Rejection::Dangling(DocumentKey::new(call.realm, Kind::User, &unknown)))));
     }
 
-    let next = kept.adding(&key, &joining, by_administrator(call), roster::capacity(call.app));
+    let mut next = kept.adding(&key, &joining, by_administrator(call), roster::capacity(call.app));
+    if let Some(exported) = &exported {
+        next = next.changing(|user, _| exported.members.get(user).copied());
+    }
     let mut change = roster.change(&next, &key, when, &body);
     if !change.is_atomic() && kept.count() < roster.count() {
         let revision = match roster.change(&kept, &key, when, &former).store(call).await {
@@ -349,6 +380,7 @@ impl Resource for Groups {
                 action::TEMPLATE,
                 Action::new("import", Right::Modify, "Creates or updates a batch of groups from another system"),
                 Action::new("listImported", Right::Read, "The groups that imports have created"),
+                Action::new("reviewImported", Right::Modify, "Lists, converts or ends the memberships from imports"),
                 Action::new("withdrawImported", Right::Modify, "Withdraws what an import has given to groups"),
             ]
         }
@@ -400,7 +432,7 @@ impl Resource for Groups {
 
         let turn = turn_to_read(call.app.views(), &key).await?;
         let stored = load(call, key, &turn).await.ok_or_else(not_found)?;
-        Ok(as_file::shown(call, &stored, turn).await)
+        Ok(shown(call, &stored, turn).await)
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -457,6 +489,7 @@ impl Resource for Groups {
         match (id, name) {
             (None, "import") => Ok(Box::pin(import::run(call, body)).await?.into()),
             (None, "listImported") => Ok(import::withdrawal::list(call, body).await?.into()),
+            (None, "reviewImported") => Ok(Box::pin(import::review::run(call, body)).await?.into()),
             (None, "withdrawImported") => Ok(Box::pin(import::withdrawal::withdraw(call, body)).await?.into()),
             (None, "template") if newest => Ok(json!({"username": ""}).into()),
             (None, "schema") if newest => Ok(content::schema().into()),

@@ -13,6 +13,8 @@
 //! | lockout and pauses after failed logins                      | [`lockout`]                     |
 //! | the status, which follows the blocks of all sources         | `blocks`                        |
 //! | warnings about email addresses of other users               | `addresses`                     |
+//! | the manager of an account                                   | `manager`                       |
+//! | users in the form of an export                              | `as_export`                     |
 //! | groups of a user                                            | [`memberships`]                 |
 //! | applications of a user                                      | [`applications`]                |
 //! | services of a user                                          | [`services`]                    |
@@ -28,11 +30,13 @@
 pub mod actions;
 mod addresses;
 pub mod applications;
+mod as_export;
 mod blocks;
 mod creation;
 pub mod devices;
 mod import;
 pub mod lockout;
+pub(crate) mod manager;
 mod mappings;
 pub mod memberships;
 pub mod patch;
@@ -42,23 +46,25 @@ pub mod uma;
 
 use crate::groups;
 use actix_web::HttpMessage;
+pub use addresses::warn_of_unverified;
 use creation::NewUser;
 use futures_util::TryFutureExt;
 use profile::{Changes, PASSWORD, Profiles, own, shown};
 use quorate_app::{
-    app::{Purpose, WriteError, delete, denial::Denial, put},
+    app::{Purpose, WriteError, addresses::pass_on, delete, denial::Denial, put},
     guards,
-    identity::{caller::Role, names, origin},
+    identity::{adoption, caller::Role, names, origin},
     maintenance::weak_hashes,
     state::{
         attributes::stamped,
         credentials,
-        email::{Writer, forget_sources},
-        groups::SCIM,
+        email::Writer,
+        managers::logins,
         principal::{CHECK_DELETED, is_administrator, is_deleted, user_id, user_name},
         privileges::{Endpoint, Right},
         provisioned,
         records::is_record,
+        sources::Source,
         user_profile::{self, Status},
     },
 };
@@ -86,6 +92,9 @@ const CURRENT_PASSWORD: &str = "currentpassword";
 
 /// Current password that a page asked for. In the extensions of a request, it replaces the header.
 pub struct Confirmation(pub String);
+
+/// A further change of a user's document, by another API.
+pub type Edit<'e> = &'e dyn Fn(&mut Object) -> Result<(), Error>;
 
 /// The resource `users`.
 pub struct Users;
@@ -224,17 +233,12 @@ pub(super) fn outranked(call: &Call<'_>, key: &DocumentKey) -> Result<(), Error>
 }
 
 impl Users {
-    /// Creates a user whose document also has these `internal` members.
+    /// Creates a user, and applies `edit` to its document.
     ///
     /// # Errors
     /// As [`Resource::create`].
     #[boxed(?Send)]
-    pub async fn create_with<'a>(
-        &'a self,
-        call: &Call<'_>,
-        create: Create<'a>,
-        internal: &Object,
-    ) -> Result<Item, Error> {
+    pub async fn create_with<'a>(&'a self, call: &Call<'_>, create: Create<'a>, edit: Edit<'a>) -> Result<Item, Error> {
         // Check this before hashing the password, which is slow: a PUT of an existing user comes here before it becomes
         // an update.
         if let Some(id) = create.id
@@ -246,7 +250,9 @@ impl Users {
         let source = call.signed_in()?.source();
         let user = NewUser::of(call, create.id, create.content, &source).await?;
         let mut user = user.ok_or_else(|| create.taken(call, "Resource already exists"))?;
-        user.body.extend(internal.clone());
+        manager::store_in_new(call, create.content, &mut user.body)?;
+        as_export::restore(call, create.content, &mut user.body)?;
+        edit(&mut user.body)?;
         weak_hashes::wrap_in(call.app, &mut user.body).await?;
         let revision = call.write_all(user.writes()).await.map_err(|error| match error {
             WriteError::Rejected(Rejection::Exists(rival)) if user.is_rival(&rival) => {
@@ -259,24 +265,7 @@ impl Users {
         Ok(shown(&user.key, revision, &user.body))
     }
 
-    /// Updates a user, and sets these `internal` members of its document.
-    ///
-    /// # Errors
-    /// As [`Resource::update`].
-    pub async fn update_with(
-        &self,
-        call: &Call<'_>,
-        id: &str,
-        content: &Object,
-        when: &Match,
-        internal: &Object,
-    ) -> Result<Item, Error> {
-        let absent = || Error::new(404, format!("Could not find the resource [ {id} ] to update"));
-        let stored = find(call, id).await.ok_or_else(absent)?;
-        self.update_stored(call, id, stored, content, when, internal).await
-    }
-
-    /// Like [`update_with`](Self::update_with), for the user with this key.
+    /// Updates the user with this key, and applies `edit` to its document.
     ///
     /// # Errors
     /// As [`Resource::update`].
@@ -286,21 +275,21 @@ impl Users {
         key: &DocumentKey,
         content: &Object,
         when: &Match,
-        internal: &Object,
+        edit: Edit<'_>,
     ) -> Result<Item, Error> {
         let stored = load(call, key.clone()).await.ok_or_else(not_found)?;
-        self.update_stored(call, &key.id, stored, content, when, internal).await
+        self.update_stored(call, &key.id, stored, content, when, edit).await
     }
 
     #[boxed(?Send)]
-    async fn update_stored(
-        &self,
+    async fn update_stored<'a>(
+        &'a self,
         call: &Call<'_>,
         id: &str,
         stored: Stored,
         content: &Object,
         when: &Match,
-        internal: &Object,
+        edit: Edit<'a>,
     ) -> Result<Item, Error> {
         let when = unchanged(when, id, stored.revision)?;
         if content.is_empty() {
@@ -311,6 +300,13 @@ impl Users {
         if let Some(caller) = call.caller.filter(|_| is_own) {
             own(&mut current, caller, &stored.body);
         }
+        let is_trusted = call.signed_in()?.administers(call.realm);
+        let removes_password =
+            is_trusted && !is_own && manager::sent_alone(content, PASSWORD).is_some_and(Value::is_null);
+        let mut content = content.clone();
+        content.retain(|name, _| !removes_password || name != PASSWORD);
+        let content = &content;
+
         let mut changes = Changes::of(content, &current.content)?;
         if changes.username.is_some_and(|name| ![id, user_name(&stored.body)].map(user_id).contains(&user_id(name))) {
             return Err(Error::bad_request("id in path does not match id in request body"));
@@ -322,7 +318,6 @@ impl Users {
                 "Cannot update user password via PUT. Use POST with _action=changePassword or _action=forgotPassword.",
             ));
         }
-        let is_trusted = call.signed_in()?.administers(call.realm);
         if is_trusted {
             changes.verify_addresses();
             changes.verify_attributes(&stored.body);
@@ -330,29 +325,36 @@ impl Users {
         let temporary = changes.get(user_profile::PASSWORD_RESET.name).filter(|flag| **flag != json!([])).cloned();
         let status = blocks::requested(&changes, content);
         changes.differing(&stored.body);
-        self.may_write(call, &stored, &changes).await?;
+        let only_locks = status == Some(Status::Inactive)
+            && password.is_none()
+            && changes.is_limited_to(&[user_profile::STATUS.name]);
+        if !(only_locks && lockout::may_lock(call, &stored.key)) {
+            self.may_write(call, &stored, &changes).await?;
+        }
         let (key, mut body) = (stored.key, stored.body.clone());
         let before = user_profile::STATUS.get(&body);
         let is_new_address = !is_trusted && changes.get(user_profile::MAIL.name).is_some();
 
         let source = call.signed_in()?.source();
-        if source.is_upstream() && !body.contains_key(SCIM) {
-            forget_sources(&mut body);
-        }
+        manager::change(call, &key, content, &mut body)?;
         changes.remove(user_profile::STATUS.name);
         changes
             .apply(&mut body, if is_trusted { Writer::Trusted(&source) } else { Writer::User { confirmed: &[] } })?;
-        body.extend(internal.clone());
+        edit(&mut body)?;
+        if removes_password && logins::has_password(&body) {
+            credentials::remove_password(&mut body);
+        }
         body.entry(user_profile::STATUS.name).or_insert_with(|| Status::Active.to_json());
 
         if let Some(status) = status {
             blocks::set(call, &mut body, &source, status);
         }
         let turned = user_profile::STATUS.get(&body) != before;
-        if turned && is_administrator(&key) {
+        let has_lost_password = logins::has_password(&stored.body) && !logins::has_password(&body);
+        if (turned || has_lost_password) && is_administrator(&key) {
             return Err(Error::plain(403)); // nobody could sign in to undo it
         }
-        let mut new_generation = turned || provisioned::ends_external_id(&stored.body, &body);
+        let mut new_generation = turned || has_lost_password || provisioned::ends_external_id(&stored.body, &body);
         if let Some(password) = password {
             check_password(call, &key, password, ChosenBy::Administrator)?;
             let passwords = call.app.passwords();
@@ -400,11 +402,21 @@ impl Users {
             unchanged(when, user_name(&body), revision)?;
             removal::of_user(call.app, &key).await?;
             let mut writes = groups::leaving(call, &key).await?;
-            writes.push(vec![delete(key.clone(), when.precondition()), names::tombstone(&key, &body)]);
+            let mut deletion = vec![delete(key.clone(), when.precondition()), names::tombstone(&key, &body)];
+            let is_by_scim = matches!(call.signed_in()?.source(), Source::Scim(_));
+            if is_by_scim {
+                deletion.extend(adoption::deprovisioning(call.app.views(), call.realm, user_name(&body), &body));
+            }
+            writes.push(deletion);
+
             // Usually one log entry. If the groups are too large for one, the user leaves some groups in earlier
             // entries.
             match store_all(call, writes).await {
                 Ok(()) => {
+                    if is_by_scim {
+                        pass_on(call.app, call.realm, &body).await;
+                    }
+
                     let item = shown(&key, revision, &body);
                     return Ok(if call.version < Version(4, 0) { success(item) } else { item });
                 }
@@ -533,6 +545,11 @@ impl Resource for Users {
                 Action::new("import", Right::Modify, "Creates or updates a batch of users from another system"),
                 Action::new("listImported", Right::Read, "A page of the users that imports have created"),
                 Action::new("tryMapping", Right::Modify, "The groups that a provider or directory gives to a user"),
+                Action::new(
+                    "bindMapping",
+                    Right::Modify,
+                    "Ties a mapping to the directory's group that has its DN now",
+                ),
                 action::TEMPLATE,
                 action::SCHEMA,
                 Action::new("lockout", Right::Read, "Until when failed logins keep the user out").on_instance(),
@@ -578,7 +595,7 @@ impl Resource for Users {
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
-        self.create_with(call, create, &Object::new()).await
+        self.create_with(call, create, &|_| Ok(())).await
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
@@ -588,11 +605,17 @@ impl Resource for Users {
         if let Some(caller) = call.caller.filter(|_| call.is_user(&key.id)) {
             own(&mut item, caller, &body);
         }
+        if as_export::is_requested(call) {
+            as_export::add_sources(&mut item, &body);
+        }
         Ok(item)
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
-        self.update_with(call, id, content, when, &Object::new()).await
+        let absent = || Error::new(404, format!("Could not find the resource [ {id} ] to update"));
+        let stored = find(call, id).await.ok_or_else(absent)?;
+
+        self.update_stored(call, id, stored, content, when, &|_| Ok(())).await
     }
 
     async fn patch(&self, call: &Call<'_>, id: &str, patch: &Patch, when: &Match) -> Result<Item, Error> {
@@ -612,7 +635,12 @@ impl Resource for Users {
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         of_its_version(query, call.version)?;
         let rows = call.app.views().stored_rows(call.realm, Kind::User);
-        let listing = query.search(rows, Profiles(call.realm.clone()), Totals::Remaining).await?;
+        let profiles = Profiles {
+            realm: call.realm.clone(),
+            level: call.app.format_level(),
+            is_export: as_export::is_requested(call),
+        };
+        let listing = query.search(rows, profiles, Totals::Remaining).await?;
         Ok(Listing { names_only: call.version < Version(3, 0), ..listing })
     }
 

@@ -2,6 +2,7 @@
 
 mod conditions;
 pub mod finalization;
+mod managers;
 mod nesting;
 mod quotas;
 mod scim;
@@ -77,6 +78,7 @@ impl Resource for SecurityReview {
         for realm in call.app.views().realms() {
             findings.extend(of_declarations(call.app, &realm));
             findings.extend(conditions::findings(call.app, &realm));
+            findings.extend(managers::findings(call.app, &realm).await);
             findings.extend(nesting::finding(call.app, &realm));
             findings.extend(of_direct_owners(call.app, &realm));
             findings.extend(of_shared_objects(call.app, &realm));
@@ -399,7 +401,7 @@ fn of_realm(app: &AppState, realm: &RealmPath) -> Result<Vec<Finding>, Unreadabl
             "security.federatedPasswordReset",
             when(
                 security.federated_password_reset,
-                "A password reset lets a user of an identity provider, directory or SCIM client sign in without it.",
+                "A password reset or a passkey lets a user of an identity provider, directory or SCIM client sign in without it.",
             ),
             "Set it to false in the realm's authentication settings.",
         ),

@@ -141,7 +141,11 @@ fn record(context: &Context<'_>, path: &str, result: std::result::Result<StatusC
 
     let request = format!("{} /{path}", http.method());
     let at = views.now().unix_millis();
-    views.scim_requests.record(realm, ScimRequest { at, client: client.clone(), request, status, problem });
+    let life = context.call.caller.map(|caller| caller.session.data.max_life.0);
+    let token_expires = life.map(|life| at.saturating_add(life));
+
+    let served = ScimRequest { at, client: client.clone(), request, status, problem, token_expires };
+    views.scim_requests.record(realm, served);
 }
 
 /// Whether an error has prevented a change. After a repeated deletion, the state is what the client wants.

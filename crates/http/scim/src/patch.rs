@@ -10,7 +10,7 @@ use quorate_crest::Object;
 use serde_json::Value;
 
 /// Maximum number of operations in a request.
-const MAX_OPERATIONS: usize = 10_000;
+pub const MAX_OPERATIONS: usize = 10_000;
 
 /// Maximum number of elements in a list of a user.
 pub const MAX_ELEMENTS: usize = 100;

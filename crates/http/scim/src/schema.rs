@@ -136,7 +136,7 @@ pub const COMMON: [Attribute; 3] = [
 
 /// The enterprise extension of users.
 pub const ENTERPRISE: Attribute = of(
-    "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User",
+    quorate_app::state::provisioned::profile::ENTERPRISE,
     Type::Complex(&[
         text("employeeNumber"),
         text("costCenter"),

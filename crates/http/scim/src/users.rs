@@ -3,9 +3,12 @@
 //!
 //! A user's id in SCIM is formed from its identity, so it outlasts a rename and is never that of a later user.
 
+mod change;
 mod deactivation;
 mod ownership;
 mod profile;
+mod rejection;
+mod update;
 mod write;
 
 pub use write::{create, delete, modify, replace};
@@ -35,6 +38,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 const ACTIVE: &str = "active";
 const EXTERNAL_ID: &str = "externalId";
+const PASSWORD: &str = "password";
 const USER_NAME: &str = "userName";
 
 /// Whether a user has a block that the client can lift. Other blocks are not shown: a client that sends back what it has
@@ -114,7 +118,7 @@ fn is_match(directory: &Directory, filter: &Filter, row: &Row) -> bool {
     }
 
     let key = DocumentKey::new(&directory.realm, Kind::User, &row.id);
-    !adoption::is_prepared(&directory.views, &key, user) || filter.equalities().iter().any(|(path, _)| path == "id")
+    !adoption::has_chosen_name(&directory.views, &key, user) || filter.equalities().iter().any(|(path, _)| path == "id")
 }
 
 pub fn search(directory: &Directory, filter: Option<&Filter>, page: &mut Page<'_>) {

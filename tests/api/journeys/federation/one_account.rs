@@ -137,7 +137,7 @@ impl Company {
             .collect()
     }
 
-    async fn scim_status(&self, method: &str, path: &str, body: Value) -> u16 {
+    pub(super) async fn scim_status(&self, method: &str, path: &str, body: Value) -> u16 {
         let token = self.server.token("hr", "quorate:scim").await;
         let request = self.server.request(method, &format!("/am/scim/v2{REALM}/{path}")).bearer(&token);
         request.json(body).send().await.status

@@ -246,3 +246,30 @@ async fn finalization_announces_whose_memberships_become_unknown() {
     company.sweep().await;
     company.assert_unknown().await;
 }
+
+#[apply(async_test!)]
+async fn a_first_login_that_asks_for_a_name_keeps_the_response() {
+    let overage = json!({"sub": "7", "_claim_names": {"groups": "src1"}});
+
+    for (claims, granted) in [(overage, ""), (json!({"sub": "7", "groups": []}), AS_OUTSIDER)] {
+        let company = with_policies().await;
+        let plan: [Plan<'_>; 3] = [
+            (
+                "provider",
+                "SocialProviderHandlerNode",
+                json!({}),
+                &[("ACCOUNT_EXISTS", "SUCCESS"), ("NO_ACCOUNT", "name")],
+            ),
+            ("name", "ValidatedUsernameNode", json!({}), &[("outcome", "create")]),
+            ("create", "CreateObjectNode", json!({}), &[("CREATED", "SUCCESS"), ("FAILURE", "FAILURE")]),
+        ];
+        company.server.tree_with(&company.realm, "Asking", &plan, json!({})).await;
+
+        let step = company.return_from_provider("Asking", claims).await;
+        let answers = crate::support::journeys::filled_in(&step, &[json!("ada")]);
+        assert_eq!(company.server.authenticate_in(REALM, "").json(answers).send().await.status, 200);
+
+        company.let_groups_expire().await;
+        assert_eq!(company.granted().await, granted);
+    }
+}

@@ -485,3 +485,25 @@ async fn only_keys_of_trusted_manufacturers_register() {
     let step = start(&server, REGISTRATION, broken).await;
     assert_eq!(server.submit(&step, &[created(&authenticator(), &challenge(&step)).into()]).await.status, 401);
 }
+
+#[apply(async_test!)]
+async fn a_passkey_alone_signs_in_no_user_whom_a_provider_manages() {
+    let server = TestServer::for_journeys().await;
+    let mut authenticator = authenticator();
+    register(&server, &authenticator).await;
+
+    let mut user = server.profile("demo");
+    user["userpassword"] = Value::Null;
+    user["_managedBy"] = json!("provider:employer");
+    server.put(Kind::User, "demo", &user).await;
+
+    for (is_lifted, status) in [(false, 401), (true, 200)] {
+        server.authentication_settings(json!({"security": {"federatedPasswordReset": is_lifted}})).await;
+        authenticator.counter += 1;
+
+        let step = start(&server, AUTHENTICATION, json!({"asScript": false})).await;
+        let verified = server.submit(&step, &[signed(&authenticator, &challenge(&step)).into()]).await;
+        assert_eq!(outcome(&verified), "success");
+        assert_eq!(server.submit(&verified, &[json!(0)]).await.status, status);
+    }
+}

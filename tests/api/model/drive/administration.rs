@@ -227,6 +227,8 @@ impl Driver {
         let other = self.may(caller, Task::Other);
         let as_owner = self.as_owner(caller, person).unwrap_or(Must);
 
+        let gives_password = if spec::signs_in_upstream(&self.world, person) { other } else { support };
+
         let update = async |body: Value| self.send_as(caller, "PUT", &path, body).await;
         let (verdict, response) = match change {
             UserChange::Block => (support, update(json!({"inetUserStatus": "Inactive"})).await),
@@ -236,7 +238,7 @@ impl Driver {
                 (support, if unlocked.status < 300 { activate.await } else { unlocked })
             }
             UserChange::Delete => (other, self.send_as(caller, "DELETE", &path, json!({})).await),
-            UserChange::SetPassword => (support.and(as_owner), update(json!({"userpassword": password})).await),
+            UserChange::SetPassword => (gives_password.and(as_owner), update(json!({"userpassword": password})).await),
             UserChange::SetAddress(address) => (other.and(as_owner), update(json!({"mail": address.text()})).await),
             UserChange::AllowAdoption => (other, update(json!({"scimAdoption": "allow"})).await),
             UserChange::Join(_) | UserChange::Leave(_) => unreachable!("it is a change of the group"),

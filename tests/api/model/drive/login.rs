@@ -232,7 +232,15 @@ impl Driver {
         };
 
         let by_account = journey.person.map_or(Must, |person| spec::is_unblocked(world, person));
-        journey.standing.and(by_way).and(by_account)
+        let by_manager = match journey.person.filter(|person| spec::signs_in_upstream(world, *person)) {
+            None => Must,
+            Some(person) if journey.is_at_provider() => {
+                Verdict::certain_if(world[person].link.is_some_and(|link| !link.is_by_user))
+            }
+            Some(_) if journey.upgrades.is_some() => May,
+            Some(_) => Safety.forbids("the account signs in only at the provider"),
+        };
+        journey.standing.and(by_way).and(by_account).and(by_manager)
     }
 
     /// Returns the proofs of a journey, with those of the session that it upgrades.

@@ -242,7 +242,9 @@ impl Driver {
         let response = self.scim(is_privileged, "DELETE", &path, Value::Null).await;
 
         if self.judge(self.covers_user(is_privileged, person), CHANGE_WORKS, &response)? {
+            let address = self.world[person].verified_address();
             self.world.delete_person(person);
+            self.world.pass_on(address);
         } else if self.world[person].provisioned.is_some() {
             self.add("The user is deactivated instead.");
             self.world.block(person, Source::Scim);
@@ -268,9 +270,21 @@ impl Driver {
             return Ok(());
         }
 
-        // A value that was edited here stays until the client changes it.
-        let sent = or_skip!(self.world[person].provisioned.as_mut());
-        if sent.address.replace(address) == Some(address) {
+        self.follow_sent_address(person, Some(address.text())).await
+    }
+
+    /// managers.md: a request that has an address states it, also if that was edited here since the last one.
+    async fn follow_sent_address(&mut self, person: Serial, sent: Option<&str>) -> Outcome {
+        let address = *or_skip!(Address::ALL.iter().find(|address| Some(address.text()) == sent));
+        let former = or_skip!(self.world[person].provisioned.as_mut()).address.replace(address);
+
+        if former == Some(address) && self.world[person].address() == former {
+            self.world.repeat_address(person, sent);
+
+            // It no longer ends with the provider.
+            if let Some(mail) = self.world[person].mail.as_mut().filter(|mail| mail.source == Some(Source::Provider)) {
+                mail.source = None;
+            }
             return Ok(());
         }
 
@@ -338,7 +352,7 @@ impl Driver {
             return self.judge_deactivation(false, person, &response);
         }
         if self.judge_write(verdict, person, &response)? {
-            self.world.repeat_address(person, user["emails"][0]["value"].as_str());
+            self.follow_sent_address(person, user["emails"][0]["value"].as_str()).await?;
             if deactivates {
                 self.world.block(person, Source::Scim);
             }
@@ -366,7 +380,7 @@ impl Driver {
 
         if self.judge(spec::may_reassign(&self.world, person, account), CHANGE_WORKS, &response)? {
             self.world.reassign(person, account);
-            self.world.repeat_address(person, user["emails"][0]["value"].as_str());
+            self.follow_sent_address(person, user["emails"][0]["value"].as_str()).await?;
             self.world[person].unblock(&[Source::Scim]);
         }
         Ok(())

@@ -180,7 +180,7 @@ impl Stage {
     pub async fn add_provider(&self, settings: &Value) {
         let provider = json!({"clientId": "us", "clientSecret": crate::support::provider::SECRET, "scopes": ["openid"],
             "wellKnownEndpoint": format!("{}/.well-known/openid-configuration", self.provider.url),
-            "groupsClaim": "groups"});
+            "groupsClaim": "groups", "managesUsers": false});
         self.change_provider(merged(provider, settings)).await;
     }
 

@@ -13,7 +13,8 @@ fn recorded() -> Value {
             "zeroPageLoginAllowedWithoutReferrer": true, "moduleBasedAuthEnabled": true, "sharedSecret": null,
             "addClearSiteDataHeader": true, "commonPasswords": "allow", "sameSiteLax": false, "shareNewSecrets": true,
             "addressNamesNeedProof": false, "recentLoginNeedsAuthTime": false, "scriptFactorsNeedDeclaration": false,
-            "scimPasswordClients": ["*"], "providerGroupsLifetime": 0, "federatedPasswordReset": true},
+            "scimPasswordClients": ["*"], "providerGroupsLifetime": 0, "federatedPasswordReset": true,
+            "providersManageUsers": false},
         "trees": {"suspendedAuthenticationTimeout": 5, "authenticationSessionsStateManagement": "JWT",
             "authenticationSessionsMaxDuration": 5, "authenticationTreeCookieHttpOnly": true,
             "authenticationSessionsWhitelist": false},
@@ -38,6 +39,7 @@ fn of_new_realm() -> Value {
     settings["security"]["scriptFactorsNeedDeclaration"] = json!(true);
     settings["security"]["providerGroupsLifetime"] = json!(604_800);
     settings["security"]["federatedPasswordReset"] = json!(false);
+    settings["security"]["providersManageUsers"] = json!(true);
     settings
 }
 
@@ -56,7 +58,8 @@ async fn a_new_realm_has_the_recorded_settings() {
         Some(
             json!({"security": {"commonPasswords": "rejectForUsers", "sameSiteLax": true, "addressNamesNeedProof": true,
                 "recentLoginNeedsAuthTime": true, "scriptFactorsNeedDeclaration": true,
-                "scimPasswordClients": [], "providerGroupsLifetime": 604_800, "federatedPasswordReset": false}})
+                "scimPasswordClients": [], "providerGroupsLifetime": 604_800, "federatedPasswordReset": false,
+                "providersManageUsers": true}})
         )
     );
 }
@@ -79,7 +82,8 @@ async fn a_put_changes_what_it_names() {
         Some(json!({"core": {"orgConfig": "AgentLogin"}, "accountlockout": {"loginFailureLockoutMode": true},
             "security": {"commonPasswords": "rejectForUsers", "sameSiteLax": true, "addressNamesNeedProof": true,
                 "recentLoginNeedsAuthTime": true, "scriptFactorsNeedDeclaration": true,
-                "scimPasswordClients": [], "providerGroupsLifetime": 604_800, "federatedPasswordReset": false},
+                "scimPasswordClients": [], "providerGroupsLifetime": 604_800, "federatedPasswordReset": false,
+                "providersManageUsers": true},
             "userprofile": {"dynamicProfileCreation": "ignore"}})),
         "what was never said is not stored"
     );

@@ -161,7 +161,10 @@ async fn a_file_means_the_user_that_it_has_created_again() {
     let it = with_sam().await;
     it.cluster.administer(0, &it.admin, Method::DELETE, "/json/users/sam", json!({})).await;
 
-    has(&it.run(&["apply"], 0), &["create 1"]);
+    has(&it.run(&["apply"], 0), &["stays deleted"]);
+    has(&it.run(&["import", "--restore-deleted"], 0), &["created"]);
+
+    it.run(&["apply", "--prune"], 0);
     has(&it.run(&["apply", "--prune"], 0), &["needs no change"]);
     assert_eq!(members(&it, "admins").await, json!(["sam"]));
 }

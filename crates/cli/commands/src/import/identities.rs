@@ -7,7 +7,10 @@ use crate::{
     transfer::{Item, Realm},
 };
 use quorate_app::state::{
-    groups::{MEMBERS, SUBGROUPS},
+    groups::{
+        MEMBERS, SUBGROUPS,
+        exported::{MEMBER_SOURCES, SUBGROUP_SOURCES},
+    },
     principal::{self, CHECK_DELETED, id_in_universal_id, original_name, pinned, user_id, without_series},
     records::changes::{LastApply, ObjectIds},
 };
@@ -187,6 +190,17 @@ fn key(realm: &str, member: &'static str, text: &str) -> Key {
     (realm.to_owned(), member, user_id(text))
 }
 
+/// A choice among the users and groups of the files.
+#[derive(Clone, Copy, Default)]
+enum StayDeleted {
+    /// Those of an export. A file that somebody has written states which users must exist.
+    #[default]
+    Exported,
+    /// Those, and all other users.
+    All,
+    None,
+}
+
 /// The identities that the objects of the files mean.
 #[derive(Default)]
 pub struct Identities {
@@ -200,9 +214,9 @@ pub struct Identities {
     certain: HashSet<Key>,
     /// Ids of those that are a [`Meant::Successor`].
     successors: HashSet<Key>,
-    /// Whether a user who was deleted on the server is not created again.
-    keeps_users_deleted: bool,
-    /// Names in the files of those users.
+    /// The users and groups that are not created again if they were deleted on the server.
+    stay_deleted: StayDeleted,
+    /// Names in the files of those.
     deleted: HashSet<Key>,
 }
 
@@ -218,22 +232,27 @@ impl Identities {
 
     /// Creates the state for an import. Unlike an apply, it is no statement about which users must exist.
     pub fn of_import(restores_deleted: bool) -> Self {
-        Self { keeps_users_deleted: !restores_deleted, ..Self::default() }
+        Self { stay_deleted: if restores_deleted { StayDeleted::None } else { StayDeleted::All }, ..Self::default() }
     }
 
-    /// Whether a resolved object is a user who stays deleted. The groups of the files then lose that member.
+    /// Whether a resolved object is a user or group that stays deleted. The groups of the files then lose that member.
     ///
     /// # Errors
     /// If the server does not respond.
     pub fn keep_deleted(&mut self, session: &mut Session, item: &Item) -> Result<bool, Unreachable> {
-        if !self.keeps_users_deleted || item.kind.member != USER || self.of(item).is_some() {
+        let may_stay_deleted = match self.stay_deleted {
+            StayDeleted::All if item.kind.member == USER => true,
+            StayDeleted::All | StayDeleted::Exported => item.is_exported(),
+            StayDeleted::None => false,
+        };
+        if !may_stay_deleted || self.of(item).is_some() {
             return Ok(false);
         }
 
         let id = item.identity.clone().unwrap_or_else(|| user_id(&item.id));
         let stays_deleted = is_deleted(session, item, &id)?;
 
-        self.deleted.extend(stays_deleted.then(|| key(&item.realm, USER, &item.id)));
+        self.deleted.extend(stays_deleted.then(|| key(&item.realm, item.kind.member, &item.id)));
         Ok(stays_deleted)
     }
 
@@ -442,13 +461,23 @@ impl Identities {
 
     /// Gives the members and subgroups that the files declare their present names, and removes those that stay deleted.
     fn rename_members(&self, item: &mut Item) {
+        let mut lists: Vec<(&'static str, &mut Value)> = Vec::new();
         for (member, value) in &mut item.body {
-            let (kind, list) = match member.as_str() {
-                "members" => (USER, value.get_mut(MEMBERS)),
-                SUBGROUPS => (GROUP, Some(value)),
-                _ => continue,
-            };
-            let Some(names) = list.and_then(Value::as_array_mut) else { continue };
+            match member.as_str() {
+                "members" => lists.extend(value.get_mut(MEMBERS).map(|list| (USER, list))),
+                SUBGROUPS => lists.push((GROUP, value)),
+                MEMBER_SOURCES | SUBGROUP_SOURCES => {
+                    let kind = if member == MEMBER_SOURCES { USER } else { GROUP };
+                    lists.extend(
+                        value.as_object_mut().into_iter().flat_map(Object::values_mut).map(|list| (kind, list)),
+                    );
+                }
+                _ => {}
+            }
+        }
+
+        for (kind, list) in lists {
+            let Some(names) = list.as_array_mut() else { continue };
 
             let is_deleted = |name: &str| self.deleted.contains(&key(&item.realm, kind, name));
             names.retain(|name| !name.as_str().is_some_and(is_deleted));

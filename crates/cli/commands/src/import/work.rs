@@ -8,6 +8,7 @@
 
 use super::{
     confirmation::{self, Change, Confirmations},
+    exported,
     identities::{self, Identities, UNIVERSAL_ID},
     journeys::Journeys,
     notices::Notices,
@@ -204,7 +205,8 @@ impl Work {
     pub fn stored(&mut self, item: &Item) -> Result<Value, Unreachable> {
         if item.is_short_group() {
             // With the members from all sources, so that a report shows who really joins and leaves.
-            return self.stored(&Item { origin: None, ..item.clone() }).map(groups::reported);
+            let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;
+            return Ok(groups::reported(if reply.is_ok() { reply.json } else { Value::Null }));
         }
 
         let reply = self.session.send("GET", &item.file_path(), item.kind.version, None)?;
@@ -232,7 +234,7 @@ impl Work {
         if !errors.is_empty() {
             return Ok(Entry::new(&item, Verdict::Failed, errors));
         }
-        let (mut plan, mut notes) = self.plan(&item)?;
+        let (mut plan, mut notes) = self.plan(&mut item)?;
         // An apply also records an unchanged object, and the next one trusts that record.
         let takes_it = matches!(plan, Plan::Update) || self.session.compares_secrets();
         if let Some(why) = self.identities.objection_to_update(&item).filter(|_| takes_it) {
@@ -258,7 +260,7 @@ impl Work {
                 verdict
             }
             Plan::Create | Plan::Update => {
-                notes.retain(|note| note == UNCOMPARED);
+                notes.retain(|note| note == UNCOMPARED || note == exported::STAYS_INACTIVE);
                 let create = matches!(plan, Plan::Create);
                 let done = if create { Verdict::Created } else { Verdict::Updated };
                 self.underway.get_or_insert(done);
@@ -323,6 +325,11 @@ impl Work {
         if item.kind.member == "user" && secret(&item.body).and_then(password_schemes::of).is_some() {
             return Ok(self.stored(item)?.get("_rev") == self.former.get("_rev"));
         }
+        if exported::absent_members(item, &self.former).is_some() {
+            let mut stored = self.stored(item)?;
+            stored["_rev"] = self.former.get("_rev").cloned().unwrap_or_default();
+            return Ok(stored.as_object() == Some(&self.former));
+        }
         let has_secret = item.body.keys().any(|name| references::is_secret(item.kind, name));
         if !item.kind.exact || has_secret || self.session.compares_secrets() {
             return Ok(false);
@@ -333,7 +340,7 @@ impl Work {
     }
 
     /// Decides what to do with an object, and returns notes for the report.
-    fn plan(&mut self, item: &Item) -> Result<(Plan, Vec<String>), Unreachable> {
+    fn plan(&mut self, item: &mut Item) -> Result<(Plan, Vec<String>), Unreachable> {
         let reply = self.session.send("GET", &item.file_path(), item.kind.version, None)?;
         if reply.status == 403 {
             return Ok((failed(located(item, reply.message())), Vec::new()));
@@ -365,13 +372,18 @@ impl Work {
             return Ok((failed("this server's release has no groups in API files: upgrade it".to_owned()), Vec::new()));
         }
 
+        let kept_block = exported::limit_to_administrators_facts(item, &current);
+        let item = &*item;
+
         let described = self.described(item)?;
         let compared = comparable(item, current.clone(), &item.body);
         let found = Difference::of(item.kind, &item.body, &compared, &described);
-        let is_there = found.is_none() && !item.body.contains_key(REMOVE_SECRET);
+        let is_there = found.is_none()
+            && !item.body.contains_key(REMOVE_SECRET)
+            && exported::absent_members(item, &current).is_none();
         // A trial of files tells whether a write has changed anything, so doubts are settled by writing.
         let is_doubtful = secret(&item.body).is_some() || (found.is_open && !merges(item.kind));
-        let mut notes: Vec<String> = found.notes().collect();
+        let mut notes: Vec<String> = found.notes().chain(kept_block).collect();
         let plan = match is_there {
             true if item.kind.exact => Plan::Nothing,
             true if self.session.compares_secrets() && !is_doubtful => Plan::Nothing,
@@ -459,6 +471,7 @@ impl Work {
             body.insert("userpassword".into(), Value::Null);
             notes.push(NO_PASSWORD.to_owned());
         }
+        notes.extend(exported::lost_factor(item).filter(|_| create));
         if create && let Some(id) = identities::chosen_universal_id(item) {
             body.insert(UNIVERSAL_ID.into(), id);
         }
@@ -491,6 +504,7 @@ impl Work {
                 if create && identities::is_principal(item) {
                     self.identities.note_created(item, &kept);
                 }
+                notes.extend(exported::absent_members(item, &kept));
                 let described = self.described(item)?;
                 let found = Difference::of(item.kind, &body, &comparable(item, kept, &body), &described);
                 notes.extend(found.differs.iter().filter_map(|name| match references::is_secret(item.kind, name) {
@@ -584,6 +598,9 @@ fn comparable(item: &Item, mut stored: Object, wanted: &Object) -> Object {
         return groups::comparable(&stored, wanted);
     }
 
+    if item.is_exported() {
+        exported::align(&mut stored, wanted);
+    }
     if !wanted.contains_key(OWNERS) {
         stored.remove(OWNERS);
     }

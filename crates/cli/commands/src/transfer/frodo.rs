@@ -16,6 +16,7 @@ use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
+use quorate_app::state::managers::exported::{BLOCKED_BY, SOURCES};
 use quorate_app::state::{
     groups::MEMBERS,
     principal::{named_user, user_id},
@@ -325,9 +326,11 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, SkippedObject> {
         item.body.remove(*artefact);
     }
     // The conversion of a script needs its metadata, and its source, which may be in another file.
+    let blocks = item.body.remove_entry(BLOCKED_BY).filter(|_| item.body.contains_key(SOURCES));
     for ignored in item.kind.ignored.iter().filter(|_| item.kind.member != "script") {
         item.body.remove(*ignored);
     }
+    item.body.extend(blocks);
     let mut notes = Vec::new();
     if !item.kind.exact {
         without_encrypted(&mut item.body, "", &mut notes);

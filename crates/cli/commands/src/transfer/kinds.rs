@@ -2,6 +2,10 @@
 
 use super::Item;
 use quorate_app::state::policy_identities::AS_FILE;
+use quorate_app::state::{
+    groups::exported::MEMBER_SOURCES,
+    managers::exported::{AS_EXPORT, SOURCES},
+};
 use quorate_base::text::percent;
 use quorate_crest::reused_names;
 use quorate_tokens::settings::short_client::REMOVE_SECRET;
@@ -453,6 +457,15 @@ impl Item {
         self.origin.is_some() && self.kind.member == "userGroup"
     }
 
+    /// Whether it is a user or a group from an export. One that somebody has written states an administrator's decisions.
+    pub fn is_exported(&self) -> bool {
+        let has_sources = [SOURCES, MEMBER_SOURCES].iter().any(|member| self.body.contains_key(*member));
+
+        matches!(self.kind.member, "user" | "userGroup")
+            && !self.is_short_group()
+            && (self.identity.is_some() || has_sources)
+    }
+
     /// Returns the path of the object below `/json`.
     pub fn path(&self) -> String {
         let collection = self.kind.collection(&self.realm, self.subtype.as_deref());
@@ -467,6 +480,7 @@ impl Item {
         match self.kind.member {
             "policy" => format!("{}?{AS_FILE}=true", self.path()),
             _ if self.is_short_group() => format!("{}?{AS_FILE}=true", self.path()),
+            _ if self.is_exported() => format!("{}?{AS_EXPORT}=true", self.path()),
             _ => self.path(),
         }
     }
@@ -474,11 +488,14 @@ impl Item {
     /// Returns the path at which the object is written, with this value of the parameter about reused names.
     pub fn write_path(&self, reused: &str) -> String {
         let path = self.file_path();
+        let separator = if path.contains('?') { '&' } else { '?' };
+        if self.body.get("groupMappings").is_some_and(|mappings| mappings[0].is_string()) {
+            return format!("{path}{separator}{}={reused}", reused_names::PARAMETER);
+        }
         if !matches!(self.kind.member, "apis" | "teams" | "application" | "agentGroup" | "policy" | "userGroup") {
             return path;
         }
 
-        let separator = if path.contains('?') { '&' } else { '?' };
         self.version().added_to(format!("{path}{separator}{}={reused}", reused_names::PARAMETER))
     }
 }

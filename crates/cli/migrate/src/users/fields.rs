@@ -10,6 +10,7 @@ use quorate_app::state::{
     attributes,
     user_profile::{self, MAIL, PASSWORD, PASSWORD_RESET, STATUS, SUBJECT, Status, UNVERIFIED_MAIL, USERNAME},
 };
+use quorate_authn::directory::imported::ImportedEntry;
 use quorate_authn::journey::nodes::oath::imported::{self, ImportedDevice};
 use quorate_base::text::spelling;
 use quorate_commands::transfer::variables;
@@ -127,6 +128,8 @@ pub(super) struct Fields {
     pub dn: Option<String>,
     /// DNs of groups that the directory lists at the user.
     pub member_of: Vec<String>,
+    /// Its entry in a directory.
+    pub entry: Option<ImportedEntry>,
     pub values: Vec<(String, String)>,
     /// The record of Auth0, which may have to be merged with one in another file.
     pub auth0_record: Option<Value>,
@@ -176,6 +179,8 @@ pub(super) struct User {
     pub dn: Option<String>,
     /// DNs of groups that the directory lists at the user.
     pub member_of: Vec<String>,
+    /// Its entry in a directory.
+    pub entry: Option<ImportedEntry>,
     pub body: Object,
     pub groups: Vec<String>,
     pub notes: Vec<String>,
@@ -241,10 +246,21 @@ impl Fields {
     }
 
     pub fn into_user(self, options: &UserOptions) -> User {
-        let Self { position, dn, member_of, values, factors, closures, is_password_withdrawn, notes, problem, .. } =
-            self;
+        let Self {
+            position,
+            dn,
+            member_of,
+            entry,
+            values,
+            factors,
+            closures,
+            is_password_withdrawn,
+            notes,
+            problem,
+            ..
+        } = self;
         let (mut user, mut dropped) = (
-            User { position, dn, member_of, notes, problem, is_password_withdrawn, factors, ..User::default() },
+            User { position, dn, member_of, entry, notes, problem, is_password_withdrawn, factors, ..User::default() },
             std::collections::BTreeSet::new(),
         );
         closures.into_iter().for_each(|reason| user.close_because(reason));

@@ -2,11 +2,13 @@
 
 use super::{
     Group, Member, Record, Sink, UserOptions, account_state,
-    fields::{Fields, Target},
+    fields::{Fields, Target, folded},
     input::Input,
     malformed,
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
+use quorate_app::state::links::ENTRY_IDENTIFIERS;
+use quorate_authn::directory::imported::ImportedEntry;
 use std::io::{self, BufRead, BufReader};
 
 const PEOPLE: [&str; 7] =
@@ -128,7 +130,7 @@ impl Entry {
         if self.is_one_of(&GROUPS) {
             Some(Record::Group(self.into_group(options)))
         } else if self.is_person(options) {
-            Some(Record::User(self.into_fields()))
+            Some(Record::User(self.into_fields(options)))
         } else if self.is_one_of(&CONTAINERS) {
             None
         } else {
@@ -139,7 +141,7 @@ impl Entry {
         }
     }
 
-    fn into_fields(mut self) -> Fields {
+    fn into_fields(mut self, options: &UserOptions) -> Fields {
         let uid = self.naming("uid");
         // The first `uid` becomes the user name.
         self.attributes.sort_by_key(|(name, value)| !(name.eq_ignore_ascii_case("uid") && Some(value) == uid.as_ref()));
@@ -153,6 +155,11 @@ impl Entry {
         {
             fields.push("deleted", "true");
         }
+        // `objectGUID` is binary, and was read as text.
+        let identifier = |name: &str| Some((name.to_owned(), self.values(name).next()?.to_owned()));
+        let is_read = |name: &&str| *name != "objectGUID" && !options.mappings.contains(&(folded(name), String::new()));
+        let id = ENTRY_IDENTIFIERS.into_iter().filter(is_read).find_map(identifier);
+        fields.entry = Some(ImportedEntry { id, dn: Some(self.dn.clone()), is_federated: false });
         fields.dn = Some(self.dn);
         // Directories enable an account by removing an attribute.
         fields.push("enabled", "true");

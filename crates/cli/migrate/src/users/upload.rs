@@ -18,6 +18,7 @@ use quorate_app::state::{
     principal::user_id,
     user_profile::{SUBJECT, USERNAME},
 };
+use quorate_authn::directory::imported;
 use quorate_commands::{
     admin::{RetryTimer, Session},
     transfer::{
@@ -330,6 +331,7 @@ impl Upload<'_> {
         // These are not in the items, because release 0.4 rejects an item with an unknown member.
         let request = json!({
             "inactiveReasons": inactive_reasons(valid.iter().copied()),
+            (imported::MEMBER): Value::from_iter(valid.iter().filter_map(|user| Some((user.name(), json!(user.entry.as_ref()?))))),
             "withoutPassword": Vec::from_iter(withdrawn),
             "completeItems": self.is_complete,
             "withoutLoginRules": self.is_complete && self.lacks_login_rules,

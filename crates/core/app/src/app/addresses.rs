@@ -16,6 +16,7 @@ mod names;
 use super::{
     AppState, Payer, Purpose, WriteError, delete,
     denial::Denial,
+    put,
     user_change::{UserChange, count_changes, edit_user},
     user_names,
 };
@@ -25,7 +26,7 @@ use crate::state::{
     principal::user_id,
     records::identities::AddressReservation,
     user_profile::MAIL,
-    views::{Views, offload},
+    views::{Object, Views, offload},
 };
 use names::NameChange;
 use quorate_raft::{
@@ -109,6 +110,41 @@ pub async fn is_available(views: &Views, user: &DocumentKey, address: &str) -> b
         signs_in_by_mail: names::signs_in_by_mail(views, &user.realm),
     };
     Decision::of(views, vec![change]).await.conflicts.is_empty()
+}
+
+/// Returns the only user from whom an address is withheld; `None` if there are none or several.
+async fn successor(views: &Views, realm: &RealmPath, address: &str) -> Option<DocumentKey> {
+    let documents = views.stored.current();
+    let realm = realm.clone();
+    let address = normalized(address);
+
+    offload(move || {
+        let is_waiting = |id: &Arc<str>| email::is_withheld(&stored_user(&documents, &realm, id), &address);
+        let mut waiting = documents.users_with(&realm, MAIL.name, &address).filter(is_waiting);
+
+        let only = waiting.next().filter(|_| waiting.next().is_none())?;
+        Some(DocumentKey::new(&realm, Kind::User, &only))
+    })
+    .await
+}
+
+/// Verifies the addresses of a deleted user for the users from whom they were withheld. After a failure, the next write of
+/// such an address does that.
+pub async fn pass_on(app: &AppState, realm: &RealmPath, deleted: &Object) {
+    for address in email::verified(deleted) {
+        let Some(key) = successor(app.views(), realm, address).await else { continue };
+        app.views().stored.load(&key).await;
+        let Some(entry) = app.views().entry(&key) else { continue };
+
+        let mut user = entry.json().as_object().cloned().unwrap_or_default();
+        email::confirm(&mut user, address);
+
+        let when = Precondition::Revision(entry.document.revision);
+        let write = put(key.clone(), when, &user.into(), entry.document.references.clone(), false);
+        if let Err(error) = app.write(vec![write], &Payer::subject(&key), Purpose::Change).await {
+            tracing::warn!(%realm, user = &*key.id, %error, "failed to mark an email address as verified");
+        }
+    }
 }
 
 /// Checks the names in `writes` early, for a writer that reports each item of a batch.

@@ -6,6 +6,12 @@ pub enum Denial {
     /// The user's own credentials would change without a recent second factor.
     #[error("This change needs a second factor from the last 15 minutes. Sign in again with it.")]
     FactorTooOld,
+    /// A user who signs in through another system would get a password here.
+    #[error("This user signs in through another system. Only an administrator of the realm can give it a password.")]
+    FirstPassword,
+    /// A user would unlink the provider that manages the account.
+    #[error("Your organization manages this account through that provider, so only an administrator can unlink it.")]
+    ManagedLink,
     /// The client has, or would get, a scope of the REST API or of SCIM.
     #[error(
         "Not allowed scopes: only RealmAdmin writes or deletes a client with the scope quorate:read, quorate:write, \

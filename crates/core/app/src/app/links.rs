@@ -70,7 +70,7 @@ fn end_logins(views: &Views, user: &mut Object, provider: &str, given: &GroupIds
 
     let reported = last.and_then(|last| Reported::deserialize(&last["received"]).ok());
     UnknownGroups::edit(user, |unknown| {
-        let record = unknown.0.entry(provider.to_owned()).or_default();
+        let record = unknown.0.entry(Source::Provider(provider.into())).or_default();
         record.unconfirmed = Some(reported.unwrap_or_default());
         record.groups.extend(given.iter().cloned());
     });

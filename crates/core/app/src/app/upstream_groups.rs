@@ -36,6 +36,10 @@ pub struct Response {
     pub groups: GroupIds,
     /// The groups about which it is complete: the user lacks those of them that it does not give.
     pub covered: GroupIds,
+    /// The groups whose counterparts a directory no longer has. Their members are unknown.
+    pub missing: GroupIds,
+    /// The groups in which the user may be, because it is in a group that has got the DN of their counterpart.
+    pub unknown: GroupIds,
 }
 
 /// The groups that a user is to have from one source.
@@ -192,19 +196,29 @@ fn next_entry(views: &Views, key: &DocumentKey, source: &Source, goal: &Goal) ->
     }
 
     let mut user = stored.clone();
-    if let Source::Provider(name) = source {
-        UnknownGroups::edit(&mut user, |unknown| match goal {
+    UnknownGroups::edit(&mut user, |unknown| match (goal, response) {
+        (_, Some(response)) if matches!(source, Source::Directory(_)) => {
+            let mut record = unknown.0.remove(source).unwrap_or_default();
+            let missing = present_ids(views, &key.realm, &response.missing);
+            let covered = present_ids(views, &key.realm, &response.covered);
+
             // They restrict until all groups of the response are given.
-            Goal::Exactly(_) if response.is_some() && !step.is_full() => drop(unknown.0.remove(&**name)),
-            Goal::Without(group) => {
-                let may_have = former.iter().chain(unknown.0.get(&**name).map(|record| &record.groups));
-                if may_have.flatten().any(|id| **id == **group) {
-                    unknown.0.entry(name.to_string()).or_default().end(group);
-                }
+            record.groups.retain(|group| step.is_full() || !(covered.contains(group) || step.given.contains(group)));
+            record
+                .groups
+                .extend(former.iter().flatten().filter(|id| missing.contains(*id) && !kept.contains(*id)).cloned());
+            record.groups.extend(present_ids(views, &key.realm, &response.unknown).difference(&kept).cloned());
+            unknown.0.extend((!record.groups.is_empty()).then(|| (source.clone(), record)));
+        }
+        (_, Some(_)) if !step.is_full() => drop(unknown.0.remove(source)),
+        (Goal::Without(group), _) => {
+            let may_have = former.iter().chain(unknown.0.get(source).map(|record| &record.groups));
+            if may_have.flatten().any(|id| **id == **group) {
+                unknown.0.entry(source.clone()).or_default().end(group);
             }
-            Goal::Exactly(_) | Goal::AtMost(_) => {}
-        });
-    }
+        }
+        _ => {}
+    });
     if step.given.is_empty() {
         let mut ended = ended_sources(stored);
         ended.remove(source);
@@ -230,15 +244,6 @@ pub struct Revised {
 }
 
 impl AppState {
-    /// Whether a response would end a membership that an import has given to a user.
-    pub async fn contradicts_import(&self, user: &DocumentKey, response: &Response) -> bool {
-        let views = self.views().clone();
-        let user = user.clone();
-        let response = response.clone();
-
-        offload(move || !contradicted_imports(&views, &user, &response).is_empty()).await
-    }
-
     /// Changes the groups that a user has from `source`, in log entries of bounded size. Writes nothing if the goal is met.
     ///
     /// # Errors

@@ -35,12 +35,14 @@ pub(super) fn check(views: &Views, writer: Writer<'_>, change: &UserChange) -> R
         {
             Err(Denial::FactorTooOld)
         }
+        Writer::Manager if change.alters_factors() => Err(Denial::FactorTooOld),
         Writer::Unprivileged => change.check_keeps_credentials(),
         Writer::Caller(_)
         | Writer::Journey { .. }
         | Writer::PasswordRenewal
         | Writer::ProviderLink
         | Writer::DirectoryTie
+        | Writer::Manager
         | Writer::Operator => Ok(()),
     }
 }

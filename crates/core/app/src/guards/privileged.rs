@@ -11,7 +11,8 @@
 //!
 //! A platform client writes some of these too: see `platform`.
 //!
-//! Every SCIM client can deactivate a privileged user whom SCIM has provisioned, because that grants nothing.
+//! Every SCIM client can deactivate a privileged user whom SCIM has provisioned, because that grants nothing. The help
+//! desk can [lock](Caller::may_lock) users whom it cannot otherwise change.
 
 use super::{Writer, platform};
 use crate::{
@@ -62,7 +63,7 @@ fn is_limited_scim_client(caller: &Caller) -> bool {
     caller.token == Some(TokenRights::Provision { is_privileged: false })
 }
 
-/// Whether a write adds the caller's block to a provisioned user, and changes nothing else.
+/// Whether a write adds the caller's block to a user, and changes nothing else.
 fn only_deactivates(views: &Views, caller: &Caller, write: &Write) -> bool {
     let Some(stored) = views.entry(&write.key) else { return false };
     let Change::Put { body, .. } = &write.change else { return false };
@@ -80,7 +81,7 @@ fn only_deactivates(views: &Views, caller: &Caller, write: &Write) -> bool {
         expected.remove(timestamp);
     }
 
-    provisioned::is_provisioned(stored.json()) && proposed == expected
+    proposed == expected
 }
 
 fn may_change_user(views: &Views, caller: &Caller, write: &Write) -> bool {
@@ -89,8 +90,12 @@ fn may_change_user(views: &Views, caller: &Caller, write: &Write) -> bool {
         return true;
     }
 
-    let is_beyond_scope = is_limited_scim_client(caller) && privileges::has_own(views, user);
-    caller.outranks(views, user) && (!is_beyond_scope || only_deactivates(views, caller, write))
+    if is_limited_scim_client(caller) && privileges::has_own(views, user) {
+        let is_provisioned = views.entry(user).is_some_and(|entry| provisioned::is_provisioned(entry.json()));
+        return is_provisioned && caller.outranks(views, user) && only_deactivates(views, caller, write);
+    }
+
+    caller.outranks(views, user) || (caller.may_lock(views, user) && only_deactivates(views, caller, write))
 }
 
 pub(super) fn check(views: &Views, writer: Writer<'_>, write: &Write) -> Result<(), Denial> {
@@ -102,14 +107,18 @@ pub(super) fn check(views: &Views, writer: Writer<'_>, write: &Write) -> Result<
     match writer {
         Writer::Operator => Ok(()),
         Writer::Caller(caller) => check_caller(views, caller, write),
-        Writer::Journey { .. } | Writer::PasswordRenewal | Writer::ProviderLink | Writer::DirectoryTie if is_user => {
-            Ok(())
-        }
+        Writer::Unprivileged => check_is_ordinary(views, write),
         Writer::Journey { .. }
         | Writer::PasswordRenewal
         | Writer::ProviderLink
         | Writer::DirectoryTie
-        | Writer::Unprivileged => check_is_ordinary(views, write),
+        | Writer::Manager => {
+            if is_user {
+                Ok(())
+            } else {
+                check_is_ordinary(views, write)
+            }
+        }
     }
 }
 

@@ -226,6 +226,15 @@ impl Caller {
         theirs.without(self.privileges_in(&user.realm)).is_empty()
     }
 
+    /// Whether the caller's rank is enough to lock a user, and to end its sessions. That gives the caller nothing, so the
+    /// help desk may also do it for the members of teams.
+    pub fn may_lock(&self, views: &Views, user: &DocumentKey) -> bool {
+        let is_administrator = user.realm == RealmPath::root() && &*user.id == ADMINISTRATOR_ID;
+        let is_ordinary = user.kind == Kind::User && !is_administrator && possible(views, user).is_empty();
+
+        is_ordinary || self.outranks(views, user)
+    }
+
     /// Records a use of the session, without delaying the request. Not every use causes a write: the realm configures
     /// how often it is recorded (`latestAccessTimeUpdateFrequency`).
     pub fn record_use(&self, app: &AppState) {

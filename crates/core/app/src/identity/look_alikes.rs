@@ -60,6 +60,11 @@ pub(super) fn is_reserved(views: &Views, realm: &RealmPath, name: &str) -> bool 
     views.entry(&reservation(realm, name)).is_some()
 }
 
+/// Reads what [`is_reserved`] needs from the disk.
+pub(super) async fn load(views: &Views, realm: &RealmPath, name: &str) {
+    views.stored.load(&reservation(realm, name)).await;
+}
+
 /// Returns the write that reserves the look of a new user's `name`; `None` if it looks like that of `amAdmin`, or of a
 /// user, client or agent that the realm has or had.
 pub async fn reserve(views: &Arc<Views>, user: &DocumentKey, name: &str) -> Option<Write> {

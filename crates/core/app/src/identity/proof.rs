@@ -53,6 +53,9 @@ pub enum Factor {
         /// Whether the provider has reported MFA, and the realm trusts that.
         has_trusted_mfa: bool,
     },
+    /// Trusted MFA at a provider that cannot sign the user in by itself, because another system manages the account. Needs
+    /// format level 7.
+    LinkedAccount,
     /// Assertion of a trusted issuer.
     Assertion {
         /// Methods that the issuer has reported. They count only with trusted MFA, and never as a strength.
@@ -91,7 +94,11 @@ impl Factor {
             | Self::Upstream { has_trusted_mfa: true, .. }
             | Self::Assertion { has_trusted_mfa: true, .. } => Role::Both,
             Self::EarlierRelease { methods } if methods.contains(Methods::MFA) => Role::Both,
-            Self::AuthenticatorApp | Self::RecoveryCode | Self::Passkey { .. } | Self::BoundApp => Role::Second,
+            Self::AuthenticatorApp
+            | Self::RecoveryCode
+            | Self::Passkey { .. }
+            | Self::BoundApp
+            | Self::LinkedAccount => Role::Second,
             Self::PersistentCookie { has_first_factor: false } | Self::Unattributed | Self::Unreadable => Role::None,
             Self::Password
             | Self::SecurityAnswers
@@ -113,9 +120,12 @@ impl Factor {
             Self::Password => Methods::PASSWORD,
             Self::SecurityAnswers => Methods::KNOWLEDGE,
             Self::MailedCode | Self::AuthenticatorApp | Self::RecoveryCode => Methods::ONE_TIME_PASSWORD,
-            Self::MailedLink | Self::PersistentCookie { .. } | Self::Script | Self::Unattributed | Self::Unreadable => {
-                Methods::NONE
-            }
+            Self::MailedLink
+            | Self::PersistentCookie { .. }
+            | Self::Script
+            | Self::LinkedAccount
+            | Self::Unattributed
+            | Self::Unreadable => Methods::NONE,
             Self::Passkey { .. } => Methods::HARDWARE_KEY,
             Self::BoundApp => Methods::SOFTWARE_KEY,
             Self::MachineKey => Methods::SOFTWARE_KEY.with(Methods::MACHINE_KEY),
@@ -171,6 +181,17 @@ impl Proof {
     /// Returns the kind of credential.
     pub const fn factor(&self) -> Factor {
         self.verification.factor
+    }
+
+    /// Returns what this proof is worth as a second factor alone; `None` if it is none.
+    pub fn as_second_factor(&self) -> Option<Self> {
+        let factor = match self.factor() {
+            Factor::Passkey { .. } => Factor::Passkey { is_user_verified: false },
+            Factor::Upstream { has_trusted_mfa: true, .. } => Factor::LinkedAccount,
+            factor => Some(factor).filter(|factor| factor.role() == Role::Second)?,
+        };
+
+        Some(Self { user: self.user.clone(), verification: Verification { factor, ..self.verification } })
     }
 }
 

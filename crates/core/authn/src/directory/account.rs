@@ -2,7 +2,6 @@
 
 use super::{
     Source,
-    dn::Dn,
     tie::{EntryId, Tie},
 };
 use crate::{
@@ -14,6 +13,10 @@ use quorate_app::{
     guards::Writer,
     state::{
         attributes::stamped,
+        dn::Dn,
+        groups::unknown::UnknownGroups,
+        links::IMPORTED_ENTRY,
+        managers::Manager,
         principal::{NewName, is_administrator, rename_user, user_name},
         sources::{self, blocks},
         user_profile::{ALIASES, CREATED, PASSWORD},
@@ -22,7 +25,10 @@ use quorate_app::{
 };
 use quorate_outbound::ldap::Person;
 use quorate_raft::{DocumentKey, FormatLevel};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// Member of a blocked user without a tie, while the directory still has the entry.
 const HAS_ENTRY: &str = "_hasDirectoryEntry";
@@ -48,6 +54,8 @@ pub(super) struct Account {
     pub(super) has_entry: bool,
     /// Time of the user's creation, as a generalized time.
     pub(super) created: Option<String>,
+    pub(super) manager: Manager,
+    pub(super) body: Arc<Object>,
     ties: Vec<Tie>,
     given: BTreeMap<String, GroupIds>,
 }
@@ -74,6 +82,8 @@ impl Account {
             has_password: PASSWORD.hash(body).is_some(),
             has_entry: body.contains_key(HAS_ENTRY),
             created: CREATED.first(body).map(str::to_owned),
+            manager: Manager::of(body),
+            body: Arc::new(body.clone()),
             ties,
             given: upstream_groups::record(body),
         }
@@ -100,6 +110,21 @@ impl Account {
         self.given.get(&source.name)
     }
 
+    /// Returns the groups that the source has given, or may give.
+    pub(super) fn possible_groups(&self, source: &Source) -> GroupIds {
+        let unknown = UnknownGroups::of(&*self.body).0.remove(&source.origin).unwrap_or_default();
+
+        self.given_by(source).into_iter().flatten().cloned().chain(unknown.groups).collect()
+    }
+
+    /// Whether directories may rename the user. For another system's account, they decide only blocks and groups.
+    pub(super) fn follows_directory(&self, app: &AppState) -> bool {
+        match app.format_level() {
+            level if level >= FormatLevel::L7 => !matches!(self.manager, Manager::Scim(_) | Manager::Provider(_)),
+            level => level >= FormatLevel::L6,
+        }
+    }
+
     pub(super) fn is_blocked_by(&self, source: &Source) -> bool {
         self.blocks.contains(&source.origin)
     }
@@ -115,14 +140,18 @@ impl Account {
         !self.ties.is_empty() || recorded.any(|source| is_directory(&source))
     }
 
-    /// Whether the source decides about this user: it has a record or a block, or an alias leads to its entries.
-    pub(super) fn belongs_to(&self, source: &Source) -> bool {
-        // An account at an identity provider is `PROVIDER-SUBJECT`, and its subject may be a DN.
-        let is_of_directory = |place: &&Dn| place.leaf().is_some_and(|(attribute, _)| !attribute.contains('-'));
-        let places: Vec<&Dn> = self.places.iter().filter(is_of_directory).collect();
+    /// Returns the [places](Self::places) without accounts at identity providers. Those are `PROVIDER-SUBJECT`, and a subject
+    /// may be a DN.
+    pub(super) fn directory_places(&self) -> Vec<&Dn> {
+        self.places.iter().filter(|place| place.leaf().is_some_and(|(attribute, _)| !attribute.contains('-'))).collect()
+    }
 
-        let has_alias = match places.as_slice() {
-            [] => !self.ids(source).is_empty(),
+    /// Whether the source decides about this user: it has a record or a block, or an alias or an import leads to its entries.
+    pub(super) fn belongs_to(&self, source: &Source) -> bool {
+        let imported_entry = self.body.get(IMPORTED_ENTRY).and_then(|dn| Dn::parse(dn.as_str()?));
+
+        let has_alias = match self.directory_places().as_slice() {
+            [] => imported_entry.map_or_else(|| !self.ids(source).is_empty(), |dn| source.reaches(&dn)),
             places => places.iter().any(|place| source.reaches(place)),
         };
         !is_administrator(&self.key) && (has_alias || self.given_by(source).is_some() || self.is_blocked_by(source))

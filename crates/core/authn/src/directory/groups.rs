@@ -1,12 +1,16 @@
 //! The groups that a person has in a directory, and what they mean here.
 
+pub mod bindings;
 mod search;
 
 pub(super) use search::{memberships, memberships_below};
 
-use super::{LoginError, Source, account::Account, dn::Dn};
+use super::{LoginError, Source, account::Account};
 use crate::upstream_groups::{self, GroupIds, Response};
-use quorate_app::{app::AppState, state::consensus::Unavailable};
+use quorate_app::{
+    app::AppState,
+    state::{consensus::Unavailable, dn::Dn},
+};
 use quorate_outbound::ldap::Person;
 use quorate_raft::DocumentKey;
 use std::collections::BTreeSet;
@@ -16,6 +20,8 @@ use std::collections::BTreeSet;
 pub(super) struct Memberships {
     /// Distinguished names, as the directory spells them.
     pub(super) groups: BTreeSet<String>,
+    /// Whether the person's own entry lists groups.
+    are_listed: bool,
     /// Entries below which the person may have further groups, each with the reason why that is unknown.
     pub(super) gaps: Vec<(Dn, String)>,
 }
@@ -34,7 +40,8 @@ impl Memberships {
     pub(super) fn decide(&self, source: &Source, given: &GroupIds) -> Decision {
         let own: BTreeSet<Dn> = self.groups.iter().filter_map(|group| Dn::parse(group)).collect();
         let mut groups = source.local_groups(|group| own.contains(group));
-        let mut covered = source.local_groups(|_| true);
+        let missing = if self.are_listed { source.missing.clone() } else { &source.missing | &source.hidden };
+        let mut covered = &source.local_groups(|_| true) - &missing;
         let mut doubt = None;
 
         for (place, cause) in &self.gaps {
@@ -46,7 +53,9 @@ impl Memberships {
                 }
             }
         }
-        Decision { response: Response { groups, covered }, doubt }
+
+        let unknown = source.mappings.apply(|spelling| source.vacated.get(spelling).is_some_and(|dn| own.contains(dn)));
+        Decision { response: Response { groups, covered, missing, unknown }, doubt }
     }
 }
 
@@ -66,7 +75,9 @@ pub async fn synchronize(
         return Ok(());
     }
 
-    let own = memberships(app, source, &[person]).await?.pop().unwrap_or_default();
+    let possible = account.as_ref().map(|account| account.possible_groups(source)).unwrap_or_default();
+    let (source, own) = &bindings::with_memberships(app, source, person, &possible).await?;
+
     let decision = own.decide(source, given.unwrap_or(&GroupIds::new()));
     if let Some((_, cause)) = own.gaps.first() {
         tracing::warn!(

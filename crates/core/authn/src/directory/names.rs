@@ -16,7 +16,6 @@ use quorate_app::{
 };
 use quorate_base::host;
 use quorate_outbound::ldap::Person;
-use quorate_raft::FormatLevel;
 
 /// Number of characters of a name that stay when a user gives it up.
 const KEPT_CHARACTERS: usize = 40;
@@ -31,7 +30,7 @@ pub(super) async fn follow(
     let Some(name) = source.user_name(person).filter(|name| user_id(name) != user_id(&account.name)) else {
         return Ok(());
     };
-    if app.format_level() < FormatLevel::L6 || !account.is_tied_to(person) || source.has_rival_names(app) {
+    if !account.follows_directory(app) || !account.is_tied_to(person) || source.has_rival_names(app) {
         return Ok(());
     }
 
@@ -80,7 +79,7 @@ pub(super) async fn release(app: &AppState, source: &Source, name: &str) -> Resu
 
     app.views().load_named(&source.realm, name).await;
     let Some(account) = holder() else { return Ok(true) };
-    if app.format_level() < FormatLevel::L6 || !account.belongs_to(source) {
+    if !account.follows_directory(app) || !account.belongs_to(source) {
         return Ok(false);
     }
 

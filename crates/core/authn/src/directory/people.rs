@@ -6,23 +6,23 @@ use super::{
     account::{Account, new_tie},
     lookup::outdated_blockers,
     names,
+    profile::{self, Profile},
     relation::{Relation, tied_users},
     standing::Standing,
     tie::Tie,
 };
-use crate::{
-    profile::{Amended, amend},
-    settings::AuthenticationSettings,
-};
+use crate::settings::AuthenticationSettings;
 use quorate_app::{
-    app::{AppState, Payer, Purpose, WriteError, addresses, denial::Denial, put},
-    identity::names::conditions_of_new_user,
+    app::{AppState, Payer, Purpose, WriteError, denial::Denial, put},
+    identity::{adoption, names::conditions_of_new_user},
     state::{
         attributes::{self, stamped, stored},
         email,
+        managers::Manager,
         principal::{NewName, PrincipalId, is_administrator, user_named},
         records::is_record,
         user_profile,
+        views::offload,
     },
 };
 use quorate_outbound::ldap::Person;
@@ -41,6 +41,9 @@ pub(super) enum Identity {
 const NAME_IS_TAKEN: &str = "a directory entry has the name of another user; login rejected. If they are the same \
     person, put the entry's tie (or its DN, if it has none) into the user's iplanet-am-user-alias-list. Otherwise, \
     rename the user or the entry";
+
+const DEPROVISIONED: &str = "SCIM has deleted the user of a directory entry, or one with its name; login rejected. To let \
+    the person in, provision or create the user";
 
 impl Identity {
     /// Returns the identity of a person with this user name. Writes nothing.
@@ -72,30 +75,16 @@ impl Identity {
     }
 }
 
-/// Verifies those addresses of a person that belonged to other users when the profile was written, and are free now.
-/// After a failure, the next login tries again.
-async fn verify_withheld(app: &AppState, key: &DocumentKey, user: &Value, source: &Source, person: &Person) {
-    let reported = source.attributes(person).filter(|(name, _)| name == user_profile::MAIL.name);
-    let withheld: Vec<&String> =
-        reported.flat_map(|(_, values)| values).filter(|address| email::is_withheld(user, address)).collect();
-
-    for address in withheld {
-        if !addresses::is_available(app.views(), key, address).await {
-            continue;
-        }
-
-        let verified = amend(app, key, Purpose::Change, |body| match email::confirm(body, address) {
-            true => Amended::Changed { value: (), ends: false },
-            false => Amended::Kept(()),
-        });
-        if let Err(error) = verified.await {
-            tracing::warn!(realm = %key.realm, %error, "failed to mark an email address as verified");
-        }
-    }
-}
-
 fn misconfigured(why: &'static str) -> LoginError {
     LoginError::Misconfigured(why.into())
+}
+
+/// The user whom a person has signed in as.
+pub struct SignedIn {
+    /// The user. Need not exist.
+    pub user: DocumentKey,
+    /// Whether this login has noticed a new password, and has ended the user's sessions and tokens.
+    pub has_new_password: bool,
 }
 
 /// Returns the user that a person is whose password was verified, after it has got its tie and its present name. Creates
@@ -103,22 +92,25 @@ fn misconfigured(why: &'static str) -> LoginError {
 ///
 /// # Errors
 /// If no profile can be created, or no decision was possible.
-pub async fn user(app: &AppState, source: &Source, person: &Person) -> Result<DocumentKey, LoginError> {
+pub async fn user(app: &AppState, source: &Source, person: &Person) -> Result<SignedIn, LoginError> {
     let name = source.user_name(person);
     let name = name.ok_or_else(|| misconfigured("a person has no user name, or several: see userProfileAttribute"))?;
 
     // Another user may have got the name since the directory was asked.
     match Identity::of(app, source, person, name).await {
         Identity::User(account) => {
-            Box::pin(update(app, source, &account, person)).await?;
-            Ok(account.key)
+            let has_new_password = Box::pin(update(app, source, &account, person)).await?;
+            Ok(SignedIn { user: account.key, has_new_password })
         }
-        Identity::Newcomer => Box::pin(admit(app, source, person, name)).await,
+        Identity::Newcomer => {
+            Ok(SignedIn { user: Box::pin(admit(app, source, person, name)).await?, has_new_password: false })
+        }
         Identity::Rejected(why) => Err(misconfigured(why)),
     }
 }
 
-async fn update(app: &AppState, source: &Source, account: &Account, person: &Person) -> Result<(), LoginError> {
+/// Returns whether a new password has ended the user's sessions.
+async fn update(app: &AppState, source: &Source, account: &Account, person: &Person) -> Result<bool, LoginError> {
     if Standing::of(person) == Standing::Active {
         for other in outdated_blockers(app, source, account).await {
             account.lift(app, &other).await?;
@@ -128,10 +120,7 @@ async fn update(app: &AppState, source: &Source, account: &Account, person: &Per
     account.tie(app, person).await?;
     names::follow(app, source, account, person).await?;
 
-    if let Some(entry) = app.views().entry(&account.key) {
-        verify_withheld(app, &account.key, entry.json(), source, person).await;
-    }
-    Ok(())
+    Ok(profile::follow(app, source, account, person).await?)
 }
 
 /// Frees a newcomer's name, and creates the user.
@@ -155,6 +144,15 @@ async fn admit(app: &AppState, source: &Source, person: &Person, name: &str) -> 
     }
 }
 
+async fn is_deprovisioned(app: &AppState, source: &Source, person: &Person, name: &str) -> bool {
+    let views = app.views().clone();
+    let realm = source.realm.clone();
+    let name = name.to_owned();
+    let ties: Vec<String> = Tie::all_to(person).iter().map(Tie::to_string).collect();
+
+    offload(move || adoption::is_deprovisioned(&views, &realm, &name, &ties)).await
+}
+
 /// Creates the user for an entry; `None` if another user has got the name first.
 async fn create(
     app: &AppState,
@@ -162,6 +160,10 @@ async fn create(
     person: &Person,
     name: &str,
 ) -> Result<Option<DocumentKey>, LoginError> {
+    if is_deprovisioned(app, source, person, name).await {
+        return Err(misconfigured(DEPROVISIONED));
+    }
+
     let unfit =
         |error| LoginError::Misconfigured(format!("no profile was created for a directory entry: {error}").into());
     let id = PrincipalId::next(app.views(), &source.realm, Kind::User, NewName::parse(name).map_err(unfit)?);
@@ -178,6 +180,10 @@ async fn create(
     let mut body = attributes::of_new_user(&id);
     if !attributes::apply(&mut body, own, email::Writer::Trusted(&source.origin)) {
         return Err(misconfigured("the profile of a person of the directory would become too large"));
+    }
+    if app.format_level() >= FormatLevel::L7 {
+        Manager::Directory.store_in(&mut body, FormatLevel::L7);
+        Profile::of(app, source, &key, &body, person).await.write(&key, &mut body);
     }
     stamped(&mut body);
 

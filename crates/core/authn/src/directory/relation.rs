@@ -13,7 +13,8 @@
 //! | is otherwise blocked by a directory   | may not be its former entry                             | see below    |
 //! | has no tie                            | is tied to another user                                 | see below    |
 //! | has aliases                           | is one of them, or is below one                         | `Named`      |
-//! | has no alias, password or privilege   | any                                                     | `Named`      |
+//! | has a password, a privilege, or a name that it has chosen | any                                 | `Unlinked`   |
+//! | has no alias, or is SCIM's without a DN | any                                                     | `Named`      |
 //! | is any other                          | any                                                     | `Unlinked`   |
 //!
 //! If the source has no entry for the user, the realm's other sources that check accounts are asked:
@@ -27,13 +28,15 @@
 use super::{
     Source,
     account::{Account, new_tie},
-    dn::Dn,
     standing::{Standing, unix_seconds},
     tie::{EntryId, Tie},
 };
 use quorate_app::{
     app::AppState,
     state::{
+        dn::Dn,
+        links,
+        managers::Manager,
         principal::{is_administrator, user_id},
         privileges,
         user_profile::{ALIASES, CREATED},
@@ -41,7 +44,7 @@ use quorate_app::{
     },
 };
 use quorate_outbound::ldap::Person;
-use quorate_raft::{DocumentKey, Kind};
+use quorate_raft::{DocumentKey, FormatLevel, Kind};
 use std::collections::BTreeSet;
 
 /// What a source has for a user, and what follows from it.
@@ -144,11 +147,18 @@ fn is_former_entry(app: &AppState, account: &Account, person: &Person) -> bool {
 
 /// Whether the name is enough for an entry to sign in as a user who has no tie.
 fn is_linked(app: &AppState, account: &Account, person: &Person) -> bool {
-    if account.aliases.is_empty() {
-        return !account.has_password && !privileges::has_own(app.views(), &account.key);
-    }
+    let is_below_alias = Dn::parse(&person.dn).is_some_and(|dn| account.places.iter().any(|place| dn.is_within(place)));
 
-    Dn::parse(&person.dn).is_some_and(|dn| account.places.iter().any(|place| dn.is_within(place)))
+    let has_its_name = match account.manager {
+        _ if app.format_level() < FormatLevel::L7 => account.aliases.is_empty(),
+        Manager::Scim(_) => account.directory_places().is_empty(),
+        // An import may have tied it to an entry of another domain.
+        Manager::Administrator => account.aliases.iter().all(|alias| links::is_tie(alias)),
+        Manager::Directory => account.aliases.is_empty(),
+        Manager::User | Manager::Provider(_) => false,
+    };
+
+    is_below_alias || (has_its_name && !account.has_password && !privileges::has_own(app.views(), &account.key))
 }
 
 /// Returns the users who are tied to an entry, whatever their names. There are none if the realm names the directory's

@@ -8,12 +8,19 @@
 //! | `heartbeatInterval`, `ldapOperationsTimeout`       | no effect: the limits are fixed                         |
 //! | `mtlsEnabled`                                      | refused: there are no client certificates               |
 
-use super::{LoginError, dn::Dn, standing::Standing, tie};
+use super::{LoginError, standing::Standing};
 use crate::upstream_groups::{GroupIds, Mappings};
 use ldap3::Scope;
 use quorate_app::{
     app::AppState,
-    state::{attributes::canonical, principal::is_name, sources, user_profile},
+    state::{
+        attributes::canonical,
+        directories::{self, for_all, texts},
+        dn::Dn,
+        links::ENTRY_IDENTIFIERS,
+        principal::is_name,
+        sources, user_profile,
+    },
 };
 use quorate_crypto::encrypted_attribute::decrypt_attribute;
 use quorate_outbound::ldap::{Directory, Login, Person, Security, Server};
@@ -22,7 +29,7 @@ use serde_json::{Map, Value};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use zeroize::Zeroizing;
 
-/// Attributes of people that a new user gets if the settings name none.
+/// Attributes of people that a user gets if the settings name none.
 const USUAL: [&str; 6] = [
     user_profile::COMMON_NAME.name,
     user_profile::DISPLAY_NAME.name,
@@ -37,9 +44,6 @@ pub(super) const MEMBER_OF: [&str; 2] = ["memberOf", "isMemberOf"];
 
 /// Attribute with the name that a `posixGroup` lists (RFC 2307).
 pub(super) const POSIX_NAME: &str = "uid";
-
-/// Kinds of documents that describe a directory, each with the start of their ids.
-const DOCUMENTS: [(Kind, &str); 2] = [(Kind::Node, "LdapDecisionNode/"), (Kind::AuthenticationModule, "ldap/")];
 
 /// Names of the settings.
 #[derive(Debug)]
@@ -64,7 +68,7 @@ pub struct Names {
 pub const NODE: Names = Names {
     primary: "primaryServers",
     secondary: "secondaryServers",
-    bases: "accountSearchBaseDn",
+    bases: directories::BASES_OF_NODE,
     login: "adminDn",
     password: "adminPassword",
     profile: "userProfileAttribute",
@@ -81,7 +85,7 @@ pub const NODE: Names = Names {
 pub const MODULE: Names = Names {
     primary: "primaryLdapServer",
     secondary: "secondaryLdapServer",
-    bases: "userSearchStartDN",
+    bases: directories::BASES_OF_MODULE,
     login: "userBindDN",
     password: "userBindPassword",
     profile: "userProfileRetrievalAttribute",
@@ -106,20 +110,26 @@ pub struct Source {
     pub(super) origin: sources::Source,
     /// `origin` as text.
     pub(super) name: String,
-    /// Attributes that identify an entry, and say whether it is active.
+    /// Attributes that identify an entry, say whether it is active, and go into the profile.
     pub(super) status_attributes: Vec<String>,
     /// Those, and the attributes that lead to the entry's groups.
     pub(super) group_attributes: Vec<String>,
-    /// The groups that the mappings name, by their spelling there.
+    /// The groups that the mappings mean, by their spelling there.
     pub(super) mapped: BTreeMap<String, Dn>,
+    /// Groups here for those that the directory no longer has. These are not in `mapped`.
+    pub(super) missing: GroupIds,
+    /// Groups here for those that cannot be read, or whose members cannot.
+    pub(super) hidden: GroupIds,
+    /// The DNs of the mappings whose groups no longer have them. Another group may.
+    pub(super) vacated: BTreeMap<String, Dn>,
     /// Groups here for those of the directory.
     pub(super) mappings: Mappings,
     /// Time between two checks of all accounts; `None` for no checks.
     pub(super) check_interval: Option<Duration>,
     /// Attribute with the user name.
     pub(super) profile: String,
-    /// Attributes of new users, each with that of the directory.
-    created: Vec<(String, String)>,
+    /// Attributes of users, each with that of the directory.
+    pub(super) created: Vec<(String, String)>,
     bases: Vec<Dn>,
 }
 
@@ -127,7 +137,7 @@ pub struct Source {
 pub(super) fn keys(app: &AppState, realm: &RealmPath) -> Vec<DocumentKey> {
     let mut keys = Vec::new();
 
-    for (kind, prefix) in DOCUMENTS {
+    for (kind, prefix) in directories::DOCUMENTS {
         let rows = app.rows(realm, kind);
         let own = rows.iter().filter(|row| row.id.starts_with(prefix));
         keys.extend(own.map(|row| DocumentKey::new(realm, kind, &row.id)));
@@ -140,21 +150,6 @@ pub(super) fn check_interval(stored: &Map<String, Value>) -> Option<Duration> {
     let seconds = stored.get("accountCheckSeconds").and_then(Value::as_u64);
 
     seconds.filter(|seconds| *seconds > 0).map(Duration::from_secs)
-}
-
-/// Returns the texts in a list, or the only text.
-fn texts(value: Option<&Value>) -> Vec<&str> {
-    let texts = match value {
-        Some(Value::Array(values)) => values.iter().filter_map(Value::as_str).collect(),
-        Some(Value::String(text)) => vec![text.as_str()],
-        _ => Vec::new(),
-    };
-    texts.into_iter().map(str::trim).filter(|text| !text.is_empty()).collect()
-}
-
-/// Removes the name of an AM server that an entry may be for: `am.example.com | ldap.example.com:389`.
-fn for_all(entry: &str) -> &str {
-    entry.rsplit('|').next().unwrap_or(entry).trim()
 }
 
 fn server(entry: &str, security: Security) -> Option<Server> {
@@ -246,9 +241,10 @@ impl Source {
             created = USUAL.map(|name| (name.to_owned(), name.to_owned())).to_vec();
         }
 
-        let identifying = [profile.as_str(), user_profile::CREATED.name].into_iter().chain(tie::ATTRIBUTES);
+        let identifying = [profile.as_str(), user_profile::CREATED.name].into_iter().chain(ENTRY_IDENTIFIERS);
         let mut status_attributes: Vec<String> = identifying.map(str::to_owned).collect();
         status_attributes.extend(Standing::attributes().map(str::to_owned));
+        status_attributes.extend(created.iter().map(|(_, own)| own.clone()));
 
         let mappings = Mappings::read(stored.get("groupMappings"));
         let parsed = |group: &str| Dn::parse(group).map(|dn| (group.to_owned(), dn));
@@ -259,8 +255,7 @@ impl Source {
             group_attributes.extend(MEMBER_OF.into_iter().chain([POSIX_NAME]).map(str::to_owned));
         }
 
-        let mut attributes = group_attributes.clone();
-        attributes.extend(created.iter().map(|(_, own)| own.clone()));
+        let attributes = group_attributes.clone();
 
         let is_attribute = |name: &String| {
             let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || b"-.;_".contains(&byte);
@@ -292,6 +287,9 @@ impl Source {
             status_attributes,
             group_attributes,
             mapped,
+            missing: GroupIds::new(),
+            hidden: GroupIds::new(),
+            vacated: BTreeMap::new(),
             mappings,
             check_interval: check_interval(stored),
             profile,

@@ -16,6 +16,12 @@ const ACCOUNT_EXPIRES: &str = "accountExpires";
 /// What Active Directory Lightweight Directory Services has instead of the flags.
 const LDS_DISABLED: &str = "msDS-UserAccountDisabled";
 
+/// Last change of the password in Active Directory, in the unit of [`ACCOUNT_EXPIRES`].
+const PASSWORD_LAST_SET: &str = "pwdLastSet";
+
+/// The same as a generalized time: in OpenLDAP and Directory Services, in 389 Directory Server, and in FreeIPA.
+const PASSWORD_CHANGED: [&str; 3] = ["pwdChangedTime", "pwdUpdateTime", "krbLastPwdChange"];
+
 /// Seconds from 1601 to 1970.
 const WINDOWS_EPOCH: i64 = 11_644_473_600;
 
@@ -57,9 +63,9 @@ pub(super) enum Standing {
 }
 
 impl Standing {
-    /// Returns the attributes that decide.
+    /// Returns the attributes that decide, and those of [`password_time`].
     pub(super) fn attributes() -> impl Iterator<Item = &'static str> {
-        RULES.into_iter().map(|(attribute, _)| attribute)
+        RULES.into_iter().map(|(attribute, _)| attribute).chain(PASSWORD_CHANGED).chain([PASSWORD_LAST_SET])
     }
 
     /// Returns the present state of an entry.
@@ -86,6 +92,14 @@ impl Standing {
 
         unreadable.map_or(Self::Active, Self::Unknown)
     }
+}
+
+/// Returns the last change of a person's password in Unix seconds; 0 if the entry does not say.
+pub(super) fn password_time(person: &Person) -> i64 {
+    let in_windows = person.values(PASSWORD_LAST_SET).first().and_then(|time| time.parse::<i64>().ok());
+    let others = PASSWORD_CHANGED.into_iter().filter_map(|attribute| unix_seconds(person.values(attribute).first()?));
+
+    others.chain(in_windows.map(|time| time / 10_000_000 - WINDOWS_EPOCH)).fold(0, i64::max)
 }
 
 fn is_true(value: &str, _: i64) -> Option<bool> {

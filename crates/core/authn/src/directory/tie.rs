@@ -2,18 +2,17 @@
 //!
 //! An entry keeps its identifier when it is renamed or moved, and no other entry ever gets it.
 
-use super::dn::Dn;
 use ldap3::ldap_escape;
+use quorate_app::state::{
+    dn::Dn,
+    links::{ANY_IDENTIFIER, ENTRY_IDENTIFIERS},
+};
 use quorate_outbound::ldap::Person;
 use std::fmt;
 use uuid::Uuid;
 
 /// Identifier in Active Directory: 16 bytes, with the first three fields in little-endian order.
 pub(super) const OBJECT_GUID: &str = "objectGUID";
-
-/// Attributes with the identifier, in the order of preference. 389 Directory Server has `entryUUID` only for newer
-/// entries, so its own attribute comes before that.
-pub(super) const ATTRIBUTES: [&str; 3] = [OBJECT_GUID, "nsUniqueId", "entryUUID"];
 
 /// Identifier of an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,11 +41,30 @@ impl EntryId {
             _ => None,
         };
 
-        ATTRIBUTES.into_iter().filter_map(read).collect()
+        let own: Vec<Self> = ENTRY_IDENTIFIERS.into_iter().filter_map(read).collect();
+        let of_any = own.iter().map(|id| Self { attribute: ANY_IDENTIFIER, value: id.value.clone() });
+        own.iter().cloned().chain(of_any).collect()
+    }
+
+    /// Reads an attribute and its value; `None` if they are no identifier.
+    pub(super) fn parse(name: &str, value: &str) -> Option<Self> {
+        let mut attributes = ENTRY_IDENTIFIERS.into_iter().chain([ANY_IDENTIFIER]);
+
+        Self::new(attributes.find(|attribute| attribute.eq_ignore_ascii_case(name))?, value)
+    }
+
+    /// Whether both have the same value, in whichever attribute.
+    pub(super) fn has_value_of(&self, other: &Self) -> bool {
+        self.value == other.value
     }
 
     /// Returns the search filter for the entry.
     pub(super) fn filter(&self) -> String {
+        if self.attribute == ANY_IDENTIFIER {
+            let each = ENTRY_IDENTIFIERS.into_iter().filter_map(|attribute| Self::new(attribute, &self.value));
+            return format!("(|{})", each.map(|id| id.filter()).collect::<String>());
+        }
+
         match Uuid::parse_str(&self.value) {
             Ok(guid) if self.attribute == OBJECT_GUID => binary_filter(OBJECT_GUID, &guid.to_bytes_le()),
             _ => text_filter(self.attribute, &self.value),
@@ -96,9 +114,8 @@ impl Tie {
     /// Reads an alias; `None` if it is no tie.
     pub(super) fn parse(alias: &Dn) -> Option<Self> {
         let (name, value) = alias.leaf()?;
-        let attribute = ATTRIBUTES.into_iter().find(|attribute| attribute.eq_ignore_ascii_case(name))?;
 
-        Some(Self { id: EntryId::new(attribute, value)?, domain: alias.parent() })
+        Some(Self { id: EntryId::parse(name, value)?, domain: alias.parent() })
     }
 }
 

@@ -2,14 +2,13 @@
 
 use super::{
     Source,
-    dn::Dn,
-    groups::{memberships, memberships_below},
+    groups::{bindings, memberships, memberships_below},
     source::{self, MEMBER_OF, POSIX_NAME},
     standing::Standing,
     tie::{Tie, text_filter},
 };
 use crate::upstream_groups::report::{MappingReport, ReportError};
-use quorate_app::app::AppState;
+use quorate_app::{app::AppState, state::dn::Dn};
 use quorate_base::boxed;
 use quorate_raft::RealmPath;
 use std::fmt::Display;
@@ -31,7 +30,8 @@ pub async fn try_mapping(
     user: &str,
 ) -> Result<MappingReport, ReportError> {
     let key = source::keys(app, realm).into_iter().find(|key| *key.id == *source).ok_or(ReportError::NoSource)?;
-    let source = Source::stored(app, &key).map_err(failed)?;
+    let configured = Source::stored(app, &key).map_err(failed)?;
+    let source = bindings::tried(app, &configured).await.map_err(failed)?;
 
     let mut attributes = source.status_attributes.clone();
     attributes.extend(MEMBER_OF.into_iter().chain([POSIX_NAME]).map(str::to_owned));
@@ -72,8 +72,10 @@ pub async fn try_mapping(
         Standing::Unknown(attribute) => problems.push(format!("the entry's {attribute} cannot be read")),
     }
 
-    let invalid = source.mappings.upstream().filter(|group| !source.mapped.contains_key(*group));
-    problems.extend(invalid.map(|group| format!("{group:?} in groupMappings is not a DN, so it gives nothing")));
+    for group in source.mappings.upstream().filter(|group| !source.mapped.contains_key(*group)) {
+        let cause = if configured.mapped.contains_key(group) { "no longer exists" } else { "is not a DN" };
+        problems.push(format!("{group:?} in groupMappings {cause}, so it gives nothing"));
+    }
 
     let mut report = MappingReport::new(app.views(), realm, &source.mappings, &values, is_same);
     report.incomplete = (!problems.is_empty()).then(|| problems.join("; "));

@@ -17,6 +17,7 @@ use super::{
     context::JourneyContext,
     failure::{Code, Failure},
     nodes::providers::{groups, second_factor},
+    objects::write::NO_PASSWORD,
     persistent, proofs,
     required::rules,
     state::{CustomCookie, Journey},
@@ -25,6 +26,7 @@ use crate::{
     events::{AuthenticationEvent, record},
     lockout::{self, Counted, Counter},
     profile::{Amended, LOGIN_COUNT, RETRIES, amend},
+    providers::managed,
 };
 use actix_web::HttpMessage;
 use futures_util::future::join;
@@ -46,6 +48,10 @@ use quorate_app::{
 use quorate_raft::{DocumentKey, DurationMs, Kind};
 use serde_json::{Map, Value};
 use std::{collections::BTreeMap, sync::Arc};
+
+/// Cause of a failure, for operators.
+const NOT_UPSTREAM: &str = "another system manages the account, and has not signed it in: use a journey with its \
+    provider or directory, or give the user a password";
 
 /// In the extensions of a request whose response replaces the browser's session cookie. If that cookie has a session of
 /// the same user, the new session continues it.
@@ -150,7 +156,7 @@ pub(super) fn names_blocked_account(context: &JourneyContext<'_>, journey: &Jour
 /// Returns the identity after a successful journey, if it exists and is active.
 ///
 /// # Errors
-/// If there is no identity, no profile, or the account is inactive or locked.
+/// If there is no identity, no profile, the account is inactive or locked, or its manager has not signed it in.
 pub fn identified(context: &JourneyContext<'_>, journey: &Journey) -> Result<(DocumentKey, Arc<Entry>), Failure> {
     let found = match journey.identity(context.app.views(), context.realm) {
         Some(_) if journey.relies_on_unverified_claim() => Err(
@@ -183,6 +189,11 @@ pub fn identified(context: &JourneyContext<'_>, journey: &Journey) -> Result<(Do
     if !journey.account.as_ref().is_some_and(|bound| bound.matches(&now)) {
         return Err(outdated(context, journey));
     }
+    if !proofs::satisfy_manager(context, journey, &key, entry.json()) {
+        let (service, cause) = (journey.service.name(), NOT_UPSTREAM);
+        record(context.app, context.realm, AuthenticationEvent::Fault { service, node: "", cause });
+        return Err(reject(context, journey, Failure { message: NO_PASSWORD.to_owned(), ..Failure::login() }));
+    }
     Ok((key, entry))
 }
 
@@ -194,6 +205,11 @@ pub async fn succeed(context: &JourneyContext<'_>, journey: Journey) -> Result<S
     let (key, entry) = identified(context, &journey)?;
     let grouped = Box::pin(groups::apply(context.app, &journey.elsewhere, &key, entry.json())).await;
     grouped.map_err(|_| Unavailable::Unknown)?;
+    for login in &journey.elsewhere.logins {
+        let attributes = journey.elsewhere.attributes.get(&login.account);
+        let followed = Box::pin(managed::follow(context.app, &key, &login.account, attributes)).await;
+        followed.map_err(|_| Unavailable::Unknown)?;
+    }
     // The journey may have linked an account after the login at its provider.
     for login in journey.elsewhere.logins.iter().filter(|it| it.login.has_trusted_mfa) {
         second_factor::remember(context.app, &key, &login.account).await.map_err(|_| Unavailable::Unknown)?;

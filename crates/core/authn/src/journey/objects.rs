@@ -12,7 +12,6 @@
 //! | types, titles and policies of attributes                                                  | [`schema`]                          |
 //! | what may be written                                                                       | [`write`](mod@write)                |
 
-mod federated;
 pub mod schema;
 pub mod settings;
 pub mod write;

@@ -10,7 +10,7 @@
 //!
 //! The cookie is not a session and stays valid when sessions end. It contains the generation of its user. So
 //! deactivating the account or changing the password invalidates it on all nodes at once (G3). A new signing key
-//! invalidates it as well. Administrators of the cluster never get one.
+//! invalidates it as well. Administrators of the cluster never get one, and neither does an account that signs in upstream.
 //!
 //! Keys are derived from the cluster's key ring, the realm, the cookie's name and `hmacSigningKey`. Administrators
 //! enter the latter; knowing it is not enough to forge a cookie.
@@ -24,7 +24,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use quorate_app::{
     app::AppState,
     identity::{caller::account_state, proof::UNKNOWN_TIME},
-    state::{inheritance::AccountState, principal::is_administrator, views::Entry},
+    state::{inheritance::AccountState, managers::logins, principal::is_administrator, views::Entry},
 };
 use quorate_crypto::{
     jose::{jwe::direct, jws},
@@ -142,6 +142,12 @@ pub fn open(context: &JourneyContext<'_>, node: &str, name: &str, cookie: &str) 
     Ok(read(context, &keys, cookie))
 }
 
+fn may_have_cookie(context: &JourneyContext<'_>, user: &DocumentKey, entry: &Entry) -> bool {
+    user.kind == Kind::User
+        && !is_administrator(user)
+        && !logins::signs_in_upstream(context.app.views(), context.realm, entry.json())
+}
+
 fn read(context: &JourneyContext<'_>, keys: &Keys, cookie: &str) -> Option<Opened> {
     let signed = String::from_utf8(direct::decrypt(&keys.encrypt, cookie)?).ok()?;
     let claims: Claims = jws::verify_hs256(&keys.sign, &signed)?;
@@ -152,7 +158,7 @@ fn read(context: &JourneyContext<'_>, keys: &Keys, cookie: &str) -> Option<Opene
         && context.now.secs() < claims.exp.min(claims.end)
         && account_state(context.app.views(), &key, &entry)
             == AccountState { active: true, generation: LogPosition(claims.generation) }
-        && !is_administrator(&key);
+        && may_have_cookie(context, &key, &entry);
     let login = claims.login.unwrap_or(CookieLogin { at: UNKNOWN_TIME, has_first_factor: true });
     counts.then_some(Opened { user: claims.sub, from: claims.ip, end: claims.end, login })
 }
@@ -164,7 +170,7 @@ pub fn cookies(
     user: &DocumentKey,
     entry: &Entry,
 ) -> Vec<CustomCookie> {
-    if journey.persistent.is_empty() || user.kind != Kind::User || is_administrator(user) {
+    if journey.persistent.is_empty() || !may_have_cookie(context, user, entry) {
         return Vec::new();
     }
 

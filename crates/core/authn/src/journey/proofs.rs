@@ -1,7 +1,10 @@
 //! The proofs that count for a journey's user: those that its nodes have recorded, and those of the session on which it
 //! builds (ADR 63).
 
-use super::{context::JourneyContext, state::Journey};
+use super::{
+    context::JourneyContext,
+    state::{AccountLogin, Journey},
+};
 use quorate_app::{
     identity::{
         caller::Caller,
@@ -11,16 +14,24 @@ use quorate_app::{
     },
     state::{
         links,
+        managers::logins,
         principal::{user_id, user_named},
         user_profile,
     },
 };
 use quorate_raft::DocumentKey;
+use serde_json::Value;
 
 /// Returns what this journey has verified of its user.
 pub fn verified(context: &JourneyContext<'_>, journey: &Journey) -> Proofs {
     let Some(user) = journey.identity(context.app.views(), context.realm) else { return Proofs::default() };
-    let proofs = Proofs::of(&user, journey.proofs.iter().chain(&at_linked_accounts(context, journey, &user)));
+    let mut all = [journey.proofs.clone(), at_linked_accounts(context, journey, &user)].concat();
+
+    let entry = context.app.views().entry(&user);
+    if entry.is_some_and(|entry| lacks_upstream_login(context, journey, &user, entry.json())) {
+        all = all.iter().filter_map(Proof::as_second_factor).collect();
+    }
+    let proofs = Proofs::of(&user, &all);
 
     // If nothing was verified of the user, the login is still no newer than the one at the provider.
     match journey.elsewhere.logins.last() {
@@ -29,6 +40,36 @@ pub fn verified(context: &JourneyContext<'_>, journey: &Journey) -> Proofs {
         }
         _ => proofs,
     }
+}
+
+/// Whether an account signs in upstream, and has not done so in this journey. All its proofs are then only second factors.
+fn lacks_upstream_login(context: &JourneyContext<'_>, journey: &Journey, key: &DocumentKey, user: &Value) -> bool {
+    let views = context.app.views();
+
+    // The account has no password here, so that was a directory's.
+    let is_upstream =
+        |proof: &Proof| proof.user() == key && matches!(proof.factor(), Factor::Password | Factor::MachineKey);
+    let is_at_provider =
+        |login: &AccountLogin| logins::is_account_of_manager(views, context.realm, user, &login.account);
+
+    !journey.proofs.iter().any(is_upstream)
+        && !journey.elsewhere.logins.iter().any(is_at_provider)
+        && logins::signs_in_upstream(views, context.realm, user)
+}
+
+/// Whether a login has what the manager of its account requires (ADR 84). A session stands for its upstream login, but
+/// upgrades cannot prolong that beyond the lifetime of one session.
+pub fn satisfy_manager(context: &JourneyContext<'_>, journey: &Journey, key: &DocumentKey, user: &Value) -> bool {
+    let is_from_upstream = |caller: Caller| {
+        let proofs = Proofs::of_session(&caller.session);
+        proofs.has_first_factor()
+            && proofs.received_time().is_some_and(|at| context.now < at + caller.session.data.max_life)
+    };
+    let continues_session = !journey.is_forced || journey.transaction.is_some();
+
+    !lacks_upstream_login(context, journey, key, user)
+        || without_session(context, journey).has_first_factor()
+        || (continues_session && own_session(context, journey).is_some_and(is_from_upstream))
 }
 
 /// Returns the proofs of the journey's logins at providers, for the accounts that are linked to `user`.

@@ -317,10 +317,16 @@ pub struct ProviderState {
     /// For each account whose provider decides groups: the provider's name, and the ids of the groups here.
     #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
     pub groups: std::collections::BTreeMap<String, (String, crate::upstream_groups::GroupIds)>,
+    /// For each account whose provider manages its users: the attributes that it has mapped.
+    #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub attributes: std::collections::BTreeMap<String, crate::providers::managed::MappedAttributes>,
     /// What providers have said about the groups of accounts that have no user yet. It is too large for an `authId`, so it
     /// lasts only for one request.
     #[serde(skip)]
     pub unrecorded: std::collections::BTreeMap<String, Result<ReceivedValues, Incomplete>>,
+    /// The same with only the values that have a mapping, for a journey that asks the user before it creates one.
+    #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub mapped_values: std::collections::BTreeMap<String, Result<ReceivedValues, Incomplete>>,
 }
 
 impl ProviderState {

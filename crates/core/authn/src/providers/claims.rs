@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 /// Reason why a provider's response does not tell a user's groups.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize)]
 pub enum Incomplete {
     /// The claim may be in the profile, which was not received.
     #[error("the request for the user's profile failed, and the ID token lacks the claim")]

@@ -47,6 +47,17 @@ impl ReceivedValues {
         }
         Self { claim: settings.groups_claim.clone(), values, omitted }
     }
+
+    /// Leaves out the values without a mapping.
+    #[must_use]
+    pub fn only_mapped(mut self, settings: &ProviderSettings) -> Self {
+        let mapped: BTreeSet<&str> = settings.group_mappings.upstream().collect();
+        let count = self.values.len();
+
+        self.values.retain(|value| mapped.contains(value.as_str()));
+        self.omitted += count - self.values.len();
+        self
+    }
 }
 
 /// A user's record for one provider.

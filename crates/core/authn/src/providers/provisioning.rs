@@ -14,11 +14,13 @@ use quorate_app::{
         credentials, links,
         providers::StoredProvider,
         provisioned::{self, Identifier, Lookup, Provisioned},
-        user_profile::{STATUS, Status},
+        user_profile::{Document, STATUS, Status},
+        views::Entry,
     },
 };
-use quorate_raft::{DocumentKey, RealmPath};
+use quorate_raft::{DocumentKey, FormatLevel, RealmPath};
 use serde_json::Value;
+use std::sync::Arc;
 
 /// Reason why an account signs in no provisioned user, for operators.
 #[derive(Debug, thiserror::Error)]
@@ -97,7 +99,51 @@ impl<'p> Provisioning<'p> {
     }
 
     fn has_provisioned(&self, user: &Value) -> bool {
-        provisioned::client_of(user).map_or(provisioned::is_provisioned(user), |client| client == self.client)
+        provisioned::client_of(user).map_or(provisioned::is_provisioned(user), |client| *client == *self.client)
+    }
+
+    /// Returns the provisioned user whom the account means, and whether SCIM has named this very account. `holders` are
+    /// the users who are linked to it.
+    async fn find(
+        &self,
+        provider: &Provider,
+        profile: &Profile,
+        holders: &[(DocumentKey, Arc<Entry>)],
+    ) -> Result<(DocumentKey, bool), NotLinked> {
+        let holder = match holders {
+            [(key, entry)] if self.has_provisioned(entry.json()) => Some((key, entry.json())),
+            _ => None,
+        };
+
+        // A name can change at the provider before SCIM reports that, and can pass to another person.
+        if let Some((key, _)) = holder.filter(|_| self.by == Identifier::UserName) {
+            return Ok((key.clone(), false));
+        }
+
+        let value = self.value(provider, profile).await?;
+        let user = match provisioned::find(self.app.views(), self.realm, &self.client, self.by, &value).await {
+            Provisioned::User(user) => user,
+            Provisioned::Ambiguous => return Err(NotLinked::Ambiguous),
+            // Release 0.4 did not record the client, but the link shows whose `externalId` it is.
+            Provisioned::Nobody => {
+                let confirmed = holder.filter(|(_, user)| user[provisioned::EXTERNAL_ID] == value);
+                confirmed.ok_or(NotLinked::NoUser)?.0.clone()
+            }
+        };
+        Ok((user, self.by == Identifier::ExternalId && value == profile.subject))
+    }
+
+    /// Returns the user whom a login with this profile would reach. Writes nothing.
+    ///
+    /// # Errors
+    /// See [`NotLinked`].
+    pub async fn user(&self, provider: &Provider, profile: &Profile) -> Result<DocumentKey, NotLinked> {
+        let holders = accounts::holders(self.app, self.realm, self.account).await?;
+        let (user, is_named_by_scim) = self.find(provider, profile, &holders).await?;
+
+        self.app.views().stored.load(&user).await;
+        let entry = self.app.views().entry(&user).ok_or(NotLinked::NoUser)?;
+        self.replaced_links(entry.json(), is_named_by_scim).map(|_| user)
     }
 
     /// Makes the provisioned user the only one who is linked to the account.
@@ -106,35 +152,49 @@ impl<'p> Provisioning<'p> {
     /// See [`NotLinked`].
     pub async fn link(&self, provider: &Provider, profile: &Profile) -> Result<(), NotLinked> {
         let holders = accounts::holders(self.app, self.realm, self.account).await?;
+        let (user, is_named_by_scim) = self.find(provider, profile, &holders).await?;
 
-        // A name can change at the provider before SCIM reports that, and can pass to another person.
-        if let [(_, holder)] = holders.as_slice()
-            && self.by == Identifier::UserName
-            && self.has_provisioned(holder.json())
-        {
-            return Ok(());
-        }
-
-        let value = self.value(provider, profile).await?;
-        let has_value = |user: &Value| self.has_provisioned(user) && user[provisioned::EXTERNAL_ID] == value;
-        let is_confirmed = matches!(holders.as_slice(), [(_, holder)] if has_value(holder.json()));
-
-        let user = match provisioned::find(self.app.views(), self.realm, &self.client, self.by, &value).await {
-            Provisioned::User(user) => user,
-            // Release 0.4 did not record the client, but the link shows whose `externalId` it is.
-            Provisioned::Nobody if is_confirmed => return Ok(()),
-            Provisioned::Nobody => return Err(NotLinked::NoUser),
-            Provisioned::Ambiguous => return Err(NotLinked::Ambiguous),
-        };
-
-        if holders.iter().all(|(holder, _)| *holder != user) {
-            let is_named_by_scim = self.by == Identifier::ExternalId && value == profile.subject;
-            self.add_link(&user, is_named_by_scim).await?;
+        match holders.iter().find(|(holder, _)| *holder == user) {
+            None => self.add_link(&user, is_named_by_scim).await?,
+            Some((_, entry))
+                if is_named_by_scim && credentials::self_linked(entry.json()).contains_key(self.account) =>
+            {
+                self.confirm_link(&user).await?;
+            }
+            Some(_) => {}
         }
         for (former, _) in holders.iter().filter(|(holder, _)| *holder != user) {
             self.remove_link(former).await?;
         }
         Ok(())
+    }
+
+    /// Returns the user's accounts at the provider that a new link replaces; `None` if the link exists.
+    fn replaced_links(&self, user: &impl Document, is_named_by_scim: bool) -> Result<Option<Vec<String>>, NotLinked> {
+        let others = links::accounts_at(self.app.views(), self.realm, user, &self.provider);
+
+        if others.iter().any(|other| other == self.account) {
+            Ok(None)
+        } else if STATUS.get(user) != Status::Active {
+            Err(NotLinked::Inactive)
+        } else if !others.is_empty() && !is_named_by_scim {
+            Err(NotLinked::OtherAccount)
+        } else {
+            Ok(Some(others))
+        }
+    }
+
+    /// Records that SCIM has named the account which the user had linked.
+    async fn confirm_link(&self, user: &DocumentKey) -> Result<(), WriteError> {
+        if self.app.format_level() < FormatLevel::L7 {
+            return Ok(());
+        }
+
+        let confirmed = amend_as(self.app, Writer::ProviderLink, user, Purpose::SignIn, |body| {
+            credentials::confirm_link(body, self.account);
+            Amended::Changed { value: (), ends: false }
+        });
+        confirmed.await.map(drop)
     }
 
     /// Links the account. It replaces another one at the provider only if SCIM has named this very account.
@@ -143,16 +203,10 @@ impl<'p> Provisioning<'p> {
         views.stored.load(user).await;
 
         let linked = amend_as(self.app, Writer::ProviderLink, user, Purpose::SignIn, |body| {
-            let others = links::accounts_at(views, self.realm, &*body, &self.provider);
-            if others.iter().any(|other| other == self.account) {
-                return Amended::Kept(Ok(()));
-            }
-            if STATUS.get(&*body) != Status::Active {
-                return Amended::Kept(Err(NotLinked::Inactive));
-            }
-            if !others.is_empty() && !is_named_by_scim {
-                return Amended::Kept(Err(NotLinked::OtherAccount));
-            }
+            let others = match self.replaced_links(&*body, is_named_by_scim) {
+                Ok(Some(others)) => others,
+                unchanged => return Amended::Kept(unchanged.map(drop)),
+            };
 
             for other in &others {
                 credentials::unlink(body, other);

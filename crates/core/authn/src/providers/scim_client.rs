@@ -7,6 +7,8 @@ use quorate_app::{
     app::{AppState, Purpose, WriteError, pace},
     maintenance::users::Search,
     state::{
+        groups::SCIM,
+        managers::Manager,
         providers::StoredProvider,
         provisioned::{self, Lookup},
         views::Views,
@@ -35,8 +37,9 @@ pub fn only(views: &Views, realm: &RealmPath) -> Option<Arc<str>> {
 }
 
 fn lacks_client(user: &Document) -> bool {
-    let is_recorded = str::from_utf8(&user.body).is_ok_and(|body| body.contains(provisioned::CLIENT));
-    !is_recorded && provisioned::lacks_client(&serde_json::from_slice::<Value>(&user.body).unwrap_or_default())
+    let may_lack = str::from_utf8(&user.body).is_ok_and(|body| body.contains(SCIM) && !Manager::is_mentioned_in(body));
+
+    may_lack && provisioned::lacks_client(&serde_json::from_slice::<Value>(&user.body).unwrap_or_default())
 }
 
 /// Records `client` for each provisioned user without one.
@@ -52,11 +55,11 @@ pub async fn record(app: &AppState, realm: &RealmPath, client: &str) -> Result<(
             app.views().stored.load(&key).await;
 
             let recorded = amend(app, &key, Purpose::SignIn, |body| {
-                if body.contains_key(provisioned::CLIENT) {
+                if Manager::of(&*body) != Manager::Scim("".into()) {
                     return Amended::Kept(());
                 }
 
-                body.insert(provisioned::CLIENT.to_owned(), client.into());
+                Manager::Scim(client.into()).store_in(body, app.format_level());
                 Amended::Changed { value: (), ends: false }
             });
             recorded.await?;

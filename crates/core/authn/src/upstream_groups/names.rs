@@ -1,10 +1,11 @@
 //! The groups in `groupMappings`. Requests and responses have their present names, and documents have their ids. So a
 //! mapping stays with its group after a rename, and gives no other group that gets the name.
 
-use super::{SETTING, split};
+use super::{Mappings, SETTING, split};
 use quorate_app::state::{
     principal::{is_deleted, pinned, reference_to, renumbered, user_id},
     references::{nobody, to_store},
+    reused_names::ReusedName,
     views::{Object, Views},
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath};
@@ -42,6 +43,18 @@ pub fn to_stored(views: &Views, realm: &RealmPath, settings: &mut Object) -> Res
         id.to_string()
     });
     result
+}
+
+/// Returns the reused names in those mappings of a request that the `former` settings lack.
+pub fn reused(views: &Views, realm: &RealmPath, settings: &Object, former: Option<&Object>) -> Vec<ReusedName> {
+    let stored = Mappings::read(former.and_then(|former| former.get(SETTING)));
+    let texts = settings.get(SETTING).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
+
+    let in_mapping = |(upstream, name): (&str, &str)| {
+        let reused = ReusedName::find(views, realm, Kind::Group, name)?;
+        (!stored.apply(|value| value == upstream).contains(&*reused.holder.id)).then_some(reused)
+    };
+    texts.filter_map(split).filter_map(in_mapping).collect()
 }
 
 /// Replaces the ids in stored settings by names, which [`to_stored`] turns into the same ids.

@@ -176,7 +176,8 @@ impl Rules {
 
         for (name, rule) in &self.providers {
             let is_linked = || !links::accounts_at(views, realm, user, name).is_empty();
-            let former = stored.0.remove(name);
+            let source = Source::Provider(name.as_str().into());
+            let former = stored.0.remove(&source);
 
             let mut record = former.clone().unwrap_or_default();
             let latest = self.unconfirmed(user, name, &rule.claim, now).filter(|_| is_linked());
@@ -192,21 +193,38 @@ impl Rules {
 
             // Until it has a group, the record of the last login is enough.
             if former.is_some() || !record.groups.is_empty() {
-                next.0.insert(name.clone(), record);
+                next.0.insert(source, record);
             }
+        }
+
+        // A directory's unknown memberships end with their mappings.
+        for (source, mut record) in stored.0 {
+            let Source::Directory(id) = &source else { continue };
+
+            if let Some(mapped) = self.mapped_by_directory(id) {
+                record.groups = &record.groups & &present_ids(views, realm, &mapped);
+            }
+            next.0.extend((!record.groups.is_empty()).then_some((source, record)));
         }
         next
     }
 
+    /// Returns the groups that a node or module can give; `None` if a script computes its settings.
+    fn mapped_by_directory(&self, id: &str) -> Option<GroupIds> {
+        let is_scripted = id.split_once('/').is_some_and(|(_, node)| self.scripted.contains(node));
+
+        (!is_scripted).then(|| self.directories.get(id).cloned().unwrap_or_default())
+    }
+
     /// Returns the groups that a user may keep from a source.
     fn allowed(&self, user: &Value, source: &Source, now: Timestamp) -> GroupIds {
-        let is_scripted = |id: &str| id.split_once('/').is_some_and(|(_, node)| self.scripted.contains(node));
+        let given = || record(user).remove(&source.to_string()).unwrap_or_default();
 
         match source {
             _ if self.expiry(user, source).is_some_and(|expiry| expiry <= now) => GroupIds::new(),
             Source::Provider(name) => self.allowed_by_provider(user, name),
-            Source::Directory(id) if !is_scripted(id) => self.directories.get(&**id).cloned().unwrap_or_default(),
-            _ => record(user).remove(&source.to_string()).unwrap_or_default(),
+            Source::Directory(id) => self.mapped_by_directory(id).unwrap_or_else(given),
+            _ => given(),
         }
     }
 }

@@ -101,6 +101,13 @@ pub fn list_those_with_values(user: &mut Map<String, Value>, attributes: &[Strin
     has_changed
 }
 
+/// Removes an attribute from the list, because a trusted writer has confirmed its values.
+pub fn confirm(user: &mut Map<String, Value>, attribute: &str) {
+    let others = names(&*user).filter(|listed| !listed.eq_ignore_ascii_case(attribute));
+
+    store(user, others.map(str::to_owned).collect());
+}
+
 /// Replaces the list.
 pub(super) fn store(user: &mut Map<String, Value>, listed: Vec<String>) {
     if listed.is_empty() {

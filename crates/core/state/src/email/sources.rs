@@ -14,7 +14,7 @@ use serde_json::json;
 
 /// Member of a user with the addresses that each source has verified, in lower case. Addresses from imports and from
 /// releases before 0.5 are not listed.
-const ADDRESS_SOURCES: &str = "_addressSources";
+pub(crate) const ADDRESS_SOURCES: &str = "_addressSources";
 
 fn stored(user: &Object) -> Sourced<String> {
     user.get(ADDRESS_SOURCES).and_then(|record| Sourced::deserialize(record).ok()).unwrap_or_default()
@@ -96,4 +96,13 @@ pub fn credit_provider(user: &mut Object, provider: Source, address: &str) {
 /// Removes the record, when an upstream system adopts the user with the present addresses.
 pub fn forget_sources(user: &mut Object) {
     user.remove(ADDRESS_SOURCES);
+}
+
+/// Removes what directories have stated beyond these addresses. Several nodes and modules may read one entry.
+pub fn limit_directories_to(user: &mut Object, addresses: &[&str]) {
+    let mut record = stored(user);
+    let is_listed = |address: &str| addresses.iter().any(|listed| is_same(listed, address));
+
+    record.retain(|source, address| !matches!(source, Source::Directory(_)) || is_listed(address));
+    store(user, &record);
 }

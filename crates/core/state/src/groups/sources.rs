@@ -99,6 +99,11 @@ impl MemberSources {
         }
     }
 
+    /// Returns the sources that are no provider or directory; `None` if there are none.
+    pub fn without_upstream(self) -> Option<Self> {
+        self.except(Self::UPSTREAM.0)
+    }
+
     pub(super) fn without_scim(self) -> Option<Self> {
         self.except(Self::SCIM.0 | Self::UNKNOWN.0 | Self::IMPORT.0)
     }

@@ -1,9 +1,9 @@
-//! Memberships that an identity provider has neither confirmed nor ended (ADR 68). They grant nothing, and still restrict.
+//! Memberships that an identity provider or a directory has neither confirmed nor ended (ADR 68). They grant nothing, and still restrict.
 //!
-//! From format level 7 on, a user's document has the facts from which they follow, until the provider's next complete
+//! From format level 7 on, a user's document has the facts from which they follow, until the source's next complete
 //! response. It also has the result for the present mappings, so that a decision reads no provider.
 
-use crate::user_profile::Document;
+use crate::{sources::Source, user_profile::Document};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::{
@@ -23,11 +23,11 @@ pub struct Reported {
     pub values: BTreeSet<String>,
 }
 
-/// A user's record for one provider.
+/// A user's record for one provider or directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct OfProvider {
-    /// What the provider has last reported; `None` while that is still confirmed.
+pub struct OfSource {
+    /// What the provider has last reported; `None` while that is still confirmed, and for a directory.
     pub unconfirmed: Option<Reported>,
     /// Ids of the groups from which an administrator or the provider's SCIM client has removed the user since.
     pub ended: BTreeSet<String>,
@@ -35,7 +35,7 @@ pub struct OfProvider {
     pub groups: BTreeSet<String>,
 }
 
-impl OfProvider {
+impl OfSource {
     /// Records that the user is not in a group, whatever the provider has reported.
     pub fn end(&mut self, group: &str) {
         self.groups.remove(group);
@@ -43,10 +43,10 @@ impl OfProvider {
     }
 }
 
-/// A user's records, by the name of the provider.
+/// A user's records, by their sources.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct UnknownGroups(pub BTreeMap<String, OfProvider>);
+pub struct UnknownGroups(pub BTreeMap<Source, OfSource>);
 
 impl UnknownGroups {
     /// Reads those of a user.

@@ -22,12 +22,49 @@ impl DirectoryCheck {
     }
 }
 
+/// The groups of a directory to which the mappings of a node or module are tied. Needs format level 7.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DirectoryGroups {
+    /// Generation of the node or module. One that is created again under its id has no ties.
+    pub generation: u64,
+    /// The groups by the normalized DNs in the mappings.
+    pub groups: BTreeMap<String, DirectoryGroup>,
+}
+
+/// The group that a mapping means.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct DirectoryGroup {
+    /// Its identifier as `ATTRIBUTE=VALUE`; `None` if that has never been read.
+    pub id: Option<String>,
+    /// Its last known DN.
+    pub dn: String,
+    /// Whether the last search has not found it.
+    pub is_missing: bool,
+    /// Whether another group has the DN in the mapping.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_replaced: bool,
+    /// Whether its class requires members, and the last search has matched none.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub hides_members: bool,
+}
+
+impl DirectoryGroups {
+    /// Returns the key for a node or module.
+    pub fn key(source: &DocumentKey) -> Key<Self> {
+        Key::new(&source.realm, &source.id)
+    }
+}
+
 /// What remains of the deleted providers with one name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NameHistory {
     /// Issuer of the links of this epoch.
     pub(crate) issuer: String,
     pub(crate) epoch: u64,
+    /// The `scimClient` of the deleted provider, until another one gets the name. Needs format level 7.
+    #[serde(default, rename = "scimClient", skip_serializing_if = "Option::is_none")]
+    pub(crate) scim_client: Option<String>,
 }
 
 impl NameHistory {

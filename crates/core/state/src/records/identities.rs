@@ -36,6 +36,22 @@ impl UserTombstone {
     }
 }
 
+/// Records that SCIM has deleted a person, so that no login creates an account again. Needs format level 7.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Deprovisioned {}
+
+impl Deprovisioned {
+    /// Returns the key for a user name.
+    pub fn of_name(realm: &RealmPath, name: &str) -> Key<Self> {
+        Key::new(realm, &digest(&format!("name {name}")))
+    }
+
+    /// Returns the key for an `externalId`, or for the tie to a directory entry.
+    pub fn of_identifier(realm: &RealmPath, identifier: &str) -> Key<Self> {
+        Key::new(realm, &digest(&format!("identifier {identifier}")))
+    }
+}
+
 /// Keeps an id from new groups.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

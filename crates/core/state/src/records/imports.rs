@@ -34,6 +34,9 @@ impl ImportedClient {
 pub struct ImportedMembers {
     /// Digests of their names, of equal length and without separators.
     pub members: String,
+    /// In the first page: whether imported memberships have the source `import`. Needs format level 7.
+    #[serde(default, rename = "hasSource", skip_serializing_if = "std::ops::Not::not")]
+    pub has_source: bool,
 }
 
 impl ImportedMembers {

@@ -4,13 +4,13 @@ use super::ALL_IDS;
 use crate::{
     records::{
         apis::{ApiTombstone, HostClaims, IssuerDeletions, NoticeRecord, ResourceReservation, TeamsGuard},
-        authentication::{DirectoryCheck, NameHistory, NodeTypeDefinition},
+        authentication::{DirectoryCheck, DirectoryGroups, NameHistory, NodeTypeDefinition},
         backups::BackupLedger,
         changes::{AppliedObject, ApplyStamp, EditedDocument, LastApply, VersionHistory},
         cluster::{CLUSTER_SETTINGS, Closure, LAST_ROTATION, MASTER_KEY, RESTORES, StagedPart, UnfinishedDeletion},
         identities::{
-            AddressReservation, AgentTombstone, FormerName, GroupNamesGuard, GroupNestingGuard, GroupTombstone,
-            LookReservation, NameReservation, SubjectReservation, UserTombstone,
+            AddressReservation, AgentTombstone, Deprovisioned, FormerName, GroupNamesGuard, GroupNestingGuard,
+            GroupTombstone, LookReservation, NameReservation, SubjectReservation, UserTombstone,
         },
         imports::{ImportedClient, ImportedLoginRules, ImportedMembers},
         key::{Key, Record},
@@ -274,4 +274,19 @@ fn formats_of_uma() {
         r#""server":"c","shares":[{"active":true,"by":"o","created":1,"modified":1,"scopes":{"s":1},"with":"w"}]}"#
     );
     pin(&ProtectedResource::key(&realm(), "i"), "/r uma/resource/i", body);
+}
+
+#[test]
+fn formats_of_managers() {
+    let digest = "6f1a220decf545d8c0c7836e13039f318d27933c080944e1dddb7d6f315932e0";
+    pin(&Deprovisioned::of_name(&realm(), "A"), &format!("/r deleted-user/scim/{digest}"), "{}");
+
+    let digest = "2aef382cf7688ec73867da6ec1d24ff090f54daff671b0f82ee73be24d1d6363";
+    pin(&Deprovisioned::of_identifier(&realm(), "A"), &format!("/r deleted-user/scim/{digest}"), "{}");
+
+    let source = DocumentKey::new(&realm(), Kind::AuthenticationModule, "ldap/a");
+    let body = r#"{"generation":1,"groups":{"cn=a":{"dn":"cn=b","id":"entryUUID=7","isMissing":false}}}"#;
+    pin(&DirectoryGroups::key(&source), "/r directory-groups/ldap/a", body);
+
+    pin(&NameHistory::key(&realm(), "a"), "/r identity-provider/a", r#"{"epoch":0,"issuer":"i","scimClient":"c"}"#);
 }

@@ -1,7 +1,7 @@
 //! The format level that each attribute needs. A node of an earlier release rejects an attribute that it does not know, so
 //! during an upgrade, responses leave out those that nobody has set (G10).
 
-use quorate_raft::FormatLevel::{self, L3, L5, L6};
+use quorate_raft::FormatLevel::{self, L3, L5, L6, L7};
 
 /// Attributes that release 0.2 does not have. `tests/released/upgrade.py` finds one that is missing here.
 const INTRODUCED: &[(&str, FormatLevel)] = &[
@@ -53,6 +53,10 @@ const INTRODUCED: &[(&str, FormatLevel)] = &[
     ("serviceAccountSubject", L6),
     ("trustedMfaAcrValues", L6),
     ("trustedMfaAmrValues", L6),
+    ("loginJourney", L7),
+    ("managedBy", L7),
+    ("managesUsers", L7),
+    ("providersManageUsers", L7),
 ];
 
 tokio::task_local! {

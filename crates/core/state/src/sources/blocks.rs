@@ -9,10 +9,11 @@
 
 use super::Source;
 use crate::{
+    provisioned,
     user_profile::{CLOSED_BY_IMPORT, Document, STATUS, Status},
     views::{Object, Views},
 };
-use quorate_raft::RealmPath;
+use quorate_raft::{Kind, RealmPath};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, mem::discriminant};
 
@@ -48,7 +49,8 @@ pub fn of(user: &impl Document) -> BTreeSet<Source> {
     BTreeSet::from([earlier])
 }
 
-fn store(user: &mut Object, blocks: &BTreeSet<Source>) {
+/// Replaces the blocks of a user.
+pub fn store(user: &mut Object, blocks: &BTreeSet<Source>) {
     // After a rollback, release 0.4 needs this member to activate the user again.
     match Vec::from_iter(blocks)[..] {
         [directory @ Source::Directory(_)] => user.insert(DEACTIVATED_BY.to_owned(), json!(directory)),
@@ -78,11 +80,25 @@ pub fn add(user: &mut Object, source: &Source) -> bool {
     is_new
 }
 
+/// Whether a source is a SCIM client or a directory that the realm no longer has, or a directory that checks no accounts.
+pub(crate) fn is_deleted(views: &Views, realm: &RealmPath, source: &Source) -> bool {
+    let is_checked = |kind: Kind, id: &str| {
+        let seconds = views.document(realm, kind, id).and_then(|it| it.json()["accountCheckSeconds"].as_u64());
+        seconds.is_some_and(|seconds| seconds > 0)
+    };
+
+    match source {
+        Source::Scim(client) => !provisioned::clients(views, realm).contains(client),
+        Source::Directory(id) => !is_checked(Kind::Node, id) && !is_checked(Kind::AuthenticationModule, id),
+        _ => false,
+    }
+}
+
 /// Lifts the blocks that `source` may lift. Returns whether the document has changed; the user may still be inactive.
 pub fn lift(views: &Views, realm: &RealmPath, user: &mut Object, source: &Source) -> bool {
     let is_heir = |block: &Source| *source == Source::Administrator || discriminant(block) == discriminant(source);
 
-    lift_if(user, |block| may_lift(source, block) || (is_heir(block) && block.is_deleted(views, realm)))
+    lift_if(user, |block| may_lift(source, block) || (is_heir(block) && is_deleted(views, realm, block)))
 }
 
 /// Like [`lift`], without the blocks of deleted sources.

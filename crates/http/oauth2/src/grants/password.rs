@@ -17,7 +17,7 @@ use crate::{
         admission::TokenRequest, issue::TokenResponse, new_authorization::without_redirect, user_tokens::UserTokens,
     },
 };
-use quorate_app::identity::{caller, login::Login};
+use quorate_app::identity::{caller, login::Login, sessions::client_based::SessionLife};
 use quorate_authn::{
     journey::{direct, failure::Failure, finish::Identified},
     settings::AuthenticationSettings,
@@ -29,6 +29,7 @@ use quorate_tokens::{
     details::{Details, ParsedAuthorization},
     error::{Code, Error, Result},
     exchanged::Exchanged,
+    session_reference::SessionReference,
 };
 
 /// Issues tokens for a user's name and password.
@@ -69,7 +70,13 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         scope.clone(),
         (level, login.time()),
     );
-    let authorization = ParsedAuthorization::new(authorization, Details { basis, exchanged, ..Details::default() })?;
+
+    // Keycloak starts a session for this grant, which ends with the user's other sessions.
+    let has_session = client.client.keycloak.is_some() && !scope.iter().any(|scope| &**scope == "offline_access");
+    let ends_with = has_session.then(|| SessionReference::detached(SessionLife::longest(&key, app.views().now())));
+
+    let details = Details { ends_with, basis, exchanged, ..Details::default() };
+    let authorization = ParsedAuthorization::new(authorization, details)?;
     let tokens = UserTokens::prepare(asked, &authorization, entry, scope).await?;
     tokens.start(Minted::new(HandleKind::Code, hint).hash(), DurationMs(PROPOSAL_WINDOW_MS)).await
 }

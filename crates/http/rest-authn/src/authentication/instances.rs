@@ -249,6 +249,9 @@ impl OfType {
                 stored
             }
         };
+        quorate_crest::reused_names::check_if_file(call, || {
+            names::reused(call.app.views(), call.realm, &stored, former)
+        })?;
         names::to_stored(call.app.views(), call.realm, &mut stored)
             .map_err(|error| Error::bad_request(error.to_string()))?;
         let signs_in_as_administrator = self.name == amster::TYPE && *call.realm == RealmPath::root();

@@ -3,9 +3,10 @@
 use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape};
 use serde_json::Value;
 
-const FILES: [&str; 3] = [
+const FILES: [&str; 4] = [
     include_str!("../../../../../deploy/journeys/identity-providers.json"),
     include_str!("../../../../../deploy/journeys/mfa.json"),
+    include_str!("../../../../../deploy/journeys/provider-login.json"),
     include_str!("../../../../../deploy/journeys/self-service.json"),
 ];
 

@@ -1,6 +1,6 @@
 //! Content of a group: how it is stored, shown and changed.
 
-use super::roster::Roster;
+use super::{as_export::Memberships, roster::Roster};
 use crate::users::profile::{attribute, text};
 use quorate_app::{
     app::WriteError,
@@ -150,8 +150,12 @@ pub struct Changes {
     pub username: Option<String>,
     /// Privileges of the members after the change.
     pub privileges: Privileges,
-    members: Vec<Arc<str>>,
-    subgroups: Vec<Arc<str>>,
+    /// Sorted ids of the members.
+    pub members: Vec<Arc<str>>,
+    /// Ids of the subgroups.
+    pub subgroups: Vec<Arc<str>>,
+    /// What a request in the form of an export makes of both.
+    pub exported: Option<Memberships>,
     attributes: Vec<(&'static str, Value)>,
 }
 
@@ -167,6 +171,7 @@ impl Changes {
             privileges: stored.privileges,
             members: stored.roster.members(),
             subgroups: groups::subgroups(&stored.body),
+            exported: None,
             attributes: Vec::new(),
         };
         let mut listed = false;

@@ -1,7 +1,7 @@
 //! `POST groups?_action=import`: creates groups from another system, and adds members. It restores neither a group nor
 //! a membership that was removed here. [`withdrawal`] removes members.
 
-mod record;
+pub(super) mod review;
 pub(super) mod withdrawal;
 
 use super::{
@@ -13,7 +13,12 @@ use super::{
 };
 use crate::users::profile::attribute;
 use quorate_app::state::{
-    groups::{self, naming::NewGroup, sources::MemberSources},
+    groups::{
+        self,
+        import_record::{ImportRecord, subgroup_entry},
+        naming::NewGroup,
+        sources::MemberSources,
+    },
     owners,
     principal::{group_named, original_name, user_id, user_named},
     sources::Source,
@@ -24,7 +29,6 @@ use quorate_rest::{
     batch::{self, Options, Planned},
     identity,
 };
-use record::{ImportRecord, subgroup_entry};
 use serde::Deserialize;
 use serde_json::Value;
 use std::{collections::BTreeSet, sync::Arc};

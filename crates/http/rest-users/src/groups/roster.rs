@@ -45,6 +45,11 @@ impl Roster {
         all
     }
 
+    /// Returns all members with their sources.
+    pub fn with_sources(&self) -> Members {
+        self.0.values().flatten().map(|(user, sources)| (user.clone(), *sources)).collect()
+    }
+
     /// Returns the number of members.
     pub fn count(&self) -> usize {
         self.0.values().map(Members::len).sum()

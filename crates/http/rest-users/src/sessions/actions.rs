@@ -122,7 +122,7 @@ pub(super) async fn logout(call: &Call<'_>, target: &Target) -> Result<Value, Er
 
 /// Whether `asking` may end the sessions of `subject`, as an administrator or as the help desk.
 fn may_end(call: &Call<'_>, asking: &Caller, subject: &DocumentKey) -> bool {
-    asking.may(Endpoint::Users, Right::Support, &subject.realm) && asking.outranks(call.app.views(), subject)
+    asking.may(Endpoint::Users, Right::Support, &subject.realm) && asking.may_lock(call.app.views(), subject)
 }
 
 async fn logout_by_handle(call: &Call<'_>, content: &Object) -> Result<Value, Error> {

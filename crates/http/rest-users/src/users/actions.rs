@@ -9,7 +9,7 @@
 //! | `setGroups`                             | administrators | `memberships::set` |
 //! | `lockout`, `unlock`                     | administrators | [`lockout`]        |
 //! | `invite`                                | administrators | `invite`           |
-//! | `tryMapping`                            | administrators | `mappings::run`    |
+//! | `tryMapping`, `bindMapping`             | administrators | `mappings`         |
 //! | `template`, `schema`, from version 4    | administrators | `schema`           |
 
 use super::{Stored, check_password, check_recent_factor, find, lockout, memberships, not_found, outranked};
@@ -17,6 +17,7 @@ use crate::users::profile::{PASSWORD, text};
 use futures_util::TryFutureExt;
 use quorate_app::{
     app::{Purpose, put},
+    guards,
     identity::{base_url::BaseUrl, origin},
     state::{
         attributes::stamped,
@@ -60,6 +61,7 @@ pub(super) async fn run(call: &Call<'_>, id: Option<&str>, name: &str, content: 
         (None, "import") => Box::pin(super::import::run(call, content)).await,
         (None, "listImported") => super::import::listing::run(call, content).await,
         (None, "tryMapping") => Box::pin(super::mappings::run(call, content)).await,
+        (None, "bindMapping") => Box::pin(super::mappings::bind(call, content)).await,
         (None, "idFromSession") => id_from_session(call),
         (None, "validateGoto") => validate_goto(call, content),
         (None, open) if OPEN.contains(&open) => Err(self_service(open, content)),
@@ -101,8 +103,10 @@ async fn change_password(call: &Call<'_>, id: &str, content: &Object) -> Result<
 
 /// Mails a user a link for setting a password.
 async fn invite(call: &Call<'_>, id: &str) -> Result<Value, Error> {
-    let Stored { key, .. } = find(call, id).await.ok_or_else(not_found)?;
+    let Stored { key, body, .. } = find(call, id).await.ok_or_else(not_found)?;
     outranked(call, &key)?;
+    guards::managers::check_new_password(call.app.views(), call.signed_in()?, call.realm, &body)?;
+
     match Invitation::send(call.state()?, call.request, &key).await {
         Ok(address) => Ok(json!({"sentTo": address})),
         Err(NotSent::Unavailable(unavailable)) => Err(unavailable.into()),

@@ -5,6 +5,15 @@ use quorate_crest::{Call, Object};
 use quorate_raft::{DocumentKey, LogPosition};
 use quorate_rest::warnings;
 
+/// Warns the caller that an address belongs to another user.
+pub fn warn_of_unverified(call: &Call<'_>, address: &str) {
+    let text = format!(
+        "{address} stays unverified, because it belongs to another user, as an address or as the name: change that user, \
+         and write the address again"
+    );
+    warnings::warn(call.request, text);
+}
+
 /// Compares the document that a request has written with the stored one. Adds a warning for each address that is not
 /// verified as it was written, and corrects `written` for the response.
 pub(super) async fn report_unverified(
@@ -22,11 +31,7 @@ pub(super) async fn report_unverified(
     let Some(stored) = views.entry(user).filter(|stored| stored.document.revision == revision) else { return };
 
     for address in email::verified(written).filter(|address| email::is_unverified(stored.json(), address)) {
-        let text = format!(
-            "{address} stays unverified, because it belongs to another user, as an address or as the name: change that \
-             user, and write the address again"
-        );
-        warnings::warn(call.request, text);
+        warn_of_unverified(call, address);
     }
     if let Some(unverified) = UNVERIFIED_MAIL.stored(stored.json()) {
         written.insert(UNVERIFIED_MAIL.name.into(), unverified.clone());

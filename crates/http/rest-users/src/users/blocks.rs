@@ -9,8 +9,7 @@ use quorate_crest::{Call, Object};
 use quorate_rest::warnings;
 use serde_json::{Value, json};
 
-/// Read-only member of an inactive user with the sources of its blocks.
-pub(super) const BLOCKED_BY: &str = "blockedBy";
+pub(super) use quorate_app::state::managers::exported::BLOCKED_BY;
 
 /// Returns the value of [`BLOCKED_BY`]; `None` for an active user.
 pub(super) fn shown(user: &Object) -> Option<Value> {

@@ -30,21 +30,28 @@ use quorate_app::{
         attributes::{self, unverified::UNVERIFIED_ATTRIBUTES},
         credentials::{self, IMPORTED_PASSWORD},
         email::{self, Writer},
+        managers::{self, Manager},
         principal::{original_name, renumbered, user_id, user_key, user_name, user_named},
         sources::{Source, blocks},
-        user_profile::{STATUS, SUBJECT, Status, USERNAME},
+        user_profile::{MAIL, STATUS, SUBJECT, Status, UNVERIFIED_MAIL, USERNAME},
     },
 };
+use quorate_authn::directory::imported::{self, ImportedEntry};
 use quorate_crest::{Call, Error, Object};
-use quorate_raft::{DocumentKey, Precondition, Write};
+use quorate_raft::{DocumentKey, FormatLevel, Precondition, Write};
 use quorate_rest::batch::{self, Options, Planned};
+use serde::Deserialize;
 use serde_json::Value;
+use std::collections::BTreeMap;
 
 const STAYS_ACTIVE: &str = "it stays active, because it was activated here, and the file has no new reason to close it";
 const STAYS_INACTIVE: &str =
     "it stays inactive, because it may have been deactivated here: activate it if it should be";
 const NEEDS_RULES: &str = "it is inactive until an import has the realm's own file, which says what its login requires";
 const STAYS_UNVERIFIED: &str = "an address stays unverified, because it still belongs to another user";
+const NOT_TIED: &str = "its directory entry is not recorded: run `quorate cluster upgrade`, and repeat the import";
+const OTHER_ENTRY: &str = "A user with this name is tied to another directory entry: rename or delete that user. If it is the \
+    same person, remove the tie from its iplanet-am-user-alias-list";
 const RENAMED: &str = "it has another name in the file, but keeps this one, because an import does not rename users";
 
 /// What the items of a request share.
@@ -58,6 +65,8 @@ struct Request<'r> {
     only_closes: bool,
     withdrawn_passwords: WithdrawnPasswords,
     closures: Closures,
+    /// The directory entries of the items, by their names.
+    entries: BTreeMap<String, ImportedEntry>,
 }
 
 /// A user as the source has it.
@@ -76,6 +85,10 @@ pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Erro
         only_closes: batch::flag(content, "closeOnly")?,
         withdrawn_passwords: WithdrawnPasswords::of(content)?,
         closures: Closures::default(),
+        entries: content
+            .get(imported::MEMBER)
+            .map_or(Ok(BTreeMap::new()), BTreeMap::deserialize)
+            .map_err(|_| Error::invalid_value(imported::MEMBER))?,
     };
 
     login_rules::record(call, content).await?;
@@ -165,6 +178,10 @@ impl Request<'_> {
             return Err(Error::new(409, "A user with this name has another subject: rename or delete one of the two"));
         }
 
+        if self.entries.get(item.name()).is_some_and(|entry| entry.contradicts(&stored.body)) {
+            return Err(Error::new(409, OTHER_ENTRY));
+        }
+
         // Without a subject, only the name at the first import says who an item is.
         if SUBJECT.get(&stored.body).is_none() && user_id(original_name(&stored.key.id)) != user_id(item.name()) {
             return Err(Error::new(409, "Another user was renamed to this name: rename or delete one of the two"));
@@ -172,6 +189,20 @@ impl Request<'_> {
 
         outranked(self.call, &stored.key)?;
         Ok(known)
+    }
+
+    /// Stores the manager and the directory entry of a user whose manager is not stored yet. Returns a message if that is
+    /// not possible.
+    fn tie(&self, item: &Item, user: &mut Object) -> Option<&'static str> {
+        let entry = self.entries.get(item.name()).filter(|_| !Manager::is_stored_in(&*user))?;
+        if self.call.app.format_level() < FormatLevel::L7 {
+            return entry.is_federated.then_some(NOT_TIED);
+        }
+
+        if Manager::of(&*user) == Manager::Administrator {
+            entry.store_in(user);
+        }
+        None
     }
 
     async fn create(&self, mut item: Item, options: Options) -> Result<Planned, Error> {
@@ -202,13 +233,14 @@ impl Request<'_> {
         passwords::remember(&item.attributes, &mut user.body);
         Fingerprints::of(&item.attributes, &item.reasons).store_in(&mut user.body);
         item.factors.apply(call, &user.key, &mut user.body)?;
+        let untied = self.tie(&item, &mut user.body);
         if !options.dry_run {
             self.closures.note(&mut user.body);
         }
 
         let mut writes = user.writes();
         writes.extend((!options.restore_deleted).then(|| names::absent(&tombstone)));
-        Ok(Planned::create(writes).with_message(needs_rules.then(|| NEEDS_RULES.to_owned())))
+        Ok(Planned::create(writes).with_message(needs_rules.then_some(NEEDS_RULES).or(untied).map(str::to_owned)))
     }
 
     async fn update(&self, stored: Stored, mut item: Item, options: Options) -> Result<Planned, Error> {
@@ -238,6 +270,7 @@ impl Request<'_> {
         item.attributes.remove(PASSWORD);
 
         self.update_attributes(&item, &known, former, &mut body)?;
+        messages.extend(self.tie(&item, &mut body));
         messages.extend(self.verify_withheld(&stored.key, &item, &mut body).await);
         if is_deactivated_here && STATUS.get(&body) == Status::Active {
             blocks::add(&mut body, &Source::Unknown);
@@ -277,6 +310,12 @@ impl Request<'_> {
         if self.is_complete {
             changed.extend(known.removed_in(&item.attributes, former));
         }
+
+        let managed = managers::managed_attributes(former);
+        let is_managed =
+            |name: &str| managed.iter().flat_map(|(_, names)| names).any(|it| it.eq_ignore_ascii_case(name));
+        changed.retain(|name, _| !is_managed(if name == UNVERIFIED_MAIL.name { MAIL.name } else { name }));
+
         // The administrator who activated the user here did not know of a reason that is new.
         if known.lacks_any(&item.reasons) {
             changed.extend(item.status());

@@ -6,6 +6,8 @@ use quorate_app::{
     identity::sessions,
     state::{
         credentials::{self, WRONG_CODES},
+        managers::logins,
+        privileges::{Endpoint, Right},
         provisioned,
     },
 };
@@ -44,11 +46,25 @@ pub(super) async fn read(call: &Call<'_>, id: &str, content: &Object) -> Result<
     }
     if outranked(call, &key).is_err() || is_own_without_privilege(call, &key)? {
         state["isProtected"] = true.into();
+        if may_lock(call, &key) {
+            state["canLock"] = true.into();
+        }
     }
-    if let Some(client) = body.get(provisioned::CLIENT) {
-        state["scimClient"] = client.clone();
+    if logins::signs_in_upstream(call.app.views(), call.realm, &body) {
+        state["signsInUpstream"] = true.into();
+    }
+    if let Some(client) = provisioned::client_of(&body.into()) {
+        state["scimClient"] = json!(client);
     }
     Ok(state)
+}
+
+/// Whether the caller may lock another user, as an administrator or as the help desk.
+pub(super) fn may_lock(call: &Call<'_>, user: &DocumentKey) -> bool {
+    call.may(Endpoint::Users, Right::Support)
+        && call
+            .caller
+            .is_some_and(|caller| *user != caller.session.data.subject && caller.may_lock(call.app.views(), user))
 }
 
 /// Whether a user is the caller, and does not administer the realm.

@@ -1,8 +1,11 @@
-//! The action `tryMapping`: a user's values at a provider or in a directory, and the groups that they give.
+//! The actions `tryMapping` and `bindMapping`, for the `groupMappings` of providers and directories.
 
 use quorate_app::state::sources::Source;
 use quorate_authn::{
-    directory,
+    directory::{
+        self,
+        groups::bindings::{self, NotBound},
+    },
     upstream_groups::report::{self, ProviderInput, ReportError},
 };
 use quorate_crest::{Call, Error, Object};
@@ -13,6 +16,7 @@ const MAX_CLAIMS_BYTES: usize = 64 << 10;
 
 const USAGE: &str = "Send source as provider:NAME with either user or claims, or as directory:TYPE/ID with user.";
 
+/// Returns a user's values at a provider or in a directory, and the groups that they give.
 pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
     // The result reveals settings, and entries of a directory.
     if !call.signed_in()?.administers(call.realm) {
@@ -41,5 +45,25 @@ pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Erro
         Ok(report) => Ok(json!(report)),
         Err(error @ (ReportError::NoSource | ReportError::NoUser)) => Err(Error::new(404, error.to_string())),
         Err(ReportError::Failed(cause)) => Err(Error::new(502, cause)),
+    }
+}
+
+/// Ties a mapping to the group that has its DN now.
+pub(super) async fn bind(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
+    if !call.signed_in()?.administers(call.realm) {
+        return Err(Error::insufficient_privileges());
+    }
+    super::manager::check_level(call)?;
+
+    let source = content.get("source").and_then(Value::as_str).and_then(Source::parse);
+    let (Some(Source::Directory(id)), Some(dn)) = (source, content.get("dn").and_then(Value::as_str)) else {
+        return Err(Error::bad_request("Send source as directory:TYPE/ID, and the dn of a mapping."));
+    };
+
+    match bindings::bind(call.app, call.realm, &id, dn).await {
+        Ok(identifier) => Ok(json!({"dn": dn, "identifier": identifier})),
+        Err(error @ (NotBound::NoMapping | NotBound::NoGroup)) => Err(Error::new(404, error.to_string())),
+        Err(error @ NotBound::Directory(_)) => Err(Error::new(502, error.to_string())),
+        Err(NotBound::Write(error)) => Err(error.into()),
     }
 }

@@ -8,7 +8,6 @@ use quorate_app::state::{
         unknown::UnknownGroups,
     },
     privileges::{Endpoint, Right},
-    sources::Source,
     views::offload_administrative,
 };
 use quorate_crest::{
@@ -48,14 +47,14 @@ pub fn source_names(given_by: MemberSources, upstream: Vec<&str>) -> Vec<&str> {
     names
 }
 
-/// Returns the groups that a user may be in, each with the providers that have to confirm it.
+/// Returns the groups that a user may be in, each with the providers and directories that have to confirm it.
 fn unknown_memberships(call: &Call<'_>, user: &Object) -> Vec<Item> {
     let unknown = UnknownGroups::of(user);
 
     let item = |id: &str| {
         let group = call.app.views().group(call.realm, id)?;
         let providers = unknown.0.iter().filter(|(_, record)| record.groups.contains(id));
-        let sources = Vec::from_iter(providers.map(|(name, _)| Source::Provider(name.as_str().into())));
+        let sources = Vec::from_iter(providers.map(|(source, _)| source));
 
         let content = [("groupname".to_owned(), json!(group.name)), ("sources".to_owned(), json!(sources))];
         Some(Item::new(&*group.name, Some(group.revision), Object::from_iter(content)))

@@ -9,7 +9,10 @@
 //! | `roles` only in one's own profile         | [`roles`]                 |
 //! | `dn`, `objectClass`, `universalid`, dates | `computed`                |
 
-use super::blocks::{self, BLOCKED_BY};
+use super::{
+    as_export,
+    blocks::{self, BLOCKED_BY},
+};
 use quorate_app::{
     identity::caller::{Caller, Role},
     state::{
@@ -18,8 +21,10 @@ use quorate_app::{
             unverified::{self, UNVERIFIED_ATTRIBUTES},
         },
         email::Writer,
+        managers::{MANAGED_BY, Manager, exported::SOURCES},
         principal::{NAME_INITIAL, PRESENT_NAME, initial, universal_id, user_dn, user_id, user_name},
         privileges::Privilege,
+        settings::levels,
         user_profile::{self, WrittenBy},
         views::{Row, Scalar, StoredRows},
     },
@@ -29,7 +34,7 @@ use quorate_crest::{
     scan::{FieldLocation, Rows},
 };
 use quorate_crypto::passwords::is_secret;
-use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, RealmPath};
 use serde_json::{Value, json};
 use std::{borrow::Cow, sync::Arc};
 
@@ -93,7 +98,7 @@ impl<'c> Changes<'c> {
     pub fn of(content: &'c Object, current: &Object) -> Result<Self, Error> {
         let mut changes = Self { username: None, password: None, attributes: Vec::new() };
         for (name, value) in content {
-            if name == "_id" || name == "_rev" || name == BLOCKED_BY {
+            if ["_id", "_rev", BLOCKED_BY, MANAGED_BY, SOURCES].contains(&name.as_str()) {
                 continue;
             }
             if name.eq_ignore_ascii_case(user_profile::USERNAME.name) {
@@ -203,6 +208,7 @@ fn computed(realm: &RealmPath, id: &str, body: &Object, member: &str) -> Option<
             user_profile::SUBJECT.stored(body).or(spelled_id)?.clone()
         }
         BLOCKED_BY => blocks::shown(body)?,
+        MANAGED_BY => Manager::of(body).to_string().into(),
         UNVERIFIED_ATTRIBUTES => body.get(unverified::STORED)?.clone(),
         "objectClass" => json!(["top", "person", "inetorgperson"]),
         _ => return None,
@@ -210,7 +216,8 @@ fn computed(realm: &RealmPath, id: &str, body: &Object, member: &str) -> Option<
 }
 
 /// Members that [`computed`] returns.
-const COMPUTED: [&str; 7] = ["realm", "universalid", "dn", "objectClass", "subject", BLOCKED_BY, UNVERIFIED_ATTRIBUTES];
+const COMPUTED: [&str; 8] =
+    ["realm", "universalid", "dn", "objectClass", "subject", BLOCKED_BY, MANAGED_BY, UNVERIFIED_ATTRIBUTES];
 
 /// Stored members that are never shown, or only in one's own profile.
 const HIDDEN: [&str; 3] = [PASSWORD, "roles", KBA];
@@ -227,6 +234,11 @@ pub fn shown(key: &DocumentKey, revision: LogPosition, body: &Object) -> Item {
         body.iter().filter(|(name, _)| !is_hidden(name)).map(|(name, value)| (name.clone(), value.clone())).collect();
     for member in COMPUTED {
         content.extend(computed(&key.realm, &key.id, body, member).map(|value| (member.to_owned(), value)));
+    }
+
+    // A copy that is written back later must not take the account from a system that has adopted it since.
+    if Manager::of(body) == Manager::Administrator || levels::is_too_new(MANAGED_BY) {
+        content.remove(MANAGED_BY);
     }
 
     let name = user_name(body);
@@ -275,7 +287,14 @@ const MAX_RENAMED: usize = 20_000;
 
 /// Searchable view of the users of a realm.
 #[derive(Clone)]
-pub struct Profiles(pub RealmPath);
+pub struct Profiles {
+    /// The realm.
+    pub realm: RealmPath,
+    /// Format level of the cluster.
+    pub level: FormatLevel,
+    /// Whether the results are in the form of an export.
+    pub is_export: bool,
+}
 
 impl Rows for Profiles {
     fn is_id(&self, member: &str) -> bool {
@@ -332,7 +351,7 @@ impl Rows for Profiles {
         }
         let body = body.as_object()?;
         if let Some(computed) = COMPUTED.into_iter().find(|name| name.eq_ignore_ascii_case(member)) {
-            return self::computed(&self.0, &row.id, body, computed).map(Cow::Owned);
+            return self::computed(&self.realm, &row.id, body, computed).map(Cow::Owned);
         }
         let found = body.get_key_value(member);
         let (name, value) = found.or_else(|| body.iter().find(|(name, _)| name.eq_ignore_ascii_case(member)))?;
@@ -340,9 +359,15 @@ impl Rows for Profiles {
     }
 
     fn item(&self, row: &Row) -> Item {
-        let key = DocumentKey { realm: self.0.clone(), kind: Kind::User, id: row.id.clone() };
+        let key = DocumentKey { realm: self.realm.clone(), kind: Kind::User, id: row.id.clone() };
         let empty = Object::new();
-        shown(&key, row.entry.document.revision, row.entry.json().as_object().unwrap_or(&empty))
+        let body = row.entry.json().as_object().unwrap_or(&empty);
+
+        let mut item = levels::sync_scope(self.level, || shown(&key, row.entry.document.revision, body));
+        if self.is_export {
+            as_export::add_sources(&mut item, body);
+        }
+        item
     }
 }
 
@@ -367,7 +392,7 @@ mod tests {
         let mut rows = Ordered::default();
         rows.set(&"al".into(), Some(Arc::new(Entry::new(Arc::new(document)))));
         let (realm, row) = (RealmPath::root(), rows.iter().next().expect("one row"));
-        let profiles = Profiles(realm.clone());
+        let profiles = Profiles { realm, level: FormatLevel::LATEST, is_export: false };
         let names = ["_id", "_rev", "name", "createTimestamp", "sn", "_lockout", "_", "realm", "dn", "objectClass"];
         for name in names.into_iter().chain(body.as_object().expect("an object").keys().map(String::as_str)) {
             for name in [name.to_owned(), name.to_uppercase()] {

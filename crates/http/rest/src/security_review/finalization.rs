@@ -3,7 +3,7 @@
 //! Nodes do not finalize an upgrade by themselves while this list has entries. If a new level changes the meaning of stored
 //! data, add its findings to [`changes`].
 
-use super::{MAX_NAMES, naming, teams};
+use super::{MAX_NAMES, managers, naming, teams};
 use quorate_app::{
     app::{AppState, site::Finding},
     maintenance::renamed_users,
@@ -30,12 +30,13 @@ pub async fn changes(app: &AppState) -> Vec<Finding> {
         for realm in app.views().realms() {
             findings.extend(of_apis(app, &realm));
             findings.extend(of_unknown_memberships(app, &realm).await);
+            findings.extend(managers::changes(app, &realm).await);
         }
     }
     findings
 }
 
-fn finding(realm: &RealmPath, change: &str, names: &[String], fix: &'static str) -> Option<Finding> {
+pub(super) fn finding(realm: &RealmPath, change: &str, names: &[String], fix: &'static str) -> Option<Finding> {
     let risk = naming(&format!("Finalizing the upgrade {change}"), names.iter())?;
 
     Some(Finding { setting: "finalization", realm: Some(realm.to_string()), risk, fix })

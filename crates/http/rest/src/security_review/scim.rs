@@ -7,6 +7,7 @@ use quorate_app::{
     state::{
         groups::SCIM,
         links,
+        managers::Manager,
         principal::user_name,
         providers::StoredProvider,
         provisioned::{self, Lookup},
@@ -43,7 +44,7 @@ impl Strays {
             for (_, document) in users {
                 let user: Value = serde_json::from_slice(&document.body).unwrap_or_default();
                 let is_unmanaged = |pair: &Pair| {
-                    provisioned::client_of(&user) != Some(pair.client.as_str())
+                    provisioned::client_of(&user).as_deref() != Some(pair.client.as_str())
                         && !links::accounts_at(app.views(), realm, &user, &pair.provider).is_empty()
                 };
 
@@ -63,7 +64,7 @@ impl Strays {
 
 fn may_be_stray(user: &Document) -> bool {
     let body = str::from_utf8(&user.body).unwrap_or_default();
-    body.contains(ALIASES.name) || (body.contains(SCIM) && !body.contains(provisioned::CLIENT))
+    body.contains(ALIASES.name) || (body.contains(SCIM) && !Manager::is_mentioned_in(body))
 }
 
 /// Returns the findings about providers with a `scimClient`. If the realm has one, this reads all users.

@@ -272,7 +272,7 @@ pub const EFFECTS: &[Row] = &[
     row(
         "SocialIdentityProviders/oidcConfig",
         "",
-        &["trustedMfaAmrValues", "trustedMfaAcrValues"],
+        &["trustedMfaAmrValues", "trustedMfaAcrValues", "managesUsers", "loginJourney"],
         Honoured("crates/core/state/src/providers.rs"),
     ),
     row(

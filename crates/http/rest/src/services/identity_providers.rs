@@ -3,10 +3,13 @@
 
 use super::instances::{InstanceType, anything};
 use crate::routes::Scope;
+use quorate_app::state::providers::MANAGES_USERS;
 use quorate_authn::providers::settings::{SERVICE, is_mfa_parameter};
-use quorate_authn::upstream_groups;
+use quorate_authn::{settings::AuthenticationSettings, upstream_groups};
 use quorate_base::text::uri::web_url;
 use quorate_crest::schema::{Attribute as A, Default, Form, Schema, Section};
+use quorate_crest::{Call, Object};
+use quorate_raft::FormatLevel;
 
 /// Ways in which this server authenticates at a provider.
 const METHODS: &[&str] = &["CLIENT_SECRET_POST", "CLIENT_SECRET_BASIC", "PRIVATE_KEY_JWT", "NONE"];
@@ -71,6 +74,11 @@ macro_rules! provider {
                         A::flag("assumeFreshLogin", "Count Logins Without auth_time as New", false).help(
                             "A login without auth_time then meets max_age, although the provider may not have verified the user again.",
                         ),
+                        A::flag("managesUsers", "Manages Its Users", false).help(
+                            "Each login updates the user's attributes, and a user without a password signs in only here.",
+                        ),
+                        A::text("loginJourney", "Journey of Its Button")
+                            .help("If it is set, the login page has a button for this provider, which starts that journey."),
                         A::text("scimClient", "SCIM Client").help(
                             "The client that provisions this provider's users. Only they sign in, and no login creates a user.",
                         ),
@@ -90,6 +98,19 @@ macro_rules! provider {
             check: anything,
         }
     };
+}
+
+/// Returns the content of a new instance, with `managesUsers` if that is the realm's default for its type.
+pub(super) fn with_defaults(call: &Call<'_>, of_type: &InstanceType, content: &Object) -> Object {
+    let is_default = of_type.id == "oidcConfig"
+        && call.app.format_level() >= FormatLevel::L7
+        && AuthenticationSettings::of(call.app, call.realm).security.providers_manage_users;
+
+    let mut content = content.clone();
+    if is_default {
+        content.entry(MANAGES_USERS).or_insert(true.into());
+    }
+    content
 }
 
 /// All types.

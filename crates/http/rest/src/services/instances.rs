@@ -29,6 +29,7 @@ use quorate_crest::{
     Action, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
     action,
     describe::Ids,
+    reused_names,
     schema::{Attribute as A, LeftOut, Schema, Section},
     unchanged,
 };
@@ -226,6 +227,7 @@ impl Instances {
         let former = if let LeftOut::Keep(former) = left_out { Some(former) } else { None };
         let mut stored = with_secret(call.app, &self.0.key(call.realm, id), &self.0.schema, read, former)?;
         if content.contains_key(upstream_groups::SETTING) {
+            reused_names::check_if_file(call, || names::reused(call.app.views(), call.realm, content, former))?;
             names::to_stored(call.app.views(), call.realm, &mut stored)
                 .map_err(|error| Error::bad_request(error.to_string()))?;
         }
@@ -274,7 +276,8 @@ impl Resource for Instances {
         if self.items(call).len() >= MAX_INSTANCES {
             return Err(Error::bad_request(format!("There cannot be more than {MAX_INSTANCES} of {}", self.0.name)));
         }
-        let stored = self.read_content(call, id, create.content, LeftOut::Default)?;
+        let content = identity_providers::with_defaults(call, self.0, create.content);
+        let stored = self.read_content(call, id, &content, LeftOut::Default)?;
         let write =
             put(self.0.key(call.realm, id), Precondition::Absent, &Value::Object(stored.clone()), Vec::new(), false);
         let written = call.write(write).await;
@@ -307,7 +310,10 @@ impl Resource for Instances {
 
     async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
         match (id, name) {
-            (None, "template") => Ok(Value::Object(self.0.schema.service(&Object::new())).into()),
+            (None, "template") => {
+                let defaults = identity_providers::with_defaults(call, self.0, &Object::new());
+                Ok(Value::Object(self.0.schema.service(&defaults)).into())
+            }
             (None, "schema") => Ok(self.0.schema.json_schema().into()),
             (None, "getType") => Ok(self.0.marker().into()),
             (None, "nextdescendents") => {

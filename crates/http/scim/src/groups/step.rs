@@ -75,7 +75,7 @@ fn can_join(directory: &Directory, member: &DocumentKey) -> bool {
     }
 
     let user = views.stored_rows(&member.realm, Kind::User).get(&member.id);
-    user.is_some_and(|user| !adoption::is_prepared(views, member, user.entry.json()))
+    user.is_some_and(|user| !adoption::has_chosen_name(views, member, user.entry.json()))
 }
 
 impl Step {

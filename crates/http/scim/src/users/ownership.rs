@@ -11,7 +11,7 @@ use quorate_app::{
     state::{
         principal::name_of,
         providers::StoredProvider,
-        provisioned::{self, Identifier, Lookup, Provisioned},
+        provisioned::{self, FIXED_EXTERNAL_ID, Identifier, Lookup, Provisioned},
         scim_problems::Problem,
         sources::{Source, blocks},
         views::Entry,
@@ -21,9 +21,6 @@ use quorate_crest::Object;
 use quorate_raft::DocumentKey;
 use serde_json::Value;
 use std::sync::Arc;
-
-/// Member of a user with its [`FixedId`].
-const FIXED_EXTERNAL_ID: &str = "_scimFixedExternalId";
 
 /// The `externalId` that a user can get. Okta deletes no users: it finds a leaver's account by the name, and activates it
 /// for the next person. So the value is fixed once the user has been blocked.
@@ -100,14 +97,14 @@ pub fn is_same_person(context: &Context<'_>, user: &Value, attributes: &Object) 
 }
 
 /// Whether a user has created the account, so that its name does not show whose it is.
-pub async fn is_prepared(context: &Context<'_>, key: &DocumentKey, entry: &Arc<Entry>) -> bool {
+pub async fn has_chosen_name(context: &Context<'_>, key: &DocumentKey, entry: &Arc<Entry>) -> bool {
     if provisioned::is_provisioned(entry.json()) {
         return false;
     }
 
     let key = key.clone();
     let entry = entry.clone();
-    context.read(move |directory| adoption::is_prepared(&directory.views, &key, entry.json())).await
+    context.read(move |directory| adoption::has_chosen_name(&directory.views, &key, entry.json())).await
 }
 
 pub fn not_adopted() -> Error {
@@ -119,16 +116,16 @@ pub fn not_adopted() -> Error {
 }
 
 /// Returns the other client that manages a user, if the realm still has it.
-fn other_client<'u>(context: &Context<'_>, user: &'u Value) -> Option<&'u str> {
+fn other_client(context: &Context<'_>, user: &Value) -> Option<Arc<str>> {
     let directory = &context.directory;
-    let exists = |id: &&str| provisioned::clients(&directory.views, &directory.realm).iter().any(|it| &**it == *id);
+    let exists = |id: &Arc<str>| provisioned::clients(&directory.views, &directory.realm).contains(id);
 
-    provisioned::client_of(user).filter(|id| *id != &*directory.client).filter(exists)
+    provisioned::client_of(user).filter(|id| *id != directory.client).filter(exists)
 }
 
 /// Returns the members of the document that record the tie. `user` is `null` for a new user. If the user belongs to
-/// another client, `next` gets the stored `externalId`.
-pub fn members(context: &Context<'_>, user: &Value, next: &mut Object) -> Result<Object> {
+/// another client, there are none, and `next` gets the stored `externalId`.
+pub fn members(context: &Context<'_>, user: &Value, next: &mut Object) -> Result<Option<Object>> {
     let is_released = adoption::is_allowed(user);
     let stored = &user[provisioned::EXTERNAL_ID];
 
@@ -137,19 +134,18 @@ pub fn members(context: &Context<'_>, user: &Value, next: &mut Object) -> Result
             context.report(Problem::Partial(&format!("externalId was kept, because the client {other} manages it.")));
         }
         next.extend((!stored.is_null()).then(|| (EXTERNAL_ID.to_owned(), stored.clone())));
-        return Ok(Object::new());
+        return Ok(None);
     }
 
     let sent = next.get(EXTERNAL_ID).and_then(Value::as_str);
     let fixed = if is_released { FixedId::Open } else { FixedId::after(context, user, sent)? };
 
     let mut members = Object::new();
-    members.insert(provisioned::CLIENT.to_owned(), Value::from(&*context.directory.client));
     members.insert(provisioned::EXTERNAL_ID.to_owned(), sent.map_or(Value::Null, Value::from));
     if fixed != FixedId::Open || user.get(FIXED_EXTERNAL_ID).is_some() {
         members.insert(FIXED_EXTERNAL_ID.to_owned(), fixed.to_json());
     }
-    Ok(members)
+    Ok(Some(members))
 }
 
 /// Returns the client's users with this `externalId`. There are none unless a provider signs users in by it: otherwise
@@ -173,6 +169,13 @@ pub async fn returning_user(context: &Context<'_>, attributes: &Object) -> Optio
 
     let user = context.directory.views.entry(&key)?;
     adoption::is_allowed(user.json()).then_some(key)
+}
+
+/// Returns the user whom the client's provider manages, and who signs in there by the `externalId` in `attributes`.
+pub async fn user_of_provider(context: &Context<'_>, attributes: &Object) -> Option<DocumentKey> {
+    let id = attributes.get(EXTERNAL_ID)?.as_str()?.to_owned();
+
+    context.read(move |it| adoption::user_of_provider(&it.views, &it.realm, &it.client, &id)).await
 }
 
 /// Checks that no other user signs in by the new `externalId` in `members`. A user keeps a value that it has, even if it

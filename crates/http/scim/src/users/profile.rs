@@ -1,87 +1,81 @@
-//! Which attributes of SCIM are which attributes of a user's profile.
+//! What a request says about the attributes of a user's profile.
 
 use crate::{
-    filter::values_at,
+    filter::Path,
     patch::{Operation, Verb},
     schema::USER,
     values::elements,
 };
-use quorate_app::state::{email, user_profile as own};
+use quorate_app::{
+    identity::managed_attributes::Statement,
+    state::{
+        email, managers,
+        provisioned::{
+            self,
+            profile::{MAPPED, values},
+        },
+        sources::Source,
+        user_profile::MAIL,
+    },
+};
 use quorate_crest::Object;
+use quorate_raft::FormatLevel;
 use serde_json::{Value, json};
 
 /// Attribute with the email addresses.
-pub const EMAILS: &str = "emails";
+const EMAILS: &str = "emails";
 
-/// Paths of SCIM, each with its attribute in the profile.
-const MAPPED: [(&str, &str); 21] = [
-    ("userName", own::UID.name),
-    ("name.givenName", own::GIVEN_NAME.name),
-    ("name.familyName", own::SURNAME.name),
-    ("name.formatted", own::COMMON_NAME.name),
-    ("displayName", own::DISPLAY_NAME.name),
-    ("title", own::TITLE.name),
-    ("userType", own::EMPLOYEE_TYPE.name),
-    ("preferredLanguage", own::PREFERRED_LANGUAGE.name),
-    ("locale", own::PREFERRED_LOCALE.name),
-    ("timezone", own::PREFERRED_TIME_ZONE.name),
-    ("emails.value", own::MAIL.name),
-    ("phoneNumbers.value", own::TELEPHONE_NUMBER.name),
-    ("addresses.formatted", own::POSTAL_ADDRESS.name),
-    ("addresses.streetAddress", own::STREET.name),
-    ("addresses.locality", own::LOCALITY.name),
-    ("addresses.region", own::STATE.name),
-    ("addresses.postalCode", own::POSTAL_CODE.name),
-    ("addresses.country", own::COUNTRY_CODE.name),
-    ("employeeNumber", own::EMPLOYEE_NUMBER.name),
-    ("organization", own::ORGANIZATION.name),
-    ("department", own::DEPARTMENT_NUMBER.name),
-];
+/// The attributes of a user before and after a request.
+pub struct Transition<'t> {
+    pub former: &'t Object,
+    pub next: &'t Object,
+    /// The paths of a PATCH; `None` for a request with the whole user.
+    pub paths: Option<Vec<&'t Path>>,
+}
 
-/// Returns the values of the profile's attributes. Those of primary elements come first.
-fn mapped(attributes: &Object) -> Vec<Vec<Value>> {
-    let mut sorted = attributes.clone();
-    sorted
-        .values_mut()
-        .filter_map(Value::as_array_mut)
-        .for_each(|list| list.sort_by_key(|element| element["primary"] != true));
-    // The claim `name` needs a value, and many clients send only the parts.
-    let parts = ["givenName", "familyName"].map(|part| attributes.get("name").and_then(|name| name[part].as_str()));
-    let full_name = Some(parts.into_iter().flatten().collect::<Vec<_>>().join(" ")).filter(|name| !name.is_empty());
-    let values = |(path, attribute): (&str, &str)| {
-        let mut values: Vec<Value> = Vec::new();
-        for value in values_at(&sorted, &USER.resolve(path).unwrap_or_default()) {
-            values.extend((!values.contains(value)).then(|| value.clone()));
+impl Transition<'_> {
+    /// Whether the request has a value for one of the mapped paths, changed or not, or removes it.
+    fn sends(&self, mapped: &str) -> bool {
+        let has_value = !values(self.next, mapped).is_empty();
+        let Some(paths) = &self.paths else { return has_value };
+
+        let mapped = USER.resolve(mapped).unwrap_or_default();
+        let is_within = |path: &Path| path.iter().zip(&mapped).all(|(sent, own)| sent.name == own.name);
+        paths.iter().any(|path| is_within(path) && (has_value || path.len() == mapped.len()))
+    }
+
+    /// Returns what the client says about the profile of `user`. Below format level 7, that is only what it has changed.
+    pub fn statement(&self, source: Source, user: &Value, level: FormatLevel) -> Statement {
+        let record = managers::managed_attributes(user);
+        let is_unrecorded = record.iter().next().is_none() && provisioned::is_provisioned(user);
+        let has_withheld_address = MAIL.all(user).any(|address| email::is_withheld(user, address));
+        let mut statement = Statement::new(source.clone());
+
+        for (path, name) in MAPPED {
+            let next = values(self.next, path);
+            let is_changed = next != values(self.former, path);
+            let overwrites = level >= FormatLevel::L7 || (name == MAIL.name && has_withheld_address);
+            let was_sent = record.of(&source).any(|own| own == name) || (is_unrecorded && !next.is_empty());
+
+            if is_changed || (overwrites && self.sends(path)) {
+                statement.set(name, &next.into());
+            } else if was_sent && name == MAIL.name {
+                // Addresses have their own sources, and only a request that has them states them.
+                statement.skip(name);
+            } else if was_sent && level >= FormatLevel::L7 {
+                statement.repeat(name, &next.into());
+            }
         }
-        values.extend(
-            full_name.as_deref().filter(|_| values.is_empty() && attribute == own::COMMON_NAME.name).map(Value::from),
-        );
-        values
-    };
-    MAPPED.map(values).into()
-}
+        statement
+    }
 
-/// Returns the attributes of the profile that change from `former` to `next`. So what was edited here stays until the
-/// client changes the same attribute.
-pub fn changes(former: Option<&Object>, next: &Object) -> Object {
-    let all = MAPPED.iter().zip(mapped(former.unwrap_or(&Object::new()))).zip(mapped(next));
-    all.filter(|((_, former), next)| former != next)
-        .map(|(((_, name), _), next)| ((*name).to_owned(), next.into()))
-        .collect()
-}
+    /// Whether the client vouches for an address of `user`. It may have read an unverified one from this server.
+    pub fn vouches_for(&self, user: &Value, address: &str) -> bool {
+        let former = self.former.get(EMAILS).map(elements).unwrap_or_default();
+        let is_new = !former.iter().filter_map(|email| email["value"].as_str()).any(|it| email::is_same(it, address));
 
-fn has_address(attributes: &Object, address: &str) -> bool {
-    let emails = attributes.get(EMAILS).map(elements).unwrap_or_default();
-    emails.iter().filter_map(|element| element["value"].as_str()).any(|own| email::is_same(own, address))
-}
-
-/// Returns the new `unverifiedMail` of `user`, if a client that writes `emails` changes `former` to `next`. The client
-/// vouches for addresses that it adds, and for withheld ones. It may have read any other from this server.
-pub fn unverified_addresses<'u>(user: &'u Value, former: &Object, next: &Object) -> Vec<&'u str> {
-    let is_vouched_for = |address: &str| {
-        has_address(next, address) && (!has_address(former, address) || email::is_withheld(user, address))
-    };
-    own::UNVERIFIED_MAIL.all(user).filter(|address| !is_vouched_for(address)).collect()
+        is_new || !email::is_unverified(user, address) || email::is_withheld(user, address)
+    }
 }
 
 /// Removes the addresses that identify no user from its attributes.

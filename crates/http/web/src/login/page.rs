@@ -10,8 +10,9 @@ use actix_web::{
     },
 };
 use askama::Template;
+use quorate_app::state::providers;
 use quorate_authn::journey::prompt::Prompt;
-use quorate_pages::{Cache, Frame, i18n::Text, link::Href};
+use quorate_pages::{Cache, Frame, i18n::Text, link::Href, theme::ProviderButton};
 
 /// A step to show.
 pub struct Step<'s> {
@@ -59,6 +60,8 @@ struct Page<'p> {
     cancel: Option<(Href, String)>,
     /// Links to the journeys that the realm offers beside a login.
     offers: Vec<(Href, String)>,
+    /// Links that start a login at an identity provider.
+    providers: Vec<(Href, String)>,
     /// Address of the script that asks for a passkey.
     passkey_script: Option<String>,
     /// Field that gets the focus.
@@ -101,6 +104,29 @@ impl<'s> Step<'s> {
             (Href::new(&format!("{path}?{query}")), frame.say(*text))
         };
         frame.look.journeys.iter().map(link).collect()
+    }
+
+    /// Returns the buttons of identity providers, for the first step of a login that names no journey. A step with buttons
+    /// of its own offers them already.
+    fn providers(&self, frame: &Frame, controls: &[Control]) -> Vec<(Href, String)> {
+        let (path, query) = self.action.split_once('?').unwrap_or((self.action, ""));
+        let names_journey = form_urlencoded::parse(query.as_bytes())
+            .any(|(name, _)| ["service", "authIndexValue", "module"].contains(&&*name));
+        let has_own =
+            controls.iter().any(|control| matches!(control, Control::Buttons { .. } | Control::Onward { .. }));
+        if names_journey || has_own || !self.fields.contains(&("first", "true")) {
+            return Vec::new();
+        }
+
+        let link = |button: &ProviderButton| {
+            let query = form_urlencoded::Serializer::new(String::new())
+                .extend_pairs(form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name != providers::PARAMETER))
+                .append_pair("service", &button.journey)
+                .append_pair(providers::PARAMETER, &button.provider)
+                .finish();
+            (Href::new(&format!("{path}?{query}")), button.text.clone())
+        };
+        frame.look.providers.iter().map(link).collect()
     }
 
     /// Returns the page.
@@ -155,6 +181,7 @@ impl<'s> Step<'s> {
             lead,
             wait: wait.unwrap_or_default(),
             focus: controls.iter().find_map(empty).unwrap_or_default(),
+            providers: self.providers(frame, &controls),
             controls,
             has_beside,
             has_button,

@@ -26,7 +26,7 @@ async fn scim_adopts_a_self_registered_account_only_if_an_administrator_allows_i
         realm.confirm(realm.start_registration("treasurer", "thief@example.com").await.expect("a mail")).await;
         if is_of_earlier_release {
             let mut user = stored(&realm);
-            user.as_object_mut().expect("an object").remove("_selfRegistered").expect("the marker");
+            user.as_object_mut().expect("an object").remove("_managedBy").expect("the manager");
             realm.write("/alpha", quorate_raft::Kind::User, "treasurer", user).await;
         }
 

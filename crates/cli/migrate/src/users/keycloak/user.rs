@@ -9,6 +9,8 @@ use crate::users::{
     fields::Fields,
     json::{is_blank, list, text},
 };
+use quorate_app::state::links::ANY_IDENTIFIER;
+use quorate_authn::directory::imported::ImportedEntry;
 use quorate_crypto::passwords::why_unusable;
 use serde_json::Value;
 
@@ -45,11 +47,18 @@ pub(super) fn convert(number: u64, user: Value, problem: Option<String>) -> Opti
             }
             // These depend on the realm; see `login_rules`.
             "requiredActions" => {}
-            "totp" | "notBefore" | "realmRoles" | "clientRoles" | "disableableCredentialTypes" | "access" => {}
+            "federationLink"
+            | "totp"
+            | "notBefore"
+            | "realmRoles"
+            | "clientRoles"
+            | "disableableCredentialTypes"
+            | "access" => {}
             _ => fields.push_json(name, value),
         }
     }
 
+    fields.entry = directory_entry(&user);
     fields.factors.is_complete = user["credentials"].is_array();
 
     // An export from Keycloak's console has this flag, but no credentials.
@@ -58,6 +67,18 @@ pub(super) fn convert(number: u64, user: Value, problem: Option<String>) -> Opti
     }
     fields.keycloak_record = Some(user);
     Some(Record::User(fields))
+}
+
+/// Returns the entry of a user from a directory. Other users may have written the same attributes themselves.
+fn directory_entry(user: &Value) -> Option<ImportedEntry> {
+    let attribute = |name: &str| user["attributes"][name][0].as_str().map(str::to_owned);
+    let id = attribute(ANY_IDENTIFIER).map(|id| (ANY_IDENTIFIER.to_owned(), id));
+
+    (!is_blank(&user["federationLink"])).then(|| ImportedEntry {
+        id,
+        dn: attribute("LDAP_ENTRY_DN"),
+        is_federated: true,
+    })
 }
 
 /// Adds a membership. Values lose their outer spaces, which would make it that of another group.

@@ -119,6 +119,11 @@ impl SessionLife {
         Self { created, expires, subject: all_of(subject) }
     }
 
+    /// Returns the facts about the longest possible session of `subject` that starts at `created`.
+    pub fn longest(subject: &DocumentKey, created: Timestamp) -> Self {
+        Self::new(subject, created, created + MAX_LIFE)
+    }
+
     /// Returns the time until which an early end of the session must be remembered.
     pub fn remembered_until(self) -> Timestamp {
         self.expires + PURGE_DELAY

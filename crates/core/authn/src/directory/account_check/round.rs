@@ -1,17 +1,17 @@
 //! One round of the check. It first reads the state of all entries and blocks the leavers. Then it reads the groups, so
 //! that a failure there delays no block.
 //!
-//! A user about whom the directory says nothing certain stays as it is, and the round is incomplete. So is a round that
-//! looks like a fault of the settings: most entries are missing, or all users lose all their groups.
+//! A user about whom the directory says nothing certain stays as it is, and the round is incomplete. So is a round in
+//! which most entries are missing, which looks like a fault of the settings.
 
 use super::progress::LACKS_MOST_ACCOUNTS;
 use crate::{
     directory::{
         Source,
         account::{Account, Cause},
-        groups,
+        groups::{self, bindings},
         lookup::locate,
-        names,
+        names, profile,
         relation::Relation,
         standing::Standing,
     },
@@ -23,7 +23,7 @@ use quorate_app::{
     state::{groups::UPSTREAM, user_profile::ALIASES, views::Object},
 };
 use quorate_outbound::ldap::{DirectorySettings, Failure, Person};
-use quorate_raft::{Document, DocumentKey};
+use quorate_raft::{Document, DocumentKey, FormatLevel};
 use std::fmt::Display;
 use tokio::time::sleep;
 
@@ -170,10 +170,12 @@ impl Round<'_> {
                     Relation::Tied(person) => {
                         self.apply_standing(&account, &person).await;
                         self.follow_name(&account, &person).await;
+                        self.follow_profile(&account, &person).await;
                     }
                     Relation::Named(person) => {
                         self.apply_standing(&account, &person).await;
                         self.tie(&account, &person).await;
+                        self.follow_profile(&account, &person).await;
                     }
                     // Only a login through the other source lifts the block.
                     Relation::Elsewhere(person) if Standing::of(&person) == Standing::Active => {}
@@ -242,8 +244,13 @@ impl Round<'_> {
         self.note_result(account, renamed);
     }
 
+    async fn follow_profile(&mut self, account: &Account, person: &Person) {
+        let followed = profile::follow(self.app, self.source, account, person).await;
+        self.note_result(account, followed);
+    }
+
     async fn check_groups(&mut self) -> Result<(), Failure> {
-        let source = self.source;
+        let source = &bindings::of_all(self.app, self.source).await?;
         let siblings = source.siblings(self.app);
         let mut pages = Pages::new(self.app, source);
 
@@ -272,22 +279,18 @@ impl Round<'_> {
                     self.note_user(account, cause);
                 }
 
-                if !response.groups.is_empty() {
-                    has_groups = true;
+                has_groups |= !response.groups.is_empty();
+                if !response.groups.is_empty() || self.app.format_level() >= FormatLevel::L7 {
                     self.regroup(account, response).await;
-                } else if emptied.len() < MAX_CHANGES
-                    && (!given.is_empty() || self.app.contradicts_import(&account.key, &response).await)
-                {
+                } else if emptied.len() < MAX_CHANGES && !given.is_empty() {
                     emptied.push((account.clone(), response));
                 }
             }
         }
 
+        // Below format level 7, mappings have no ties, so nothing tells missing groups from empty ones.
         if !has_groups && emptied.len() > 1 {
-            let problem =
-                "the directory gives no group to anybody, so groups change only at logins: check groupMappings";
-            tracing::error!(realm = %source.realm, source = source.name, "{problem}");
-            self.note(problem);
+            self.note("the directory gives no group to anybody, so groups change only at logins: check groupMappings");
             return Ok(());
         }
 

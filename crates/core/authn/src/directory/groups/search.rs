@@ -9,12 +9,11 @@
 use super::Memberships;
 use crate::directory::{
     Source,
-    dn::Dn,
     source::{MEMBER_OF, POSIX_NAME},
     tie::{OBJECT_GUID, binary_filter, text_filter},
 };
 use ldap3::Scope;
-use quorate_app::app::AppState;
+use quorate_app::{app::AppState, state::dn::Dn};
 use quorate_outbound::ldap::{Failure, Gap, Person, Query};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,11 +37,11 @@ pub(in crate::directory) async fn memberships(
     source: &Source,
     people: &[&Person],
 ) -> Result<Vec<Memberships>, Failure> {
-    if source.mapped.is_empty() {
+    if source.mapped.is_empty() && source.vacated.is_empty() {
         return Ok(people.iter().map(|person| listed(person)).collect());
     }
 
-    memberships_below(app, source, people, &bases(source.mapped.values())).await
+    memberships_below(app, source, people, &bases(source.mapped.values().chain(source.vacated.values()))).await
 }
 
 /// Returns the groups of each person. Groups that list their members are searched below `bases`.
@@ -65,9 +64,12 @@ pub(in crate::directory) async fn memberships_below(
 /// Returns the groups that the person's own entry lists.
 fn listed(person: &Person) -> Memberships {
     let truncated = MEMBER_OF.into_iter().filter(|attribute| person.is_truncated(attribute));
+    let groups: BTreeSet<String> =
+        MEMBER_OF.into_iter().flat_map(|attribute| person.values(attribute)).cloned().collect();
 
     Memberships {
-        groups: MEMBER_OF.into_iter().flat_map(|attribute| person.values(attribute)).cloned().collect(),
+        are_listed: !groups.is_empty(),
+        groups,
         gaps: truncated.map(|attribute| (Dn::default(), format!("the directory truncates {attribute}"))).collect(),
     }
 }
@@ -133,7 +135,8 @@ async fn add_token_groups(
 
 /// Returns a gap for each mapped group whose security identifier the service account cannot read.
 async fn groups_without_sid(app: &AppState, source: &Source, domains: &[Dn]) -> Result<Vec<(Dn, String)>, Failure> {
-    let filters: Vec<String> = source.mapped.keys().map(|group| text_filter("distinguishedName", group)).collect();
+    let filters: Vec<String> =
+        source.mapped.values().map(|group| text_filter("distinguishedName", &group.to_string())).collect();
 
     let mut queries = Vec::new();
     for domain in domains {
@@ -172,13 +175,11 @@ async fn add_groups_by_member(
     let mut results = app.directories().search(&source.directory, queries).await?.into_iter();
 
     for own in all {
-        let lists_groups = !own.groups.is_empty();
-
         for (base, results) in bases.iter().zip(results.by_ref()) {
             own.groups.extend(results.entries.into_iter().map(|group| group.dn));
 
             // Where entries list their groups, the service account needs no access to the groups themselves.
-            let gap = results.gap.filter(|gap| !(lists_groups && matches!(gap, Gap::MissingBase(_))));
+            let gap = results.gap.filter(|gap| !(own.are_listed && matches!(gap, Gap::MissingBase(_))));
             own.gaps.extend(gap.map(|gap| (base.clone(), gap.to_string())));
         }
     }

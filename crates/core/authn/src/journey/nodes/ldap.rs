@@ -3,7 +3,8 @@
 use super::credentials::{Checked, note_result};
 use crate::{
     directory::{
-        self, DirectoryVerdict, LoginError, Source, people,
+        self, DirectoryVerdict, LoginError, Source,
+        people::{self, SignedIn},
         source::{NODE, flag},
     },
     journey::{
@@ -92,7 +93,7 @@ async fn accept(visit: &mut NodeContext<'_, '_>, source: &Source, person: &Perso
     let named = visit.journey.identity(views, realm).and_then(|key| views.entry(&key));
     let was_blocked = named.is_some_and(|entry| !is_active(Kind::User, &entry));
 
-    let user = Box::pin(people::user(visit.context.app, source, person)).await?;
+    let SignedIn { user, has_new_password } = Box::pin(people::user(visit.context.app, source, person)).await?;
     Box::pin(directory::groups::synchronize(visit.context.app, source, person, &user)).await?;
 
     // A user whose new login name is taken here keeps the former one.
@@ -104,8 +105,8 @@ async fn accept(visit: &mut NodeContext<'_, '_>, source: &Source, person: &Perso
     state.put_shared("username", name);
     visit.journey.subject = Some((user.kind, user.id.to_string()));
 
-    // This login has lifted the directory's block.
-    if was_blocked {
+    // This login has lifted the directory's block, or has ended the sessions of the former password.
+    if was_blocked || has_new_password {
         visit.note_new_generation();
     }
     note_result(visit, true);
@@ -191,7 +192,10 @@ impl LdapDecision {
         if let Some(refusal) = refusal {
             return self.ask(Message::Error, refusal);
         }
-        accept(visit, &source, &person).await?;
+
+        // The entry now has the time of this change, which ends the user's other sessions.
+        let changed = directory::read_again(app, &source, &name, *person).await;
+        accept(visit, &source, &changed).await?;
         visit.journey.state.put_transient("password", new);
         visit.journey.state.remove(TYPED);
         Step::to("TRUE")

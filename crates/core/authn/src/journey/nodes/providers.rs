@@ -25,7 +25,7 @@ use crate::{
     },
     providers::{self, RealmProvider},
 };
-use quorate_app::state::user_profile;
+use quorate_app::state::{providers::PARAMETER, user_profile};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -87,7 +87,12 @@ impl SelectIdP {
 impl Node for SelectIdP {
     async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let choices = self.choices(visit).await?;
-        let chosen = match (visit.answers.first(), choices.as_slice()) {
+
+        // The button of a provider names it. A node that offers a local login may be on a page with other questions.
+        let requested = visit.context.request.params.get(PARAMETER).filter(|_| !self.include_local_authentication);
+        let requested = choices.iter().find(|(name, _)| Some(name.as_str()) == requested);
+
+        let chosen = match (visit.answers.first(), requested.map_or(choices.as_slice(), std::slice::from_ref)) {
             (_, []) => return Err(NodeError::of("there is no provider to choose, and no local login")),
             (_, [(only, _)]) => only.clone(),
             // A form that is sent with its usual button has the answers for a local login.

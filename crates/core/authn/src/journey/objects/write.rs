@@ -16,12 +16,12 @@
 //! | roles, groups, privileges, aliases and the like | refused             | refused                       |
 //! | anything else, such as `preferences`            | kept under its name | kept under its name           |
 
-use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, federated, merged, settings::UserSettings};
+use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, merged, settings::UserSettings};
 use crate::{
     journey::{context::JourneyContext, node_error::NodeError},
     password_policy::{self, ChosenBy},
     profile::{Amended, MANAGED, TERMS_ACCEPTED, amend_with},
-    providers::accounts,
+    providers::{accounts, managed},
     questions::{self, MAX_QUESTIONS, QUESTIONS},
 };
 use quorate_app::{
@@ -36,6 +36,7 @@ use quorate_app::{
         attributes::{self, canonical, is_own, stamped},
         consensus::Unavailable,
         credentials, email,
+        managers::logins,
         principal::{NameError, NewName, PrincipalId, holder, is_administrator, user_id, user_key, user_name},
         sources::Source,
         user_profile::{self, Status},
@@ -51,6 +52,13 @@ const MAX_MANAGED_BYTES: usize = 16 << 10;
 
 /// Reason for not creating a user whose name somebody has. Pages say it in the reader's language.
 pub const NAME_TAKEN: &str = "This user name is taken.";
+
+/// Reason for giving a user no first password, and no session without one.
+pub const NO_PASSWORD: &str = "This account has no password here. Sign in through your identity provider.";
+
+/// Reason for not creating a second account for a person whom SCIM has provisioned or deleted.
+const PROVISIONED: &str =
+    "Your organization manages your account, and this login does not lead to it. Ask an administrator.";
 
 /// Names with a meaning for rights, identity or secrets. No journey writes them.
 const RESERVED: &[&str] = &[
@@ -378,8 +386,10 @@ pub async fn patch(
         Ok(secrets) => secrets,
         Err(reason) => return Ok(Written::Rejected(reason)),
     };
-    if secrets.password.is_some() && !federated::may_set_password(context, user.entry.json()) {
-        return Ok(Written::Rejected(federated::NO_PASSWORD.to_owned()));
+    if secrets.password.is_some()
+        && !logins::may_journey_set_password(context.app.views(), context.realm, user.entry.json())
+    {
+        return Ok(Written::Rejected(NO_PASSWORD.to_owned()));
     }
     let settings = UserSettings::of(context.app, context.realm);
     let known = user.entry.json().as_object().map(linked).unwrap_or_default();
@@ -468,7 +478,10 @@ pub async fn create(context: &JourneyContext<'_>, draft: &ObjectChanges) -> Resu
     if !can_link(context, &draft.accounts, &key).await? {
         return refused(LINKED);
     }
-    quorate_app::identity::adoption::mark_self_registered(&mut body);
+    let Some(manager) = managed::of_new_user(context.app, context.realm, &draft.accounts).await else {
+        return refused(PROVISIONED);
+    };
+    manager.store_in(&mut body, context.app.format_level());
     link(&mut body, &draft.accounts);
     stamped(&mut body);
     let mut writes = vec![put(key.clone(), Precondition::Absent, &Value::Object(body), Vec::new(), false)];

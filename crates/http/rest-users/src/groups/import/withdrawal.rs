@@ -1,14 +1,13 @@
 //! Members and subgroups that an import has given to a group, and that the source no longer has.
 
-use super::{
-    super::{beyond, content::normal_name, find},
-    record::{ImportRecord, subgroup_entry},
-};
+use super::super::{beyond, content::normal_name, find};
 use quorate_app::state::{
-    groups,
+    groups::{
+        self,
+        import_record::{ImportRecord, subgroup_entry},
+    },
     principal::{original_name, user_id, user_named},
     records::Unreadable,
-    sources::Source,
     views::offload_administrative,
 };
 use quorate_crest::{Call, Error, Object};
@@ -85,7 +84,7 @@ pub(in crate::groups) async fn withdraw(call: &Call<'_>, content: &Object) -> Re
         else {
             continue;
         };
-        nested.extend(sources.without(&Source::Import).map(|rest| (id, rest)));
+        nested.extend(record.after_withdrawal(sources).map(|rest| (id, rest)));
         subgroups.insert(user_id(name));
     }
 
@@ -94,7 +93,7 @@ pub(in crate::groups) async fn withdraw(call: &Call<'_>, content: &Object) -> Re
         let mut body = stored.body.clone();
         groups::set_subgroups_with_sources(&mut body, &nested);
         let next = stored.roster.changing(|user, sources| match users.contains_key(user) {
-            true => sources.without(&Source::Import),
+            true => record.after_withdrawal(sources),
             false => Some(sources),
         });
         let change = stored.roster.change(&next, &stored.key, Precondition::Revision(stored.revision), &body);

@@ -49,6 +49,7 @@ pub(super) async fn note(
     match owner {
         Some(owner) => LastLogin::update(app, owner, &found.name, |last| last.receive(&response)).await,
         None => {
+            state.mapped_values.insert(account.to_owned(), response.clone().map(|all| all.only_mapped(settings)));
             state.unrecorded.insert(account.to_owned(), response);
             Ok(())
         }
@@ -63,7 +64,7 @@ pub async fn apply(app: &AppState, state: &ProviderState, key: &DocumentKey, use
     let is_linked = |account: &str| links::is_linked(app.views(), &key.realm, user, account);
 
     for login in state.logins.iter().filter(|login| is_linked(&login.account)) {
-        if let Some(response) = state.unrecorded.get(&login.account) {
+        if let Some(response) = state.unrecorded.get(&login.account).or(state.mapped_values.get(&login.account)) {
             LastLogin::update(app, key, &login.provider, |last| last.receive(response)).await?;
         }
     }
@@ -73,7 +74,7 @@ pub async fn apply(app: &AppState, state: &ProviderState, key: &DocumentKey, use
         LastLogin::update(app, key, provider, |last| last.time = Some(now)).await?;
 
         let covered = Mappings::of_provider(app.views(), &key.realm, provider).apply(|_| true);
-        let response = Response { groups: groups.clone(), covered };
+        let response = Response { groups: groups.clone(), covered, ..Response::default() };
         upstream_groups::synchronize(app, key, &format!("provider:{provider}"), response).await?;
     }
 

@@ -23,6 +23,7 @@ use crate::{
     },
     providers::{
         self, Profile, Provider, RealmProvider, accounts,
+        managed::MappedAttributes,
         provisioning::{NotLinked, Provisioning},
     },
 };
@@ -188,6 +189,10 @@ impl Handler {
         let account = accounts::named(app, realm, &found.name, &profile.subject);
         let account = account.ok_or_else(|| NodeError::of("this account could be one of another provider"))?;
         let attributes = self.attributes(visit, found, profile).await?;
+        if let Some(mapped) = MappedAttributes::of(app, realm, &account, profile, &attributes) {
+            visit.journey.elsewhere.attributes.insert(account.clone(), mapped);
+        }
+
         let state = &mut visit.journey.state;
         for (name, value) in attributes {
             if !NOT_FROM_SCRIPTS.iter().any(|known| known.eq_ignore_ascii_case(&name)) {

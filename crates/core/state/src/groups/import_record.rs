@@ -4,14 +4,16 @@
 //! a later holder of that name does not get what was removed. It is a series of documents with short digests, of which only
 //! the last one grows, so a large group does not rewrite it with each batch.
 
-use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::state::{
-    principal::user_id,
+use super::sources::MemberSources;
+use crate::{
+    principal::{name_of, original_name, user_id},
     records::{Unreadable, imports::ImportedMembers},
+    sources::Source,
     views::Views,
 };
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_crypto::secrets::sha256;
-use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Write};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write};
 use std::{collections::HashSet, sync::Arc};
 
 /// Length of a digest, in characters. Two of a group's 250 000 names have the same 54 bits once in 500 000 such groups,
@@ -24,15 +26,18 @@ const PAGE: usize = 4096;
 /// A stored page, with its revision.
 type Page = (LogPosition, Arc<ImportedMembers>);
 
-pub(super) struct ImportRecord {
+/// The record of the groups with one name.
+pub struct ImportRecord {
     /// Key that the first group with the name has had.
     group: DocumentKey,
     pages: Vec<Page>,
     digests: HashSet<[u8; DIGEST_CHARS]>,
+    /// Whether the members that imports have given have the source `import`, or have had it.
+    has_source: bool,
 }
 
 /// Returns the name under which the record has a subgroup. No user has a name with a tab.
-pub(super) fn subgroup_entry(name: &str) -> Arc<str> {
+pub fn subgroup_entry(name: &str) -> Arc<str> {
     format!("\t{}", user_id(name)).into()
 }
 
@@ -45,14 +50,64 @@ fn digests_in((_, page): &Page) -> &[u8] {
     page.members.as_bytes()
 }
 
+/// Returns the groups of a realm that were ever imported, each with its present name and its record. Blocks on the disk.
+///
+/// # Errors
+/// If a record cannot be read.
+pub fn imported_groups(
+    views: &Views,
+    realm: &RealmPath,
+) -> Result<Vec<(DocumentKey, String, ImportRecord)>, Unreadable> {
+    let mut imported = Vec::new();
+
+    for id in views.stored_rows(realm, Kind::Group).ids().filter(|id| super::group_id(id) == &**id) {
+        let key = DocumentKey::new(realm, Kind::Group, &id);
+        let name = name_of(views, &key);
+        let record = ImportRecord::of(views, realm, &name)?;
+
+        imported.extend(record.exists().then_some((key, name, record)));
+    }
+    Ok(imported)
+}
+
 impl ImportRecord {
     /// Reads the record of the groups with this name.
+    ///
+    /// # Errors
+    /// If a page cannot be read.
     pub fn of(views: &Views, realm: &RealmPath, name: &str) -> Result<Self, Unreadable> {
         let group = DocumentKey::new(realm, Kind::Group, &user_id(name));
         let read = |number: usize| views.cached_with_revision(&ImportedMembers::key(&group, number)).transpose();
         let pages = (0..).map_while(read).collect::<Result<Vec<Page>, Unreadable>>()?;
         let digests = pages.iter().flat_map(|page| digests_in(page).as_chunks().0).copied().collect();
-        Ok(Self { group, pages, digests })
+        let has_source = pages.first().map_or(views.format_level() >= FormatLevel::L7, |(_, page)| page.has_source);
+
+        Ok(Self { group, pages, digests, has_source })
+    }
+
+    /// Whether a membership with these sources may be one that release 0.5 has imported, and recorded as an
+    /// administrator's. `entry` is a user's id, or the result of [`subgroup_entry`].
+    pub fn is_from_earlier_import(&self, entry: &str, sources: MemberSources) -> bool {
+        !self.has_source && sources.includes(MemberSources::ADMINISTRATOR) && self.has(original_name(entry))
+    }
+
+    /// Whether release 0.5 has begun the record, and no administrator has reviewed its memberships.
+    pub const fn needs_review(&self) -> bool {
+        self.exists() && !self.has_source
+    }
+
+    /// Returns the write which states that no membership is [from an earlier import](Self::is_from_earlier_import).
+    pub fn closing(self) -> Option<Write> {
+        let first = self.pages.first().filter(|_| !self.has_source)?.clone();
+
+        Some(Self { has_source: true, ..self }.write(0, digests_in(&first)))
+    }
+
+    /// Returns the sources of a membership after the import has withdrawn it; `None` if it ends.
+    pub fn after_withdrawal(&self, sources: MemberSources) -> Option<MemberSources> {
+        let is_kept = self.has_source && sources != MemberSources::IMPORT;
+
+        if is_kept { Some(sources) } else { sources.without(&Source::Import) }
     }
 
     /// Whether the group was ever imported.
@@ -94,7 +149,8 @@ impl ImportRecord {
     fn write(&self, number: usize, digests: &[u8]) -> Write {
         let stored = self.pages.get(number);
         let when = stored.map_or(Precondition::Absent, |(revision, _)| Precondition::Revision(*revision));
-        let page = ImportedMembers { members: String::from_utf8_lossy(digests).into_owned() };
+        let page =
+            ImportedMembers { members: String::from_utf8_lossy(digests).into_owned(), has_source: self.has_source };
         ImportedMembers::key(&self.group, number).put(when, &page)
     }
 }

@@ -1,0 +1,108 @@
+//! What other systems have said about a user, in the form of an export. An import restores it in a new user, and never
+//! writes it to an existing one.
+
+use super::manager::{ATTRIBUTES, managed_attributes};
+use crate::{
+    credentials::{self, ENROLLMENT_REQUIRED, PROVIDER_MFA, SELF_LINKED},
+    email::{WITHHELD, sources::ADDRESS_SOURCES},
+    groups::{SCIM, UPSTREAM, unknown},
+    links::{DIRECTORY_PASSWORD_TIME, IMPORTED_ENTRY, PROVIDER_LOGINS},
+    provisioned::{EXTERNAL_ID, FIXED_EXTERNAL_ID},
+    sources::{Source, blocks},
+    views::Object,
+};
+use serde_json::Value;
+
+/// Parameter with which users and groups are read and written in this form.
+pub const AS_EXPORT: &str = "asExport";
+
+/// Member of a user in this form.
+pub const SOURCES: &str = "sources";
+
+/// Read-only member of an inactive user with the sources of its blocks. A new user gets them together with [`SOURCES`].
+pub const BLOCKED_BY: &str = "blockedBy";
+
+/// Member of [`SOURCES`] if the user has a second factor here. No export contains that.
+const HAS_SECOND_FACTOR: &str = "hasSecondFactor";
+
+/// Maximum size of [`SOURCES`], in bytes.
+const MAX_BYTES: usize = 256 << 10;
+
+/// The name of a member of [`SOURCES`], its name in the stored document, and the test of its type.
+type Member = (&'static str, &'static str, fn(&Value) -> bool);
+
+const MEMBERS: [Member; 14] = [
+    ("attributes", ATTRIBUTES, Value::is_object),
+    ("addresses", ADDRESS_SOURCES, Value::is_object),
+    ("withheldAddresses", WITHHELD, Value::is_array),
+    ("groups", UPSTREAM, Value::is_object),
+    ("unknownGroups", unknown::MEMBER, Value::is_object),
+    ("providerLogins", PROVIDER_LOGINS, Value::is_object),
+    ("providerMfa", PROVIDER_MFA, Value::is_object),
+    ("selfLinked", SELF_LINKED, Value::is_object),
+    ("scim", SCIM, Value::is_object),
+    ("externalId", EXTERNAL_ID, Value::is_string),
+    ("fixedExternalId", FIXED_EXTERNAL_ID, |id| id.is_string() || id.is_boolean()),
+    ("directoryPasswordTime", DIRECTORY_PASSWORD_TIME, Value::is_i64),
+    ("importedEntry", IMPORTED_ENTRY, Value::is_string),
+    ("enrollmentRequired", ENROLLMENT_REQUIRED, Value::is_boolean),
+];
+
+/// The value of [`SOURCES`] is not that of an export.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("Invalid sources: use the value that `quorate export --users` has written.")]
+pub struct InvalidSources;
+
+/// Returns the value of [`SOURCES`] for a stored user.
+pub fn sources_of(user: &Object) -> Object {
+    let member = |(name, stored, _): &Member| Some(((*name).to_owned(), user.get(*stored)?.clone()));
+    let mut sources: Object = MEMBERS.iter().filter_map(member).filter(|(_, value)| !value.is_null()).collect();
+
+    if credentials::has_device(user) {
+        sources.insert(HAS_SECOND_FACTOR.to_owned(), true.into());
+    }
+    sources
+}
+
+/// Returns the members of the stored document for a value of [`SOURCES`].
+fn stored_members(sources: &Value) -> Result<Object, InvalidSources> {
+    let sent = sources.as_object().filter(|_| sources.to_string().len() <= MAX_BYTES).ok_or(InvalidSources)?;
+    let member = |(name, value): (&String, &Value)| {
+        let (_, stored, _) = MEMBERS.iter().find(|(known, _, has_type)| known == name && has_type(value))?;
+        Some(((*stored).to_owned(), value.clone()))
+    };
+
+    sent.iter().filter(|(name, _)| *name != HAS_SECOND_FACTOR).map(member).collect::<Option<_>>().ok_or(InvalidSources)
+}
+
+/// Writes a value of [`SOURCES`] to a new user. One who loses a second factor is blocked, because a mailed link would
+/// otherwise be enough to sign in.
+///
+/// # Errors
+/// See [`InvalidSources`].
+pub fn restore(user: &mut Object, sources: &Value) -> Result<(), InvalidSources> {
+    user.remove(ADDRESS_SOURCES);
+    user.extend(stored_members(sources)?);
+
+    if has_second_factor(sources) {
+        blocks::add(user, &Source::Import);
+    }
+    Ok(())
+}
+
+/// Whether the user with this value of [`SOURCES`] had a second factor.
+pub fn has_second_factor(sources: &Value) -> bool {
+    sources[HAS_SECOND_FACTOR] == true
+}
+
+/// Whether the user with this value of [`SOURCES`] has linked an account.
+pub fn has_own_links(sources: &Value) -> bool {
+    stored_members(sources).is_ok_and(|stored| !credentials::self_linked(&stored).is_empty())
+}
+
+/// Returns the attributes that the manager has written, according to a value of [`SOURCES`]; `None` if that is unknown.
+pub fn attributes_of_manager(sources: &Value) -> Option<Vec<String>> {
+    let stored = stored_members(sources).ok().filter(|stored| stored.contains_key(ATTRIBUTES))?;
+
+    Some(managed_attributes(&stored).iter().flat_map(|(_, names)| names).cloned().collect())
+}

@@ -1,0 +1,108 @@
+//! Accounts whose manager decides at each login whether the person still works here. Any other login would let a leaver in.
+
+use super::manager::{Manager, directories_with_record, managed_attributes};
+use crate::{
+    authentication::Security,
+    credentials, directories,
+    dn::Dn,
+    layers::{AUTHENTICATION, Layers},
+    links,
+    providers::StoredProvider,
+    provisioned::Lookup,
+    sources::{Source, blocks},
+    user_profile::{ALIASES, Document, PASSWORD},
+    views::Views,
+};
+use quorate_raft::{FormatLevel, RealmPath};
+
+/// Whether a user has a password here.
+pub fn has_password(user: &impl Document) -> bool {
+    PASSWORD.hash(user).is_some_and(|hash| !hash.is_empty())
+}
+
+fn is_lifted(views: &Views, realm: &RealmPath) -> bool {
+    Layers::of(views, realm, AUTHENTICATION).get(&Security::federated_password_reset())
+}
+
+/// Whether a provider names a SCIM client, or did so until it was deleted.
+fn is_named_by_provider(views: &Views, realm: &RealmPath, client: &str) -> bool {
+    let names_client =
+        |provider: &StoredProvider| Lookup::of(provider.settings()).is_some_and(|it| it.client == client);
+
+    StoredProvider::all(views, realm).iter().any(names_client) || links::was_named_by_deleted(views, realm, client)
+}
+
+/// Whether a directory that has found the user's entry checks its accounts.
+fn is_checked(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
+    let record = managed_attributes(user);
+    let mut sources = directories_with_record(user).chain(record.iter().map(|(source, _)| source.clone()));
+
+    sources.any(|source| matches!(source, Source::Directory(_)) && !blocks::is_deleted(views, realm, &source))
+}
+
+/// Whether an import has named an entry for a user, and a directory of the realm reaches it.
+fn is_imported_from_directory(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
+    let entry = user.field(links::IMPORTED_ENTRY).and_then(|dn| Dn::parse(dn.as_str()?));
+
+    entry.is_some_and(|entry| directories::bases(views, realm).iter().any(|base| entry.is_within(base)))
+}
+
+/// Returns the manager of an account, or the system that would adopt it at its first login. A leaver never has that login.
+fn manager_or_heir(views: &Views, realm: &RealmPath, user: &impl Document) -> Manager {
+    let manager = Manager::of(user);
+    if manager != Manager::Administrator {
+        return manager;
+    }
+
+    let accounts = ALIASES.all(user).filter(|account| is_upstream_account(views, realm, user, account));
+    let mut providers = accounts.filter_map(|account| StoredProvider::of_account(views, realm, account));
+
+    match providers.find(StoredProvider::manages_users) {
+        Some(provider) => Manager::Provider(provider.name.into()),
+        None if is_imported_from_directory(views, realm, user) => Manager::Directory,
+        None => manager,
+    }
+}
+
+/// Whether an account must sign in upstream unless it has a password, at format level 7.
+pub fn relies_on_upstream(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
+    let relies = match manager_or_heir(views, realm, user) {
+        Manager::Provider(_) => true,
+        Manager::Directory => !is_checked(views, realm, user),
+        Manager::Scim(client) => is_named_by_provider(views, realm, &client),
+        Manager::Administrator | Manager::User => false,
+    };
+
+    relies && !is_lifted(views, realm)
+}
+
+/// Whether a login needs a directory's password, or an [account](is_account_of_manager) at a provider.
+pub fn signs_in_upstream(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
+    !has_password(user) && views.format_level() >= FormatLevel::L7 && relies_on_upstream(views, realm, user)
+}
+
+/// Whether a user is linked to an account at a provider, and has not added that link.
+pub fn is_upstream_account(views: &Views, realm: &RealmPath, user: &impl Document, account: &str) -> bool {
+    links::is_linked(views, realm, user, account) && !credentials::self_linked(user).contains_key(account)
+}
+
+/// Like [`is_upstream_account`], but the provider must also speak for the user's manager. Any other would not know of a leaver.
+pub fn is_account_of_manager(views: &Views, realm: &RealmPath, user: &impl Document, account: &str) -> bool {
+    let speaks_for_manager = |provider: StoredProvider| match manager_or_heir(views, realm, user) {
+        Manager::Provider(name) => provider.name == *name,
+        Manager::Scim(client) => Lookup::of(provider.settings()).is_some_and(|it| it.client == *client),
+        Manager::Directory => provider.manages_users(),
+        Manager::Administrator | Manager::User => false,
+    };
+
+    StoredProvider::of_account(views, realm, account).is_some_and(speaks_for_manager)
+        && is_upstream_account(views, realm, user, account)
+}
+
+/// Whether a journey may set the password of a user. A first one would avoid the checks of another system.
+pub fn may_journey_set_password(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
+    // A tie from an import means nothing unless a directory reaches its entry.
+    let has_link = ALIASES.all(user).any(|alias| !links::is_tie(alias));
+
+    has_password(user) || !(has_link || manager_or_heir(views, realm, user).is_upstream()) || is_lifted(views, realm)
+}

@@ -1,0 +1,158 @@
+//! Findings about the managers of accounts (ADR 84), and what their rules change when format level 7 begins.
+
+use super::{MAX_NAMES, finalization::finding, naming};
+use quorate_app::{
+    app::{AppState, site::Finding},
+    maintenance::users::Search,
+    state::{
+        credentials::{self, BOUND_DEVICES, WEBAUTHN_DEVICES},
+        directories,
+        groups::{SCIM, UPSTREAM, import_record::imported_groups},
+        links,
+        managers::{Manager, logins},
+        providers::StoredProvider,
+        provisioned::profile::has_local_edit,
+        user_profile::{ALIASES, STATUS, Status},
+        views::offload_administrative,
+    },
+};
+use quorate_authn::{directory::groups::bindings, journey::nodes};
+use quorate_raft::{Document, FormatLevel, Kind, RealmPath};
+use serde_json::Value;
+
+/// Nodes that verify a user by what was mailed, or by a cookie.
+const WITHOUT_CREDENTIAL: [&str; 3] =
+    ["EmailSuspendNode", "OneTimePasswordSmtpSenderNode", "PersistentCookieDecisionNode"];
+
+/// Nodes of journeys in which a mail only accompanies a password or a registration.
+const WITH_PASSWORD: [&str; 3] = ["PatchObjectNode", "CreateObjectNode", "ValidatedPasswordNode"];
+
+fn may_be_managed(user: &Document) -> bool {
+    let body = str::from_utf8(&user.body).unwrap_or_default();
+
+    [SCIM, UPSTREAM, ALIASES.name].iter().any(|member| body.contains(member))
+}
+
+/// Returns some of the active users that another system manages, and that `selects` accepts.
+async fn users(app: &AppState, realm: &RealmPath, selects: impl Fn(&Value) -> bool) -> Vec<String> {
+    let is_listed =
+        |user: &Value| STATUS.get(user) == Status::Active && Manager::of(user).is_upstream() && selects(user);
+
+    Search::in_realm(realm, may_be_managed).first(app, MAX_NAMES + 1, |_, user| is_listed(user)).await
+}
+
+/// Whether a journey of the realm may sign in a user who has no credential here.
+fn has_login_without_credential(app: &AppState, realm: &RealmPath) -> bool {
+    app.rows(realm, Kind::Tree).iter().any(|row| {
+        let types = nodes::types_in(app, realm, &row.id);
+        let has = |wanted: &[&str]| wanted.iter().any(|node| types.contains(*node));
+
+        has(&WITHOUT_CREDENTIAL) && !has(&WITH_PASSWORD)
+    })
+}
+
+fn provider_accounts(user: &Value) -> impl Iterator<Item = &str> {
+    ALIASES.all(user).filter(|alias| !links::is_directory_entry(alias))
+}
+
+/// Returns what finalizing the upgrade would change for the users of a realm.
+pub(super) async fn changes(app: &AppState, realm: &RealmPath) -> Vec<Finding> {
+    let is_open_to_all = has_login_without_credential(app, realm);
+    let loses_login = |user: &Value| {
+        let has_key =
+            [WEBAUTHN_DEVICES, BOUND_DEVICES].iter().any(|field| !credentials::devices(user, field).is_empty());
+        let is_foreign = |account: &str| !logins::is_account_of_manager(app.views(), realm, user, account);
+        let has_other_login = is_open_to_all || has_key || provider_accounts(user).any(is_foreign);
+
+        has_other_login && !logins::has_password(user) && logins::relies_on_upstream(app.views(), realm, user)
+    };
+
+    let logins = finding(
+        realm,
+        "lets these users sign in only through their provider or directory, and no longer by a passkey, a mailed link or \
+         an account at another provider",
+        &users(app, realm, loses_login).await,
+        "Give a password to those who must sign in without that system. Then run `quorate cluster upgrade`.",
+    );
+    let of_scim = finding(
+        realm,
+        "lets SCIM overwrite the attributes of these users that were edited here",
+        &users(app, realm, has_local_edit).await,
+        "Make the same edits at the identity provider. Then run `quorate cluster upgrade`.",
+    );
+    let of_directories = finding(
+        realm,
+        "lets each login and check overwrite the mapped attributes of these users with the values in their directory",
+        &users(app, realm, |user| Manager::of(user) == Manager::Directory).await,
+        "Remove the attributes that are edited here from userCreationAttrs or profileAttributeMappings, and keep one. Then run `quorate cluster upgrade`.",
+    );
+
+    let has_directory = !directories::bases(app.views(), realm).is_empty();
+    let gains_login = |user: &Value| {
+        let is_of_scim = matches!(Manager::of(user), Manager::Scim(_));
+        has_directory && is_of_scim && !logins::has_password(user) && provider_accounts(user).next().is_some()
+    };
+    let by_name = finding(
+        realm,
+        "lets a directory's entry with the same name sign in as these users of SCIM",
+        &users(app, realm, gains_login).await,
+        "If such an entry is another person, rename one of the two. Then run `quorate cluster upgrade`.",
+    );
+    [logins, of_scim, of_directories, by_name].into_iter().flatten().collect()
+}
+
+/// Returns the groups with memberships that release 0.5 has imported.
+async fn unreviewed_groups(app: &AppState, realm: &RealmPath) -> Vec<String> {
+    let views = app.views().clone();
+    let realm = realm.clone();
+
+    match offload_administrative(move || imported_groups(&views, &realm)).await {
+        Ok(all) => all.into_iter().filter(|(.., record)| record.needs_review()).map(|(_, name, _)| name).collect(),
+        Err(error) => vec![format!("unknown ({error})")],
+    }
+}
+
+/// Returns the findings of a realm, from format level 7 on. It can read all users.
+pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> {
+    if app.format_level() < FormatLevel::L7 {
+        return Vec::new();
+    }
+
+    let views = app.views();
+    let bypasses_manager = |user: &Value| logins::has_password(user) && logins::relies_on_upstream(views, realm, user);
+    let providers = StoredProvider::all(views, realm);
+    let undecided = providers.iter().filter(|provider| !provider.manages_users() && !provider.has_scim_client());
+
+    let checks = [
+        (
+            "userPassword",
+            "Another system manages these users, and their password here signs them in without it",
+            users(app, realm, bypasses_manager).await,
+            "Unless it is meant for emergencies, remove it with `quorate user remove-password`.",
+        ),
+        (
+            "managesUsers",
+            "These providers create accounts that their users can keep after they have left there",
+            undecided.map(|provider| provider.name.clone()).collect(),
+            "For the provider of your employees, set scimClient or managesUsers.",
+        ),
+        (
+            "groupMappings",
+            "The members of these mapped groups are unknown, so they get nothing from them, and keep their restrictions",
+            bindings::problems(app, realm),
+            "Remove the mapping, let the service account read the members, or tie the mapping to the group that has its DN \
+             now with `quorate mapping bind`.",
+        ),
+        (
+            "importedMemberships",
+            "Release 0.5 has imported members of these groups, whom SCIM, providers and directories cannot remove",
+            unreviewed_groups(app, realm).await,
+            "Review them with `quorate user imported-memberships`.",
+        ),
+    ];
+
+    let finding = |(setting, text, names, fix): (_, &str, Vec<String>, _)| {
+        Some(Finding { setting, realm: Some(realm.to_string()), risk: naming(text, names.iter())?, fix })
+    };
+    checks.into_iter().filter_map(finding).collect()
+}
