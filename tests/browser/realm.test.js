@@ -124,18 +124,15 @@ test('an identity provider is added, and its users sign in', async () => {
   });
   await employer.put('/users/erik', { userpassword: NEW_PASSWORD, mail: ['erik@example.com'], givenName: ['Erik'], sn: ['Berg'] }, '4.1');
   await admin.menu('Identity providers');
-  await admin.click('Add provider');
+  await admin.click('Connect a provider');
   const fields = { 'Name': 'employer', 'Button text': 'Example Ltd', 'Issuer URL': `${employer.base}/am/oauth2`, 'Client ID': 'am', 'Client secret': 'secret' };
   for (const [label, text] of Object.entries(fields)) await admin.fill(label, text);
-  await admin.confirm('Add provider');
+  await admin.confirm('Connect');
   await page.getByRole('row', { name: /employer/ }).waitFor();
   await assertAccessible(page);
-  await admin.click('Show the providers on the login page');
-  await admin.confirm('Show the providers');
-  await says(page, 'It has a button for each provider');
 
   const erik = await loginPage();
-  await erik.getByRole('button', { name: 'Example Ltd' }).click();
+  await erik.getByRole('link', { name: 'Example Ltd' }).click();
   await signIn(erik, 'erik', NEW_PASSWORD);
   await erik.getByRole('button', { name: 'Allow', exact: true }).click();
   await erik.getByLabel('User name').fill('erik');

@@ -252,11 +252,18 @@ test('an administrator connects SCIM, and sees its requests and errors', async (
   await says(page, new RegExp(`valid until .* ${inDays(365).slice(0, 4)}`));
   await looksFinished(page);
 
-  await page.goto(`${am.base}/am/console/users/sue?realm=/acme`);
+  await person.click('New token for entra');
+  await person.confirm('Create new token');
+  await page.locator('.secret code').filter({ hasNotText: token }).waitFor();
+  for (const bearer of [token, await page.locator('.secret code').innerText()]) {
+    assert.equal((await fetch(`${base}/Users`, { headers: { Authorization: `Bearer ${bearer}` } })).status, 200);
+  }
+
+  await region(page, 'Recent errors').getByRole('link', { name: 'sue' }).click();
   await says(page, 'The SCIM client entra manages this user.');
 });
 
-test('an administrator adds a provider, and its test login shows claims and groups', async (context) => {
+test('an administrator connects a provider with SCIM, and its test login shows claims, groups and the account', async (context) => {
   // Browsers keep cookies by the name of the host, whatever the port.
   const employer = await world();
   context.after(() => employer.close());
@@ -267,25 +274,31 @@ test('an administrator adds a provider, and its test login shows claims and grou
   await employer.put('/users/erik', { userpassword: PASSWORD, mail: ['erik@example.com'], sn: ['Berg'] }, '4.1');
 
   const { page, person } = await paste(context, 'rita', '/identity-providers');
-  await person.click('Add provider');
+  await person.click('Connect a provider');
   const fields = {
     'Name': 'employer', 'Button text': 'Example Ltd', 'Issuer URL': `${employer.base}/am/none`,
     'Client ID': 'am', 'Client secret': 'secret', 'Groups claim': 'family_name',
   };
   for (const [label, text] of Object.entries(fields)) await inDialog(page, label).fill(text);
+  await inDialog(page, 'Its users').selectOption('token');
   await person.confirm('Add mapping');
   await inDialog(page, 'Value of the claim').fill('Berg');
   await inDialog(page, 'Group').fill('sales');
-  await person.confirm('Add provider');
+  await person.confirm('Connect');
   await says(page.getByRole('dialog'), 'Invalid issuer');
   await looksFinished(page);
   await inDialog(page, 'Issuer URL').fill(`${employer.base}/am/oauth2`);
-  await person.confirm('Add provider');
+  await person.confirm('Connect');
 
+  const scim = region(page, 'Provisioning at employer');
+  const users = `${await scim.locator('.copy .id').innerText()}/Users`;
+  const headers = { 'Authorization': `Bearer ${await scim.locator('.secret code').innerText()}`, 'Content-Type': 'application/scim+json' };
   await person.click('Test login at employer');
   await signIn(page, 'erik');
   await page.getByRole('button', { name: 'Allow', exact: true }).click();
   await row(page, 'email erik@example.com').waitFor();
+  await says(page, 'A real login would be rejected, because its scimClient has provisioned no user');
+  const externalId = await row(page, /^sub /).locator('.id').last().innerText();
   await region(page, 'Groups').getByRole('row', { name: 'Berg sales' }).waitFor();
   assert.equal(page.url(), `${am.base}/am/console/provider-test?realm=/acme`);
   assert.deepEqual((await am.send('GET', `${ACME}/users?_queryFilter=mail+eq+"erik@example.com"`, undefined, '4.1')).result, []);
@@ -296,9 +309,11 @@ test('an administrator adds a provider, and its test login shows claims and grou
   await inDialog(page, 'Group').fill('staff');
   await person.confirm('Save');
   await says(page, 'employer is saved.');
+  assert.equal((await fetch(users, { method: 'POST', headers, body: JSON.stringify({ userName: 'berg', externalId }) })).status, 201);
   await person.click('Test login at employer');
   await page.getByRole('button', { name: 'Allow', exact: true }).click();
   await region(page, 'Groups').getByRole('row', { name: 'Berg staff' }).waitFor();
+  await says(page, 'A real login would reach the account berg.');
 });
 
 test('an auditor sees the members and rules of a group, and all that a user can reach', async (context) => {

@@ -127,6 +127,7 @@ const FILES: &[(&str, &str)] = files![
     "realm/colour.js",
     "realm/email.js",
     "realm/pages.js",
+    "realm/provider-settings.js",
     "realm/provider-test.js",
     "realm/providers.js",
     "realm/provisioning.js",
@@ -237,7 +238,7 @@ fn compact(name: &str, source: &str) -> String {
         return source.to_owned();
     }
     let compact_line = |line: &str| match line {
-        _ if line.starts_with("//") => "\n".to_owned(),
+        _ if is_comment(line) => "\n".to_owned(),
         _ if name.ends_with(".css") => without_spaces(line, &[" { ", "; ", ": ", ", "]) + "\n",
         _ if name.ends_with(".js") => compact_javascript(line) + "\n",
         _ => format!("{line}\n"),
@@ -245,23 +246,40 @@ fn compact(name: &str, source: &str) -> String {
     source.lines().map(str::trim_start).map(compact_line).collect()
 }
 
+fn is_comment(line: &str) -> bool {
+    line.starts_with("//")
+        || line.strip_prefix("/*").and_then(|rest| rest.split_once("*/")).is_some_and(|(_, after)| after.is_empty())
+}
+
 fn without_spaces(code: &str, marks: &[&str]) -> String {
     marks.iter().fold(code.to_owned(), |code, mark| code.replace(mark, mark.trim()))
 }
 
-/// Compacts the code between the plain strings of a line. It stops where a template, pattern or comment may begin.
+/// Returns the length of the string or template at the start of `code`; `None` if that is hard to tell.
+fn plain_literal(code: &str) -> Option<usize> {
+    let quote = code.chars().next().filter(|quote| ['\'', '`'].contains(quote))?;
+    let (text, _) = code.get(1..)?.split_once(quote)?;
+    let has_nested_template = quote == '`' && text.matches('{').count() != text.matches('}').count();
+
+    (!text.contains('\\') && !has_nested_template).then_some(text.len() + 2)
+}
+
+/// Compacts the code between the plain strings and templates of a line. It stops where a pattern or comment may begin.
 fn compact_javascript(mut line: &str) -> String {
-    const MARKS: [&str; 17] = [
+    const MARKS: [&str; 30] = [
         ", ", " = ", " => ", " === ", " !== ", " && ", " || ", " ?? ", " ? ", " : ", ": ", "{ ", " }", " {", "} ",
-        " (", ") ",
+        " (", ") ", " > ", " < ", " >= ", " <= ", " * ", " += ", "; ", " [", "] ", "( ", " )", " =>", "}from ",
     ];
+
     let mut compacted = String::with_capacity(line.len());
     loop {
         let (code, rest) = line.split_at(line.find(['\'', '"', '`', '/']).unwrap_or(line.len()));
         compacted.push_str(&without_spaces(code, &MARKS));
-        let string = rest.strip_prefix('\'').and_then(|opened| opened.split_once('\''));
-        let Some((text, after)) = string.filter(|(text, _)| !text.contains('\\')) else { return compacted + rest };
-        compacted.extend(["'", text, "'"]);
+
+        let Some((literal, after)) = plain_literal(rest).map(|length| rest.split_at(length)) else {
+            return compacted + rest;
+        };
+        compacted.push_str(literal);
         line = after;
     }
 }
@@ -345,6 +363,7 @@ mod tests {
         for (line, compacted) in [
             ("const a = f('b, c', { d: 'e: f' });", "const a=f('b, c',{d:'e: f'});"),
             (r"f(a, 'it\'s, b', c)", r"f(a,'it\'s, b', c)"),
+            ("f(`a, ${b}`, c, `${d ? `e, f` : g}`, h)", "f(`a, ${b}`,c,`${d ? `e, f` : g}`, h)"),
             ("f(a, /', b/, `c, d`)", "f(a,/', b/, `c, d`)"),
         ] {
             assert_eq!(compact_javascript(line), compacted);

@@ -141,7 +141,7 @@ export const message = (kind, ...children) =>
   h(`div.message.${kind}`, { role: kind === 'no' ? 'alert' : 'status' }, ...children);
 
 /** The server writes names between backticks. @param {string} text @returns {Child[]} */
-export const withCode = (text) => text.split(/`([^`]+)`/).map((part, at) => (at % 2 ? h('code', part) : part));
+export const withCode = (text) => text.split(/`(.+?)`/s).map((part, at) => (at % 2 ? h('code', part) : part));
 
 /** The message of an error. @param {unknown} error */
 export const problem = (error) => message('no', withCode(/** @type {Error} */ (error).message));

@@ -5,6 +5,9 @@ import { button, field, fill, h } from '../dom.js';
 /** @param {string} colour */
 const channels = (colour) => [1, 3, 5].map((at) => parseInt(colour.slice(at, at + 2), 16));
 
+/** @param {number[]} values */
+const hex = (values) => `#${values.map((value) => value.toString(16).padStart(2, '0')).join('')}`;
+
 /** @param {string} colour */
 function luminance(colour) {
   const [red = 0, green = 0, blue = 0] = channels(colour).map((value) => value / 255)
@@ -15,8 +18,8 @@ function luminance(colour) {
 /** Darkens or lightens a colour until it can be read. @param {string} colour @param {string} background */
 function readable(colour, background) {
   const behind = luminance(background);
-  const mixed = (/** @type {number} */ share) => `#${channels(colour)
-    .map((value) => Math.round(value + ((behind > 0.5 ? 0 : 255) - value) * share).toString(16).padStart(2, '0')).join('')}`;
+  const mixed = (/** @type {number} */ share) => hex(channels(colour)
+    .map((value) => Math.round(value + ((behind > 0.5 ? 0 : 255) - value) * share)));
   return Array.from({ length: 101 }, (_, percent) => mixed(percent / 100))
     .find((one) => Math.max(luminance(one) / behind, behind / luminance(one)) >= 4.5) ?? colour;
 }

@@ -4,7 +4,7 @@ import { go, parameter, realm, to } from '../address.js';
 import { act } from '../api.js';
 import { attempt, button, facts, h, link, message, problem, table } from '../dom.js';
 import { asText } from '../fields.js';
-import { groupLink, joined } from '../links.js';
+import { groupLink, joined, userLink } from '../links.js';
 import { badge, card, nothing } from '../page.js';
 
 export const PROVIDER_TEST = 'realm-config/authentication/provider-test';
@@ -54,13 +54,22 @@ function mappedGroups(mapping) {
       message('warn', `The mapping of ${value} names the group ${group}, which does not exist. Create it, or correct the mapping.`)));
 }
 
+/** @param {{ user?: string, problem?: string }} [account] what a real login would reach */
+function reached({ user, problem: cause } = {}) {
+  if (cause) return message('no', `A real login would be rejected, because ${cause}.`);
+
+  return user ? message('yes', 'A real login would reach the account ', userLink(user), '.')
+    : message('note', 'No account is linked to this person yet. A real login would create one, if its journey allows that.');
+}
+
 /** @param {Test} test */
 async function result({ request, response }) {
-  const { subject, claims, lacksUserInfo, mapping } = await act(PROVIDER_TEST, 'finish', { request, response });
+  const { subject, account, claims, lacksUserInfo, mapping } = await act(PROVIDER_TEST, 'finish', { request, response });
   const rows = Object.entries(claims).map(([name, value]) => [h('span.id', name), h('span.id', asText(value))]);
 
   return [
-    message('yes', `The login works. The provider identifies the user as ${subject}. No account or session was created.`),
+    message('yes', `The provider has signed in the user ${subject}. No account or session was created.`),
+    reached(account),
     lacksUserInfo && message('warn', 'The provider’s UserInfo endpoint did not respond, so claims may be missing.'),
     h('div.two.wide-first', card({ title: 'Claims', hint: 'As the provider sent them' }, h('div.values', table(['Claim', 'Value'], rows))), mappedGroups(mapping)),
   ];

@@ -4,62 +4,155 @@ import { CONTEXT, refresh, to } from '../address.js';
 import { act, ask, noneIf, path } from '../api.js';
 import { confirmAction } from '../confirm.js';
 import { formDialog } from '../dialog.js';
-import { attempt, button, facts, field, h, link } from '../dom.js';
-import { idInput, members, part, picker, rows, text, unlessEmpty } from '../fields.js';
+import { attempt, button, facts, fill, h, link, select } from '../dom.js';
+import { idInput, members, part, text, unlessEmpty } from '../fields.js';
 import { ensureJourney } from '../journeys/templates.js';
+import { clientLink } from '../links.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
-import { badge, card, copyable, counted } from '../page.js';
+import { badge, card, copyable, counted, later } from '../page.js';
 import { administers } from '../rights.js';
+import { changeProvider, groupFields, JOURNEY, placeOf, PROVIDERS, readProviders, SERVICE } from './provider-settings.js';
 import { PROVIDER_TEST, startTest } from './provider-test.js';
-import { readService, servicePath, writeService } from './service.js';
+import { readProvisioning } from './provisioning.js';
+import { checkClientId, createScimClient } from './scim-client.js';
+import { readService, writeService } from './service.js';
 
-const SERVICE = 'SocialIdentityProviders';
-const PROVIDERS = `realm-config/services/${SERVICE}`;
-const JOURNEY = 'IdentityProviders';
 const DISCOVERY = '/.well-known/openid-configuration';
-const AUTHENTICATION = 'realm-config/authentication';
+
+/**
+ * @typedef {object} Preset
+ * @property {string} label
+ * @property {{ name: string, title: string }} defaults
+ * @property {string} issuer the form of its issuer URL
+ * @property {string} users the usual value of the field *Users*
+ * @property {string} idClaim the claim that SCIM sends as `externalId`
+ * @property {string} advice what to set at the provider for SCIM
+ */
+
+/** @type {Record<string, Preset>} */
+const PRESETS = {
+  other: {
+    label: 'Another OpenID Connect provider',
+    defaults: { name: '', title: '' },
+    issuer: '',
+    users: 'provider',
+    idClaim: 'sub',
+    advice: 'Let it send the claim sub as externalId.',
+  },
+  entra: {
+    label: 'Microsoft Entra ID',
+    defaults: { name: 'entra', title: 'Microsoft' },
+    issuer: 'https://login.microsoftonline.com/TENANT-ID/v2.0',
+    users: 'credentials',
+    idClaim: 'oid',
+    advice: 'In its attribute mappings, map objectId to externalId.',
+  },
+  okta: {
+    label: 'Okta',
+    defaults: { name: 'okta', title: 'Okta' },
+    issuer: 'https://YOUR-OKTA-DOMAIN',
+    users: 'token',
+    idClaim: 'sub',
+    advice: 'Enable Create Users, Update User Attributes and Deactivate Users.',
+  },
+};
+
+/** @type {[string, string][]} */
+const USERS = [
+  ['credentials', 'It provisions them with SCIM, using a secret'],
+  ['token', 'It provisions them with SCIM, using a bearer token'],
+  ['provider', 'A first login creates an account, which the provider manages'],
+  ['user', 'A first login creates an account, which its user manages'],
+];
 
 const redirectUri = () => `${location.origin}${CONTEXT}/UI/Login`;
 
-/** A mapping is stored as `VALUE=GROUP`, and only the value may contain `=`. @param {string} [mapping] */
-function mappingRow(mapping = '=') {
-  const end = mapping.lastIndexOf('=');
-  const value = idInput(mapping.slice(0, end), { required: true });
-  const group = Object.assign(picker('groups', mapping.slice(end + 1)), { required: true });
-
-  return part(h('div.cells', field('Value of the claim', value), field('Group', group)), () => `${value.value.trim()}=${group.value.trim()}`);
-}
-
-/** @param {{ groupsClaim?: string, groupMappings?: string[] }} provider */
-const groupFields = ({ groupsClaim = '', groupMappings = [] }) => ({
-  groupsClaim: text('Groups claim', idInput(groupsClaim ?? '', { placeholder: 'groups' }), 'Optional. Each login then updates the user’s groups.'),
-  groupMappings: rows({ title: 'Group mappings', noun: 'Mapping' }, groupMappings ?? [], mappingRow),
-});
-
-/** @param {any} typed */
-async function createProvider({ name, title, issuer, ...settings }) {
-  const wellKnownEndpoint = issuer.replace(DISCOVERY, '').replace(/\/$/, '') + DISCOVERY;
+/** Fails if the provider cannot be created. @param {string} name @param {string} wellKnownEndpoint */
+async function checkProvider(name, wellKnownEndpoint) {
   await act(PROVIDER_TEST, 'discover', { wellKnownEndpoint }).catch((error) => {
     throw new Error(`Invalid issuer: ${error.message}`);
   });
 
-  if (!(await readService(SERVICE))._rev) await writeService(SERVICE, {});
-
-  const body = { ...settings, wellKnownEndpoint, redirectURI: redirectUri(), scopes: ['openid', 'profile', 'email'], uiConfig: { buttonDisplayName: title } };
-  await ask(`${servicePath(SERVICE)}/oidcConfig/${encodeURIComponent(name)}`, { method: 'PUT', body, isNew: true }).catch((error) => {
-    throw error.status === 412 ? new Error(`Invalid name: there is already a provider ${name}.`) : error;
-  });
-  notice(`${name} is added. Try it with a test login.`);
-  refresh();
+  if (await ask(path(`${PROVIDERS}/oidcConfig`, name)).catch(noneIf(404))) throw new Error(`Invalid name: there is already a provider ${name}.`);
 }
 
-function addProvider() {
+/** Returns what to enter at the provider for SCIM, if that gets a new client. @param {any} typed @param {string} scimUrl */
+async function create({ product, name, title, issuer, users, ...settings }, scimUrl) {
+  const { idClaim, advice } = /** @type {Preset} */ (PRESETS[product]);
+  const wellKnownEndpoint = issuer.replace(DISCOVERY, '').replace(/\/$/, '') + DISCOVERY;
+  const needsClient = users === 'credentials' || users === 'token';
+  const scimClient = needsClient ? `${name}-scim` : /^scim:(.+)/.exec(users)?.[1];
+
+  await checkProvider(name, wellKnownEndpoint);
+  if (needsClient) await checkClientId(`${name}-scim`, 'name');
+
+  if (!(await readService(SERVICE))._rev) await writeService(SERVICE, {});
+  await ensureJourney(JOURNEY, true);
+
+  const body = {
+    ...settings,
+    wellKnownEndpoint,
+    redirectURI: redirectUri(),
+    scopes: ['openid', 'profile', 'email'],
+    authenticationIdKey: idClaim,
+    scimClient,
+    managesUsers: users !== 'user',
+    loginJourney: JOURNEY,
+    uiConfig: { buttonDisplayName: title },
+  };
+  await ask(path(`${PROVIDERS}/oidcConfig`, name), { method: 'PUT', body, isNew: true });
+  if (!needsClient) return null;
+
+  const credentials = await createScimClient(`${name}-scim`, users === 'token');
+  return card({ title: `Provisioning at ${name}`, hint: `Enter these at the provider. ${advice}` }, facts([['SCIM base URL', copyable(scimUrl)]]), credentials);
+}
+
+/**
+ * Connects the login, the provisioning and the groups of a provider in one task.
+ * @param {any[]} all the providers of the realm @param {(name: string, instructions: HTMLElement | null) => void} done
+ */
+async function connectProvider(all, done) {
+  const { scimUrl, clients } = await readProvisioning();
+  const unpaired = clients.filter(({ id }) => all.every(({ scimClient }) => scimClient !== id));
+
+  /** @type {[string, string][]} */
+  const existing = clients.map(({ id }) => [`scim:${id}`, `It provisions them with the SCIM client ${id}`]);
+  const waiting = unpaired[0] && `scim:${unpaired[0].id}`;
+
+  const product = select('other', Object.entries(PRESETS).map(([id, { label }]) => [id, label]));
+  const name = idInput('', { required: true, pattern: '\\w+' });
+  const title = h('input', { required: true });
+  const issuer = idInput('', { type: 'url', required: true });
+  const users = select(waiting ?? 'provider', [...existing, ...USERS]);
+  const access = h('p.hint');
+
+  function describeAccess() {
+    const isOpen = users.value === 'provider' || users.value === 'user';
+    fill(access, 'The login page gets a button for it. ',
+      isOpen ? h('b', 'Anyone who can sign in there can then create an account here.') : 'Only provisioned users can sign in with it.');
+  }
+
+  function applyPreset() {
+    const preset = /** @type {Preset} */ (PRESETS[product.value]);
+    name.value = preset.defaults.name;
+    title.value = preset.defaults.title;
+    issuer.placeholder = preset.issuer;
+    users.value = waiting ?? preset.users;
+    describeAccess();
+  }
+
+  product.addEventListener('change', applyPreset);
+  users.addEventListener('change', describeAccess);
+  describeAccess();
+
   const { groupsClaim, groupMappings } = groupFields({});
   const fields = members('div.pairs', {
-    name: text('Name', idInput('', { required: true, pattern: '\\w+' }), 'Letters and digits. It cannot be changed later.'),
-    title: text('Button text', h('input', { required: true })),
-    issuer: text('Issuer URL', idInput('', { type: 'url', required: true }), 'Its discovery document is fetched now.'),
+    product: text('Provider', product),
+    users: text('Its users', users),
+    name: text('Name', name, 'Letters and digits. It cannot be changed later.'),
+    title: text('Button text', title),
+    issuer: text('Issuer URL', issuer),
     clientId: text('Client ID', idInput('', { required: true })),
     clientSecret: text('Client secret', h('input', { type: 'password', required: true, autocomplete: 'new-password' })),
     groupsClaim,
@@ -67,38 +160,65 @@ function addProvider() {
   });
 
   formDialog({
-    title: 'Add an OpenID Connect provider',
-    hint: 'First register a web application at the provider, such as Entra ID, Okta or Google.',
-    fields: part(h('div.stack', facts([['Redirect URI', copyable(redirectUri())]]), fields.element), fields.read),
-    action: 'Add provider',
-    send: createProvider,
+    title: 'Connect an identity provider',
+    hint: 'First register a web application at the provider, with this redirect URI.',
+    fields: part(h('div.stack', facts([['Redirect URI', copyable(redirectUri())]]), fields.element, access), fields.read),
+    action: 'Connect',
+    async send(typed) {
+      done(typed.name, await create(typed, scimUrl));
+    },
   });
 }
 
 /** @param {any} provider */
-async function mapGroups({ _id, _type }) {
-  const place = path(`${PROVIDERS}/${_type._id}`, _id);
-  const { data } = await ask(place);
+async function mapGroups(provider) {
+  const { data } = await ask(placeOf(provider));
 
   formDialog({
-    title: `Groups from ${_id}`,
+    title: `Groups from ${provider._id}`,
     hint: 'A test login shows the claims that the provider sends.',
     fields: members('div.stack', groupFields(data)),
     action: 'Save',
     async send({ groupsClaim = '', groupMappings }) {
-      await ask(place, { method: 'PUT', body: { ...data, groupsClaim, groupMappings }, revision: data._rev });
-      notice(`${_id} is saved.`);
+      await ask(placeOf(provider), { method: 'PUT', body: { ...data, groupsClaim, groupMappings }, revision: data._rev });
+      notice(`${provider._id} is saved.`);
       refresh();
     },
   });
 }
 
+/** Adds the button of a provider to the login page, or removes it. @param {any} provider */
+async function switchButton(provider) {
+  const { _id, loginJourney, scimClient } = provider;
+
+  if (!loginJourney) {
+    const effect = scimClient ? 'Provisioned users can sign in with it.' : 'Anyone who can sign in there can then create an account here.';
+    await confirmAction({ title: `Show ${_id} on the login page?`, effects: [effect, 'The default journey stays.'], action: 'Show button' });
+    await ensureJourney(JOURNEY, true);
+  }
+
+  await changeProvider(provider, { loginJourney: loginJourney ? '' : JOURNEY });
+  notice(`The login page ${loginJourney ? 'no longer has' : 'now has'} a button for ${_id}.`);
+  refresh();
+}
+
+/** @param {any} provider */
+function manager({ scimClient, managesUsers }) {
+  if (scimClient) return clientLink(scimClient);
+  return managesUsers ? 'The provider' : badge('warn', 'Their users');
+}
+
 /** @param {any[]} all */
 function providerList(all) {
   const said = h('div');
-  const actions = (/** @type {any} */ provider) => administers() && h('span.buttons',
-    button('Test login', attempt(said, () => startTest(provider._id)), { 'aria-label': `Test login at ${provider._id}` }),
-    button('Map groups', attempt(said, () => mapGroups(provider)), { 'aria-label': `Map groups of ${provider._id}` }));
+  const actions = (/** @type {any} */ provider) => {
+    const toggle = provider.loginJourney ? 'Hide button' : 'Show button';
+
+    return administers() && h('span.buttons',
+      button('Test login', attempt(said, () => startTest(provider._id)), { 'aria-label': `Test login at ${provider._id}` }),
+      button('Map groups', attempt(said, () => mapGroups(provider)), { 'aria-label': `Map groups of ${provider._id}` }),
+      button(toggle, attempt(said, () => switchButton(provider)), { 'aria-label': `${toggle} of ${provider._id}` }));
+  };
 
   return list({
     title: 'Providers',
@@ -109,7 +229,7 @@ function providerList(all) {
       { title: 'Provider', cell: ({ _id, _type, uiConfig }) =>
         [link(_id, to(['edit', ...PROVIDERS.split('/'), _type._id, _id]), 'name'), h('div.hint', uiConfig?.buttonDisplayName)] },
       { title: 'State', cell: ({ enabled }) => (enabled === false ? badge('off', 'Disabled') : badge('yes', 'Enabled')) },
-      { title: 'Client ID', cell: ({ clientId }) => h('span.id', clientId) },
+      { title: 'Accounts managed by', cell: manager },
       { title: 'Groups', cell: ({ groupsClaim, groupMappings }) =>
         (groupsClaim ? `${counted(groupMappings?.length ?? 0, 'mapping')} of ${groupsClaim}` : h('span.hint', 'Not mapped')) },
       { title: '', cell: actions },
@@ -117,36 +237,22 @@ function providerList(all) {
   }).element;
 }
 
-/** @param {string} current the realm's default journey */
-function loginPage(current) {
-  const said = h('div');
-  const offer = attempt(said, async () => {
-    const effects = [`It replaces the default journey ${current}. Anyone who can sign in at a provider can then create an account here.`];
-    await confirmAction({ title: `Use the journey ${JOURNEY} for all logins?`, effects, action: 'Show the providers' });
-
-    await ensureJourney(JOURNEY, true);
-    const { data } = await ask(path(AUTHENTICATION));
-    await ask(path(AUTHENTICATION), { method: 'PUT', body: { core: { ...data.core, orgConfig: JOURNEY } }, isConfirmed: true });
-    notice('The login page now has a button for each provider.');
-    refresh();
-  });
-  const journey = link(JOURNEY, to(['journeys', JOURNEY]));
-  return card('Login page', current === JOURNEY
-    ? h('p', 'It has a button for each provider, by the journey ', journey, '.')
-    : [h('p', `This replaces the default journey ${current} by one with a password and a button for each provider. `,
-      h('b', 'Anyone who can sign in at a provider can then create an account here.')),
-    said, h('div', button('Show the providers on the login page', offer))]);
-}
-
 /** @returns {Promise<import('../main.js').Screen>} */
 export async function providers() {
-  const [found, { data }] = await Promise.all([act(PROVIDERS, 'nextdescendents').catch(noneIf(404)), ask(path(AUTHENTICATION))]);
-  const all = found?.result ?? [];
+  const said = h('div');
+  const body = h('div.stack', providerList(await readProviders()));
+
+  // The screen is not drawn again, because that would remove the credentials.
+  const connect = attempt(said, async () => connectProvider(await readProviders(), (name, instructions) => {
+    fill(said, instructions);
+    fill(body, later(async () => [providerList(await readProviders())]));
+    notice(`${name} is connected. Try it with a test login.`);
+  }));
 
   return {
     title: 'Identity providers',
     hint: 'Users sign in with an account that they have elsewhere.',
-    actions: [administers() && button('Add provider', addProvider, { class: 'main' })],
-    content: [providerList(all), all.length > 0 && administers() && loginPage(data.core.orgConfig)],
+    actions: [administers() && button('Connect a provider', connect, { class: 'main' })],
+    content: [said, body],
   };
 }

@@ -2,15 +2,23 @@
 // Provisioning: the SCIM clients with their last requests and errors, and the LDAP directories that are checked periodically.
 import { ask, noneIf, path } from '../api.js';
 import { CLIENTS, summary } from '../clients/settings.js';
-import { button, facts, fill, h, message, moment, span, withCode } from '../dom.js';
-import { clientLink } from '../links.js';
+import { attempt, button, day, facts, fill, h, message, moment, span, withCode } from '../dom.js';
+import { clientLink, userLink } from '../links.js';
 import { list } from '../list.js';
 import { badge, card, copyable, later } from '../page.js';
 import { administers } from '../rights.js';
-import { connectScim } from './scim-client.js';
+import { connectScim, renewToken } from './scim-client.js';
 
 /** @typedef {{ time: string, client?: string, request: string, status: number, problem?: string }} ScimRequest */
-/** @typedef {{ id: string, lastRequest?: ScimRequest, ignoredAttributes: string[], isActive: boolean }} ScimClient */
+/**
+ * @typedef {object} ScimClient
+ * @property {string} id
+ * @property {ScimRequest} [lastRequest]
+ * @property {string} [tokenExpires] end of the token in that request
+ * @property {string[]} ignoredAttributes
+ * @property {boolean} isActive
+ * @property {boolean} hasFixedToken whether its tokens last so long that nobody renews them automatically
+ */
 /** @typedef {{ id: string, intervalSeconds: number, lastCompleted?: string, problem?: string }} Directory */
 /**
  * @typedef {object} Provisioning
@@ -23,10 +31,17 @@ import { connectScim } from './scim-client.js';
  * @property {Directory[]} directories
  */
 
+const DAY_SECONDS = 86_400;
+
+/** Time before the end of a bearer token from which the console warns. */
+const WARNING_MILLIS = 30 * DAY_SECONDS * 1000;
+
 /** @param {ScimClient} client */
 async function withStatus(client) {
   const found = await ask(path(CLIENTS, client.id)).catch(noneIf(403, 404));
-  return { ...client, isActive: !found || summary(found.data).isActive };
+  const settings = found && summary(found.data);
+
+  return { ...client, isActive: settings?.isActive ?? true, hasFixedToken: (settings?.lifetime ?? 0) > DAY_SECONDS };
 }
 
 /** @returns {Promise<Provisioning>} */
@@ -36,10 +51,11 @@ export async function readProvisioning() {
 }
 
 /** @param {ScimClient} client @param {string} [lastUnauthorized] time of the realm's last request without a valid token */
-export function scimState({ isActive, lastRequest }, lastUnauthorized = '') {
+export function scimState({ isActive, lastRequest, hasFixedToken, tokenExpires }, lastUnauthorized = '') {
   if (!isActive) return badge('no', 'Deactivated');
   if (!lastRequest) return badge('off', 'No request seen');
   if (lastRequest.status >= 400) return badge('no', 'Last request failed');
+  if (hasFixedToken && Date.parse(tokenExpires ?? '') < Date.now() + WARNING_MILLIS) return badge('warn', 'Renew its token');
 
   // A request without a valid token names no client, so it may be from any that has been silent since.
   return Date.parse(lastUnauthorized) > Date.parse(lastRequest.time) ? badge('warn', 'Check its credentials') : badge('yes', 'Working');
@@ -51,6 +67,13 @@ export function directoryState({ lastCompleted, problem }) {
   return lastCompleted ? badge('yes', 'Working') : badge('off', 'Not checked yet');
 }
 
+/** Returns the text of an error, with a link to the user whom it names. @param {string} [problem] */
+function explained(problem = '') {
+  const [, name, rest] = /^The user (.+?)( (?:has this userName|signs in by this externalId)\..*)/.exec(problem) ?? [];
+
+  return name ? ['The user ', userLink(name), rest] : withCode(problem);
+}
+
 /** @param {string} title @param {ScimRequest[]} rows @param {string} empty */
 const requestList = (title, rows, empty) => list({
   title,
@@ -60,13 +83,20 @@ const requestList = (title, rows, empty) => list({
   columns: [
     { title: 'When', cell: ({ time }) => moment(time) },
     { title: 'Client', cell: ({ client }) => client && clientLink(client) },
-    { title: 'Request', cell: ({ request, problem }) => [h('span.id', request), h('div.hint', withCode(problem ?? ''))] },
+    { title: 'Request', cell: ({ request, problem }) => [h('span.id', request), h('div.hint', explained(problem ?? ''))] },
     { title: 'Status', cell: ({ status }) => badge(status < 400 ? 'yes' : 'no', String(status)) },
   ],
 }).element;
 
-/** @param {ScimClient[]} rows @param {string} [lastUnauthorized] */
-const clientList = (rows, lastUnauthorized) => list({
+/** @typedef {(id: string) => () => unknown} Renew returns the handler that creates a new token */
+
+/** @param {ScimClient} client @param {Renew} renew */
+const tokenCell = ({ id, hasFixedToken, tokenExpires }, renew) => hasFixedToken && h('span.buttons',
+  tokenExpires && h('span', `Expires ${day(tokenExpires)}`),
+  administers() && button('New token', renew(id), { 'aria-label': `New token for ${id}` }));
+
+/** @param {ScimClient[]} rows @param {Renew} renew @param {string} [lastUnauthorized] */
+const clientList = (rows, renew, lastUnauthorized) => list({
   title: 'SCIM clients',
   card: {},
   rows,
@@ -75,6 +105,7 @@ const clientList = (rows, lastUnauthorized) => list({
     { title: 'Client', cell: ({ id }) => clientLink(id) },
     { title: 'State', cell: (client) => scimState(client, lastUnauthorized) },
     { title: 'Last request', cell: ({ lastRequest }) => moment(lastRequest?.time) },
+    { title: 'Bearer token', cell: (client) => tokenCell(client, renew) },
     { title: 'Ignored attributes', cell: ({ ignoredAttributes }) => h('span.hint', ignoredAttributes.join(', ') || 'None') },
   ],
 }).element;
@@ -92,12 +123,12 @@ const directoryList = (rows) => list({
   ],
 }).element;
 
-/** @param {Provisioning} state */
-const activity = ({ clients, requests, failures, lastUnauthorized, unreachableNodes, directories }) => [
+/** @param {Provisioning} state @param {Renew} renew */
+const activity = ({ clients, requests, failures, lastUnauthorized, unreachableNodes, directories }, renew) => [
   unreachableNodes.length > 0 && message('warn', `The requests of node ${unreachableNodes.join(' and ')} are missing: it did not respond.`),
   lastUnauthorized && message('warn', `The last request without a valid token came on ${moment(lastUnauthorized)}. `,
     'If it was your identity provider’s, give it new credentials.'),
-  clientList(clients, lastUnauthorized),
+  clientList(clients, renew, lastUnauthorized),
   failures.length > 0 && requestList('Recent errors', failures, ''),
   clients.length > 0 && requestList('Last requests', requests, 'None yet. Start provisioning at the identity provider.'),
   directories.length > 0 && directoryList(directories),
@@ -107,14 +138,17 @@ const activity = ({ clients, requests, failures, lastUnauthorized, unreachableNo
 export async function provisioning() {
   const first = await readProvisioning();
   const credentials = h('div');
-  const body = h('div.stack', activity(first));
+
+  /** @type {Renew} */
+  const renew = (id) => attempt(credentials, async () => fill(credentials, await renewToken(id)));
+  const body = h('div.stack', activity(first, renew));
 
   // The screen is not drawn again, because that would remove the credentials.
-  const reload = () => fill(body, later(async () => activity(await readProvisioning())));
-  const connect = () => connectScim((shown) => {
+  const reload = () => fill(body, later(async () => activity(await readProvisioning(), renew)));
+  const connect = attempt(credentials, () => connectScim((shown) => {
     fill(credentials, shown);
     reload();
-  });
+  }));
 
   return {
     title: 'Provisioning',

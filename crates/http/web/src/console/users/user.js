@@ -11,7 +11,7 @@ import { list } from '../list.js';
 import { notice } from '../notice.js';
 import { badge, figures } from '../page.js';
 import { readProvisioning } from '../realm/provisioning.js';
-import { helpsUsers, may } from '../rights.js';
+import { administers, helpsUsers, may } from '../rights.js';
 import { newSecret, shownOnce } from '../secret.js';
 import { pageTabs } from '../tabs.js';
 import { groupList, reach, readMemberships } from './access.js';
@@ -20,7 +20,7 @@ import { isActive, profile, state, text } from './profile.js';
 import { sessionsTable } from './sessions.js';
 
 /** @typedef {{ failures: { time: string, reason?: string, address?: string }[], hasMore?: boolean, complete?: boolean, error?: Error }} Failures */
-/** @typedef {{ lockedUntil: string | null, pausedUntil: string | null, isProtected?: boolean, scimClient?: string }} Limits */
+/** @typedef {{ lockedUntil: string | null, pausedUntil: string | null, isProtected?: boolean, canLock?: boolean, signsInUpstream?: boolean, scimClient?: string }} Limits */
 
 /** The page is needed also while the audit trail cannot be read. @param {string} name @returns {Promise<Failures>} */
 const readFailures = (name) => ask(path('realm-audit/failed-logins', name)).then(({ data }) => data, (error) => ({ failures: [], error }));
@@ -76,7 +76,7 @@ const failureList = ({ failures, hasMore, complete, error }) => list({
  * The buttons of a help desk.
  * @param {string} name @param {{ isOpen: boolean, canUnlock: boolean, blocks: string[] }} account @param {Limits} limits @param {HTMLElement} said
  */
-function helpActions(name, { isOpen, canUnlock, blocks }, { pausedUntil }, said) {
+function helpActions(name, { isOpen, canUnlock, blocks }, { pausedUntil, isProtected, signsInUpstream }, said) {
   const place = path('users', name);
 
   // Only these attributes are written, so no other change is lost, and the user's own attempts are no conflict.
@@ -117,22 +117,26 @@ function helpActions(name, { isOpen, canUnlock, blocks }, { pausedUntil }, said)
     fill(said, message('yes', `A link for setting a password is on its way to ${data.sentTo}.`));
   }
 
+  const givesPassword = !isProtected && (!signsInUpstream || administers());
   return [
     isOpen && button('Lock', attempt(said, lock)),
-    canUnlock && button('Unlock', attempt(said, unlock), { class: 'main' }),
-    button('New password', attempt(said, renew)),
-    button('Send a password link', attempt(said, invite)),
+    canUnlock && !isProtected && button('Unlock', attempt(said, unlock), { class: 'main' }),
+    givesPassword && button('New password', attempt(said, renew)),
+    givesPassword && button('Send a password link', attempt(said, invite)),
   ];
 }
 
 /** @param {Limits} limits @param {string[]} blocks @param {string[]} foreignBlocks */
-const remarks = ({ lockedUntil, pausedUntil, isProtected, scimClient }, blocks, foreignBlocks) => [
+const remarks = ({ lockedUntil, pausedUntil, isProtected, canLock, signsInUpstream, scimClient }, blocks, foreignBlocks) => [
   blocks.length > foreignBlocks.length && message('warn', `Locked by ${sourceNames(removed(blocks, foreignBlocks))}.`),
   lockedUntil && message('warn', `Too many failed sign-ins have locked the account. This lockout ends by itself on ${moment(lockedUntil)}.`),
   foreignBlocks.length > 0 && message('warn', `Blocked by ${sourceNames(foreignBlocks)}. Activate the user there. `,
     'If that source no longer exists, an administrator can unlock the user.'),
   pausedUntil && message('warn', `After too many wrong attempts, until ${moment(pausedUntil)}, logins are paused. This ends by itself.`),
-  isProtected && helpsUsers() && message('note', 'You cannot change this account: it is your own, or has rights that you lack. Ask an administrator.'),
+  isProtected && helpsUsers() && message('note', canLock
+    ? 'This user has rights that you lack, so you can only lock the account and end its sessions.'
+    : 'You cannot change this account: it is your own, or has rights that you lack. Ask an administrator.'),
+  signsInUpstream && message('note', 'This user has no password here, and signs in only through the identity provider or directory.'),
   scimClient && message('note', 'The SCIM client ', clientLink(scimClient), ' manages this user. Make changes at the identity provider, or it may undo them.'),
 ];
 
@@ -142,17 +146,18 @@ export async function userPage(name) {
   const [failed, memberships] = await Promise.all([readFailures(name), readMemberships(name)]);
   const [limits, foreignBlocks] = await Promise.all([readLimits(name, failed), readForeignBlocks(user)]);
 
-  const { lockedUntil, isProtected, scimClient } = limits;
+  const { lockedUntil, isProtected, canLock, scimClient } = limits;
   const blocks = user.blockedBy ?? [];
   const isOpen = isActive(user) && !lockedUntil;
   const hasOnlyForeignBlocks = foreignBlocks.length > 0 && foreignBlocks.length === blocks.length;
   const canUnlock = Boolean(lockedUntil) || (!isOpen && !hasOnlyForeignBlocks);
   const mayHelp = helpsUsers() && !isProtected;
+  const mayLock = mayHelp || Boolean(canLock);
   const mayEdit = may('users', 'modify') && !isProtected;
   const said = h('div');
 
   async function overview() {
-    const [second, held, sessions] = await Promise.all([factors(name, mayHelp), applications(name, mayHelp), sessionsTable(name, mayHelp).catch(problem)]);
+    const [second, held, sessions] = await Promise.all([factors(name, mayHelp), applications(name, mayHelp), sessionsTable(name, mayLock).catch(problem)]);
     return [h('div.two', h('div.stack', profile(name, user), second, held), h('div.stack', failureList(failed), sessions))];
   }
   const tabs = pageTabs([
@@ -175,9 +180,11 @@ export async function userPage(name) {
     badges: [
       state(user, lockedUntil),
       scimClient && badge('note', 'Managed by SCIM'),
+      user.managedBy === 'directory' && badge('note', 'Managed by a directory'),
+      user.managedBy?.startsWith('provider:') && badge('note', `Managed by ${user.managedBy.replace('provider:', '')}`),
     ],
     actions: [
-      ...mayHelp ? helpActions(name, { isOpen, canUnlock, blocks }, limits, said) : [],
+      ...mayLock ? helpActions(name, { isOpen, canUnlock, blocks }, limits, said) : [],
       may('configuration') && link('History', to(['audit'], { topic: 'activity', object: name }), 'button'),
       mayEdit && link('Edit', to(['edit-user', name]), 'button'),
       mayEdit && button('Delete', remove, { class: 'danger' }),
