@@ -1,0 +1,15 @@
+"""One fixed case of the model for each kind of upstream system."""
+
+from pathlib import Path
+
+import pytest
+
+from . import model
+
+
+@pytest.mark.extended
+def test_fixed_seeds(binary: Path, tmp_path: Path) -> None:
+    with model.running(binary, tmp_path) as servers:
+        stories = [model.failure(servers, seed) for seed in range(len(model.UPSTREAMS))]
+
+    assert "\n\n".join(filter(None, stories)) == ""
