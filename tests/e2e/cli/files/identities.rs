@@ -157,16 +157,17 @@ async fn an_export_of_a_deleted_user_gives_the_successor_nothing() {
 }
 
 #[actix_web::test]
-async fn a_file_means_the_user_that_it_has_created_again() {
+async fn an_apply_of_an_export_revives_no_deleted_user_or_group() {
     let it = with_sam().await;
     it.cluster.administer(0, &it.admin, Method::DELETE, "/json/users/sam", json!({})).await;
 
-    has(&it.run(&["apply"], 0), &["stays deleted"]);
-    has(&it.run(&["import", "--restore-deleted"], 0), &["created"]);
+    has(&it.run(&["apply", "--prune"], 0), &["user sam", "stays deleted"]);
+    assert_eq!(it.read("/json/users/sam").await.0.as_u16(), 404);
+    assert_eq!(members(&it, "admins").await, json!([]));
 
-    it.run(&["apply", "--prune"], 0);
-    has(&it.run(&["apply", "--prune"], 0), &["needs no change"]);
-    assert_eq!(members(&it, "admins").await, json!(["sam"]));
+    it.cluster.administer(0, &it.admin, Method::DELETE, "/json/groups/admins", json!({})).await;
+    it.run(&["apply"], 0);
+    assert_eq!(it.read("/json/groups/admins").await.0.as_u16(), 404);
 }
 
 #[actix_web::test]
