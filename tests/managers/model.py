@@ -160,9 +160,8 @@ class Case:
             self.realm.command(self.random.choice(["apply", "import"]), self.export)
 
     def recreate_realm(self) -> None:
-        self.save_export()
-
-        with self.adding_no_access("The realm is deleted, and the export is imported."):
+        with self.adding_no_access("The realm is replaced by a new export of itself."):
+            self.save_export()
             self.realm.delete()
             self.realm.create()
             self.realm.require_command("import", self.export)
