@@ -1,9 +1,11 @@
 """A realm whose users come from a directory, with an API for each group, as the tests of directories see it."""
 
+import subprocess
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
-from tests.harness.node import Node
+from tests.harness.node import LOOPBACK, Node, environment
 
 from . import realm
 from .servers import PASSWORD, PEOPLE, Server
@@ -16,6 +18,14 @@ Tokens = Mapping[str, str]
 
 def node_settings(host: str) -> dict[str, str]:
     return {"QUORATE_ADMIN_PASSWORD": realm.PASSWORD, "QUORATE_DIRECTORIES_ALLOWED_HOSTS": host}
+
+
+def command(binary: Path, node: Node, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
+    """Runs `quorate` as the administrator of a node with these settings. The command may fail."""
+    variables = {"QUORATE_URL": f"http://{LOOPBACK}:{node.port}/am", "QUORATE_ADMIN_PASSWORD": realm.PASSWORD}
+    line = [binary, *arguments]
+
+    return subprocess.run(line, env=environment(variables), capture_output=True, text=True, timeout=120, check=False)
 
 
 class Company:

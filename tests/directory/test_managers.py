@@ -7,10 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.harness.node import LOOPBACK, Node, environment
+from tests.harness.node import Node
 
-from . import realm
-from .company import Company, node_settings
+from .company import Company, command, node_settings
 from .servers import DOMAIN, GROUPS, PEOPLE, OpenLdap
 
 pytestmark = pytest.mark.extended
@@ -26,18 +25,12 @@ def company_with(binary: Path, directory: Path, *settings: str) -> Iterator[Comp
         yield Company(node, server)
 
 
-def command(company: Company, binary: Path, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
-    variables = {"QUORATE_URL": f"http://{LOOPBACK}:{company.node.port}/am", "QUORATE_ADMIN_PASSWORD": realm.PASSWORD}
-    line = [binary, *arguments]
-    return subprocess.run(line, env=environment(variables), capture_output=True, text=True, timeout=120, check=False)
-
-
 def import_people(company: Company, binary: Path) -> subprocess.CompletedProcess[str]:
     """Imports the people of the directory, without their passwords."""
     attributes = ["objectClass", "uid", "cn", "sn", "entryUUID"]
     file = company.server.directory / "people.ldif"
     file.write_text(company.server.tool("ldapsearch", "-LLL", "-b", DOMAIN, "(objectClass=person)", *attributes))
-    return command(company, binary, "import", file)
+    return command(binary, company.node, "import", file)
 
 
 def unknown_groups(company: Company, name: str) -> set[str]:
@@ -95,7 +88,7 @@ def test_a_mapping_stays_with_its_group(binary: Path, tmp_path: Path) -> None:
         company.node.wait_until("her membership is unknown", lambda: unknown_groups(company, "ann") == {"sales"})
         assert company.groups("ann") == set()
 
-        assert command(company, binary, "mapping", "bind", SALES, "--directory", "ldap/directory").returncode == 0
+        assert command(binary, company.node, "mapping", "bind", SALES, "--directory", "ldap/directory").returncode == 0
         company.sign_in("bob", "sales")
         company.node.wait_until("she is no member", lambda: unknown_groups(company, "ann") == set())
         assert risk(company) == ""

@@ -5,9 +5,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from tests.directory.realm import PASSWORD
+from tests.directory.company import command
 from tests.directory.servers import OpenLdap
-from tests.harness.node import LOOPBACK, Node, environment, require
+from tests.harness.node import Node, require
 
 from .people import DEPARTMENTS, GROUPS
 
@@ -56,12 +56,7 @@ class Realm:
         return response
 
     def command(self, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
-        variables = {"QUORATE_URL": f"http://{LOOPBACK}:{self.node.port}/am", "QUORATE_ADMIN_PASSWORD": PASSWORD}
-        line = [self.servers.binary, *arguments]
-
-        return subprocess.run(
-            line, env=environment(variables), capture_output=True, text=True, timeout=120, check=False
-        )
+        return command(self.servers.binary, self.node, *arguments)
 
     def require_command(self, *arguments: str | Path) -> None:
         done = self.command(*arguments)
