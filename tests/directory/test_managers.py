@@ -111,3 +111,31 @@ def test_members_that_cannot_be_read_are_unknown(binary: Path, tmp_path: Path) -
 
         company.server.modify(SALES, "delete", "description")
         company.node.wait_until("she is a member again", lambda: company.groups("ann") == {"sales"})
+
+
+def test_an_export_keeps_the_ties_of_mappings(binary: Path, tmp_path: Path) -> None:
+    export = tmp_path / "export.json"
+    with company_with(binary, tmp_path) as company:
+        server = company.server
+        server.add_group(SALES, server.add_person("ann"))
+        company.set_up([f"{SALES}=sales"], accountCheckSeconds=0)
+        company.sign_in("ann", "sales")
+
+        assert "_groupTies" not in command(binary, company.node, "export").stdout
+        assert command(binary, company.node, "export", "--users", "--out", export).returncode == 0
+        assert "needs no change" in command(binary, company.node, "apply", export).stdout
+
+        server.move(SALES, "cn=former")
+        server.add_group(SALES, server.add_person("bob"))
+        company.realm.send("DELETE", "realm-config/authentication/modules/ldap/directory")
+        assert command(binary, company.node, "import", export).returncode == 0
+
+        # No export has the password of the service account.
+        company.configure(groupMappings=[f"{SALES}=sales"], accountCheckSeconds=0)
+        company.sign_in("bob")
+        assert (company.groups("bob"), unknown_groups(company, "bob")) == (set(), {"sales"})
+        company.sign_in("ann", "sales")
+
+        assert command(binary, company.node, "mapping", "bind", SALES, "--directory", "ldap/directory").returncode == 0
+        assert command(binary, company.node, "import", export).returncode == 0
+        company.sign_in("bob", "sales")

@@ -133,9 +133,9 @@ fn write(
     kinds.sort_by_key(|kind| kind.member);
     for realm in wanted {
         output.realm(&realm)?;
-        let mut reader = Reader { session: &mut session, realm: &realm, output: &mut output };
+        let mut reader = Reader { session: &mut session, realm: &realm, output: &mut output, users };
         for kind in &kinds {
-            reader.kind(kind, users)?;
+            reader.kind(kind)?;
         }
     }
     Ok(output.end()?)
@@ -193,14 +193,16 @@ struct Reader<'s> {
     session: &'s mut Session,
     realm: &'s str,
     output: &'s mut Output,
+    /// Whether users, groups and the ties of mappings are exported.
+    users: bool,
 }
 
 impl Reader<'_> {
-    fn kind(&mut self, kind: &'static Kind, users: bool) -> Result<(), Stopped> {
+    fn kind(&mut self, kind: &'static Kind) -> Result<(), Stopped> {
         match (kind.member, kind.shape) {
             (_, Shape::Realm) | ("nodes" | "nodeTypes", _) => Ok(()),
             _ if kind.is_of_cluster() && self.realm == "/" => Ok(()),
-            ("user" | "userGroup", _) if !users => Ok(()),
+            ("user" | "userGroup", _) if !self.users => Ok(()),
             ("trees", _) => self.journeys(kind),
             ("agent" | "agentGroup", _) => self.by_type(kind),
             ("idp" | "authenticationModules", _) => self.of_all_types(kind),
@@ -327,7 +329,15 @@ impl Reader<'_> {
     fn of_all_types(&mut self, kind: &'static Kind) -> Result<(), Stopped> {
         let service = kind.collection(self.realm, None);
         for object in self.descendants(kind, service.trim_end_matches('/'))? {
-            if let Some(id) = id_of(kind, &object) {
+            let Some(id) = id_of(kind, &object) else { continue };
+
+            // Lists have no ties.
+            let of_type = object.get("_type").and_then(|of| of["_id"].as_str());
+            let object = match of_type {
+                Some(of_type) if self.users => self.instance(kind, of_type, &id)?,
+                _ => Some(object),
+            };
+            if let Some(object) = object {
                 self.output.object(kind, &id, &object)?;
             }
         }
@@ -362,12 +372,12 @@ impl Reader<'_> {
             let own = tree.get("nodes").and_then(Value::as_object).cloned().unwrap_or_default();
             let named = |id: &str, of: &Value| Some((id.to_owned(), of.get("nodeType")?.as_str()?.to_owned()));
             for (id, of_type) in own.iter().filter_map(|(id, of)| named(id, of)) {
-                let Some(body) = reader.node(node, &of_type, &id)? else {
+                let Some(body) = reader.instance(node, &of_type, &id)? else {
                     continue;
                 };
                 let page = body.get("nodes").and_then(Value::as_array).cloned().unwrap_or_default();
                 for (id, of_type) in page.iter().filter_map(|of| named(of.get("_id")?.as_str()?, of)) {
-                    if let Some(body) = reader.node(node, &of_type, &id)? {
+                    if let Some(body) = reader.instance(node, &of_type, &id)? {
                         reader.script_of(script, &body, &mut scripts_of)?;
                         inner.insert(id, Value::Object(body));
                     }
@@ -384,8 +394,11 @@ impl Reader<'_> {
         })
     }
 
-    fn node(&mut self, kind: &'static Kind, of_type: &str, id: &str) -> Result<Option<Object>, Stopped> {
-        self.get(kind, &format!("{}/{}", kind.collection(self.realm, Some(of_type)), percent::encode(id)))
+    /// Reads a node, module or provider.
+    fn instance(&mut self, kind: &'static Kind, of_type: &str, id: &str) -> Result<Option<Object>, Stopped> {
+        let form = if self.users { format!("?{AS_EXPORT}=true") } else { String::new() };
+
+        self.get(kind, &format!("{}/{}{form}", kind.collection(self.realm, Some(of_type)), percent::encode(id)))
     }
 
     fn script_of(&mut self, kind: &'static Kind, node: &Object, scripts_of: &mut Object) -> Result<(), Stopped> {

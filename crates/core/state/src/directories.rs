@@ -13,6 +13,9 @@ pub const BASES_OF_NODE: &str = "accountSearchBaseDn";
 /// Setting of a module with its base DNs.
 pub const BASES_OF_MODULE: &str = "userSearchStartDN";
 
+/// Member of an exported node or module with the groups to which its mappings are tied.
+pub const GROUP_TIES: &str = "_groupTies";
+
 /// Kinds of their documents, each with the start of their ids.
 pub const DOCUMENTS: [(Kind, &str); 2] = [(Kind::Node, "LdapDecisionNode/"), (Kind::AuthenticationModule, "ldap/")];
 

@@ -16,6 +16,7 @@
 //! APIs and workload issuers ([`Kind::exact`]) are equal only if all members are, apart from `null` and empty lists.
 
 use super::{Kind, scripts};
+use quorate_app::state::directories::GROUP_TIES;
 use quorate_app::{
     identity::workloads::config::{BEARER_TOKEN, HAS_BEARER_TOKEN},
     state::owners::OWNERS,
@@ -27,7 +28,7 @@ use std::collections::HashSet;
 
 /// Whether a member is metadata.
 pub fn is_meta(name: &str) -> bool {
-    matches!(name, "_id" | "_rev" | "_type" | "_provider" | "_outcomes")
+    matches!(name, "_id" | "_rev" | "_type" | "_provider" | "_outcomes" | GROUP_TIES)
 }
 
 /// Whether a member is a secret, which the server never returns.

@@ -19,9 +19,13 @@ use actix_web::HttpResponse;
 use quorate_app::{
     app::{WriteError, delete, put},
     identity::caller::Role,
-    state::{principal::is_name, privileges::Right, records::authentication::NodeTypeDefinition},
+    state::{
+        directories::GROUP_TIES, managers::exported::AS_EXPORT, principal::is_name, privileges::Right,
+        records::authentication::NodeTypeDefinition,
+    },
 };
 use quorate_authn::{
+    directory::groups::bindings::exported as ties,
     journey::{
         model::module_key,
         nodes::{amster, designed},
@@ -118,6 +122,7 @@ impl Family {
     fn item(&self, call: &Call<'_>, of_type: &str, id: &str, revision: Option<LogPosition>, stored: &Object) -> Item {
         let known = self.find(of_type);
         let mut content = secrets::hidden(stored);
+        content.remove(GROUP_TIES);
         for secret in known.into_iter().flat_map(ConfigType::secrets) {
             content.insert(secret.name.into(), Value::Null);
         }
@@ -224,6 +229,7 @@ impl OfType {
             .filter(|(name, _)| !owned(name))
             .map(|(name, value)| (name.clone(), value.clone()))
             .collect();
+        let sent_ties = content.remove(GROUP_TIES);
         let is_secret = |name: &str| {
             self.known.map_or_else(|| quorate_base::secret::sounds_secret(name), |known| known.is_secret(name))
         };
@@ -261,6 +267,9 @@ impl OfType {
         let label = self.known.map_or(&*self.name, |known| known.name);
         Error::at_most(label, stored.len(), MAX_ATTRIBUTES, "attributes")?;
         Error::at_most(label, Value::Object(stored.clone()).to_string().len(), MAX_BYTES, "bytes")?;
+
+        ties::restore(&mut stored, sent_ties.as_ref(), former)
+            .map_err(|error| Error::bad_request(error.to_string()))?;
         Ok(stored)
     }
 
@@ -323,7 +332,13 @@ impl Resource for OfType {
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let Stored { revision, body } = self.stored(call, id).ok_or_else(|| self.missing(id))?;
-        Ok(self.to_response(call, id, revision, &body))
+        let mut item = self.to_response(call, id, revision, &body);
+
+        if call.params.get(AS_EXPORT) == Some("true") {
+            let ties = ties::of(call.app, &self.key(call, id))?;
+            item.content.extend((!ties.is_empty()).then(|| (GROUP_TIES.to_owned(), json!(ties))));
+        }
+        Ok(item)
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {

@@ -3,6 +3,8 @@
 //! A mapping is tied to the identifier of the group that first has its DN. So it follows a rename or a move, and gives
 //! nothing to the members of a later group with that DN: their membership is unknown. A mapping whose group has never been readable compares DNs.
 
+pub mod exported;
+
 use super::{Memberships, memberships};
 use crate::{
     directory::{
@@ -24,7 +26,7 @@ use quorate_app::{
     },
 };
 use quorate_outbound::ldap::{Failure, Person, Query, Results};
-use quorate_raft::{FormatLevel, Precondition, RealmPath};
+use quorate_raft::{DocumentKey, FormatLevel, Precondition, RealmPath};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Number of groups in one search. Each can match two entries, and servers return 500 or more.
@@ -91,18 +93,30 @@ fn update(mapped: &Dn, group: &mut DirectoryGroup, results: &Results, with_membe
     };
 }
 
+/// Returns the ties of a node or module: those in its `record`, and else those that it was imported with.
+fn known_ties(app: &AppState, key: &DocumentKey, record: Option<&DirectoryGroups>) -> DirectoryGroups {
+    let entry = app.views().entry(key);
+    let generation = entry.as_ref().map_or(0, |entry| entry.document.generation.0);
+
+    let mut groups = exported::stored_in(entry.as_ref().and_then(|entry| entry.json().as_object()));
+    if let Some(record) = record.filter(|record| record.generation == generation) {
+        groups.extend(record.groups.clone());
+    }
+    DirectoryGroups { generation, groups }
+}
+
 impl<'b> Bindings<'b> {
     fn read(app: &'b AppState, source: &'b Source) -> Result<Self, Unreadable> {
         let (stored, when) = app.views().get_for_update(&DirectoryGroups::key(&source.key))?;
-        let generation = app.views().entry(&source.key).map_or(0, |entry| entry.document.generation.0);
-        let known = stored.as_ref().filter(|stored| stored.generation == generation);
+        let known = known_ties(app, &source.key, stored.as_ref());
 
         let group = |dn: &Dn| {
             let dn = dn.to_string();
-            let bound = known.and_then(|known| known.groups.get(&dn)).cloned();
+            let bound = known.groups.get(&dn).cloned();
             (dn.clone(), bound.unwrap_or(DirectoryGroup { dn, ..DirectoryGroup::default() }))
         };
-        let record = DirectoryGroups { generation, groups: source.mapped.values().map(group).collect() };
+        let record =
+            DirectoryGroups { generation: known.generation, groups: source.mapped.values().map(group).collect() };
 
         Ok(Self { app, source, stored, when, record })
     }
