@@ -109,7 +109,12 @@ def test_members_that_cannot_be_read_are_unknown(binary: Path, tmp_path: Path) -
         company.node.wait_until("her membership is unknown", lambda: unknown_groups(company, "ann") == {"sales"})
         assert "no member can be read" in risk(company)
 
+        company.server.add_person("bob")
+        company.sign_in("bob")
+        assert unknown_groups(company, "bob") == {"sales"}
+
         company.server.modify(SALES, "delete", "description")
+        company.node.wait_until("he is no member", lambda: unknown_groups(company, "bob") == set())
         company.node.wait_until("she is a member again", lambda: company.groups("ann") == {"sales"})
 
 

@@ -40,6 +40,8 @@ pub struct Response {
     pub missing: GroupIds,
     /// The groups in which the user may be, because it is in a group that has got the DN of their counterpart.
     pub unknown: GroupIds,
+    /// The groups whose members a directory has not shown. A user without an earlier response may be in them.
+    pub unreadable: GroupIds,
 }
 
 /// The groups that a user is to have from one source.
@@ -208,6 +210,9 @@ fn next_entry(views: &Views, key: &DocumentKey, source: &Source, goal: &Goal) ->
                 .groups
                 .extend(former.iter().flatten().filter(|id| missing.contains(*id) && !kept.contains(*id)).cloned());
             record.groups.extend(present_ids(views, &key.realm, &response.unknown).difference(&kept).cloned());
+            if former.is_none() {
+                record.groups.extend(&present_ids(views, &key.realm, &response.unreadable) - &kept);
+            }
             unknown.0.extend((!record.groups.is_empty()).then(|| (source.clone(), record)));
         }
         (_, Some(_)) if !step.is_full() => drop(unknown.0.remove(source)),

@@ -8,7 +8,7 @@ pub(super) use search::{memberships, memberships_below};
 use super::{LoginError, Source, account::Account};
 use crate::upstream_groups::{self, GroupIds, Response};
 use quorate_app::{
-    app::AppState,
+    app::{AppState, upstream_groups::present_ids},
     state::{consensus::Unavailable, dn::Dn},
 };
 use quorate_outbound::ldap::Person;
@@ -40,13 +40,21 @@ impl Memberships {
     pub(super) fn decide(&self, source: &Source, given: &GroupIds) -> Decision {
         let own: BTreeSet<Dn> = self.groups.iter().filter_map(|group| Dn::parse(group)).collect();
         let mut groups = source.local_groups(|group| own.contains(group));
-        let missing = if self.are_listed { source.missing.clone() } else { &source.missing | &source.hidden };
+
+        let mut missing = source.missing.clone();
+        let mut unreadable = GroupIds::new();
+        if !self.are_listed {
+            missing.extend(&source.not_found | &source.hidden);
+            unreadable.clone_from(&source.hidden);
+        }
+
         let mut covered = &source.local_groups(|_| true) - &missing;
         let mut doubt = None;
 
         for (place, cause) in &self.gaps {
             for group in source.local_groups(|group| group.is_within(place)) {
                 covered.remove(&group);
+                unreadable.insert(group.clone());
 
                 if given.contains(&group) && groups.insert(group) {
                     doubt = Some(cause.clone());
@@ -55,7 +63,7 @@ impl Memberships {
         }
 
         let unknown = source.mappings.apply(|spelling| source.vacated.get(spelling).is_some_and(|dn| own.contains(dn)));
-        Decision { response: Response { groups, covered, missing, unknown }, doubt }
+        Decision { response: Response { groups, covered, missing, unknown, unreadable }, doubt }
     }
 }
 
@@ -75,7 +83,10 @@ pub async fn synchronize(
         return Ok(());
     }
 
-    let possible = account.as_ref().map(|account| account.possible_groups(source)).unwrap_or_default();
+    let possible = match &account {
+        Some(account) if given.is_some() => account.possible_groups(source),
+        _ => present_ids(app.views(), &user.realm, &source.mappings.apply(|_| true)),
+    };
     let (source, own) = &bindings::with_memberships(app, source, person, &possible).await?;
 
     let decision = own.decide(source, given.unwrap_or(&GroupIds::new()));

@@ -118,7 +118,9 @@ pub struct Source {
     pub(super) mapped: BTreeMap<String, Dn>,
     /// Groups here for those that the directory no longer has. These are not in `mapped`.
     pub(super) missing: GroupIds,
-    /// Groups here for those that cannot be read, or whose members cannot.
+    /// Groups here for those that the service account does not find.
+    pub(super) not_found: GroupIds,
+    /// Groups here for those whose members cannot be read.
     pub(super) hidden: GroupIds,
     /// The DNs of the mappings whose groups no longer have them. Another group may.
     pub(super) vacated: BTreeMap<String, Dn>,
@@ -288,6 +290,7 @@ impl Source {
             group_attributes,
             mapped,
             missing: GroupIds::new(),
+            not_found: GroupIds::new(),
             hidden: GroupIds::new(),
             vacated: BTreeMap::new(),
             mappings,

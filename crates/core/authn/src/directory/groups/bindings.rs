@@ -135,6 +135,7 @@ impl<'b> Bindings<'b> {
     fn source(&self) -> Source {
         let mut source = self.source.clone();
         let mut missing = BTreeSet::new();
+        let mut not_found = BTreeSet::new();
         let mut hidden = BTreeSet::new();
 
         for (spelling, dn) in &mut source.mapped {
@@ -145,12 +146,14 @@ impl<'b> Bindings<'b> {
                 source.vacated.insert(spelling.clone(), dn.clone());
             }
             missing.extend(is_gone.then(|| spelling.clone()));
-            hidden.extend((group.hides_members || group.is_missing).then(|| spelling.clone()));
+            not_found.extend(group.is_missing.then(|| spelling.clone()));
+            hidden.extend(group.hides_members.then(|| spelling.clone()));
             *dn = dn_of(group);
         }
 
         source.mapped.retain(|spelling, _| !missing.contains(spelling));
         source.missing = source.mappings.apply(|spelling| missing.contains(spelling));
+        source.not_found = source.mappings.apply(|spelling| not_found.contains(spelling));
         source.hidden = source.mappings.apply(|spelling| hidden.contains(spelling));
         source
     }
