@@ -5,6 +5,7 @@
 
 use super::{
     credentials,
+    dn::Dn,
     providers::{StoredProvider, issuer, provider_name},
     provisioned::Lookup,
     sources::Source,
@@ -157,6 +158,11 @@ pub fn record_epochs(views: &Views, realm: &RealmPath, user: &mut Object, new: &
     } else {
         user.insert(EPOCHS.to_owned(), epochs.into());
     }
+}
+
+/// Returns the entry that an import has named for a user, until a directory has found it.
+pub fn imported_entry(user: &impl Document) -> Option<Dn> {
+    Dn::parse(user.field(IMPORTED_ENTRY)?.as_str()?)
 }
 
 /// Whether an alias is the DN of an entry in a directory. The id of an account can end with the padding of Base64.

@@ -92,12 +92,17 @@ pub fn ends_external_id(before: &Object, after: &Object) -> bool {
     before.get(EXTERNAL_ID).is_some_and(|former| former.is_string() && after.get(EXTERNAL_ID) != Some(former))
 }
 
+fn has_scope(client: &Value) -> bool {
+    administrative_scopes(client).any(|scope| [SCIM_SCOPE, SCIM_PRIVILEGED_SCOPE].contains(&scope))
+}
+
+/// Whether a realm has this client, and it has a scope of SCIM.
+pub fn is_client(views: &Views, realm: &RealmPath, id: &str) -> bool {
+    views.document(realm, Kind::OAuth2Client, id).is_some_and(|client| client.glance(has_scope))
+}
+
 /// Returns the ids of a realm's clients that have a scope of SCIM.
 pub fn clients(views: &Views, realm: &RealmPath) -> Vec<Arc<str>> {
-    let has_scope = |client: &Value| {
-        administrative_scopes(client).any(|scope| [SCIM_SCOPE, SCIM_PRIVILEGED_SCOPE].contains(&scope))
-    };
-
     let all = views.rows(realm, Kind::OAuth2Client);
     all.iter().filter(|row| row.entry.glance(has_scope)).map(|row| row.id.clone()).collect()
 }

@@ -606,7 +606,7 @@ impl Resource for Users {
             own(&mut item, caller, &body);
         }
         if as_export::is_requested(call) {
-            as_export::add_sources(&mut item, &body);
+            as_export::add_sources(call.app.views(), call.realm, &mut item, &body);
         }
         Ok(item)
     }
@@ -638,7 +638,7 @@ impl Resource for Users {
         let profiles = Profiles {
             realm: call.realm.clone(),
             level: call.app.format_level(),
-            is_export: as_export::is_requested(call),
+            export: as_export::is_requested(call).then(|| call.app.views().clone()),
         };
         let listing = query.search(rows, profiles, Totals::Remaining).await?;
         Ok(Listing { names_only: call.version < Version(3, 0), ..listing })

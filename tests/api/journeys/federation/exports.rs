@@ -127,3 +127,17 @@ async fn an_administrator_decides_about_the_memberships_that_release_0_5_has_imp
     assert_eq!(company.groups("own"), "end");
     assert_eq!(company.risk("importedMemberships").await, "");
 }
+
+#[apply(async_test!)]
+async fn an_export_opens_no_login_for_the_users_of_a_deleted_provider() {
+    let former = Company::new(json!({"scimClient": "hr"})).await;
+    former.provision("ada", "00u1").await;
+    former.delete(PROVIDER).await;
+
+    let mut user = former.exported("users/ada").await;
+    user["userpassword"] = Value::Null;
+
+    let company = Company::new(json!({})).await;
+    company.admin("PUT", "users/ada?asExport=true", user).await;
+    assert!(company.signs_in_upstream("ada").await);
+}

@@ -31,6 +31,10 @@ impl Company {
         findings.filter(|finding| finding["setting"] == setting).map(|finding| finding["risk"].to_string()).collect()
     }
 
+    pub(super) async fn signs_in_upstream(&self, name: &str) -> bool {
+        self.admin("POST", &format!("users/{name}?_action=lockout"), json!({})).await["signsInUpstream"] == true
+    }
+
     async fn has_password(&self, name: &str) -> bool {
         self.server.sign_in(REALM, "ldapService", name, PASSWORD).await.status == 200
     }
@@ -319,4 +323,20 @@ async fn an_outdated_copy_changes_neither_the_manager_nor_the_password() {
 
     let file = json!({"title": ["Clerk"], "userpassword": null});
     assert_eq!(company.status_as(&company.server.admin, "PUT", "users/ada", file).await, 400);
+}
+
+#[apply(async_test!)]
+async fn the_users_of_a_deleted_scim_client_sign_in_upstream() {
+    let company = Company::new(json!({"scimClient": "hr", "managesUsers": true})).await;
+    company.provision("ada", "00u1").await;
+    company.login(ada()).await.expect("the provisioned user");
+
+    company.admin("PUT", PROVIDER, json!({"scimClient": ""})).await;
+    assert!(!company.signs_in_upstream("ada").await, "the client still reports leavers");
+    assert_eq!(company.risk("managedBy").await, "");
+
+    company.delete("realm-config/agents/OAuth2Client/hr").await;
+    assert!(company.signs_in_upstream("ada").await);
+    assert!(company.risk("managedBy").await.contains("ada"));
+    assert_eq!(company.login(ada()).await.as_deref(), Some("ada"));
 }

@@ -15,7 +15,7 @@ use quorate_app::{
         attributes::stamped,
         dn::Dn,
         groups::unknown::UnknownGroups,
-        links::IMPORTED_ENTRY,
+        links,
         managers::Manager,
         principal::{NewName, is_administrator, rename_user, user_name},
         sources::{self, blocks},
@@ -148,7 +148,7 @@ impl Account {
 
     /// Whether the source decides about this user: it has a record or a block, or an alias or an import leads to its entries.
     pub(super) fn belongs_to(&self, source: &Source) -> bool {
-        let imported_entry = self.body.get(IMPORTED_ENTRY).and_then(|dn| Dn::parse(dn.as_str()?));
+        let imported_entry = links::imported_entry(&*self.body);
 
         let has_alias = match self.directory_places().as_slice() {
             [] => imported_entry.map_or_else(|| !self.ids(source).is_empty(), |dn| source.reaches(&dn)),

@@ -1,16 +1,20 @@
 //! What other systems have said about a user, in the form of an export. An import restores it in a new user, and never
 //! writes it to an existing one.
 
-use super::manager::{ATTRIBUTES, managed_attributes};
+use super::{
+    logins::CLIENT_OF_DELETED_PROVIDER,
+    manager::{ATTRIBUTES, Manager, managed_attributes},
+};
 use crate::{
     credentials::{self, ENROLLMENT_REQUIRED, PROVIDER_MFA, SELF_LINKED},
     email::{WITHHELD, sources::ADDRESS_SOURCES},
     groups::{SCIM, UPSTREAM, unknown},
-    links::{DIRECTORY_PASSWORD_TIME, IMPORTED_ENTRY, PROVIDER_LOGINS},
+    links::{self, DIRECTORY_PASSWORD_TIME, IMPORTED_ENTRY, PROVIDER_LOGINS},
     provisioned::{EXTERNAL_ID, FIXED_EXTERNAL_ID},
     sources::{Source, blocks},
-    views::Object,
+    views::{Object, Views},
 };
+use quorate_raft::RealmPath;
 use serde_json::Value;
 
 /// Parameter with which users and groups are read and written in this form.
@@ -25,13 +29,16 @@ pub const BLOCKED_BY: &str = "blockedBy";
 /// Member of [`SOURCES`] if the user has a second factor here. No export contains that.
 const HAS_SECOND_FACTOR: &str = "hasSecondFactor";
 
+/// Member of [`SOURCES`] with the user's SCIM client, if a deleted provider has named it. No export contains that provider.
+const DELETED_PROVIDER: &str = "clientOfDeletedProvider";
+
 /// Maximum size of [`SOURCES`], in bytes.
 const MAX_BYTES: usize = 256 << 10;
 
 /// The name of a member of [`SOURCES`], its name in the stored document, and the test of its type.
 type Member = (&'static str, &'static str, fn(&Value) -> bool);
 
-const MEMBERS: [Member; 14] = [
+const MEMBERS: [Member; 15] = [
     ("attributes", ATTRIBUTES, Value::is_object),
     ("addresses", ADDRESS_SOURCES, Value::is_object),
     ("withheldAddresses", WITHHELD, Value::is_array),
@@ -43,6 +50,7 @@ const MEMBERS: [Member; 14] = [
     ("scim", SCIM, Value::is_object),
     ("externalId", EXTERNAL_ID, Value::is_string),
     ("fixedExternalId", FIXED_EXTERNAL_ID, |id| id.is_string() || id.is_boolean()),
+    (DELETED_PROVIDER, CLIENT_OF_DELETED_PROVIDER, Value::is_string),
     ("directoryPasswordTime", DIRECTORY_PASSWORD_TIME, Value::is_i64),
     ("importedEntry", IMPORTED_ENTRY, Value::is_string),
     ("enrollmentRequired", ENROLLMENT_REQUIRED, Value::is_boolean),
@@ -54,12 +62,17 @@ const MEMBERS: [Member; 14] = [
 pub struct InvalidSources;
 
 /// Returns the value of [`SOURCES`] for a stored user.
-pub fn sources_of(user: &Object) -> Object {
+pub fn sources_of(views: &Views, realm: &RealmPath, user: &Object) -> Object {
     let member = |(name, stored, _): &Member| Some(((*name).to_owned(), user.get(*stored)?.clone()));
     let mut sources: Object = MEMBERS.iter().filter_map(member).filter(|(_, value)| !value.is_null()).collect();
 
     if credentials::has_device(user) {
         sources.insert(HAS_SECOND_FACTOR.to_owned(), true.into());
+    }
+    if let Manager::Scim(client) = Manager::of(user)
+        && links::was_named_by_deleted(views, realm, &client)
+    {
+        sources.insert(DELETED_PROVIDER.to_owned(), client.to_string().into());
     }
     sources
 }

@@ -4,16 +4,18 @@ use super::manager::{Manager, directories_with_record, managed_attributes};
 use crate::{
     authentication::Security,
     credentials, directories,
-    dn::Dn,
     layers::{AUTHENTICATION, Layers},
     links,
     providers::StoredProvider,
-    provisioned::Lookup,
+    provisioned::{self, Lookup},
     sources::{Source, blocks},
     user_profile::{ALIASES, Document, PASSWORD},
     views::Views,
 };
 use quorate_raft::{FormatLevel, RealmPath};
+
+/// Member of an imported user with its SCIM client, if a provider of the exported realm had named that until it was deleted.
+pub(super) const CLIENT_OF_DELETED_PROVIDER: &str = "_clientOfDeletedProvider";
 
 /// Whether a user has a password here.
 pub fn has_password(user: &impl Document) -> bool {
@@ -24,12 +26,19 @@ fn is_lifted(views: &Views, realm: &RealmPath) -> bool {
     Layers::of(views, realm, AUTHENTICATION).get(&Security::federated_password_reset())
 }
 
-/// Whether a provider names a SCIM client, or did so until it was deleted.
-fn is_named_by_provider(views: &Views, realm: &RealmPath, client: &str) -> bool {
+/// Whether a provider names a user's SCIM client, or did so until it was deleted.
+fn is_named_by_provider(views: &Views, realm: &RealmPath, user: &impl Document, client: &str) -> bool {
     let names_client =
         |provider: &StoredProvider| Lookup::of(provider.settings()).is_some_and(|it| it.client == client);
 
-    StoredProvider::all(views, realm).iter().any(names_client) || links::was_named_by_deleted(views, realm, client)
+    StoredProvider::all(views, realm).iter().any(names_client)
+        || links::was_named_by_deleted(views, realm, client)
+        || user.field(CLIENT_OF_DELETED_PROVIDER).is_some_and(|named| named == client)
+}
+
+/// Whether the SCIM client that manages a user was deleted, or has lost its scope.
+pub fn has_lost_scim_client(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
+    matches!(Manager::of(user), Manager::Scim(client) if !client.is_empty() && !provisioned::is_client(views, realm, &client))
 }
 
 /// Whether a directory that has found the user's entry checks its accounts.
@@ -42,9 +51,8 @@ fn is_checked(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
 
 /// Whether an import has named an entry for a user, and a directory of the realm reaches it.
 fn is_imported_from_directory(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
-    let entry = user.field(links::IMPORTED_ENTRY).and_then(|dn| Dn::parse(dn.as_str()?));
-
-    entry.is_some_and(|entry| directories::bases(views, realm).iter().any(|base| entry.is_within(base)))
+    links::imported_entry(user)
+        .is_some_and(|entry| directories::bases(views, realm).iter().any(|base| entry.is_within(base)))
 }
 
 /// Returns the manager of an account, or the system that would adopt it at its first login. A leaver never has that login.
@@ -64,16 +72,22 @@ fn manager_or_heir(views: &Views, realm: &RealmPath, user: &impl Document) -> Ma
     }
 }
 
-/// Whether an account must sign in upstream unless it has a password, at format level 7.
-pub fn relies_on_upstream(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
-    let relies = match manager_or_heir(views, realm, user) {
+/// Whether another system manages an account, and does not report when the person leaves. Only a login there shows that.
+fn is_unmonitored(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
+    match manager_or_heir(views, realm, user) {
         Manager::Provider(_) => true,
         Manager::Directory => !is_checked(views, realm, user),
-        Manager::Scim(client) => is_named_by_provider(views, realm, &client),
+        Manager::Scim(_) => has_lost_scim_client(views, realm, user),
         Manager::Administrator | Manager::User => false,
-    };
+    }
+}
 
-    relies && !is_lifted(views, realm)
+/// Whether an account must sign in upstream unless it has a password, at format level 7.
+pub fn relies_on_upstream(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
+    let has_provider =
+        matches!(Manager::of(user), Manager::Scim(client) if is_named_by_provider(views, realm, user, &client));
+
+    (has_provider || is_unmonitored(views, realm, user)) && !is_lifted(views, realm)
 }
 
 /// Whether a login needs a directory's password, or an [account](is_account_of_manager) at a provider.
@@ -90,7 +104,10 @@ pub fn is_upstream_account(views: &Views, realm: &RealmPath, user: &impl Documen
 pub fn is_account_of_manager(views: &Views, realm: &RealmPath, user: &impl Document, account: &str) -> bool {
     let speaks_for_manager = |provider: StoredProvider| match manager_or_heir(views, realm, user) {
         Manager::Provider(name) => provider.name == *name,
-        Manager::Scim(client) => Lookup::of(provider.settings()).is_some_and(|it| it.client == *client),
+        Manager::Scim(client) => match Lookup::of(provider.settings()) {
+            Some(lookup) => lookup.client == *client,
+            None => provider.manages_users() && has_lost_scim_client(views, realm, user),
+        },
         Manager::Directory => provider.manages_users(),
         Manager::Administrator | Manager::User => false,
     };

@@ -88,7 +88,7 @@ pub(crate) fn is_deleted(views: &Views, realm: &RealmPath, source: &Source) -> b
     };
 
     match source {
-        Source::Scim(client) => !provisioned::clients(views, realm).contains(client),
+        Source::Scim(client) => !provisioned::is_client(views, realm, client),
         Source::Directory(id) => !is_checked(Kind::Node, id) && !is_checked(Kind::AuthenticationModule, id),
         _ => false,
     }

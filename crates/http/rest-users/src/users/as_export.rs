@@ -8,9 +8,10 @@ use quorate_app::state::{
     },
     privileges::{Endpoint, Right},
     sources::{Source, blocks},
+    views::Views,
 };
 use quorate_crest::{Call, Error, Item, Object};
-use quorate_raft::FormatLevel;
+use quorate_raft::{FormatLevel, RealmPath};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 
@@ -22,9 +23,9 @@ pub(super) fn is_requested(call: &Call<'_>) -> bool {
 }
 
 /// Converts a response with the stored `user` to this form.
-pub(super) fn add_sources(item: &mut Item, user: &Object) {
+pub(super) fn add_sources(views: &Views, realm: &RealmPath, item: &mut Item, user: &Object) {
     item.content.insert(MANAGED_BY.to_owned(), Manager::of(user).to_string().into());
-    item.content.insert(SOURCES.to_owned(), exported::sources_of(user).into());
+    item.content.insert(SOURCES.to_owned(), exported::sources_of(views, realm, user).into());
 }
 
 /// Writes the sources and the blocks in `content` to a new user, if it has this form.

@@ -26,7 +26,7 @@ use quorate_app::{
         privileges::Privilege,
         settings::levels,
         user_profile::{self, WrittenBy},
-        views::{Row, Scalar, StoredRows},
+        views::{Row, Scalar, StoredRows, Views},
     },
 };
 use quorate_crest::{
@@ -292,8 +292,8 @@ pub struct Profiles {
     pub realm: RealmPath,
     /// Format level of the cluster.
     pub level: FormatLevel,
-    /// Whether the results are in the form of an export.
-    pub is_export: bool,
+    /// The views, if the results are in the form of an export.
+    pub export: Option<Arc<Views>>,
 }
 
 impl Rows for Profiles {
@@ -364,8 +364,8 @@ impl Rows for Profiles {
         let body = row.entry.json().as_object().unwrap_or(&empty);
 
         let mut item = levels::sync_scope(self.level, || shown(&key, row.entry.document.revision, body));
-        if self.is_export {
-            as_export::add_sources(&mut item, body);
+        if let Some(views) = &self.export {
+            as_export::add_sources(views, &self.realm, &mut item, body);
         }
         item
     }
@@ -392,7 +392,7 @@ mod tests {
         let mut rows = Ordered::default();
         rows.set(&"al".into(), Some(Arc::new(Entry::new(Arc::new(document)))));
         let (realm, row) = (RealmPath::root(), rows.iter().next().expect("one row"));
-        let profiles = Profiles { realm, level: FormatLevel::LATEST, is_export: false };
+        let profiles = Profiles { realm, level: FormatLevel::LATEST, export: None };
         let names = ["_id", "_rev", "name", "createTimestamp", "sn", "_lockout", "_", "realm", "dn", "objectClass"];
         for name in names.into_iter().chain(body.as_object().expect("an object").keys().map(String::as_str)) {
             for name in [name.to_owned(), name.to_uppercase()] {

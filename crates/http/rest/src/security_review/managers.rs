@@ -131,6 +131,12 @@ pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> 
             "Unless it is meant for emergencies, remove it with `quorate user remove-password`.",
         ),
         (
+            "managedBy",
+            "The SCIM client of these users no longer exists, so nothing deactivates them or ends their memberships",
+            users(app, realm, |user| logins::has_lost_scim_client(views, realm, user)).await,
+            "Let another client adopt them, or choose their manager with `quorate user set-manager`. Delete the leavers.",
+        ),
+        (
             "managesUsers",
             "These providers create accounts that their users can keep after they have left there",
             undecided.map(|provider| provider.name.clone()).collect(),
