@@ -207,6 +207,9 @@ settings_group! {
         /// Seconds after a user's last login at an identity provider after which the groups from that provider end. With 0,
         /// they do not expire. New realms start with 604800.
         provider_groups_lifetime: u64 = 0 => "providerGroupsLifetime", "Lifetime of Groups from Providers (seconds)";
+        /// Seconds after a login at a provider or directory from which its grants are no longer refreshed, unless SCIM or an
+        /// account check reports leavers. With 0, there is no limit. New realms start with 604800.
+        upstream_grant_lifetime: u64 = 0 => "upstreamGrantLifetime", "Lifetime of Grants from Upstream Logins (seconds)";
         /// Whether a journey, such as a password reset, can give a first password to a user of an identity provider, a
         /// directory or a SCIM client, and whether such a user can sign in without that system. New realms start with false.
         federated_password_reset: bool = true => "federatedPasswordReset", "Password Reset for Federated Users";

@@ -9,7 +9,7 @@ use quorate_app::{
         methods::Methods,
         mfa,
     },
-    state::{authentication::MfaPolicy, principal::user_key},
+    state::{authentication::MfaPolicy, managers::logins, principal::user_key},
 };
 use quorate_raft::{FormatLevel, Kind, RealmPath};
 use serde::{Deserialize, Serialize};
@@ -50,9 +50,13 @@ impl LoginClaim {
     /// Nodes of earlier releases would take the record for a script's claim.
     pub fn for_token(app: &AppState, realm: &RealmPath, user: &str, login: Login<'_>) -> Option<Self> {
         let views = app.views();
+        let has_max_age = || {
+            Provider::of(app, realm).max_grant_age.is_some()
+                || logins::grant_lifetime(views, &user_key(views, realm, user)).is_some()
+        };
         let is_needed = login.class().is_some()
             || login.has_second_factor()
-            || (login.received().is_some() && Provider::of(app, realm).max_grant_age.is_some())
+            || (login.received().is_some() && has_max_age())
             || !views.rows(realm, Kind::Api).is_empty()
             || mfa::policy(views, realm) != MfaPolicy::Off
             || mfa::is_required(views, &user_key(views, realm, user));

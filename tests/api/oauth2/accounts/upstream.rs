@@ -275,6 +275,28 @@ async fn the_lifetime_of_a_grant_counts_from_the_response_of_the_provider() {
 }
 
 #[apply(async_test!)]
+async fn a_leaver_whom_nothing_reports_cannot_refresh_after_a_week() {
+    const SETTING: &str = "security.upstreamGrantLifetime";
+
+    for manages_users in [true, false] {
+        let it = Federation::new(json!({"managesUsers": manages_users})).await;
+        let trip = it.authorize(&[("scope", "openid")], |_| json!({})).await;
+        let tokens = it.tokens(&trip).await;
+
+        it.realm.advance_clock(6 * DAY).await;
+        let refreshed = it.realm.refresh(&tokens).await;
+        assert_eq!(refreshed.status, 200, "{}", refreshed.text);
+
+        it.realm.advance_clock(2 * DAY).await;
+        assert_eq!(it.realm.refresh(&refreshed).await.status, if manages_users { 400 } else { 200 });
+        assert_eq!(it.realm.finding(SETTING).await, None);
+
+        it.realm.set("realm-config/authentication", json!({"security": {"upstreamGrantLifetime": 0}})).await;
+        assert_eq!(it.realm.finding(SETTING).await.is_some(), manages_users);
+    }
+}
+
+#[apply(async_test!)]
 async fn a_realm_of_an_earlier_release_counts_a_missing_time_as_now() {
     const SETTING: &str = "security.recentLoginNeedsAuthTime";
     let it = Federation::new(json!({})).await;

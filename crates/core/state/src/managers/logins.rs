@@ -12,7 +12,7 @@ use crate::{
     user_profile::{ALIASES, Document, PASSWORD},
     views::Views,
 };
-use quorate_raft::{FormatLevel, RealmPath};
+use quorate_raft::{DocumentKey, FormatLevel, RealmPath};
 
 /// Member of an imported user with its SCIM client, if a provider of the exported realm had named that until it was deleted.
 pub(super) const CLIENT_OF_DELETED_PROVIDER: &str = "_clientOfDeletedProvider";
@@ -73,7 +73,7 @@ fn manager_or_heir(views: &Views, realm: &RealmPath, user: &impl Document) -> Ma
 }
 
 /// Whether another system manages an account, and does not report when the person leaves. Only a login there shows that.
-fn is_unmonitored(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
+pub fn is_unmonitored(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
     match manager_or_heir(views, realm, user) {
         Manager::Provider(_) => true,
         Manager::Directory => !is_checked(views, realm, user),
@@ -93,6 +93,16 @@ pub fn relies_on_upstream(views: &Views, realm: &RealmPath, user: &impl Document
 /// Whether a login needs a directory's password, or an [account](is_account_of_manager) at a provider.
 pub fn signs_in_upstream(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
     !has_password(user) && views.format_level() >= FormatLevel::L7 && relies_on_upstream(views, realm, user)
+}
+
+/// Returns for how many seconds after a login a user's grants can be refreshed; `None` if the manager sets no limit.
+pub fn grant_lifetime(views: &Views, user: &DocumentKey) -> Option<u64> {
+    let seconds = Layers::of(views, &user.realm, AUTHENTICATION).get(&Security::upstream_grant_lifetime());
+    if seconds == 0 || views.format_level() < FormatLevel::L7 {
+        return None;
+    }
+
+    is_unmonitored(views, &user.realm, views.entry(user)?.json()).then_some(seconds)
 }
 
 /// Whether a user is linked to an account at a provider, and has not added that link.

@@ -57,6 +57,7 @@ const INTRODUCED: &[(&str, FormatLevel)] = &[
     ("managedBy", L7),
     ("managesUsers", L7),
     ("providersManageUsers", L7),
+    ("upstreamGrantLifetime", L7),
 ];
 
 tokio::task_local! {

@@ -2,11 +2,15 @@
 //! exchange asks this. The result can change back, so it revokes nothing.
 
 use crate::scope::{OFFLINE_ACCESS, is_offline};
-use quorate_app::{app::AppState, identity::mfa, state::principal::user_key};
+use quorate_app::{
+    app::AppState,
+    identity::mfa,
+    state::{managers::logins, principal::user_key},
+};
 use quorate_raft::RealmPath;
 use quorate_tokens::{
     details::ParsedAuthorization,
-    settings::{client::Client, provider::Provider},
+    settings::{client::Client, grant_type::GrantType, provider::Provider},
     token_subject::TokenSubject,
 };
 
@@ -40,16 +44,33 @@ pub fn check(
 ///
 /// # Errors
 /// As [`check`].
-pub fn check_grant(app: &AppState, client: &Client, grant: &ParsedAuthorization) -> Result<Passed, &'static str> {
+pub fn check_grant(
+    app: &AppState,
+    client: &Client,
+    grant: &ParsedAuthorization,
+    grant_type: GrantType,
+) -> Result<Passed, &'static str> {
     let subject = TokenSubject::of(grant, &grant.details().basis);
     let is_offline = is_offline(&grant.scope);
     let lacks_scope = !client.scopes.is_empty() && client.scope(OFFLINE_ACCESS).is_none();
     if is_offline && lacks_scope && client.keycloak.is_some() {
         return Err("The client no longer has the scope offline_access. Request a new authorization.");
     }
+    if grant_type == GrantType::RefreshToken && needs_upstream_login(app, &grant.realm, subject) {
+        return Err("The user must sign in again at the identity provider or directory. Request a new authorization.");
+    }
     let own_max_age = client.offline_max_grant_age.filter(|_| is_offline);
 
     check_with(app, &grant.realm, client, subject, own_max_age)
+}
+
+/// Whether the user may have left since the login, without the manager of the account reporting that.
+fn needs_upstream_login(app: &AppState, realm: &RealmPath, subject: TokenSubject<'_>) -> bool {
+    let TokenSubject::User(name, login) = subject else { return false };
+    let views = app.views();
+
+    logins::grant_lifetime(views, &user_key(views, realm, name))
+        .is_some_and(|most| !login.is_received_within(most, views.now()))
 }
 
 fn check_with(

@@ -13,7 +13,7 @@ use quorate_tokens::{
     caveats::Caveats,
     details::ParsedAuthorization,
     error::{Code, Result},
-    settings::client::Client,
+    settings::{client::Client, grant_type::GrantType},
     token_subject::TokenSubject,
 };
 use std::sync::Arc;
@@ -36,7 +36,9 @@ pub async fn scope(
 
     let id = authorization.client.as_str();
     let Some((client, _)) = Client::find(app, realm, id) else { return Ok(None) };
-    if login_policy::check_grant(app, &client, authorization).is_err() || user_grants::has_ended(app, authorization) {
+    if login_policy::check_grant(app, &client, authorization, GrantType::RefreshToken).is_err()
+        || user_grants::has_ended(app, authorization)
+    {
         return Ok(None);
     }
 

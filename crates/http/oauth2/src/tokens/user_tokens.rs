@@ -113,7 +113,7 @@ impl<'t> UserTokens<'t> {
         let TokenRequest { http: request, client, provider, settings, .. } = asked;
         let profile = (client.id.as_str(), &*client.client);
         let grant_type = asked.grant_type();
-        let login_check = login_policy::check_grant(request.app, &client.client, authorization)
+        let login_check = login_policy::check_grant(request.app, &client.client, authorization, grant_type)
             .map_err(|reason| Error::new(Code::InvalidGrant, reason))?;
         let time_left = user_grants::check(request.app, authorization, grant_type)?;
         let stored = authorization.stored().clone();

@@ -147,6 +147,7 @@ fn safer_defaults(realm: &RealmPath) -> Value {
         (Security::address_names_need_proof().name()): true,
         (Security::recent_login_needs_auth_time().name()): true,
         (Security::provider_groups_lifetime().name()): 7 * 24 * 3600,
+        (Security::upstream_grant_lifetime().name()): 7 * 24 * 3600,
         (Security::federated_password_reset().name()): false,
         (Security::providers_manage_users().name()): true,
         (Security::script_factors_need_declaration().name()): true,

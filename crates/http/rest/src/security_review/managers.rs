@@ -16,7 +16,7 @@ use quorate_app::{
         views::offload_administrative,
     },
 };
-use quorate_authn::{directory::groups::bindings, journey::nodes};
+use quorate_authn::{directory::groups::bindings, journey::nodes, settings::AuthenticationSettings};
 use quorate_raft::{Document, FormatLevel, Kind, RealmPath};
 use serde_json::Value;
 
@@ -123,7 +123,18 @@ pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> 
     let providers = StoredProvider::all(views, realm);
     let undecided = providers.iter().filter(|provider| !provider.manages_users() && !provider.has_scim_client());
 
+    let unlimited = match AuthenticationSettings::of(app, realm).security.upstream_grant_lifetime {
+        0 => users(app, realm, |user| logins::is_unmonitored(views, realm, user)).await,
+        _ => Vec::new(),
+    };
+
     let checks = [
+        (
+            "security.upstreamGrantLifetime",
+            "Nothing reports when these users leave, and their applications can refresh tokens without a new login",
+            unlimited,
+            "Use SCIM or accountCheckSeconds, or set this to a number of seconds, such as 604800, in the realm's authentication settings.",
+        ),
         (
             "userPassword",
             "Another system manages these users, and their password here signs them in without it",
