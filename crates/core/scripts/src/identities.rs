@@ -15,6 +15,7 @@ use quorate_app::{
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Map, Value, json};
+use std::sync::Arc;
 
 /// Returns what a script gets as `identity`.
 pub fn identity(views: &Views, realm: &RealmPath, key: &DocumentKey) -> Value {
@@ -132,9 +133,14 @@ fn collect(body: &Value, found: &mut Map<String, Value>) {
     }
 }
 
-/// Returns the groups of a user, as identities.
-pub fn groups(app: &AppState, realm: &RealmPath, universal_id: &str) -> Vec<Value> {
+/// Returns the groups that `find` has for a user, as identities.
+pub fn groups(
+    app: &AppState,
+    realm: &RealmPath,
+    universal_id: &str,
+    find: impl Fn(&Views, &RealmPath, &str) -> Arc<[Arc<str>]>,
+) -> Vec<Value> {
     let Some(user) = located(app, realm, universal_id).filter(|key| key.kind == Kind::User) else { return Vec::new() };
-    let groups = app.views().groups_of(realm, &user.id);
+    let groups = find(app.views(), realm, &user.id);
     groups.iter().map(|group| identity(app.views(), realm, &DocumentKey::new(realm, Kind::Group, group))).collect()
 }

@@ -26,6 +26,7 @@ use futures_util::future::LocalBoxFuture;
 use quorate_app::{
     app::{AppState, consistent::Consistent},
     identity::origin::TransactionId,
+    state::views::Views,
 };
 use quorate_base::{boxed, telemetry::trace};
 use quorate_js::{Failure, Host, Job, Level, Limits};
@@ -292,7 +293,8 @@ impl Host for Services<'_> {
             }
             "user" => Ok(identities::user(app, realm, text("name"))?.into()),
             "attributes" => Ok(identities::attributes(app, realm, text("universalId")).into()),
-            "groups" => Ok(identities::groups(app, realm, text("universalId")).into()),
+            "groups" => Ok(identities::groups(app, realm, text("universalId"), Views::groups_of).into()),
+            "unknownGroups" => Ok(identities::groups(app, realm, text("universalId"), Views::unknown_groups_of).into()),
             "property" => Ok(answer(self.property(text("name"))?, text("type"), &mut self.secrets.borrow_mut())),
             "secret" => {
                 let secret = self.property(text("id"))?.filter(Property::is_secret);

@@ -262,8 +262,8 @@ impl Host for TestHost<'_> {
                 Ok(self.test.user().filter(is_asked).into())
             }
             "attributes" => Ok(lists(&identity()["attributes"])),
-            "groups" => {
-                let names = identity()["groups"].as_array().into_iter().flatten().filter_map(Value::as_str);
+            list @ ("groups" | "unknownGroups") => {
+                let names = identity()[list].as_array().into_iter().flatten().filter_map(Value::as_str);
                 Ok(names.map(|name| self.test.identity(Kind::Group, name)).collect())
             }
             "library" => {

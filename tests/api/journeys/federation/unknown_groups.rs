@@ -1,6 +1,7 @@
 //! A membership that its provider has neither confirmed nor ended grants nothing, and still restricts.
 
 use super::*;
+use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_policy::model::built_in::OAUTH2_SCOPE;
 use quorate_rest::security_review::finalization;
 
@@ -272,4 +273,24 @@ async fn a_first_login_that_asks_for_a_name_keeps_the_response() {
         company.let_groups_expire().await;
         assert_eq!(company.granted().await, granted);
     }
+}
+
+#[apply(async_test!)]
+async fn a_script_reads_unknown_memberships() {
+    let company = with_policies().await;
+    let source =
+        "authorized = identity.getUnknownMemberships().size() === 1 && identity.getMemberships('GROUP').isEmpty()";
+    let script = json!({"name": "unknown", "context": "POLICY_CONDITION", "language": "JAVASCRIPT", "script": STANDARD.encode(source)});
+    let script = company.admin("POST", "scripts?_action=create", script).await;
+
+    let mut policy = company.read("policies/p0").await;
+    policy["subject"] = json!({"type": "AuthenticatedUsers"});
+    policy["condition"] = json!({"type": "Script", "scriptId": script["_id"]});
+    company.admin("PUT", "policies/p0", policy).await;
+
+    company.login_ada(json!({"groups": ["ext"]})).await;
+    assert_eq!(company.granted().await, "");
+
+    company.let_groups_expire().await;
+    assert_eq!(company.granted().await, AS_MEMBER);
 }

@@ -74,7 +74,16 @@ export class Identity extends JavaObject {
 
   getMemberships(type) {
     if (type !== IdType.GROUP && text(type) !== "GROUP") fail("java.lang.IllegalArgumentException", "Only IdType.GROUP");
-    const groups = this.#host.ask("groups", { universalId: this.#known.universalId }) ?? [];
+    return this.#groups({ unknown: false });
+  }
+
+  /** Returns the groups that the user may be in. They grant nothing, and still restrict. AM has no such method. */
+  getUnknownMemberships() {
+    return this.#groups({ unknown: true });
+  }
+
+  #groups({ unknown }) {
+    const groups = this.#host.ask(unknown ? "unknownGroups" : "groups", { universalId: this.#known.universalId }) ?? [];
     return new HashSet(groups.map((group) => new Identity(group, this.#host)));
   }
 }
