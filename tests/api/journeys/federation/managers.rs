@@ -307,6 +307,9 @@ async fn an_account_relies_on_its_provider_before_the_first_login_there() {
 
     let helper = company.help_desk().await;
     assert_eq!(company.status_as(&helper, "PUT", "users/lee", json!({"userpassword": PASSWORD})).await, 403);
+
+    company.admin("PUT", "users/lee", json!({"userpassword": PASSWORD})).await;
+    assert!(company.risk("userPassword").await.contains("lee"));
     assert_eq!(company.login(json!({"sub": "9"})).await.as_deref(), Some("lee"));
 }
 

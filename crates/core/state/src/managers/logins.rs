@@ -56,7 +56,7 @@ fn is_imported_from_directory(views: &Views, realm: &RealmPath, user: &impl Docu
 }
 
 /// Returns the manager of an account, or the system that would adopt it at its first login. A leaver never has that login.
-fn manager_or_heir(views: &Views, realm: &RealmPath, user: &impl Document) -> Manager {
+pub fn manager_or_heir(views: &Views, realm: &RealmPath, user: &impl Document) -> Manager {
     let manager = Manager::of(user);
     if manager != Manager::Administrator {
         return manager;

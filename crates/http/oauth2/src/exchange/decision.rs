@@ -127,6 +127,9 @@ impl ExchangeRequest<'_> {
         let by = [Parameter::Audience, Parameter::Resource];
         exchanged.audience = resources::named(request, client, settings, &by)?;
         if client.exchange.outlives_subject {
+            if login_policy::needs_upstream_login(app, realm, subject.subject()) {
+                return Err(record.reject("the user must sign in again at the identity provider or directory"));
+            }
             (exchanged.origins, exchanged.until) = (Vec::new(), None);
         }
         if wanted == TokenType::Id && !matches!(subject.owner, Owner::User(..)) {

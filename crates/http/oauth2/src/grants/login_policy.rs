@@ -65,7 +65,7 @@ pub fn check_grant(
 }
 
 /// Whether the user may have left since the login, without the manager of the account reporting that.
-fn needs_upstream_login(app: &AppState, realm: &RealmPath, subject: TokenSubject<'_>) -> bool {
+pub(crate) fn needs_upstream_login(app: &AppState, realm: &RealmPath, subject: TokenSubject<'_>) -> bool {
     let TokenSubject::User(name, login) = subject else { return false };
     let views = app.views();
 

@@ -30,13 +30,16 @@ const WITH_PASSWORD: [&str; 3] = ["PatchObjectNode", "CreateObjectNode", "Valida
 fn may_be_managed(user: &Document) -> bool {
     let body = str::from_utf8(&user.body).unwrap_or_default();
 
-    [SCIM, UPSTREAM, ALIASES.name].iter().any(|member| body.contains(member))
+    [SCIM, UPSTREAM, ALIASES.name, links::IMPORTED_ENTRY].iter().any(|member| body.contains(member))
 }
 
-/// Returns some of the active users that another system manages, and that `selects` accepts.
+/// Returns some of the active users that another system manages or would adopt, and that `selects` accepts.
 async fn users(app: &AppState, realm: &RealmPath, selects: impl Fn(&Value) -> bool) -> Vec<String> {
-    let is_listed =
-        |user: &Value| STATUS.get(user) == Status::Active && Manager::of(user).is_upstream() && selects(user);
+    let is_listed = |user: &Value| {
+        STATUS.get(user) == Status::Active
+            && logins::manager_or_heir(app.views(), realm, user).is_upstream()
+            && selects(user)
+    };
 
     Search::in_realm(realm, may_be_managed).first(app, MAX_NAMES + 1, |_, user| is_listed(user)).await
 }
