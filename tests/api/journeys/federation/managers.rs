@@ -329,10 +329,14 @@ async fn an_outdated_copy_changes_neither_the_manager_nor_the_password() {
 }
 
 #[apply(async_test!)]
-async fn the_users_of_a_deleted_scim_client_sign_in_upstream() {
+async fn the_users_of_a_replaced_or_deleted_scim_client_sign_in_upstream() {
     let company = Company::new(json!({"scimClient": "hr", "managesUsers": true})).await;
     company.provision("ada", "00u1").await;
     company.login(ada()).await.expect("the provisioned user");
+
+    company.admin("PUT", PROVIDER, json!({"scimClient": "successor"})).await;
+    assert!(company.signs_in_upstream("ada").await);
+    assert!(company.risk("managedBy").await.contains("ada"));
 
     company.admin("PUT", PROVIDER, json!({"scimClient": ""})).await;
     assert!(!company.signs_in_upstream("ada").await, "the client still reports leavers");

@@ -36,9 +36,25 @@ fn is_named_by_provider(views: &Views, realm: &RealmPath, user: &impl Document, 
         || user.field(CLIENT_OF_DELETED_PROVIDER).is_some_and(|named| named == client)
 }
 
-/// Whether the SCIM client that manages a user was deleted, or has lost its scope.
+/// Whether the SCIM client that manages a user was deleted, has lost its scope, or was replaced at the user's provider.
 pub fn has_lost_scim_client(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
-    matches!(Manager::of(user), Manager::Scim(client) if !client.is_empty() && !provisioned::is_client(views, realm, &client))
+    let client = match Manager::of(user) {
+        Manager::Scim(client) if !client.is_empty() => client,
+        _ => return false,
+    };
+
+    let named: Vec<Lookup> =
+        linked_providers(views, realm, user).iter().filter_map(|it| Lookup::of(it.settings())).collect();
+    let is_replaced = !named.is_empty() && named.iter().all(|lookup| lookup.client != *client);
+
+    is_replaced || !provisioned::is_client(views, realm, &client)
+}
+
+/// Returns the providers of a user's [upstream accounts](is_upstream_account).
+fn linked_providers(views: &Views, realm: &RealmPath, user: &impl Document) -> Vec<StoredProvider> {
+    let accounts = ALIASES.all(user).filter(|account| is_upstream_account(views, realm, user, account));
+
+    accounts.filter_map(|account| StoredProvider::of_account(views, realm, account)).collect()
 }
 
 /// Whether a directory that has found the user's entry checks its accounts.
@@ -62,10 +78,7 @@ pub fn manager_or_heir(views: &Views, realm: &RealmPath, user: &impl Document) -
         return manager;
     }
 
-    let accounts = ALIASES.all(user).filter(|account| is_upstream_account(views, realm, user, account));
-    let mut providers = accounts.filter_map(|account| StoredProvider::of_account(views, realm, account));
-
-    match providers.find(StoredProvider::manages_users) {
+    match linked_providers(views, realm, user).into_iter().find(StoredProvider::manages_users) {
         Some(provider) => Manager::Provider(provider.name.into()),
         None if is_imported_from_directory(views, realm, user) => Manager::Directory,
         None => manager,

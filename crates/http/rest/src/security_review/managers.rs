@@ -146,7 +146,7 @@ pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> 
         ),
         (
             "managedBy",
-            "The SCIM client of these users no longer exists, so nothing deactivates them or ends their memberships",
+            "The SCIM client of these users was deleted or replaced, so nothing deactivates them or ends their memberships",
             users(app, realm, |user| logins::has_lost_scim_client(views, realm, user)).await,
             "Let another client adopt them, or choose their manager with `quorate user set-manager`. Delete the leavers.",
         ),
