@@ -215,6 +215,9 @@ settings_group! {
         federated_password_reset: bool = true => "federatedPasswordReset", "Password Reset for Federated Users";
         /// Whether a new provider of the type oidcConfig has managesUsers unless it says otherwise. New realms start with true.
         providers_manage_users: bool = false => "providersManageUsers", "New Providers Manage Their Users";
+        /// Whether a provider with linked users gets another issuer only if its formerIssuer names the present one. New realms
+        /// start with true.
+        confirm_issuer_changes: bool = false => "confirmIssuerChanges", "Confirm Changes of a Provider's Issuer";
         /// Whether a script verifies a first factor only if its node has firstFactorOutcome. Otherwise every script that
         /// gets a password does. New realms start with true.
         script_factors_need_declaration: bool = false

@@ -119,7 +119,7 @@ impl StoredProvider {
 }
 
 /// Returns the issuer that a provider's settings name, or else its token endpoint. It is empty if they have neither.
-pub(super) fn issuer(provider: &Value) -> String {
+pub fn issuer(provider: &Value) -> String {
     let configured = ["issuer", "wellKnownEndpoint", "tokenEndpoint"].into_iter();
     let url = configured.filter_map(|name| provider[name].as_str()).find(|url| !url.is_empty()).unwrap_or_default();
 

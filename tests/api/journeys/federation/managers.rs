@@ -347,3 +347,23 @@ async fn the_users_of_a_replaced_or_deleted_scim_client_sign_in_upstream() {
     assert!(company.risk("managedBy").await.contains("ada"));
     assert_eq!(company.login(ada()).await.as_deref(), Some("ada"));
 }
+
+#[apply(async_test!)]
+async fn links_pass_to_another_issuer_only_with_a_confirmation() {
+    const SETTING: &str = "security.confirmIssuerChanges";
+    let company = Company::new(json!({"issuer": "https://mistyped.example"})).await;
+    let update = async |body: Value| company.status_as(&company.server.admin, "PUT", PROVIDER, body).await;
+
+    assert_eq!(update(json!({"issuer": company.provider.url})).await, 200, "nobody is linked yet");
+    company.login(ada()).await.expect("a new user");
+
+    assert_eq!(update(json!({"issuer": "https://moved.example"})).await, 409);
+    assert_eq!(update(json!({"issuer": "https://moved.example", "formerIssuer": company.provider.url})).await, 200);
+    assert_eq!(update(json!({"issuer": "https://other.example"})).await, 409);
+    assert_eq!(company.links("ada"), json!(["employer-00u1"]));
+    assert_eq!(company.risk(SETTING).await, "");
+
+    company.admin("PUT", "realm-config/authentication", json!({"security": {"confirmIssuerChanges": false}})).await;
+    assert_eq!(update(json!({"issuer": "https://other.example"})).await, 200);
+    assert!(company.risk(SETTING).await.contains("employer"));
+}

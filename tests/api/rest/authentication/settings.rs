@@ -14,7 +14,7 @@ fn recorded() -> Value {
             "addClearSiteDataHeader": true, "commonPasswords": "allow", "sameSiteLax": false, "shareNewSecrets": true,
             "addressNamesNeedProof": false, "recentLoginNeedsAuthTime": false, "scriptFactorsNeedDeclaration": false,
             "scimPasswordClients": ["*"], "providerGroupsLifetime": 0, "federatedPasswordReset": true,
-            "providersManageUsers": false, "upstreamGrantLifetime": 0},
+            "providersManageUsers": false, "confirmIssuerChanges": false, "upstreamGrantLifetime": 0},
         "trees": {"suspendedAuthenticationTimeout": 5, "authenticationSessionsStateManagement": "JWT",
             "authenticationSessionsMaxDuration": 5, "authenticationTreeCookieHttpOnly": true,
             "authenticationSessionsWhitelist": false},
@@ -40,6 +40,7 @@ fn of_new_realm() -> Value {
     settings["security"]["providerGroupsLifetime"] = json!(604_800);
     settings["security"]["federatedPasswordReset"] = json!(false);
     settings["security"]["providersManageUsers"] = json!(true);
+    settings["security"]["confirmIssuerChanges"] = json!(true);
     settings["security"]["upstreamGrantLifetime"] = json!(604_800);
     settings
 }
@@ -60,7 +61,7 @@ async fn a_new_realm_has_the_recorded_settings() {
             json!({"security": {"commonPasswords": "rejectForUsers", "sameSiteLax": true, "addressNamesNeedProof": true,
                 "recentLoginNeedsAuthTime": true, "scriptFactorsNeedDeclaration": true,
                 "scimPasswordClients": [], "providerGroupsLifetime": 604_800, "federatedPasswordReset": false,
-                "providersManageUsers": true, "upstreamGrantLifetime": 604_800}})
+                "providersManageUsers": true, "confirmIssuerChanges": true, "upstreamGrantLifetime": 604_800}})
         )
     );
 }
@@ -84,7 +85,7 @@ async fn a_put_changes_what_it_names() {
             "security": {"commonPasswords": "rejectForUsers", "sameSiteLax": true, "addressNamesNeedProof": true,
                 "recentLoginNeedsAuthTime": true, "scriptFactorsNeedDeclaration": true,
                 "scimPasswordClients": [], "providerGroupsLifetime": 604_800, "federatedPasswordReset": false,
-                "providersManageUsers": true, "upstreamGrantLifetime": 604_800},
+                "providersManageUsers": true, "confirmIssuerChanges": true, "upstreamGrantLifetime": 604_800},
             "userprofile": {"dynamicProfileCreation": "ignore"}})),
         "what was never said is not stored"
     );

@@ -53,6 +53,8 @@ const INTRODUCED: &[(&str, FormatLevel)] = &[
     ("serviceAccountSubject", L6),
     ("trustedMfaAcrValues", L6),
     ("trustedMfaAmrValues", L6),
+    ("confirmIssuerChanges", L7),
+    ("formerIssuer", L7),
     ("loginJourney", L7),
     ("managedBy", L7),
     ("managesUsers", L7),

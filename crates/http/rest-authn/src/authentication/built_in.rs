@@ -150,6 +150,7 @@ fn safer_defaults(realm: &RealmPath) -> Value {
         (Security::upstream_grant_lifetime().name()): 7 * 24 * 3600,
         (Security::federated_password_reset().name()): false,
         (Security::providers_manage_users().name()): true,
+        (Security::confirm_issuer_changes().name()): true,
         (Security::script_factors_need_declaration().name()): true,
     });
     if *realm == RealmPath::root() {

@@ -126,7 +126,9 @@ pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> 
     let providers = StoredProvider::all(views, realm);
     let undecided = providers.iter().filter(|provider| !provider.manages_users() && !provider.has_scim_client());
 
-    let unlimited = match AuthenticationSettings::of(app, realm).security.upstream_grant_lifetime {
+    let security = AuthenticationSettings::of(app, realm).security;
+    let unconfirmed = providers.iter().filter(|_| !security.confirm_issuer_changes);
+    let unlimited = match security.upstream_grant_lifetime {
         0 => users(app, realm, |user| logins::is_unmonitored(views, realm, user)).await,
         _ => Vec::new(),
     };
@@ -149,6 +151,12 @@ pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> 
             "The SCIM client of these users was deleted or replaced, so nothing deactivates them or ends their memberships",
             users(app, realm, |user| logins::has_lost_scim_client(views, realm, user)).await,
             "Let another client adopt them, or choose their manager with `quorate user set-manager`. Delete the leavers.",
+        ),
+        (
+            "security.confirmIssuerChanges",
+            "If an update gives these providers another issuer, its accounts sign in as the users with the same ids",
+            unconfirmed.map(|provider| provider.name.clone()).collect(),
+            "Set it to true in the realm's authentication settings.",
         ),
         (
             "managesUsers",

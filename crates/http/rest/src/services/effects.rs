@@ -276,6 +276,12 @@ pub const EFFECTS: &[Row] = &[
         Honoured("crates/core/state/src/providers.rs"),
     ),
     row(
+        "SocialIdentityProviders/oidcConfig",
+        "",
+        &["formerIssuer"],
+        Honoured("crates/http/rest/src/services/identity_providers.rs"),
+    ),
+    row(
         "iot",
         "",
         &["oauthClientName", "attributeAllowlist", "certificateAuthorities"],
