@@ -1,4 +1,4 @@
-# Envoy in front of several APIs of one realm, here `stock` and `wiki`: see docs/guides/gateways.md.
+# Envoy in front of several APIs of one realm, here `stock` and `wiki`: see docs/guides/shared-gateway.md.
 #
 # Quorate finds the API by the host and the path of each request, checks the request, and names the API in X-Auth-Api.
 # Only that name chooses the backend. Never add a default backend: the tokens of any API would open it.
