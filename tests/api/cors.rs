@@ -256,3 +256,24 @@ async fn a_clients_own_origins_reach_its_realms_endpoints() {
     server.admin("DELETE", path).send().await;
     assert!(get(&server, token, "https://new.example.com").await.is_silent());
 }
+
+/// Swagger UI sends the header with its token requests. Below `/json`, it protects against CSRF.
+#[apply(async_test!)]
+async fn a_clients_origin_may_send_x_requested_with_only_to_oauth2_endpoints() {
+    let server = TestServer::new().await;
+    let origin = "https://docs.example.com";
+    let client = json!({"coreOAuth2ClientConfig": {"clientType": "Public"},
+        "advancedOAuth2ClientConfig": {"javascriptOrigins": [origin], "tokenEndpointAuthMethod": "none"}});
+    let created = server.admin_send("PUT", "/realms/root/realm-config/agents/OAuth2Client/docs", client).await;
+    assert_eq!(created.status, 201, "{}", created.text);
+
+    for path in ["/am/oauth2/access_token", "/am/oauth2/connect/endSession"] {
+        let cors = preflight(&server, path, origin, "POST", "x-requested-with").await;
+        assert_eq!((cors.status, cors.origin.as_deref(), cors.credentials), (204, Some(origin), None), "{path}");
+        assert!(cors.headers.is_some_and(|allowed| allowed.contains("x-requested-with")), "{path}");
+    }
+
+    for path in ["/am/json/realms/root/sessions", "/am/oauth2/authorize"] {
+        assert!(preflight(&server, path, origin, "POST", "x-requested-with").await.is_silent(), "{path}");
+    }
+}

@@ -67,9 +67,12 @@ const MAX_REALMS: usize = 64;
 
 /// Permissions for the origins in a client's `javascriptOrigins`: methods, request headers, exposed headers, and
 /// seconds to cache a preflight. The OAuth 2.0 endpoints need no other methods and no session.
+///
+/// Swagger UI sends `X-Requested-With`. The header protects against CSRF only below `/json`, where these permissions do
+/// not apply.
 const OF_CLIENTS: (&[&str], &[&str], &[&str], u64) = (
     &["GET", "POST"],
-    &["authorization", "content-type", "accept-api-version", "dpop"],
+    &["authorization", "content-type", "accept-api-version", "dpop", "x-requested-with"],
     &["WWW-Authenticate", "DPoP-Nonce"],
     600,
 );
