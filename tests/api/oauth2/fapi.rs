@@ -249,7 +249,7 @@ async fn request_objects_are_accepted_and_refused_as_published(bank: Bank) {
         ("ensure-request-object-with-invalid-signature-fails", format!("{message}.AAAA")),
     ] {
         let reply = bank.send("par", &[("request", &object)]).await;
-        assert_eq!(reply.status, 400, "{test} {}", reply.text);
+        assert_eq!((reply.status, &*reply.oauth2_error().1), (400, "invalid_request_object"), "{test}");
     }
     let unsigned: Vec<(&str, &str)> = said
         .as_object()
@@ -268,6 +268,18 @@ async fn request_objects_are_accepted_and_refused_as_published(bank: Bank) {
     let refusal = "ensure-unsigned-authorization-request-without-using-par-fails";
     assert_eq!(bank.opened(&direct)["error"], "invalid_request", "{refusal}");
     assert_eq!(bank.server.get(&format!("{ALPHA}/par")).send().await.status, 405, "par-attempt-invalid-http-method");
+}
+
+/// plain-fapi-tolerate-unregistered-redirect-uri
+#[apply(async_test!)]
+async fn an_unregistered_redirect_uri_is_an_invalid_request() {
+    let bank = Bank::new(By::Key, By::Key).await;
+    let object = bank.object(&json!({ "redirect_uri": "https://rp.example.com/other" }));
+
+    let reply = bank.send("par", &[("request", &object)]).await;
+
+    let description = "The redirection URI provided does not match a pre-registered value.";
+    assert_eq!(reply.oauth2_error(), error(400, "invalid_request", description));
 }
 
 #[apply(async_test!)]

@@ -150,7 +150,7 @@ async fn a_pushed_request_is_checked_when_it_is_pushed() {
         (&[("client_secret", "wrong")], 400, "invalid_client"),
         (&[("client_secret", "")], 400, "invalid_client"),
         (&[("request_uri", "urn:ietf:params:oauth:request_uri:x")], 400, "invalid_request"),
-        (&[("redirect_uri", "https://evil.example/cb")], 400, "redirect_uri_mismatch"),
+        (&[("redirect_uri", "https://evil.example/cb")], 400, "invalid_request"),
         (&[("response_type", "")], 400, "invalid_request"),
         (&[("response_type", "token")], 400, "unsupported_response_type"),
         (&[("response_mode", "web_message")], 400, "invalid_request"),

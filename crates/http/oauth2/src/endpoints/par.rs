@@ -63,7 +63,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     }
     let lifetime = provider.pushed.lifetime;
     let reference = Reference::pushed(app, DurationMs::from_secs(lifetime), pushed.get("request").is_some());
-    let signed = request_object::resolve(&request.with(&pushed, &reference)).await?;
+    let signed = request_object::resolve(&request.with(&pushed, &reference)).await.map_err(with_standard_code)?;
     let (mut asked, object) = signed.unwrap_or((pushed, None));
     let reference = reference.of_object(object);
     let payer = client.payer(request);
@@ -76,8 +76,19 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
             Some(_) => return Err(Error::new(Code::InvalidDpopProof, "The proof is for another key than dpop_jkt.")),
         }
     }
-    authorize::validate(&request.with(&asked, &reference)).await?;
+    authorize::validate(&request.with(&asked, &reference)).await.map_err(with_standard_code)?;
     let until = app.views().now() + DurationMs::from_secs(lifetime);
     let request_uri = reference.seal(request.app, &request.realm, client.id.as_str(), until, asked.iter())?;
     Ok(response::json(StatusCode::CREATED, &json!({ "request_uri": request_uri, "expires_in": lifetime })))
+}
+
+/// Replaces the codes of the authorization endpoint for which RFC 9126 §2.3 and RFC 9101 §6.2 specify others.
+fn with_standard_code(error: Error) -> Error {
+    let code = match error.code() {
+        Code::RedirectUriMismatch => Code::InvalidRequest,
+        Code::RequestNotSupported => Code::InvalidRequestObject,
+        _ => return error,
+    };
+
+    Error::new(code, error.description().to_owned())
 }
