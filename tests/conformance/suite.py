@@ -1,0 +1,63 @@
+"""A client of the suite's REST API. The suite must run in its development mode, which needs no login."""
+
+import json
+import ssl
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+from urllib.error import HTTPError
+from urllib.parse import urlencode
+from urllib.request import HTTPSHandler, ProxyHandler, Request, build_opener
+
+from tests.harness.node import TIMEOUT_SECONDS, CheckFailedError
+
+from .outcome import Outcome
+from .plans import Plan
+
+# Each takes up to 30 seconds. The slowest module waits until a pushed request has expired.
+MAX_POLLS = 8
+
+
+@dataclass(frozen=True)
+class Module:
+    plan_id: str
+    name: str
+    variant: dict[str, str]
+
+
+class Suite:
+    def __init__(self, url: str, ca: Path):
+        self.url = url
+        self.opener = build_opener(ProxyHandler({}), HTTPSHandler(context=ssl.create_default_context(cafile=ca)))
+
+    def version(self) -> str:
+        return str(self.call("GET", "server")["version"])
+
+    def create_plan(self, plan: Plan, configuration: object) -> list[Module]:
+        created = self.call(
+            "POST", "plan", configuration, planName=plan.name_in_suite, variant=json.dumps(plan.variant)
+        )
+        return [Module(created["id"], module["testModule"], module["variant"]) for module in created["modules"]]
+
+    def run(self, module: Module) -> Outcome:
+        started = self.call("POST", "runner", test=module.name, plan=module.plan_id, variant=json.dumps(module.variant))
+        test = started["id"]
+
+        for _ in range(MAX_POLLS):
+            if "state" in self.call("GET", f"runner/{test}/wait-state", states="FINISHED,INTERRUPTED"):
+                break
+
+        info = self.call("GET", f"info/{test}")
+        result = info["result"] if info["status"] == "FINISHED" else info["status"]
+        return Outcome(module.name, result, self.call("GET", f"log/{test}"))
+
+    def call(self, method: str, path: str, body: object = None, **query: str) -> Any:
+        content = None if body is None else json.dumps(body).encode()
+        url = f"{self.url}/api/{path}?{urlencode(query)}"
+        request = Request(url, content, {"Content-Type": "application/json"}, method=method)
+
+        try:
+            with self.opener.open(request, timeout=TIMEOUT_SECONDS) as response:
+                return json.load(response)
+        except HTTPError as error:
+            raise CheckFailedError(f"{method} {url} failed: {error.code} {error.read().decode()}") from error
