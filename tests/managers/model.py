@@ -1,8 +1,9 @@
 """Random years of a company that has migrated its users, and three properties that need no copy of the server's rules.
 
 1. After complete statements, access equals that in a new realm with the same people and administrators' facts.
+   So a leaver has no login, unless an administrator has given one.
 2. An export and import, or a rename, adds no access. The first property shows that it prevents no withdrawal.
-3. Waiting or an incomplete response adds no access.
+3. Waiting, a user's unlinking, an incomplete response, or a new group with the DN of a deleted one adds no access.
 
 Usage: python3 -m tests.managers.model BINARY [--seed N] [--seconds N]
 """
@@ -15,20 +16,21 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from random import Random
 
-from tests.directory.company import node_settings
-from tests.directory.realm import PASSWORD
-from tests.directory.servers import OpenLdap
-from tests.harness.node import CheckFailedError, Node, require
+from tests.directory.company import ALIASES
+from tests.harness.node import CheckFailedError, require
 
-from . import provider
+from . import browser
+from .passkey import Passkey
 from .people import DEPARTMENTS, GROUPS, People, Person
-from .realm import Realm, Servers
-from .upstreams import Directory, Provider, Scim, Upstream
+from .realm import Realm, Servers, running
+from .upstreams import Directory, PartnerProvider, Provider, Scim, ScimWithClaims, Upstream
 
-UPSTREAMS: list[Callable[[Servers, People, str], Upstream]] = [Scim, Directory, Provider]
+UPSTREAMS: list[type[Upstream]] = [Scim, Directory, Provider, PartnerProvider, ScimWithClaims]
+EMERGENCY_PASSWORD = "only-for-emergencies-7"
 STEPS = 10
 FIRST_PEOPLE = 4
 
@@ -49,19 +51,34 @@ class Case:
         self.story = [f"The upstream is a {type(self.upstream).__name__}."]
         self.copies = itertools.count()
 
+        # What an administrator has yet to repair.
+        self.removed_links: dict[Person, str] = {}
+        self.replaced_groups: set[str] = set()
+
     def run(self) -> None:
         self.migrate()
 
-        steps = [
-            *[self.move, self.change_group, self.change_group, self.leave, self.hire, self.rename, self.lock],
-            *[self.synchronize, self.save_export, self.apply_export, self.apply_export, self.recreate_realm],
-            *[self.let_groups_expire, self.sign_in_incompletely],
-        ]
+        steps = self.possible_steps()
         for _ in range(STEPS):
             self.random.choice(steps)()
 
+        self.bind_mappings()
         self.compare_with_new_realm()
-        self.realm.delete()
+        self.try_passkeys_of_leavers()
+
+    def possible_steps(self) -> list[Callable[[], None]]:
+        steps: list[Callable[[], None]] = [
+            *[self.move, self.change_group, self.change_group, self.leave, self.hire, self.rename, self.lock],
+            *[self.synchronize, self.save_export, self.apply_export, self.apply_export, self.recreate_realm],
+            *[self.sign_in_incompletely, self.enrol_passkey],
+        ]
+
+        if isinstance(self.upstream, Directory):
+            steps += [partial(self.replace_group, self.upstream, group) for group in GROUPS]
+            steps += [self.bind_mappings]
+        if isinstance(self.upstream, Provider):
+            steps += [partial(self.unlink, self.upstream), self.let_groups_expire]
+        return steps
 
     def migrate(self) -> None:
         for _ in range(FIRST_PEOPLE):
@@ -111,7 +128,8 @@ class Case:
 
     def leave(self) -> None:
         if len(self.people.all) - len(self.people.employed()) < MAX_LEAVERS:
-            person = self.somebody()
+            with_passkey = [person for person in self.people.employed() if person.passkey]
+            person = self.random.choice(with_passkey or self.people.employed())
             person.is_employed = False
             self.story.append(f"{person.id} leaves.")
 
@@ -127,21 +145,85 @@ class Case:
             person.name += "x"
             self.upstream.synchronize(self.realm)
 
+    def replace_group(self, directory: Directory, group: str) -> None:
+        self.synchronize()
+
+        with self.adding_no_access(f"The group {group} is deleted, and another one gets its DN."):
+            directory.replace_group(group)
+            self.replaced_groups.add(group)
+
+            for person in self.random.sample(self.people.employed(), 2):
+                person.groups ^= {group}
+            self.story.append(f"Its members are {[person.id for person in self.people.members(group)]}.")
+            self.synchronize()
+
+    # What users do
+
+    def sign_in(self, person: Person, *, is_complete: bool = True) -> str | None:
+        """Returns the token of a session."""
+        if link := self.removed_links.pop(person, None):
+            self.story.append(f"An administrator links {person.id} again.")
+            self.edit(person, {ALIASES: [link]})
+
+        session = self.upstream.login(person, is_complete=is_complete).session(self.realm)
+        if session:
+            account = self.realm.account_of(session)
+            others = [other.id for other, own in self.accounts.items() if own == account and other is not person]
+            require(not others, f"Property 1: {person.id} has the account of {others}.")
+            self.accounts[person] = account
+
+        return session
+
+    def enrol_passkey(self) -> None:
+        person = self.somebody()
+        if person.passkey or not self.sign_in(person):
+            return
+
+        self.story.append(f"{person.id} signs in, and enrols a passkey.")
+        person.passkey = Passkey()
+        self.upstream.login(person).session(self.realm, enrol="passkey")
+
+        devices = self.realm.send("GET", f"users/{self.name_of(person)}/devices/2fa/webauthn?_queryFilter=true")
+        require(devices["result"], f"The passkey of {person.id} is not stored.")
+
+    def unlink(self, provider: Provider) -> None:
+        person = self.somebody()
+        if not self.sign_in(person):
+            return
+
+        self.story.append(f"{person.id} gets a password from an administrator, and signs in.")
+        self.edit(person, {"userpassword": EMERGENCY_PASSWORD})
+        person.has_password = True
+
+        session = self.sign_in(person) or ""
+        require(session, f"{person.id} can no longer sign in.")
+
+        with self.adding_no_access(f"{person.id} tries to unlink the provider."):
+            if browser.unlink(self.realm, session, provider.link(person), EMERGENCY_PASSWORD):
+                self.removed_links[person] = provider.link(person)
+
     # Changes in the realm
 
-    def sign_in(self, realm: Realm, person: Person, *, is_complete: bool = True) -> str | None:
-        token = self.upstream.sign_in(realm, person, is_complete=is_complete)
-        return token and realm.account_of(token)
+    def name_of(self, person: Person) -> str:
+        return self.realm.names()[self.accounts[person]]
+
+    def edit(self, person: Person, attributes: dict[str, object]) -> None:
+        self.realm.send("PUT", f"users/{self.name_of(person)}", attributes)
 
     def synchronize(self) -> None:
         self.story.append("The realm is synchronized, and everybody signs in.")
         self.upstream.synchronize(self.realm)
 
         for person in self.people.employed():
-            if account := self.sign_in(self.realm, person):
-                others = [other.id for other, own in self.accounts.items() if own == account and other is not person]
-                require(not others, f"Property 1: {person.id} has the account of {others}.")
-                self.accounts[person] = account
+            self.sign_in(person)
+
+    def bind_mappings(self) -> None:
+        if isinstance(self.upstream, Directory):
+            for group in sorted(self.replaced_groups):
+                self.story.append(f"An administrator binds the mapping of {group} to the new group.")
+                self.upstream.bind_mapping(self.realm, group)
+
+        self.replaced_groups.clear()
 
     def lock(self) -> None:
         person = self.somebody()
@@ -166,35 +248,34 @@ class Case:
             self.realm.create()
             self.realm.require_command("import", self.export)
 
-        # An export has no deleted users, so their ids are free again.
-        self.accounts = {person: it for person, it in self.accounts.items() if it in self.realm.names()}
-        self.upstream.connect(self.realm)
+            # An export has no deleted users, so their ids are free again.
+            names = self.realm.names()
+            self.accounts = {person: account for person, account in self.accounts.items() if account in names}
+
+            self.upstream.connect(self.realm)
+            self.forget_credentials()
+            if self.is_checked():
+                self.upstream.synchronize(self.realm)
+
+    def forget_credentials(self) -> None:
+        """An export has none. An administrator activates the employees who have lost a second factor."""
+        for person in self.people.employed():
+            if person.passkey and not person.is_locked:
+                self.edit(person, {"inetUserStatus": ["Active"]})
+
+            person.passkey = None
+            person.has_password = False
 
     def let_groups_expire(self) -> None:
-        if type(self.upstream) is not Provider:
-            return
-
-        def set_lifetime(seconds: int) -> None:
-            self.realm.send("PUT", "realm-config/authentication", {"security": {"providerGroupsLifetime": seconds}})
-
-        def has_groups(name: str) -> bool:
-            groups = self.realm.send("GET", f"users/{name}/groups?_queryFilter=true")["result"]
-            return any(group["sources"] == ["provider:employer"] for group in groups)
-
         with self.adding_no_access("Nobody signs in for a long time."):
-            set_lifetime(1)
-            self.realm.node.wait_until(
-                "the groups expire", lambda: not any(map(has_groups, self.realm.names().values()))
-            )
-            set_lifetime(3600)
+            self.realm.let_groups_expire()
 
     def sign_in_incompletely(self) -> None:
         person = self.somebody()
         self.story.append(f"{person.id} signs in with an incomplete response.")
 
         before = self.access().get(person.id)
-        if account := self.sign_in(self.realm, person, is_complete=False):
-            self.accounts[person] = account
+        self.sign_in(person, is_complete=False)
 
         after = self.access().get(person.id, set())
         allowed = before if before is not None else self.access_in_new_realm().get(person.id, set())
@@ -232,8 +313,12 @@ class Case:
         self.upstream.connect(realm)
         self.upstream.synchronize(realm)
 
-        accounts = {person: self.sign_in(realm, person) or "" for person in self.people.employed()}
-        require(all(accounts.values()), f"Not everybody signs in to a new realm: {accounts}")
+        accounts = {}
+        for person in self.people.employed():
+            session = self.upstream.login(person).session(realm) or ""
+            require(session, f"{person.id} cannot sign in to a new realm.")
+            accounts[person] = realm.account_of(session)
+
         self.write_administrators_facts(realm, accounts)
 
         access = self.access_of(realm, accounts)
@@ -253,17 +338,16 @@ class Case:
             new = expected.get(person.id, set())
             require(own == new, f"Property 1: {person.id} reaches {sorted(own)}, and {sorted(new)} in a new realm.")
 
+    def try_passkeys_of_leavers(self) -> None:
+        names = self.realm.names()
 
-@contextmanager
-def running(binary: Path, directory: Path) -> Iterator[Servers]:
-    ldap = OpenLdap(directory)
-    settings = node_settings(ldap.host) | {
-        "QUORATE_COMPAT_BACKCHANNEL_TO_LOOPBACK": "true",
-        "QUORATE_DECISIONS_DRY_RUNS_PER_MINUTE": "1000000",
-    }
+        for person, account in self.accounts.items():
+            keeps_account = person.has_password or not self.upstream.manages_users
+            if person.is_employed or not person.passkey or (keeps_account and not self.upstream.reports_leavers):
+                continue
 
-    with ldap.running(), provider.running() as url, Node([binary], directory, settings) as node:
-        yield Servers(binary, directory, node, node.log_in(PASSWORD), ldap, url)
+            login = browser.Login("Passkey", names.get(account, person.name), passkey=person.passkey)
+            require(not login.session(self.realm), f"Property 1: {person.id} has left, and signs in with a passkey.")
 
 
 def failure(servers: Servers, seed: int) -> str | None:
@@ -273,6 +357,8 @@ def failure(servers: Servers, seed: int) -> str | None:
         case.run()
     except CheckFailedError as error:
         return "\n".join([f"Seed {seed} fails:", *(f"  {step}" for step in case.story), str(error)])
+    finally:
+        case.realm.delete()
     return None
 
 

@@ -3,6 +3,8 @@
 from dataclasses import dataclass, field
 from random import Random
 
+from .passkey import Passkey
+
 NAMES = ["ann", "bob", "cyd", "dee", "eve", "fay", "gus"]
 DEPARTMENTS = ["north", "south"]
 
@@ -17,10 +19,12 @@ class Person:
     department: str
     groups: set[str] = field(default_factory=set)
     is_employed: bool = True
+    passkey: Passkey | None = field(default=None, repr=False)
 
     # What administrators have decided.
     is_auditor: bool = False
-    is_locked: bool = False
+    is_locked: bool = field(default=False, repr=False)
+    has_password: bool = field(default=False, repr=False)
 
 
 class People:

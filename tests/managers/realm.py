@@ -1,18 +1,46 @@
 """A realm with an API whose routes depend on groups and on an attribute, and what its accounts can reach."""
 
 import subprocess
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from tests.directory.company import command
+from tests.directory.company import command, node_settings
+from tests.directory.realm import PASSWORD
 from tests.directory.servers import OpenLdap
-from tests.harness.node import Node, require
+from tests.harness.node import LOOPBACK, Node, require
 
+from . import provider
 from .people import DEPARTMENTS, GROUPS
 
 PATHS = ["/payroll", "/auditors", "/wiki", *(f"/departments/{name}" for name in DEPARTMENTS)]
 OAUTH2_SCOPE = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b"
+TREES = "realm-config/authentication/authenticationtrees"
+SUCCESS = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
+FAILURE = "e301438c-0bd0-429c-ab0c-66126501069a"
+FORMAT_LEVEL_OF_MANAGERS = 7
+
+NODE_SETTINGS = node_settings(LOOPBACK) | {
+    "QUORATE_COMPAT_BACKCHANNEL_TO_LOOPBACK": "true",
+    "QUORATE_DECISIONS_DRY_RUNS_PER_MINUTE": "1000000",
+    # All people have the same address, and the logins of leavers fail.
+    "QUORATE_ATTEMPTS_PER_ADDRESS": "0",
+    "QUORATE_ATTEMPTS_PER_ACCOUNT_AND_ADDRESS": "0",
+}
+
+# The type, settings and connections of each node, by its id. The first node is the entry.
+Journey = Mapping[str, tuple[str, Mapping[str, object], Mapping[str, str]]]
+
+PASSKEY_JOURNEY: Journey = {
+    "name": ("UsernameCollectorNode", {}, {"outcome": "passkey"}),
+    "passkey": (
+        "WebAuthnAuthenticationNode",
+        {"asScript": False, "userVerificationRequirement": "REQUIRED"},
+        {"success": SUCCESS} | dict.fromkeys(["failure", "noDevice", "unsupported", "error"], FAILURE),
+    ),
+}
 
 API = {
     "scopes": ["payroll", "auditors", "wiki", "read"],
@@ -39,13 +67,32 @@ class Servers:
     ldap: OpenLdap
     provider_url: str
 
+    def has_managers(self) -> bool:
+        """Release 0.5 has none, and rejects their settings and commands."""
+        return self.node.metric("quorate_format_level") >= FORMAT_LEVEL_OF_MANAGERS
+
+
+@contextmanager
+def running(binary: Path, directory: Path) -> Iterator[Servers]:
+    ldap = OpenLdap(directory)
+
+    with ldap.running(), provider.running() as url, Node([binary], directory, NODE_SETTINGS) as node:
+        yield Servers(binary, directory, node, node.log_in(PASSWORD), ldap, url)
+
 
 class Realm:
     def __init__(self, servers: Servers, name: str):
         self.servers = servers
-        self.node = servers.node
         self.name = name
         self.path = f"realms/root/realms/{name}"
+
+    @property
+    def node(self) -> Node:
+        return self.servers.node
+
+    def origin(self) -> str:
+        _, metadata = self.node.request("GET", "/am/oauth2/.well-known/openid-configuration")
+        return str(metadata["issuer"]).removesuffix("/am/oauth2")
 
     def request(self, method: str, path: str, body: object = None) -> tuple[int, Any]:
         return self.node.request(method, f"/am/json/{self.path}/{path}", self.servers.session, body)
@@ -73,7 +120,7 @@ class Realm:
         self.require_command("delete", "realm", self.name, "--confirm", self.name)
 
     def declare(self) -> None:
-        """Creates the groups that no import has created, and the API."""
+        """Creates the groups that no import has created, the API, and the journey for passkeys."""
         for group in [*GROUPS, "auditors"]:
             if self.request("GET", f"groups/{group}")[0] == 404:
                 self.send("PUT", f"groups/{group}", {"username": group})
@@ -93,6 +140,31 @@ class Realm:
             "subject": {"type": "Identity", "subjectValues": [contractors]},
         }
         self.send("PUT", "policies/no-contractors", denial)
+
+        self.add_journey("Passkey", PASSKEY_JOURNEY)
+
+    def add_journey(self, name: str, journey: Journey) -> None:
+        nodes = {}
+        for node_id, (node_type, settings, connections) in journey.items():
+            self.send("PUT", f"{TREES}/nodes/{node_type}/{node_id}", settings)
+            nodes[node_id] = {"displayName": node_id, "nodeType": node_type, "connections": connections}
+
+        self.send("PUT", f"{TREES}/trees/{name}", {"entryNodeId": next(iter(nodes)), "nodes": nodes})
+
+    def let_groups_expire(self) -> None:
+        """Ends the lifetime of all memberships that providers have given so far."""
+
+        def set_lifetime(seconds: int) -> None:
+            self.send("PUT", "realm-config/authentication", {"security": {"providerGroupsLifetime": seconds}})
+
+        def has_groups(name: str) -> bool:
+            groups = self.send("GET", f"users/{name}/groups?_queryFilter=true")["result"]
+            return any(source.startswith("provider:") for group in groups for source in group["sources"])
+
+        names = self.names().values()
+        set_lifetime(1)
+        self.node.wait_until("the groups expire", lambda: not any(map(has_groups, names)))
+        set_lifetime(3600)
 
     def account_of(self, token: str) -> str:
         """Returns the universal id of a session's user."""

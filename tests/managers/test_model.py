@@ -5,11 +5,12 @@ from pathlib import Path
 import pytest
 
 from . import model
+from .realm import running
 
 
 @pytest.mark.extended
 def test_fixed_seeds(binary: Path, tmp_path: Path) -> None:
-    with model.running(binary, tmp_path) as servers:
+    with running(binary, tmp_path) as servers:
         stories = [model.failure(servers, seed) for seed in range(len(model.UPSTREAMS))]
 
     assert "\n\n".join(filter(None, stories)) == ""

@@ -11,20 +11,27 @@ from tests.directory.servers import DOMAIN
 from tests.directory.servers import PASSWORD as LDAP_PASSWORD
 from tests.harness.node import require
 
+from .browser import Login
 from .people import GROUPS, People, Person
 from .provider import code_for
-from .realm import Realm, Servers
+from .realm import SUCCESS, Journey, Realm, Servers
 
-TREES = "realm-config/authentication/authenticationtrees"
-SUCCESS = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
 ENTERPRISE = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 PROBE = "probe"
-VERSION = {"Accept-API-Version": "resource=2.1"}
+GROUP_CLAIMS: dict[str, object] = {"groupsClaim": "groups", "groupMappings": [f"{it}={it}" for it in GROUPS]}
+
+PROVIDER_JOURNEY: Journey = {
+    "select": ("SelectIdPNode", {"includeLocalAuthentication": False}, {"socialAuthentication": "provider"}),
+    "provider": ("SocialProviderHandlerNode", {}, {"ACCOUNT_EXISTS": SUCCESS, "NO_ACCOUNT": "create"}),
+    "create": ("ProvisionDynamicAccountNode", {}, {"outcome": SUCCESS}),
+}
 
 
 class Upstream(ABC):
     # Whether the realm learns of a leaver who does not try to sign in.
     reports_leavers = True
+    # If not, the accounts belong to their users, who keep them when they leave.
+    manages_users = True
 
     def __init__(self, servers: Servers, people: People, name: str):
         self.servers = servers
@@ -44,57 +51,62 @@ class Upstream(ABC):
         """Returns when the realm has all that it gets without logins."""
 
     @abstractmethod
-    def sign_in(self, realm: Realm, person: Person, *, is_complete: bool = True) -> str | None:
-        """Returns the token of a session."""
+    def login(self, person: Person, *, is_complete: bool = True) -> Login:
+        """Returns how a person signs in through this system."""
 
 
 class Provider(Upstream):
     reports_leavers = False
+    provider = "employer"
+
+    def link(self, person: Person) -> str:
+        return f"{self.provider}-{person.id}"
 
     def former_system(self) -> Path:
         header = "username,groups,iplanet-am-user-alias-list\n"
-        rows = [f'{it.name},"{",".join(sorted(it.groups))}",employer-{it.id}\n' for it in self.people.employed()]
+        rows = [f'{it.name},"{",".join(sorted(it.groups))}",{self.link(it)}\n' for it in self.people.employed()]
 
         file = self.servers.directory / f"{self.name}.csv"
         file.write_text(header + "".join(rows))
         return file
 
     def settings(self) -> dict[str, object]:
-        return {"managesUsers": True, "groupsClaim": "groups", "groupMappings": [f"{it}={it}" for it in GROUPS]}
+        return GROUP_CLAIMS | ({"managesUsers": self.manages_users} if self.servers.has_managers() else {})
 
-    def connect(self, realm: Realm) -> None:
+    def registration(self) -> tuple[str, dict[str, object]]:
+        """Returns the type of the provider, and the settings with which a realm reaches it."""
         url = self.servers.provider_url
         endpoints = {"authorizationEndpoint": f"{url}/a", "tokenEndpoint": f"{url}/t", "userInfoEndpoint": f"{url}/u"}
-        provider = {"clientId": "us", "clientSecret": PASSWORD, "authenticationIdKey": "sub", **endpoints}
-        realm.send(
-            "PUT", "realm-config/services/SocialIdentityProviders/oauth2Config/employer", provider | self.settings()
-        )
 
-        nodes = {
-            "provider": ("SocialProviderHandlerNode", {"ACCOUNT_EXISTS": SUCCESS, "NO_ACCOUNT": "create"}),
-            "create": ("ProvisionDynamicAccountNode", {"outcome": SUCCESS}),
-        }
-        for name, (node_type, _) in nodes.items():
-            realm.send("PUT", f"{TREES}/nodes/{node_type}/{name}", {})
+        return "oauth2Config", {"clientId": "us", "clientSecret": PASSWORD, "authenticationIdKey": "sub", **endpoints}
 
-        listed = {name: {"displayName": name, "nodeType": it[0], "connections": it[1]} for name, it in nodes.items()}
-        realm.send("PUT", f"{TREES}/trees/Employer", {"entryNodeId": "provider", "nodes": listed})
+    def connect(self, realm: Realm) -> None:
+        provider_type, registration = self.registration()
+        path = f"realm-config/services/SocialIdentityProviders/{provider_type}/{self.provider}"
+
+        realm.send("PUT", path, registration | self.settings())
+        realm.add_journey("Employer", PROVIDER_JOURNEY)
 
     def synchronize(self, realm: Realm) -> None:
         """A provider says nothing between logins."""
 
-    def sign_in(self, realm: Realm, person: Person, *, is_complete: bool = True) -> str | None:
-        path = f"/am/json/{realm.path}/authenticate"
-        _, step = realm.node.request("POST", f"{path}?authIndexType=service&authIndexValue=Employer", VERSION, {})
-        state = parse_qs(urlparse(step["callbacks"][0]["output"][0]["value"]).query)["state"][0]
-
+    def login(self, person: Person, *, is_complete: bool = True) -> Login:
         # A newcomer cannot register a leaver's name.
         claims: dict[str, object] = {"sub": person.id, "preferred_username": f"{person.name}.{person.id}"}
         claims |= {"groups": sorted(person.groups)} if is_complete else {"_claim_names": {"groups": "src1"}}
 
-        query = urlencode({"code": code_for(claims), "state": state})
-        token: str | None = realm.node.request("POST", f"{path}?{query}", VERSION, step)[1].get("tokenId")
-        return token
+        def visit(url: str) -> str:
+            [state] = parse_qs(urlparse(url).query)["state"]
+            return urlencode({"code": code_for(claims), "state": state})
+
+        return Login("Employer", passkey=person.passkey, provider=self.provider, visit_provider=visit)
+
+
+class PartnerProvider(Provider):
+    """A provider that gives groups, but does not manage its users."""
+
+    manages_users = False
+    provider = "partner"
 
 
 class Scim(Provider):
@@ -159,6 +171,13 @@ class Scim(Provider):
             write("Groups", group, "displayName", {"displayName": group, "members": members})
 
 
+class ScimWithClaims(Scim):
+    """The provider also reports the groups at each login."""
+
+    def settings(self) -> dict[str, object]:
+        return super().settings() | GROUP_CLAIMS
+
+
 class Directory(Upstream):
     """OpenLDAP, with a unit for each case."""
 
@@ -196,6 +215,16 @@ class Directory(Upstream):
             changes.append(f"dn: cn={group},{self.unit}\nchangetype: modify\nreplace: member\n{lines}")
         ldap.apply("\n".join(changes))
 
+    def replace_group(self, group: str) -> None:
+        """Deletes a group, and creates another one with its DN."""
+        self.servers.ldap.delete(f"cn={group},{self.unit}")
+        self.servers.ldap.add_group(f"cn={group},{self.unit}")
+
+    def bind_mapping(self, realm: Realm, group: str) -> None:
+        if self.servers.has_managers():
+            dn = f"cn={group},{self.unit}"
+            realm.require_command("mapping", "bind", dn, "--directory", "ldap/directory", "--realm", realm.name)
+
     def former_system(self) -> Path:
         """Keycloak, with a user federation."""
         self.update_entries()
@@ -210,7 +239,7 @@ class Directory(Upstream):
                 "username": person.name,
                 "enabled": True,
                 "federationLink": "ldap",
-                "attributes": attributes,
+                "attributes": attributes | {"departmentNumber": [person.department]},
                 "groups": groups,
             }
 
@@ -247,7 +276,7 @@ class Directory(Upstream):
 
     def synchronize(self, realm: Realm) -> None:
         self.update_entries()
-        require(self.log_in(realm, PROBE, LDAP_PASSWORD), "the probe cannot sign in")
+        require(Login(name=PROBE, password=LDAP_PASSWORD).session(realm), "the probe cannot sign in")
 
         # A whole round of the check lies between these two results.
         for status in ["Inactive", "Active"]:
@@ -259,14 +288,8 @@ class Directory(Upstream):
             f"the probe is {status}", lambda: realm.send("GET", f"users/{PROBE}")["inetUserStatus"] == [status]
         )
 
-    def sign_in(self, realm: Realm, person: Person, *, is_complete: bool = True) -> str | None:
+    def login(self, person: Person, *, is_complete: bool = True) -> Login:
         self.update_entries()
 
-        return self.log_in(realm, person.name, LDAP_PASSWORD if is_complete else "a wrong password")
-
-    def log_in(self, realm: Realm, name: str, password: str) -> str | None:
-        headers = {**VERSION, "X-OpenAM-Username": name, "X-OpenAM-Password": password}
-        _, response = realm.node.request("POST", f"/am/json/{realm.path}/authenticate", headers, {})
-
-        token: str | None = response.get("tokenId")
-        return token
+        password = LDAP_PASSWORD if is_complete else "a wrong password"
+        return Login(name=person.name, password=password, passkey=person.passkey)
