@@ -13,8 +13,7 @@ from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from pathlib import Path
 
-from tests.harness.namespaces import enter_new
-from tests.harness.node import run
+from tests.harness.namespaces import only_loopback
 
 from .comparison import compare_load, compare_revocations, compare_starts
 from .keycloak import Keycloak
@@ -71,8 +70,7 @@ def start_servers(stack: ExitStack, options: Options) -> tuple[Quorate, Keycloak
     directory.chmod(0o711)  # PostgreSQL runs as another user.
     users = user_names(grants_for(options.connections))
 
-    stack.enter_context(enter_new())
-    run(["ip", "link", "set", "lo", "up"], directory)
+    stack.enter_context(only_loopback())
 
     quorate = stack.enter_context(closing(Quorate(options.binary.resolve(), directory / "quorate", users)))
     quorate.set_up()

@@ -1,16 +1,12 @@
 """Keycloak in production mode, from a copy of its distribution, set up for the scenario."""
 
-import json
-import os
 import re
 import shutil
-import signal
-import subprocess
 from collections.abc import Sequence
-from contextlib import suppress
 from pathlib import Path
 
-from tests.harness.node import LOOPBACK, TIMEOUT_SECONDS, environment, require, run
+from tests.harness.keycloak import KeycloakProcess, without_dbus, write_imports
+from tests.harness.node import LOOPBACK, require, run
 
 from .oauth import wait_for_token
 from .postgres import ROLE, Database
@@ -27,59 +23,21 @@ CLUSTER_PORT = 7800
 VIEW_OF_TWO = re.compile(r"ISPN000094.*\(2\)")
 
 
-def variables(home: Path) -> dict[str, str]:
-    """Keycloak looks for SSSD on the system's D-Bus, which a network namespace does not hide."""
-    return {"DBUS_SYSTEM_BUS_ADDRESS": f"unix:path={home}/no-bus"}
-
-
-class KeycloakNode:
-    """`kc.sh`, and Java as its child."""
-
+class KeycloakNode(KeycloakProcess):
     def __init__(self, home: Path, number: int, database: Database, more_options: Sequence[str]):
-        self.port = HTTP_PORT + number
-        self.log = home / f"node-{number}.log"
-
         options = [
             f"--db-url={database.url}",
             f"--db-username={ROLE}",
             f"--hostname=http://{LOOPBACK}:{HTTP_PORT}",
-            "--http-enabled=true",
-            f"--http-host={LOOPBACK}",
-            f"--http-port={self.port}",
             "--cache-stack=jdbc-ping",
             f"--cache-embedded-network-bind-address={LOOPBACK}",
             f"--cache-embedded-network-bind-port={CLUSTER_PORT + number}",
         ]
-        command = ["bin/kc.sh", "start", "--optimized", *options, *more_options]
-
-        with self.log.open("wb") as log:
-            self.process = subprocess.Popen(
-                command,
-                cwd=home,
-                env=environment(variables(home)),
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-                process_group=0,
-            )
-
-    def require_running(self) -> None:
-        if self.process.poll() is not None:
-            require(False, f"Keycloak has exited; its log ends with:\n{self.log.read_text()[-2000:]}")
+        super().__init__(home, HTTP_PORT + number, [*options, *more_options])
 
     def java_pid(self) -> int:
         self.require_running()
         return children(self.process.pid)[0]
-
-    def stop(self) -> None:
-        self.process.terminate()
-        self.process.wait(TIMEOUT_SECONDS)
-
-    def kill(self) -> None:
-        with suppress(ProcessLookupError):
-            os.killpg(self.process.pid, signal.SIGKILL)
-
-        self.process.wait()
 
 
 class Keycloak:
@@ -94,12 +52,10 @@ class Keycloak:
     def build(self, distribution: Path) -> None:
         """Works on a copy, because the build changes the distribution."""
         shutil.copytree(distribution, self.home)
-        run(["bin/kc.sh", "build", "--db=postgres"], self.home, variables(self.home))
+        run(["bin/kc.sh", "build", "--db=postgres"], self.home, without_dbus(self.home))
 
     def set_up(self) -> None:
-        imports = self.home / "data/import"
-        imports.mkdir(parents=True, exist_ok=True)
-        (imports / f"{REALM}-realm.json").write_text(json.dumps(realm(self.users)))
+        write_imports(self.home, [realm(self.users)])
 
         self.start_node("--import-realm")
         wait_for_token(self)

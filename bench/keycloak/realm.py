@@ -53,7 +53,7 @@ def user(name: str) -> object:
     }
 
 
-def realm(users: Sequence[str]) -> object:
+def realm(users: Sequence[str]) -> dict[str, object]:
     may_exchange = {"standard.token.exchange.enabled": "true"}
 
     return {

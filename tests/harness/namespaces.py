@@ -2,6 +2,7 @@
 
 import ctypes
 import os
+import subprocess
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
@@ -29,6 +30,14 @@ def enter(namespace: int | None) -> Iterator[None]:
 def enter_new() -> Iterator[None]:
     """Moves this thread to a new namespace, whose loopback interface is down."""
     with switched_by(lambda: LIBC.unshare(CLONE_NEWNET)):
+        yield
+
+
+@contextmanager
+def only_loopback() -> Iterator[None]:
+    """Moves this thread to a new namespace, in which it can reach nothing but its own loopback interface."""
+    with enter_new():
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         yield
 
 
