@@ -26,7 +26,7 @@ from tests.harness.node import CheckFailedError, require
 from . import browser
 from .passkey import Passkey
 from .people import DEPARTMENTS, GROUPS, People, Person
-from .realm import Realm, Servers, running
+from .realm import PATHS, Realm, Servers, running
 from .upstreams import Directory, PartnerProvider, Provider, Scim, ScimWithClaims, Upstream
 
 UPSTREAMS: list[type[Upstream]] = [Scim, Directory, Provider, PartnerProvider, ScimWithClaims]
@@ -85,7 +85,7 @@ class Case:
             self.people.hire().is_auditor = self.random.random() < 0.5
 
         self.realm.create()
-        self.realm.require_command("import", self.upstream.former_system(), "--realm", self.realm.name)
+        self.upstream.import_people(self.realm)
         self.realm.declare()
 
         by_name = {name: account for account, name in self.realm.names().items()}
@@ -274,10 +274,13 @@ class Case:
         person = self.somebody()
         self.story.append(f"{person.id} signs in with an incomplete response.")
 
-        before = self.access().get(person.id)
+        def access() -> Access:
+            return self.access_of(self.realm, {person: self.accounts.get(person, "")})
+
+        before = access().get(person.id)
         self.sign_in(person, is_complete=False)
 
-        after = self.access().get(person.id, set())
+        after = access().get(person.id, set())
         allowed = before if before is not None else self.access_in_new_realm().get(person.id, set())
         require(after <= allowed or self.is_checked(), f"Property 3: {person.id} has gained {after - allowed}.")
 
@@ -303,7 +306,12 @@ class Case:
         self.story.append(step)
         yield
 
-        gained = {person: paths - before.get(person, set()) for person, paths in self.access().items()}
+        names = self.realm.names()
+        gained = {
+            person.id: self.realm.access(names[account], set(PATHS) - before.get(person.id, set()))
+            for person, account in self.accounts.items()
+            if account in names
+        }
         require(not any(gained.values()), f"Property 2 or 3: this step adds access: {gained}")
 
     def access_in_new_realm(self) -> Access:

@@ -1,7 +1,7 @@
 """A realm with an API whose routes depend on groups and on an attribute, and what its accounts can reach."""
 
 import subprocess
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -176,11 +176,11 @@ class Realm:
         users = self.send("GET", "users?_queryFilter=true")["result"]
         return {user["universalid"][0]: user["username"] for user in users}
 
-    def access(self, name: str) -> set[str]:
+    def access(self, name: str, paths: Iterable[str] = PATHS) -> set[str]:
         """Returns the paths for which a user passes the gateway."""
 
         def passes(path: str) -> bool:
             question = {"client": "web", "user": name, "method": "GET", "path": path}
             return bool(self.send("POST", "apis/intranet?_action=explain", question)["check"]["passes"])
 
-        return set(filter(passes, PATHS))
+        return set(filter(passes, paths))

@@ -32,6 +32,7 @@ class Upstream(ABC):
     reports_leavers = True
     # If not, the accounts belong to their users, who keep them when they leave.
     manages_users = True
+    import_options: tuple[str, ...] = ()
 
     def __init__(self, servers: Servers, people: People, name: str):
         self.servers = servers
@@ -41,6 +42,9 @@ class Upstream(ABC):
     @abstractmethod
     def former_system(self) -> Path:
         """Returns a file with the present people, as the former system exports them."""
+
+    def import_people(self, realm: Realm) -> None:
+        realm.require_command("import", self.former_system(), "--realm", realm.name, *self.import_options)
 
     @abstractmethod
     def connect(self, realm: Realm) -> None:
@@ -181,6 +185,8 @@ class ScimWithClaims(Scim):
 class Directory(Upstream):
     """OpenLDAP, with a unit for each case."""
 
+    import_options = ("--map", "custom-department=departmentNumber")
+
     def __init__(self, servers: Servers, people: People, name: str):
         super().__init__(servers, people, name)
         self.unit = f"ou={name},{DOMAIN}"
@@ -239,7 +245,7 @@ class Directory(Upstream):
                 "username": person.name,
                 "enabled": True,
                 "federationLink": "ldap",
-                "attributes": attributes | {"departmentNumber": [person.department]},
+                "attributes": attributes | {"department": [person.department]},
                 "groups": groups,
             }
 
