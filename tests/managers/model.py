@@ -84,6 +84,13 @@ class Case:
         for _ in range(FIRST_PEOPLE):
             self.people.hire().is_auditor = self.random.random() < 0.5
 
+        # Without imported memberships, each one depends on the provider alone.
+        later_groups = {}
+        if isinstance(self.upstream, Provider) and self.random.random() < 0.5:
+            for person in self.people.all:
+                later_groups[person] = person.groups
+                person.groups = set()
+
         self.realm.create()
         self.upstream.import_people(self.realm)
         self.realm.declare()
@@ -92,6 +99,9 @@ class Case:
         self.accounts = {person: by_name[person.name] for person in self.people.all}
         self.write_administrators_facts(self.realm, self.accounts)
         self.story.append(f"These are imported: {self.people.all}")
+
+        for person, groups in later_groups.items():
+            self.set_groups(person, groups)
 
         # SCIM knows nothing of people who left before its first request.
         if isinstance(self.upstream, Directory) and self.random.random() < 0.5:
@@ -123,7 +133,10 @@ class Case:
 
     def change_group(self) -> None:
         person = self.somebody()
-        person.groups ^= {self.random.choice(GROUPS)}
+        self.set_groups(person, person.groups ^ {self.random.choice(GROUPS)})
+
+    def set_groups(self, person: Person, groups: set[str]) -> None:
+        person.groups = groups
         self.story.append(f"{person.id} gets the groups {sorted(person.groups)}.")
 
     def leave(self) -> None:

@@ -11,6 +11,7 @@ from tests.directory.company import command, node_settings
 from tests.directory.realm import PASSWORD
 from tests.directory.servers import OpenLdap
 from tests.harness.node import LOOPBACK, Node, require
+from tests.released.jose import encode
 
 from . import provider
 from .people import DEPARTMENTS, GROUPS
@@ -117,7 +118,11 @@ class Realm:
         )
 
     def delete(self) -> None:
-        self.require_command("delete", "realm", self.name, "--confirm", self.name)
+        realm_id = encode(f"/{self.name}".encode())
+        status, response = self.node.request(
+            "DELETE", f"/am/json/global-config/realms/{realm_id}", self.servers.session
+        )
+        require(status == 200, f"the realm is not deleted: {status} {response}")
 
     def declare(self) -> None:
         """Creates the groups that no import has created, the API, and the journey for passkeys."""
