@@ -43,8 +43,10 @@ PASSKEY_JOURNEY: Journey = {
     ),
 }
 
+SCOPES = ["payroll", "auditors", "wiki", "read"]
 API = {
-    "scopes": ["payroll", "auditors", "wiki", "read"],
+    "scopes": SCOPES,
+    "tokenLifetime": 7200,
     "access": [
         {"client": "web", "group": "payroll", "scopes": ["payroll"]},
         {"client": "web", "group": "auditors", "scopes": ["auditors"]},
