@@ -1,6 +1,12 @@
 """A realm responds at Keycloak's paths, with Keycloak's issuer, only while its switch is on."""
 
+import base64
+
 import pytest
+from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
+from cryptography.hazmat.primitives.asymmetric.rsa import RSAPublicKey
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.serialization import load_pem_public_key
 
 from tests.harness.node import LOOPBACK
 
@@ -92,3 +98,16 @@ def test_only_token_requests_of_a_clients_origin_may_have_credentials(realm: Rea
     assert (
         granted("auth", "https://wiki.example.com") == granted("token", "https://other.example.com") == (False, False)
     )
+
+
+def test_the_key_at_the_issuers_url_verifies_access_tokens(realm: Realm) -> None:
+    assert realm.node.request("GET", f"/realms/{realm.name}")[0] == 404
+    realm.run_import(Export(), "--keycloak-paths")
+
+    document = realm.node.request("GET", f"/realms/{realm.name}")[1]
+    pem = f"-----BEGIN PUBLIC KEY-----\n{document['public_key']}\n-----END PUBLIC KEY-----"
+    key = load_pem_public_key(pem.encode())
+    assert isinstance(key, RSAPublicKey)
+
+    signed, _, signature = Application(realm).sign_in()["access_token"].rpartition(".")
+    key.verify(base64.urlsafe_b64decode(signature + "=="), signed.encode(), PKCS1v15(), SHA256())

@@ -53,6 +53,7 @@ const fn of_endpoint(endpoint: Endpoint) -> Treatment {
         Endpoint::Account => Exempt("It exists only at the paths of Keycloak. See tests/keycloak."),
         Endpoint::CheckSession
         | Endpoint::CookieProbe
+        | Endpoint::RealmInfo
         | Endpoint::Jwks
         | Endpoint::ConsentJwks
         | Endpoint::OpenIdConfiguration

@@ -116,6 +116,15 @@ fn of_pattern(pattern: &str, is_repeated: bool) -> Vec<Probe> {
         // Scopes and wildcards whose handler has its own table.
         ("/am/json", false) => [rest("/am/json", &http::rest_routes()), beside_rest_routes()].concat(),
         ("/am/frrest", false) => rest("/am", &tokens::routes()),
+        ("/openidm" | "/am/openidm", false) => {
+            let users = Probe::rest(&format!("{pattern}/managed/user"));
+            let user = Probe::rest(&format!("{pattern}/managed/user/{OTHER_USER}"));
+            vec![
+                users.with("GET", "?_queryFilter=true", true),
+                user.with("GET", "", true),
+                user.with("PATCH", "", true),
+            ]
+        }
         ("/environment", false) => rest("", &hosted::table()),
         ("/am/oauth2", false) => paths(&[
             "/am/oauth2/apis/other/forward-auth",
@@ -317,7 +326,9 @@ fn oauth2(endpoint: Endpoint) -> Vec<Probe> {
     let of_client = |more: &[(&str, &str)]| probe.clone().parameters(&[&[("client_id", CLIENT)], more].concat());
     let authorization = [("response_type", "code"), ("redirect_uri", CALLBACK), ("scope", "read")];
     match endpoint {
-        Endpoint::Account | Endpoint::CookieProbe => unreachable!("only the paths of Keycloak have these"),
+        Endpoint::Account | Endpoint::CookieProbe | Endpoint::RealmInfo => {
+            unreachable!("only the paths of Keycloak have these")
+        }
         Endpoint::AccessToken => {
             let probe = of_client(&[("scope", "read")]);
             let grants = GrantType::ALL.map(|grant| probe.with("POST", &format!("?grant_type={}", grant.name()), true));

@@ -5,4 +5,5 @@ pub(crate) mod access_token;
 pub(crate) mod account;
 pub(crate) mod cookie_probe;
 pub(crate) mod logout;
+pub(crate) mod realm_info;
 pub mod scope;

@@ -60,6 +60,8 @@ pub enum Endpoint {
     Account,
     /// `3p-cookies/step1.html`, only at Keycloak's paths
     CookieProbe,
+    /// The issuer's own URL, only at Keycloak's paths
+    RealmInfo,
 }
 
 /// Source of an endpoint's parameters. All endpoints read `realm` from the query string.
@@ -119,6 +121,7 @@ impl Endpoint {
             Self::AuthorizationServer => ".well-known/oauth-authorization-server",
             Self::Account => "account",
             Self::CookieProbe => "protocol/openid-connect/3p-cookies/step1.html",
+            Self::RealmInfo => "",
         }
     }
 
@@ -163,6 +166,7 @@ impl Endpoint {
             Self::Register => ("GET, POST, PUT or DELETE", "GET, POST, PUT, DELETE"),
             Self::CheckSession
             | Self::CookieProbe
+            | Self::RealmInfo
             | Self::Jwks
             | Self::ConsentJwks
             | Self::OpenIdConfiguration
@@ -203,6 +207,7 @@ impl Endpoint {
             self,
             Self::CheckSession
                 | Self::CookieProbe
+                | Self::RealmInfo
                 | Self::Jwks
                 | Self::ConsentJwks
                 | Self::OpenIdConfiguration
@@ -363,10 +368,11 @@ impl Address {
     /// Reads a path of Keycloak, whether or not its realm responds there.
     pub fn of_keycloak(path: KeycloakPath<'_>) -> Option<Self> {
         let form = RealmForm::Keycloak;
-        let rest = path.rest.strip_prefix('/')?;
+        let rest = path.rest.strip_prefix('/').unwrap_or(path.rest);
         let rest = rest.strip_suffix('/').unwrap_or(rest);
 
-        let mut endpoints = Endpoint::ALL.into_iter().chain([Endpoint::Account, Endpoint::CookieProbe]);
+        let mut endpoints =
+            Endpoint::ALL.into_iter().chain([Endpoint::Account, Endpoint::CookieProbe, Endpoint::RealmInfo]);
         let endpoint = endpoints.find(|endpoint| endpoint.path_in(form) == rest)?;
         Some(Self { endpoint, realm: InPath::Absolute(path.named_realm()?), form })
     }

@@ -15,7 +15,7 @@ use crate::{
         authorize, backchannel, check_session, device, device_verification, discovery, end_session, idtokeninfo,
         introspect, par, revoke, token, tokeninfo, userinfo, webfinger,
     },
-    keycloak::{account, cookie_probe},
+    keycloak::{account, cookie_probe, realm_info},
     optimistic::Optimistic,
     params::Params,
     request::{
@@ -178,6 +178,7 @@ async fn serve_address(
         Endpoint::EndSession => Box::pin(end_session::handle(&request)).await,
         Endpoint::CheckSession => Ok(check_session::frame()),
         Endpoint::CookieProbe => Ok(cookie_probe::frame()),
+        Endpoint::RealmInfo => realm_info::handle(&request),
         Endpoint::Account => Box::pin(account::handle(&request)).await,
         Endpoint::Register => match registration {
             Some(Registration { register, .. }) => register(&request, &body).await,

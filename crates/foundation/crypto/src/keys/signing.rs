@@ -10,7 +10,7 @@ use crate::{
     key_error::KeyError,
     secrets,
 };
-use aws_lc_rs::hmac;
+use aws_lc_rs::{encoding::AsDer, hmac, signature::ParsedPublicKey};
 use serde::Serialize;
 use serde_json::Value;
 use zeroize::Zeroizing;
@@ -178,6 +178,18 @@ impl SigningKey {
     /// Derives 96 bytes from which the signing key `name` is created.
     pub(super) fn derived_seed(&self, name: &str) -> Result<Zeroizing<Vec<u8>>, KeyError> {
         derive_seed(self.material.derivation_key()?, name)
+    }
+
+    /// Returns the public key as a `SubjectPublicKeyInfo` in DER.
+    ///
+    /// # Errors
+    /// [`KeyError::Missing`] for a symmetric key.
+    pub fn spki(&self) -> Result<Vec<u8>, KeyError> {
+        let (algorithm, key) =
+            self.algorithm.verification().zip(self.material.public_key()).ok_or(KeyError::Missing)?;
+        let parsed = ParsedPublicKey::new(algorithm, key).map_err(|_| KeyError::Crypto)?;
+
+        parsed.as_der().map(|der| der.as_ref().to_vec()).map_err(|_| KeyError::Crypto)
     }
 
     /// Returns the public key as a JWK (RFC 7517); `None` for a symmetric key. An RSA key has no `alg`, because it

@@ -60,7 +60,9 @@ const fn description(endpoint: Endpoint) -> (&'static str, Caller, &'static str,
         Endpoint::Jwks => ("Public keys of the realm", Anyone, "", Some("JwkSet")),
         Endpoint::ConsentJwks => ("Public keys for remote consent", Anyone, "", Some("JwkSet")),
         Endpoint::OpenIdConfiguration => ("OpenID Connect discovery", Anyone, "", Some("ServerMetadata")),
-        Endpoint::Account | Endpoint::CookieProbe => ("Only at Keycloak's paths", Anyone, "", None),
+        Endpoint::Account | Endpoint::CookieProbe | Endpoint::RealmInfo => {
+            ("Only at Keycloak's paths", Anyone, "", None)
+        }
         Endpoint::AuthorizationServer => ("Server metadata (RFC 8414)", Anyone, "", Some("ServerMetadata")),
     }
 }
