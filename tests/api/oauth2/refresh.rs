@@ -230,3 +230,20 @@ async fn signing_out_ends_tokens_where_the_realm_says_so() {
         }
     }
 }
+
+#[apply(async_test!)]
+async fn a_reusable_token_lasts_while_it_is_used() {
+    let server = setup().await;
+    let reusable = json!({
+        "coreOAuth2ClientConfig": {"refreshTokenLifetime": 300},
+        "advancedOAuth2ClientConfig": {"reusableRefreshTokens": true, "accessTokenProfile": "keycloak"},
+    });
+    client(&server, "sync", reusable).await;
+    let first = first(&server, "sync", "read").await;
+
+    for (idle_seconds, status) in [(200, 200), (200, 200), (200, 200), (301, 400)] {
+        server.advance_clock(idle_seconds).await;
+
+        assert_eq!(refresh(&server, "sync", &first["refresh_token"], &[]).await.status, status);
+    }
+}

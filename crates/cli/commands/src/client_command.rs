@@ -38,10 +38,16 @@ pub struct Update {
     /// Add a URI to which users may return after a logout; may be repeated
     #[arg(long, value_name = "URI", group = "change", value_parser = exact)]
     pub add_logout_uri: Vec<String>,
+    /// Allow each page below this URL, which ends with a slash, as a redirect URI with PKCE; may be repeated
+    #[arg(long, value_name = "URL", group = "change", value_parser = exact)]
+    pub add_redirect_prefix: Vec<String>,
+    /// Allow each page below this URL after a logout; may be repeated
+    #[arg(long, value_name = "URL", group = "change", value_parser = exact)]
+    pub add_logout_prefix: Vec<String>,
     /// Add an origin whose pages may call the OAuth 2.0 endpoints; may be repeated
     #[arg(long, value_name = "ORIGIN", group = "change", value_parser = exact)]
     pub add_origin: Vec<String>,
-    /// Remove a redirect URI, logout URI or origin; may be repeated
+    /// Remove a redirect URI, logout URI, prefix or origin; may be repeated
     #[arg(long, value_name = "URI", group = "change")]
     pub remove_uri: Vec<String>,
     /// Accept any port in its loopback redirect URIs
@@ -70,7 +76,7 @@ pub struct Update {
 /// Rejects a URI with a wildcard, or with a word that the report of an import leaves to the user.
 fn exact(uri: &str) -> Result<String, String> {
     if uri.contains('*') {
-        return Err("wildcards are not supported: add each URI that the application sends".to_owned());
+        return Err("wildcards are not supported: add each URI that the application sends, or a prefix".to_owned());
     }
     match uri.split(['/', ':']).find(|part| ["HOST", "PORT", "PATH"].contains(part)) {
         Some(word) => Err(format!("replace {word} by what the application sends")),
@@ -111,6 +117,8 @@ impl Update {
         let uri_lists = [
             (CORE, "redirectionUris", &self.add_redirect_uri),
             (OPENID, "postLogoutRedirectUri", &self.add_logout_uri),
+            (ADVANCED, "redirectUriPrefixes", &self.add_redirect_prefix),
+            (ADVANCED, "postLogoutUriPrefixes", &self.add_logout_prefix),
             (ADVANCED, "javascriptOrigins", &self.add_origin),
         ];
         for uri in &self.remove_uri {

@@ -78,6 +78,9 @@ pub struct AccessClaims<'a> {
     /// Audiences at the time of issue, if caveats have narrowed them.
     #[serde(skip)]
     pub issued_aud: Option<Audience>,
+    /// Whether the JWT has no claim `aud`. For this server, its audience is then the client.
+    #[serde(skip)]
+    pub omits_aud: bool,
     /// Whether the token was issued in the form of RFC 9068.
     #[serde(skip)]
     pub is_standard: bool,
@@ -147,6 +150,9 @@ impl AccessClaims<'_> {
     pub fn standard(&self) -> Value {
         let mut claims = json!(self);
         claims["scope"] = self.scope.join(" ").into();
+        if let Some(members) = claims.as_object_mut().filter(|_| self.omits_aud) {
+            members.remove("aud");
+        }
         claims
     }
 
@@ -300,9 +306,14 @@ fn parse(app: &AppState, jwt: &str) -> Result<Option<Read>, KeyError> {
     if let Value::String(words) = &json["scope"] {
         json["scope"] = words.split_ascii_whitespace().collect();
     }
+    let omits_aud = is_standard && json["aud"].is_null();
+    if omits_aud {
+        json["aud"] = json["client_id"].clone();
+    }
     let Ok(mut claims) = AccessClaims::deserialize(&json) else {
         return Ok(None);
     };
+    claims.omits_aud = omits_aud;
     (claims.fields, claims.is_standard) = (added_fields(json), is_standard);
     Ok(Some(Read::Access(Arc::new(claims))))
 }

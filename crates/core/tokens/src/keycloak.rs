@@ -35,6 +35,10 @@ pub struct KeycloakProfile {
     service_roles: Vec<Role>,
     /// The claim `sub` in the client's own tokens, instead of its id.
     pub service_subject: Option<Box<str>>,
+    /// Scopes whose mappers apply, but which access tokens do not have.
+    hidden_scopes: Vec<Box<str>>,
+    /// Whether an access token without any other audience has no claim `aud`, instead of the client.
+    pub omits_default_audience: bool,
 }
 
 impl KeycloakProfile {
@@ -48,7 +52,19 @@ impl KeycloakProfile {
             fixed_roles: roles(&oidc.fixed_roles),
             service_roles: roles(&oidc.service_account_roles),
             service_subject: oidc.service_account_subject.clone().filter(|subject| !subject.is_empty()),
+            hidden_scopes: oidc.hidden_scopes.clone(),
+            omits_default_audience: oidc.omit_default_audience,
         })
+    }
+
+    /// Whether access tokens lack this scope, although its mappers apply.
+    pub fn hides(&self, scope: &str) -> bool {
+        self.hidden_scopes.iter().any(|hidden| **hidden == *scope)
+    }
+
+    /// Whether the client's own tokens have this role.
+    pub fn gives_service_account(&self, role: &Role) -> bool {
+        self.service_roles.contains(role)
     }
 
     /// Whether the tokens of every user have this role.

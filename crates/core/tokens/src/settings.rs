@@ -25,6 +25,7 @@ pub mod plugins;
 pub mod privileged;
 pub mod protection;
 pub mod provider;
+pub mod redirect_prefixes;
 pub mod refresh;
 pub mod registration;
 pub mod remote_consent;

@@ -9,9 +9,10 @@
 //! | signed and pushed requests                 | [`request_object`], [`request_uri`], [`reference`](mod@reference) |
 //! | login                                      | [`login`], [`login_template`], [`own_parameters`]                 |
 //! | consent                                    | [`consent`], [`saved_consent`], [`remote_consent`]                |
-//! | the response                               | [`artifacts`], [`jarm`]                                           |
+//! | the response                               | [`allowed_redirects`], [`artifacts`], [`jarm`]                    |
 //! | requests of devices                        | [`device_request`]                                                |
 
+pub mod allowed_redirects;
 pub mod artifacts;
 pub mod authorization_details;
 pub mod authorize_request;

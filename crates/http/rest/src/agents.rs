@@ -65,7 +65,10 @@ use quorate_crypto::secrets::sha256;
 use quorate_oauth2::scripts::selection::client_warnings;
 use quorate_policy::api::WORKLOADS;
 use quorate_raft::{DocumentKey, FormatLevel, Kind, RealmPath};
-use quorate_tokens::settings::{client::needs_format_level_6, config::client::OverrideConfig};
+use quorate_tokens::settings::{
+    client::{needs_format_level_6, needs_format_level_7},
+    config::client::OverrideConfig,
+};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -189,7 +192,16 @@ impl AgentType {
         {
             return Err(Error::new(409, format!("{settings} need format level 6: finish the upgrade first")));
         }
+        if call.app.format_level() < FormatLevel::L7
+            && let Some(setting) = needs_format_level_7(&Value::Object(stored.clone()))
+        {
+            return Err(Error::new(409, format!("{setting} needs format level 7: finish the upgrade first")));
+        }
         redirects::check_redirects(stored, call.app.site().compat)?;
+        if redirects::has_ignored_prefixes(call, stored) {
+            let text = "prefixes of URIs have no effect with FAPI or for a self-registered client: register exact URIs";
+            warnings::warn(call.request, text.to_owned());
+        }
         if let Some(uri) = redirects::cleartext_redirect(stored) {
             warnings::warn(call.request, format!("codes are sent to {uri} in cleartext: use https"));
         }

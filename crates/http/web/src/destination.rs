@@ -9,15 +9,12 @@ use quorate_app::{
 };
 use quorate_oauth2::{
     authorization::{
-        login::Marker,
-        own_parameters::MARKER,
-        redirect::{self, ResponseMode},
-        reference,
+        allowed_redirects::AllowedRedirects, login::Marker, own_parameters::MARKER, redirect::ResponseMode, reference,
     },
     request::{Address, Endpoint, issuer},
 };
 use quorate_raft::Timestamp;
-use quorate_tokens::settings::client::Client;
+use quorate_tokens::settings::{client::Client, provider::Provider};
 
 /// Longest `login_hint`, bytes.
 const MAX_HINT_BYTES: usize = 255;
@@ -56,7 +53,8 @@ impl Destination {
         let locales = accepted_locales(http.headers(), locale);
         let name = client.name(&locales, id);
         let cancel = || {
-            let target = redirect::choose(&client, get("redirect_uri"), app.site().compat).ok()?;
+            let provider = Provider::of(app, &realm);
+            let target = AllowedRedirects { app, provider: &provider, client: &client }.target(get).ok()?;
             let issuer = issuer(app, &BaseUrl::in_realm(app, &realm, http), &realm, form);
             let refusal = [
                 ("error_description", Some("Resource Owner did not authorize the request")),

@@ -70,3 +70,28 @@ async fn an_owner_writes_back_a_client_that_names_two_deleted_groups_with_one_na
     assert_eq!(shown.json["coreOpenIDClientConfig"]["allowedGroups"]["value"], json!(["staff~~0", "staff~~0"]));
     succeeds(company.send(&company.sam, "PUT", &path, shown.json).await);
 }
+
+#[apply(async_test!)]
+async fn only_an_administrator_adds_a_prefix_and_only_at_format_level_7() {
+    let company = Company::new().await;
+    let path = format!("{CLIENTS}/shop-app");
+    let prefixes = ["https://a.shop.example.com/app/"];
+    let write = async |session: &str, name: &str, prefixes: &[&str]| {
+        let mut body = company.get(session, &path).await.json;
+        body.as_object_mut().expect("a client").remove("_rev");
+        body["advancedOAuth2ClientConfig"][name] = json!(prefixes);
+
+        company.send(session, "PUT", &path, body).await
+    };
+
+    for name in ["redirectUriPrefixes", "postLogoutUriPrefixes"] {
+        fails(&write(&company.sam, name, &prefixes).await, 403, "only an administrator");
+        succeeds(write(&company.server.admin, name, &prefixes).await);
+
+        fails(&write(&company.sam, name, &["https://a.shop.example.com/"]).await, 403, "only an administrator");
+        succeeds(write(&company.sam, name, &[]).await);
+    }
+
+    company.return_to_level_6().await;
+    fails(&write(&company.server.admin, "redirectUriPrefixes", &prefixes).await, 409, "format level 7");
+}

@@ -55,10 +55,15 @@ const INTRODUCED: &[(&str, FormatLevel)] = &[
     ("trustedMfaAmrValues", L6),
     ("confirmIssuerChanges", L7),
     ("formerIssuer", L7),
+    ("hiddenScopes", L7),
     ("loginJourney", L7),
     ("managedBy", L7),
     ("managesUsers", L7),
+    ("omitDefaultAudience", L7),
+    ("postLogoutUriPrefixes", L7),
     ("providersManageUsers", L7),
+    ("redirectUriPrefixes", L7),
+    ("reusableRefreshTokens", L7),
     ("upstreamGrantLifetime", L7),
 ];
 

@@ -121,7 +121,8 @@ impl<'s> Subject<'s> {
 
             let client = role.client.as_deref().unwrap_or_default();
             let path = Vec::from_iter(mapper.path.iter().map(|name| name.replace(CLIENT, client)));
-            insert(claims, &path, mapper.is_list, vec![format!("{}{}", mapper.prefix, role.name).into()]);
+            let prefix = mapper.prefix.replace("${client_id}", client);
+            insert(claims, &path, mapper.is_list, vec![format!("{prefix}{}", role.name).into()]);
         }
     }
 
@@ -135,6 +136,7 @@ impl<'s> Subject<'s> {
             }
             (Source::Username, None) => vec![format!("service-account-{}", self.client.to_lowercase()).into()],
             (Source::ServiceClient, None) => vec![self.client.into()],
+            (Source::EmailVerified, None) => vec![false.into()],
             (_, None) => Vec::new(),
             (_, Some(user)) => values_of(user, mapper),
         }

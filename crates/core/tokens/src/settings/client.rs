@@ -68,6 +68,10 @@ pub struct Client {
     pub signs_with_secret: bool,
     /// Registered redirection URIs.
     pub redirect_uris: Vec<Box<str>>,
+    /// Prefixes of further redirection URIs, if it [may use them](Self::may_use_prefixes).
+    pub redirect_prefixes: Vec<Box<str>>,
+    /// The same for the URIs to which browsers return after a logout.
+    pub logout_prefixes: Vec<Box<str>>,
     /// Addresses to which browsers return after UMA claims gathering.
     pub claims_redirect_uris: Vec<Box<str>>,
     /// Origins whose pages may call the endpoints that clients use directly (see `quorate_oauth2::cors`).
@@ -138,6 +142,8 @@ pub struct Client {
     pub offline_max_grant_age: Option<u64>,
     /// Time for which a replaced refresh token still works, seconds; `None` inherits.
     pub refresh_grace: Option<u64>,
+    /// Whether a refresh extends its refresh token, where it would otherwise replace it.
+    pub reuses_refresh_tokens: bool,
     /// Lifetime of ID tokens, seconds; `None` inherits.
     pub id_token_lifetime: Option<u64>,
     /// Signing algorithm of ID tokens; `None` if ID tokens cannot be issued in the configured form.
@@ -191,7 +197,26 @@ pub fn needs_format_level_6(document: &Value) -> Option<&'static str> {
     has_new_groups.then_some("claimGroups, and places in roleGroups,")
 }
 
+/// Names a setting in a client's document that nodes of release 0.5 would ignore, if it has one.
+pub fn needs_format_level_7(document: &Value) -> Option<&'static str> {
+    let places = [
+        AdvancedClientConfig::redirect_uri_prefixes().place(),
+        AdvancedClientConfig::post_logout_uri_prefixes().place(),
+        AdvancedClientConfig::reusable_refresh_tokens().place(),
+        OidcClientConfig::hidden_scopes().place(),
+        OidcClientConfig::omit_default_audience().place(),
+    ];
+    let is_set = |value: &Value| *value == true || value.as_array().is_some_and(|list| !list.is_empty());
+
+    places.into_iter().find(|&(section, name)| is_set(&document[section][name])).map(|(_, name)| name)
+}
+
 impl Client {
+    /// Whether its prefixes of URIs count. FAPI requires exact URIs, and nobody has reviewed a self-registered client.
+    pub fn may_use_prefixes(&self, provider: &Provider) -> bool {
+        !self.is_self_registered && Profile::of(provider, self).is_none()
+    }
+
     /// Returns an active client and its generation. The client is not authenticated.
     pub fn find(app: &AppState, realm: &RealmPath, id: &str) -> Option<(Arc<Self>, LogPosition)> {
         let entry = app.views().client(realm, id)?;
@@ -276,6 +301,7 @@ impl Client {
             offline_refresh_lifetime: own(advanced.offline_refresh_token_lifetime),
             offline_max_grant_age: own(advanced.offline_max_grant_lifetime),
             refresh_grace: own(advanced.refresh_token_grace_period),
+            reuses_refresh_tokens: advanced.reusable_refresh_tokens && core.client_type != ClientType::Public,
             id_token_lifetime: own(oidc.jwt_token_lifetime),
             userinfo: Protection::userinfo(&signing, id_token_algorithm),
             introspection: Protection::introspection(&signing),
@@ -296,6 +322,8 @@ impl Client {
             openid: OpenIdClient::compile(&advanced, &oidc),
             overrides: Overrides::compile(document),
             redirect_uris: core.redirection_uris,
+            redirect_prefixes: advanced.redirect_uri_prefixes,
+            logout_prefixes: advanced.post_logout_uri_prefixes,
             request_uris: advanced.request_uris,
             response_modes: Some(advanced.response_modes).filter(|modes| !modes.is_empty()),
             authorization_details_types: advanced.authorization_details_types,

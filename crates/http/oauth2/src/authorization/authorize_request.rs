@@ -1,9 +1,10 @@
 //! An authorization request whose client and redirection URI are valid, and the way in which its response is sent.
 
 use super::{
+    allowed_redirects::AllowedRedirects,
     consent,
     jarm::{self, Mode},
-    redirect::{self, ResponseMode, Target},
+    redirect::{ResponseMode, Target},
     response_type, unstored_client,
 };
 use crate::{oidc::signer::Signer, request::Request};
@@ -64,9 +65,9 @@ impl<'r> AuthorizeRequest<'r> {
         let (client, client_generation) = Client::find(request.app, &request.realm, client_id)
             .or_else(|| unstored_client::find(request.http, client_id))
             .ok_or_else(|| Error::unauthenticated(&request.realm, false))?;
-        let compat = request.app.site().compat;
-        let target = redirect::choose(&client, params.get("redirect_uri"), compat)?;
         let provider = Provider::of(request.app, &request.realm);
+        let allowed = AllowedRedirects { app: request.app, provider: &provider, client: &client };
+        let target = allowed.target(|name| params.get(name))?;
         let usual = response_type::usual_mode(response_type);
         let requested = params.get("response_mode").map(|name| Mode::parse(name, usual));
         let requested = requested.unwrap_or(Some(Mode { carrier: usual, is_signed: false }));

@@ -2,10 +2,10 @@
 //!
 //! | source            | requirement                                               | implemented in       |
 //! |-------------------|-----------------------------------------------------------|----------------------|
-//! | RFC 6749 §3.1.2.3 | must be registered; optional if only one is registered    | [`choose`]           |
-//! | RFC 9700 §2.1     | exact string comparison                                   | [`is_registered`]    |
+//! | RFC 6749 §3.1.2.3 | must be registered; optional if only one is registered    | `choose`             |
+//! | RFC 9700 §2.1     | exact string comparison                                   | `is_registered`      |
 //! | RFC 8252 §7.3     | any loopback port, for native and self-registered clients | `same_but_port`      |
-//! | RFC 6749 §3.1.2   | absolute, no fragment                                     | [`choose`]           |
+//! | RFC 6749 §3.1.2   | absolute, no fragment                                     | `choose`             |
 //! | RFC 9700 §2.6     | no URI that a browser would run as code or read as a file | [`can_redirect_to`]  |
 //! | RFC 6749 §4.1.2   | parameters are added to the query                         | [`Target::location`] |
 //! | RFC 9207 §2       | `iss` in every response, including errors                 | [`Target::location`] |
@@ -17,7 +17,7 @@ use quorate_tokens::{
     settings::{checks::can_redirect_to, client::Client},
 };
 
-/// Target of a redirect. The client has registered it; redirects never go anywhere else.
+/// Target of a redirect. The client has registered it, or a prefix of it; redirects never go anywhere else.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Target {
     /// The URI.
@@ -30,7 +30,7 @@ pub struct Target {
 ///
 /// # Errors
 /// Errors to show on a page. They must never be sent as a redirect.
-pub fn choose(client: &Client, sent: Option<&str>, compat: Compat) -> Result<Target> {
+pub(super) fn choose(client: &Client, sent: Option<&str>, compat: Compat) -> Result<Target> {
     let Some(sent) = sent else {
         return match client.redirect_uris.as_slice() {
             [only] if can_redirect_to(only, compat) => Ok(Target { uri: only.to_string(), sent: false }),
@@ -48,7 +48,7 @@ pub fn choose(client: &Client, sent: Option<&str>, compat: Compat) -> Result<Tar
 }
 
 /// Whether the client has registered `uri`.
-pub fn is_registered(client: &Client, uri: &str, compat: Compat) -> bool {
+pub(super) fn is_registered(client: &Client, uri: &str, compat: Compat) -> bool {
     let matches = |registered: &str| registered == uri || (client.any_loopback_port && same_but_port(registered, uri));
     can_redirect_to(uri, compat) && client.redirect_uris.iter().any(|registered| matches(registered))
 }
@@ -83,7 +83,7 @@ pub fn loopback(uri: &str) -> Option<(&str, &str)> {
         }
         None => rest,
     };
-    (rest.is_empty() || rest.starts_with(['/', '?'])).then_some((host, rest))
+    (rest.is_empty() || rest.starts_with(['/', '?', '#'])).then_some((host, rest))
 }
 
 /// Way in which the response parameters reach the client (OAuth 2.0 Multiple Response Type Encoding Practices §2.1).
@@ -119,19 +119,20 @@ impl ResponseMode {
 impl Target {
     /// Returns the URI with `parameters` added in the given order. Parameters without a value are left out.
     pub fn location(&self, mode: ResponseMode, parameters: &[(&str, Option<&str>)]) -> String {
-        let mut location = self.uri.clone();
-        let mut separator = match mode {
-            ResponseMode::Fragment => '#',
-            _ if location.contains('?') => '&',
-            _ => '?',
-        };
+        // Only a URI below a prefix can have a fragment.
+        let fragment_start = self.uri.find('#').filter(|_| mode != ResponseMode::Fragment);
+        let (start, fragment) = self.uri.split_at(fragment_start.unwrap_or(self.uri.len()));
+
+        let mut location = start.to_owned();
+        let first = if mode == ResponseMode::Fragment { '#' } else { '?' };
+        let mut separator = if location.contains(first) { '&' } else { first };
         for (name, value) in parameters {
             if let Some(value) = value {
                 push_query(&mut location, separator, name, value);
                 separator = '&';
             }
         }
-        location
+        location + fragment
     }
 
     /// Returns the URI without its query.
@@ -144,7 +145,7 @@ impl Target {
     pub fn origin(&self) -> String {
         let scheme = scheme(&self.uri).unwrap_or("https");
         let rest = self.uri.strip_prefix(scheme).and_then(|rest| rest.strip_prefix("://")).unwrap_or_default();
-        let authority = rest.split(['/', '?']).next().unwrap_or_default();
+        let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".:-[]".contains(&byte);
         let is_web = scheme.eq_ignore_ascii_case("http") || scheme.eq_ignore_ascii_case("https");
         if is_web && !authority.is_empty() && authority.bytes().all(is_plain) {

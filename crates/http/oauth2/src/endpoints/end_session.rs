@@ -11,6 +11,7 @@
 
 use crate::{
     authorization::{
+        allowed_redirects::AllowedRedirects,
         consent,
         redirect::{ResponseMode, Target},
     },
@@ -32,7 +33,7 @@ use quorate_raft::events::Whose;
 use quorate_tokens::{
     error::{Code, Error, Result},
     response,
-    settings::{checks::can_redirect_to, client::Client},
+    settings::{client::Client, provider::Provider},
 };
 
 /// Handles a logout request.
@@ -121,8 +122,9 @@ fn destination(request: &Request<'_>, client: Option<&str>) -> Result<Option<Str
         return Err(Error::of(Code::RelativeRedirectUri));
     }
     let client = client.and_then(|id| Client::find(request.app, &request.realm, id));
-    let is_registered = client.is_some_and(|(client, _)| client.openid.logout_uris.iter().any(|known| **known == *uri));
-    if !is_registered || !can_redirect_to(uri, request.app.site().compat) {
+    let provider = &Provider::of(request.app, &request.realm);
+    let allowed = client.as_ref().map(|(client, _)| AllowedRedirects { app: request.app, provider, client });
+    if !allowed.is_some_and(|allowed| allowed.allows_after_logout(uri)) {
         return Err(Error::of(Code::RedirectUriMismatch));
     }
     let target = Target { uri: uri.to_owned(), sent: true };

@@ -12,7 +12,7 @@
 //! | 6749 §5.1     | a refresh token, if the client gets one         | [`refresh::offer`]                |
 
 use crate::{
-    authorization::{pkce, redirect},
+    authorization::{allowed_redirects::AllowedRedirects, pkce},
     client_auth,
     grants::redeem,
     request::Request,
@@ -53,7 +53,8 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let code = params.get("code").ok_or_else(|| Error::invalid_request("Missing parameter, 'code'"))?;
     let redirect_uri =
         params.get("redirect_uri").ok_or_else(|| Error::invalid_request("Missing parameter, 'redirect_uri'"))?;
-    if !redirect::is_registered(&client.client, redirect_uri, app.site().compat) {
+    let allowed = AllowedRedirects { app, provider: &asked.provider, client: &client.client };
+    if !allowed.accepts_code_from(redirect_uri) {
         return Err(Error::of(Code::RedirectUriMismatch));
     }
     let presented = Presented::parse(HandleKind::Code, code).ok_or_else(|| refused(asked, UNKNOWN))?;

@@ -31,7 +31,7 @@ use crate::{
 use quorate_app::audit::authentication::FailureReason;
 use quorate_policy::api::{IDENTITY_SCOPES, split_scope};
 use quorate_raft::{
-    Outcome, Rejection,
+    DurationMs, Outcome, Rejection,
     grant_sets::{redemption::Redemption, refresh::Refresh},
 };
 use quorate_tokens::{
@@ -94,15 +94,23 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
         prepared => prepared?,
     };
 
-    let next = if settings.refresh.replaced { Some(token.next(app.ring()?.as_ref())?) } else { None };
+    let presented = token.hash();
+    let next = match settings.refresh.replaced {
+        // The token is its own successor, so only its lifetime starts again.
+        true if client.client.reuses_refresh_tokens => Some(token),
+        true => Some(token.next(app.ring()?.as_ref())?),
+        false => None,
+    };
+    // The log would take a reused token for a replaced one, after the client has stopped reusing them.
+    let was_reused = stored.former.is_some_and(|(former, _)| former == stored.token);
     let command = Refresh {
         hint: handle.hint,
         handle: handle.hash,
-        token: token.hash(),
+        token: presented,
         realm: request.realm.clone(),
         client: client.id.clone(),
         next: next.as_ref().map(|next| (next.hash(), tokens.refresh_ttl())),
-        grace: settings.refresh.grace,
+        grace: if was_reused { DurationMs(0) } else { settings.refresh.grace },
         new_token: tokens.new_token(),
     };
     let outcome = match redeem::propose(request, &authorization, Redemption::Refresh(command)).await {

@@ -91,6 +91,7 @@ impl AccessTokenDraft<'_> {
             if grant_type == GrantType::ClientCredentials {
                 keycloak::access_token::add_service_account(&mut content, client.0, profile);
             }
+            keycloak::access_token::hide_scopes(&mut content, profile);
             keycloak::access_token::complete(&mut content, request, client.0);
         }
 

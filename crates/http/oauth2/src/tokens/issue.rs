@@ -387,6 +387,7 @@ impl Grant<'_> {
             auth_grant_id: secrets::grant_text(&self.id),
             aud: self.content.modification.aud.clone().unwrap_or_else(|| Audience::one(self.client.id.0.clone())),
             issued_aud: None,
+            omits_aud: self.content.modification.aud.is_none() && profile.is_some_and(|it| it.omits_default_audience),
             is_standard: self.is_standard(),
             nbf: iat,
             grant_type: self.admission.grant_type().name().into(),

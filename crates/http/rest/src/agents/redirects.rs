@@ -1,15 +1,30 @@
 //! Checks of a client's redirect URIs when it is written.
 
 use quorate_app::app::site::Compat;
-use quorate_crest::{Error, Object};
+use quorate_crest::{Call, Error, Object};
 use quorate_oauth2::authorization::redirect;
-use quorate_tokens::settings::{checks::can_redirect_to, config::client::CoreClientConfig};
+use quorate_tokens::settings::{
+    checks::can_redirect_to,
+    client::Client,
+    config::client::{AdvancedClientConfig, CoreClientConfig},
+    provider::Provider,
+};
 use serde_json::Value;
 
+/// Returns the redirect URIs of a client, and their prefixes.
 fn redirect_uris(client: &Object) -> impl Iterator<Item = &str> {
-    let (section, name) = CoreClientConfig::redirection_uris().place();
-    let uris = client.get(section).and_then(|core| core.get(name)).and_then(Value::as_array);
-    uris.into_iter().flatten().filter_map(Value::as_str)
+    let places = [CoreClientConfig::redirection_uris().place(), AdvancedClientConfig::redirect_uri_prefixes().place()];
+    let lists = places.into_iter().filter_map(|(section, name)| client.get(section)?.get(name)?.as_array());
+
+    lists.flatten().filter_map(Value::as_str)
+}
+
+/// Whether a client has prefixes of URIs that it may not use.
+pub fn has_ignored_prefixes(call: &Call<'_>, client: &Object) -> bool {
+    let client = Client::compile(&Value::Object(client.clone()));
+    let has_prefixes = !client.redirect_prefixes.is_empty() || !client.logout_prefixes.is_empty();
+
+    has_prefixes && !client.may_use_prefixes(&Provider::of(call.app, call.realm))
 }
 
 /// Returns a redirect URI that sends codes over a network in clear text, if there is one.

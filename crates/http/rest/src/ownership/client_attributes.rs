@@ -57,7 +57,11 @@ pub(super) fn is_stricter(name: &str, next: &Value, former: &Value) -> bool {
     let is_shorter = |(next, former): (i64, i64)| next > 0 && (next < former || former == -1);
 
     match name {
-        "isConsentImplied" => *next == false,
+        "isConsentImplied" | "reusableRefreshTokens" => *next == false,
+        "redirectUriPrefixes" | "postLogoutUriPrefixes" => {
+            let is_former = |prefix| former.as_array().is_some_and(|former| former.contains(prefix));
+            next.as_array().into_iter().flatten().all(is_former)
+        }
         "accessTokenLifetime" | "refreshTokenLifetime" | "authorizationCodeLifetime" | "jwtTokenLifetime" => {
             next.as_i64().zip(former.as_i64()).is_some_and(is_shorter)
         }

@@ -49,7 +49,8 @@ impl Limits {
             }
         }
 
-        let addresses: Vec<Address> = next.redirect_uris.iter().filter_map(|uri| Address::of_url(uri)).collect();
+        let uris = next.redirect_uris.iter().chain(&next.redirect_prefixes);
+        let addresses: Vec<Address> = uris.filter_map(|uri| Address::of_url(uri)).collect();
         self.check_removed_teams(&addresses)
     }
 

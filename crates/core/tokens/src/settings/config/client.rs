@@ -12,6 +12,7 @@ use crate::settings::{
     checks::{CONTENT_ENCRYPTION, KEY_ENCRYPTION_OF_CLIENTS, SIGNATURES, SIGNATURES_OF_CLIENTS, response_type, scope},
     claim_mappings::is_claim_mapping,
     grant_type::{GrantType, GrantTypes},
+    redirect_prefixes::is_prefix,
 };
 use quorate_app::{
     identity::party_keys::{PublicKeyConfig, has_no_private_key},
@@ -237,6 +238,16 @@ settings_group! {
         /// Replaces the provider's maxGrantLifetime for grants with the scope offline_access.
         offline_max_grant_lifetime: u64
             => "offlineMaxGrantLifetime", "Maximum Lifetime Of Offline Grants (seconds)";
+        /// URLs that end with a slash, such as `https://shop.example.com/app/`. Each page below them may receive a code, if
+        /// the request uses PKCE. Less safe than exact redirect URIs. No effect with FAPI, or for a self-registered client.
+        redirect_uri_prefixes: Vec<Box<str>>
+            => "redirectUriPrefixes", "Redirect URI Prefixes (URLs that end with a slash)", check(is_prefix);
+        /// Like redirectUriPrefixes, for the page to which users return after logout.
+        post_logout_uri_prefixes: Vec<Box<str>>
+            => "postLogoutUriPrefixes", "Post Logout URI Prefixes (URLs that end with a slash)", check(is_prefix);
+        /// A refresh extends the refresh token instead of replacing it. No effect with FAPI, or for a public client.
+        reusable_refresh_tokens: bool
+            => "reusableRefreshTokens", "Reusable Refresh Tokens";
     }
 }
 
@@ -310,6 +321,12 @@ settings_group! {
         /// cannot be inherited.
         service_account_subject: Option<Box<str>>
             => "serviceAccountSubject", "Service Account Subject";
+        /// With the token profile keycloak: scopes whose mappers apply, but which access tokens do not have.
+        hidden_scopes: Vec<Box<str>>
+            => "hiddenScopes", "Hidden Scopes", check(scope);
+        /// With the token profile keycloak: an access token to which no mapper adds an audience has no claim aud.
+        omit_default_audience: bool
+            => "omitDefaultAudience", "Omit The Default Audience";
     }
 }
 

@@ -40,6 +40,7 @@ function settings(client, owners) {
     ['Authentication', PROOFS[client.isPublic ? 'none' : client.method] ?? client.method],
     ['Scopes', client.scopes.length > 0 && tags(client.scopes, 20)],
     ['Redirect URIs', client.redirects.map((uri) => h('div.id', uri))],
+    ['Redirect URI prefixes', client.prefixes.length > 0 && client.prefixes.map((prefix) => h('div.id', prefix))],
     ['Browser origins', client.origins.map((origin) => h('div.id', origin))],
     ['Token lifetime', client.lifetime > 0 ? span(client.lifetime) : 'Default of the realm'],
     ['Consent', client.grants.includes('authorization_code') && consent],

@@ -40,6 +40,7 @@ export function summary(client) {
     grants: /** @type {string[]} */ (advanced('grantTypes') ?? []),
     scopes: /** @type {string[]} */ (core('scopes') ?? []).map(scopeName),
     redirects: /** @type {string[]} */ (core('redirectionUris') ?? []),
+    prefixes: /** @type {string[]} */ (advanced('redirectUriPrefixes') ?? []),
     origins: /** @type {string[]} */ (advanced('javascriptOrigins') ?? []),
     method: /** @type {string} */ (advanced('tokenEndpointAuthMethod') ?? 'client_secret_basic'),
     lifetime: Number(core('accessTokenLifetime') ?? 0),
