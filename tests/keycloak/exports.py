@@ -47,7 +47,8 @@ def flow(alias: str, *steps: str) -> Json:
 
 def mapper(kind: str, claim: str) -> Json:
     places = {"id.token.claim": "true", "access.token.claim": "true"}
-    return {"name": claim, "protocolMapper": f"oidc-{kind}-mapper", "config": {"claim.name": claim, **places}}
+    config = {"claim.name": claim, **places} | ({"multivalued": "true"} if kind.endswith("-role") else {})
+    return {"name": claim, "protocolMapper": f"oidc-{kind}-mapper", "config": config}
 
 
 class Export:
@@ -94,6 +95,7 @@ class Export:
         self.realm: Json = {
             "realm": "shop",
             "enabled": True,
+            "attributes": {"CreateDefaultClientScopes": "true"},
             "loginWithEmailAllowed": True,
             "roles": {"realm": [*plain_roles, self.composite], "client": {"wiki": [{"name": "of-client"}]}},
             "groups": [self.staff],

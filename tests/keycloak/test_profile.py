@@ -90,7 +90,7 @@ def test_a_client_without_the_full_scope_sees_only_its_roles(realm: Realm, expor
 
     access = decoded(wiki.sign_in()["access_token"])
     assert access["realm_access"] == {"roles": ["composite", "included"]}
-    assert list(access["resource_access"]) == ["wiki"] and access["aud"] == "wiki"
+    assert list(access["resource_access"]) == ["wiki"] and "aud" not in access
 
 
 def test_introspection_has_the_present_roles(realm: Realm, export: Export) -> None:
@@ -143,7 +143,7 @@ def test_the_audience_account_needs_all_users_to_have_had_it(
     if users_with_role == 2:
         assert decoded(tokens["access_token"])["aud"] == "account" and profile["username"] == "bob"
     else:
-        assert decoded(tokens["access_token"])["aud"] == "wiki" and status == 403
+        assert "aud" not in decoded(tokens["access_token"]) and status == 403
 
 
 def test_a_refresh_keeps_the_default_scopes_and_ends_with_the_session(realm: Realm, export: Export) -> None:
@@ -195,6 +195,7 @@ def test_pkce_and_consent_are_required_as_in_keycloak(realm: Realm, export: Expo
 
 def test_no_scope_or_mapper_gives_a_privilege_here(realm: Realm, export: Export) -> None:
     export.wiki["optionalClientScopes"] = ["quorate:scim", "am-introspect-all-tokens"]
+    export.realm["clientScopes"] = [{"name": name} for name in export.wiki["optionalClientScopes"]]
     export.wiki["protocolMappers"] = [
         configured("hardcoded-claim", name, claim_value="x") for name in ("sub", "may_act")
     ]
@@ -221,7 +222,7 @@ def test_a_scope_with_an_audience_becomes_a_declared_api(realm: Realm, export: E
         assert access["realm_access"] == {"roles": REALM_ROLES}
 
     # Ann's role no longer addresses a token to it: only its rules do.
-    assert decoded(wiki.sign_in()["access_token"])["aud"] == "wiki"
+    assert "aud" not in decoded(wiki.sign_in()["access_token"])
 
 
 def test_a_service_account_keeps_its_subject_attributes_and_groups(realm: Realm, export: Export) -> None:
@@ -354,7 +355,7 @@ def test_an_api_without_a_rule_for_users_does_not_stop_logins(realm: Realm, expo
     realm.admin("PUT", "apis/hr-api", {"scopes": ["items"], "access": [{"client": "wiki", "scopes": ["items"]}]})
 
     access = decoded(wiki.sign_in()["access_token"])
-    assert access["aud"] == "wiki" and "items" not in access["scope"]
+    assert "aud" not in access and "items" not in access["scope"]
     assert wiki.authorize(realm.session(), scope="openid items", **PKCE)["error"] == "invalid_scope"
 
 
@@ -375,7 +376,7 @@ def test_the_audience_account_ends_when_a_user_loses_it(realm: Realm, export: Ex
 
     export.realm["users"][1]["realmRoles"] = []
     imported(realm, export)
-    assert decoded(wiki.sign_in(user="bob")["access_token"])["aud"] == "wiki"
+    assert "aud" not in decoded(wiki.sign_in(user="bob")["access_token"])
 
 
 def test_an_import_changes_the_profile_of_no_client(realm: Realm, export: Export) -> None:
@@ -384,3 +385,45 @@ def test_an_import_changes_the_profile_of_no_client(realm: Realm, export: Export
 
     tokens = realm.tokens("openid", CALLBACK)
     assert "." not in tokens["access_token"] and "of-client" in wiki.userinfo(tokens)["roles"]
+
+
+@pytest.mark.parametrize("is_public", [False, True])
+def test_a_confidential_client_reuses_its_refresh_token_as_in_keycloak(
+    realm: Realm, export: Export, is_public: bool
+) -> None:
+    export.wiki["publicClient"] = is_public
+    wiki = imported(realm, export)
+    first = wiki.sign_in()
+
+    # The grace period does not cover a token that has been replaced twice.
+    assert wiki.refresh(wiki.refresh(first))["refresh_expires_in"] == 1800
+    assert ("error" in wiki.refresh(first)) == is_public
+
+    tokens = wiki.refresh(wiki.sign_in())
+    export.realm["revokeRefreshToken"] = True
+    imported(realm, export)
+    assert "access_token" in wiki.refresh(tokens) and wiki.refresh(tokens)["error"] == "invalid_grant"
+
+
+def test_a_hidden_scope_gives_only_its_claims(realm: Realm, export: Export) -> None:
+    mappers = [configured("hardcoded-claim", "tier", claim_value="gold")]
+    scope = {"name": "tier", "attributes": {"include.in.token.scope": "false"}, "protocolMappers": mappers}
+    export.realm["clientScopes"] = [scope]
+    export.wiki["optionalClientScopes"] = ["tier"]
+    wiki = imported(realm, export)
+
+    tokens = wiki.refresh(wiki.sign_in("openid tier"))
+    for claims in (decoded(tokens["access_token"]), wiki.introspect(tokens), wiki.userinfo(tokens)):
+        assert claims["tier"] == "gold" and "tier" not in claims.get("scope", "")
+    assert "tier" not in wiki.userinfo(wiki.sign_in())
+
+
+@pytest.mark.parametrize(("version", "expected"), [(None, "account"), ("26.7.3", None)])
+def test_a_missing_service_account_has_the_default_roles_if_keycloak_would_create_it(
+    realm: Realm, export: Export, version: str | None, expected: str | None
+) -> None:
+    export.realm["users"].remove(export.service)
+    export.realm["keycloakVersion"] = version
+
+    tokens = imported(realm, export).post("token", grant_type="client_credentials").body
+    assert decoded(tokens["access_token"]).get("aud") == expected

@@ -2,9 +2,12 @@
 
 import json
 import shlex
+from collections.abc import Callable
+
+import pytest
 
 from .application import PKCE, Application
-from .exports import SECRET, Export, Json
+from .exports import SECRET, Export, Json, mapper
 from .realm import PROVIDER, Realm
 
 
@@ -41,8 +44,14 @@ def test_a_wildcard_needs_one_command_which_outlasts_the_next_import(realm: Real
     assert paste(realm, command) == 2, "PATH is a placeholder"
     assert paste(realm, command.replace("PATH", "home")) == 0
 
-    assert applications(realm, export)[web.id] == {"client": web.id, "state": "ready", "steps": []}
+    assert applications(realm, export)[web.id]["state"] == "review", "it may return to other pages"
     assert "access_token" in web.sign_in()
+
+    assert applications(realm, export, "--redirect-prefixes")[web.id] == {
+        "client": web.id,
+        "state": "ready",
+        "steps": [],
+    }
 
 
 def test_native_apps_arrive(realm: Realm) -> None:
@@ -102,3 +111,53 @@ def test_the_password_grant_is_turned_on_only_on_request(realm: Realm) -> None:
     assert applications(realm, export)["wiki"]["state"] == "notReady" and "error" in realm.password_grant()
     assert applications(realm, export, "--password-grant")["wiki"]["state"] == "ready"
     assert "access_token" in realm.password_grant()
+
+
+def map_attribute_of_group(export: Export) -> None:
+    export.staff["attributes"] = {"tenant": ["acme"]}
+    declared = mapper("usermodel-attribute", "tenant")
+    declared["config"]["user.attribute"] = "tenant"
+    export.wiki["protocolMappers"].append(declared)
+
+
+# Each change of the export, by the words with which the report names what is lost.
+LOSSES: dict[str, Callable[[Export], None]] = {
+    "claim tenant": map_attribute_of_group,
+    "role/included": lambda it: it.realm.update(defaultRole={"name": "composite"}),
+    "staff/sales": lambda it: it.realm.update(defaultGroups=["/staff/sales"]),
+    "of.a.later.release": lambda it: it.wiki.update(attributes={"of.a.later.release": "true"}),
+    "id.token.signed.response.alg": lambda it: it.wiki.update(attributes={"id.token.signed.response.alg": "HS256"}),
+    "defaultSignatureAlgorithm": lambda it: it.realm.update(defaultSignatureAlgorithm="ES256"),
+    "${APP}/cb": lambda it: it.wiki["redirectUris"].append("${APP}/cb"),
+    "scopes email phone": lambda it: it.realm.update(clientScopes=[], attributes={}),
+    "identity providers corp": lambda it: it.realm.update(identityProviders=[{"alias": "corp"}]),
+    "user ann": lambda it: it.ann.update(requiredActions=["TERMS_AND_CONDITIONS"]),
+    "Admin REST API": lambda it: it.service.update(clientRoles={"realm-management": ["view-users"]}),
+}
+
+
+@pytest.mark.parametrize("words", LOSSES)
+def test_an_application_that_has_lost_anything_is_not_ready(realm: Realm, words: str) -> None:
+    export = Export()
+    LOSSES[words](export)
+
+    wiki = applications(realm, export)["wiki"]
+    assert wiki["state"] == "review" and words in json.dumps(wiki["steps"]), wiki
+
+
+def test_a_client_that_has_less_than_the_export_is_not_ready(realm: Realm) -> None:
+    export = Export()
+    export.wiki["serviceAccountsEnabled"] = False
+    assert applications(realm, export)["wiki"]["state"] == "ready"
+
+    wiki = applications(realm, Export())["wiki"]
+    assert wiki["state"] == "review" and "grantTypes" in json.dumps(wiki["steps"])
+
+
+def test_a_client_without_a_list_of_origins_has_those_of_its_redirect_uris(realm: Realm) -> None:
+    applications(realm, Export())
+
+    response = realm.node.send(
+        "POST", Application(realm).path("token"), {"Origin": "https://wiki.example.com"}, form={}
+    )
+    assert response.headers["Access-Control-Allow-Origin"] == "https://wiki.example.com"

@@ -29,7 +29,8 @@ use std::{
 /// `quorate import`
 #[derive(Clone, Debug, Args)]
 pub struct Import {
-    /// Files, or directories with files: API files; exports of Quorate, frodo, Amster, Keycloak or Auth0; LDIF or CSV
+    /// Files, or directories with files: API files; exports of Quorate, frodo, Amster, fr-config-manager, Keycloak or
+    /// Auth0; AM's file-based configuration; LDIF or CSV
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<PathBuf>,
     /// How to reach a node, and as whom.
@@ -158,6 +159,7 @@ fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<(Repor
             &import.users,
             &mut |entry, is_listed| {
                 *report.tally.entry((entry.verdict, entry.fidelity())).or_default() += 1;
+                applications.note_entry(entry);
                 tell(entry, is_listed);
             },
         );

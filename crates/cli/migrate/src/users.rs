@@ -23,6 +23,7 @@ mod json;
 mod keycloak;
 mod ldif;
 mod placeholders;
+mod report_texts;
 mod upload;
 
 pub use format::{format_of_file, format_of_text};

@@ -36,6 +36,7 @@ mod flows;
 mod lifetimes;
 mod limits;
 mod login_rules;
+mod mapper_differences;
 mod mapping;
 mod options;
 mod otp;

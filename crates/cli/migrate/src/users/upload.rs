@@ -10,6 +10,7 @@ use super::{
     fields::User,
     index::Index,
     keycloak::{LoginRules, UsersInFiles, Withdrawals},
+    report_texts::PLAIN_PASSWORDS,
 };
 use groups::Groups;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
@@ -256,7 +257,7 @@ pub(crate) fn upload(
             "{count} of {total} users have a password in plain text, which is left out: if these are their real passwords, \
              repeat the command with --plain-passwords"
         );
-        upload.report(&[upload.server.entry("plain text passwords".to_owned(), Verdict::Unsupported, vec![why])]);
+        upload.report(&[upload.server.entry(PLAIN_PASSWORDS.to_owned(), Verdict::Unsupported, vec![why])]);
     }
     if has_email_login && upload.server.session.has_provider(realm).map_err(io::Error::other)? {
         let entry = upload.server.target().allow_email_login().map_err(io::Error::other)?;

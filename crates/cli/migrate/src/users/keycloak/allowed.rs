@@ -1,6 +1,10 @@
 //! What Keycloak allows a client, but the import cannot write. An administrator may add it, and a later import keeps it.
 
-use super::client_records::fingerprint;
+use super::{
+    client::{LOGOUT_PREFIXES, PREFIXES},
+    client_records::fingerprint,
+    uris::prefix_of,
+};
 use quorate_tokens::keycloak::mapper::Mapper;
 use std::collections::BTreeSet;
 
@@ -51,6 +55,8 @@ impl Allowed {
         match list {
             "redirectionUris" => is_matched(&self.redirects),
             "postLogoutRedirectUri" => is_matched(&self.logout_redirects),
+            PREFIXES => self.redirects.iter().any(|pattern| allows_prefix(pattern, value)),
+            LOGOUT_PREFIXES => self.logout_redirects.iter().any(|pattern| allows_prefix(pattern, value)),
             "javascriptOrigins" => self.origins.iter().any(is_origin),
             "grantTypes" => self.grants.contains(&value),
             "scopes" => has(&self.scopes) || (has(&self.limited_scopes) && is_added_here()),
@@ -66,6 +72,11 @@ impl Allowed {
             _ => false,
         }
     }
+}
+
+/// Whether a redirect URI of Keycloak allows all pages below `prefix`.
+pub(super) fn allows_prefix(pattern: &str, prefix: &str) -> bool {
+    pattern.ends_with('*') && (allows(pattern, prefix) || prefix_of(pattern).is_some_and(|own| own == prefix))
 }
 
 /// Whether a redirect URI of Keycloak allows `uri`. One with a variable may stand for any.

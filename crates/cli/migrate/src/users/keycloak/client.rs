@@ -29,6 +29,12 @@ pub(super) const ADVANCED: &str = "advancedOAuth2ClientConfig";
 pub(super) const OPENID: &str = "coreOpenIDClientConfig";
 pub(super) const SIGNING: &str = "signEncOAuth2ClientConfig";
 
+pub(super) const PREFIXES: &str = "redirectUriPrefixes";
+pub(super) const LOGOUT_PREFIXES: &str = "postLogoutUriPrefixes";
+pub(super) const REUSABLE: &str = "reusableRefreshTokens";
+pub(super) const HIDDEN_SCOPES: &str = "hiddenScopes";
+pub(super) const OMITS_AUDIENCE: &str = "omitDefaultAudience";
+
 pub(super) const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
 
 pub(super) const IMPLICIT: &str = "implicit";
@@ -64,6 +70,8 @@ pub(crate) struct ImportedClient {
     pub body: Object,
     /// Ways in which it behaves differently than in Keycloak.
     pub notes: Vec<String>,
+    /// All that the import has left out or changed, except for its URIs, scopes and secret. Any entry needs a review.
+    pub differences: Vec<String>,
     /// State of the client on the server, from which the body was derived.
     pub expected: Expected,
     /// Whether the client on the server has a secret.
@@ -88,6 +96,10 @@ pub(super) struct Client<'c> {
     pub profile: Option<Profile>,
     /// What is left out.
     left_out: BTreeSet<String>,
+    /// The URIs, scopes and secret that are left out. `readiness` checks whether an administrator has added them.
+    to_add: BTreeSet<String>,
+    /// Further differences, which are no tasks.
+    limits: Vec<String>,
     notes: Vec<String>,
 }
 
@@ -97,7 +109,16 @@ impl<'c> Client<'c> {
         let scopes = if has_profile { Scopes::with_built_in(export, own) } else { Scopes::of(export, own) };
         let profile = has_profile.then(|| Profile::of(export, own, &scopes));
 
-        Self { export, own, scopes, profile, left_out: BTreeSet::new(), notes: Vec::new() }
+        Self {
+            export,
+            own,
+            scopes,
+            profile,
+            left_out: BTreeSet::new(),
+            to_add: BTreeSet::new(),
+            limits: Vec::new(),
+            notes: Vec::new(),
+        }
     }
 
     pub fn id(&self) -> &'c str {
@@ -221,7 +242,7 @@ impl<'c> Client<'c> {
             |scope: &&str| self.profile.is_some() && self.scopes.is_hidden_default(self.export, scope);
         let missing = Vec::from_iter(limited.iter().copied().filter(|scope| !is_only_mappers(scope)));
         if !missing.is_empty() {
-            self.left_out.insert(format!("the scopes {}, which only users with certain roles got", missing.join(" ")));
+            self.to_add.insert(format!("the scopes {}, which only users with certain roles got", missing.join(" ")));
         }
 
         if self.profile.is_some() {
@@ -229,7 +250,7 @@ impl<'c> Client<'c> {
             let (all, unusable): (BTreeSet<_>, _) = for_all.partition(|scope| has_usable_name(scope, provider));
             if !unusable.is_empty() {
                 let names = Vec::from_iter(unusable).join(" ");
-                self.left_out.insert(format!("the scopes {names}, whose names are invalid here or give a privilege"));
+                self.to_add.insert(format!("the scopes {names}, whose names are invalid here or give a privilege"));
             }
 
             let is_default = |scope: &&str| all.contains(scope) && is_listed_in_tokens(self.export, scope);
@@ -290,6 +311,11 @@ impl<'c> Client<'c> {
         if self.profile.is_some() {
             let is_revoked = self.export.settings["revokeRefreshToken"] == true;
             body[ADVANCED]["refreshTokenGracePeriod"] = if is_revoked { 0 } else { REFRESH_GRACE }.into();
+
+            // The tokens of a public client must be replaced (RFC 9700 §4.14.2).
+            if !is_revoked && !self.is_public() && self.export.has_format_level_7 {
+                body[ADVANCED][REUSABLE] = true.into();
+            }
         }
         if !self.has_offline_access() {
             return;
@@ -306,9 +332,15 @@ impl<'c> Client<'c> {
     }
 
     /// Adds the algorithms with which it gets ID tokens and userinfo.
-    fn add_algorithms(&self, body: &mut Value) {
+    fn add_algorithms(&mut self, body: &mut Value) {
         // A symmetric algorithm would use the client's secret here, and the realm's key in Keycloak.
-        let algorithm = |name| self.attribute(name).filter(|algorithm| SIGNATURES.contains(algorithm));
+        let mut algorithm = |name: &str| {
+            let algorithm = self.attribute(name).filter(|algorithm| *algorithm != "unsigned")?;
+            let is_supported = SIGNATURES.contains(&algorithm);
+
+            self.left_out.extend((!is_supported).then(|| name.to_owned()));
+            is_supported.then_some(algorithm)
+        };
 
         if let Some(algorithm) = algorithm("id.token.signed.response.alg") {
             body[SIGNING]["idTokenSignedResponseAlg"] = algorithm.into();
@@ -317,6 +349,43 @@ impl<'c> Client<'c> {
             body[SIGNING]["userinfoResponseFormat"] = "SIGNED_JWT".into();
             body[SIGNING]["userinfoSignedResponseAlg"] = algorithm.into();
         }
+    }
+
+    /// Adds the settings with which its tokens have no scope and no audience that Keycloak's lacked.
+    fn add_omissions(&mut self, body: &mut Value, provider: &Value) {
+        if !self.export.has_format_level_7 {
+            let limit = "until `quorate cluster upgrade`, its tokens can have hidden scopes and the client as their \
+                         audience, and each refresh replaces its refresh token";
+            return self.limits.push(limit.to_owned());
+        }
+
+        let is_hidden = |scope: &&str| *scope != "openid" && !is_listed_in_tokens(self.export, scope);
+        let hidden =
+            BTreeSet::from_iter(self.scopes.all().filter(is_hidden).filter(|it| has_usable_name(it, provider)));
+        if !hidden.is_empty() {
+            body[OPENID][HIDDEN_SCOPES] = json!(hidden);
+        }
+        body[OPENID][OMITS_AUDIENCE] = true.into();
+    }
+
+    /// Notes what its own tokens lack.
+    fn note_service_account(&mut self) {
+        let Some(account) = self.export.service_accounts.get(self.id()) else {
+            let limit = "the files lack its service account, so its tokens have another sub and may lack roles";
+            return self.limits.push(limit.to_owned());
+        };
+
+        if self.export.hierarchy.roles_of(account).iter().any(Role::is_administrative) {
+            self.limits
+                .push("its service account has roles for Keycloak's Admin REST API, which is missing".to_owned());
+        }
+    }
+
+    /// Describes what its conversion has left out or changed.
+    fn differences(&self) -> Vec<String> {
+        let left_out = self.left_out.iter().map(|what| format!("left out: {what}"));
+
+        left_out.chain(self.notes.iter().chain(&self.limits).cloned()).collect()
     }
 
     /// Returns the groups for the roles of its service account.
@@ -343,7 +412,7 @@ impl<'c> Client<'c> {
     /// Returns its secret, unless Keycloak no longer accepts it or the file does not have it.
     fn secret(&mut self) -> Option<&'c str> {
         if self.is_secret_expired() {
-            self.left_out.insert("its secret, which has expired".to_owned());
+            self.to_add.insert("its secret, which has expired".to_owned());
             return None;
         }
         self.left_out.extend(self.secret_expiry().map(|expiry| format!("the expiry of its secret at {expiry}")));
@@ -354,7 +423,7 @@ impl<'c> Client<'c> {
             Some(SecretFault::Placeholder) => "which the file does not have",
             Some(SecretFault::Invalid) => "which is too long, has a control character or looks like a hash",
         };
-        self.left_out.insert(format!("its secret, {cause}"));
+        self.to_add.insert(format!("its secret, {cause}"));
         None
     }
 
@@ -433,8 +502,8 @@ impl<'c> Client<'c> {
         let claims = self.claims();
         let lifetimes = self.lifetimes(grants.contains(&"refresh_token"), provider);
 
-        let mut uris = Uris::of(own);
-        self.left_out.append(&mut uris.left_out);
+        let mut uris = Uris::of(own, self.export.options.redirect_prefixes && !has_fapi(provider));
+        self.to_add.append(&mut uris.left_out);
 
         let has_signed_in_users = grants.iter().any(|grant| *grant != "client_credentials");
         if !has_signed_in_users {
@@ -477,6 +546,16 @@ impl<'c> Client<'c> {
         });
         if let Some(profile) = &self.profile {
             profile.add_to(&mut body, grants.contains(&"client_credentials"));
+            self.limits.extend(profile.limits.iter().filter(|_| has_signed_in_users).cloned());
+            self.add_omissions(&mut body, provider);
+        }
+        if grants.contains(&"client_credentials") {
+            self.note_service_account();
+        }
+        for (name, prefixes) in [(PREFIXES, &uris.prefixes), (LOGOUT_PREFIXES, &uris.logout_prefixes)] {
+            if !prefixes.is_empty() {
+                body[ADVANCED][name] = json!(prefixes);
+            }
         }
         if has_signed_in_users && own["consentRequired"] != true {
             body["overrideOAuth2ClientConfig"] =
@@ -523,8 +602,21 @@ impl<'c> Client<'c> {
             body[OPENID]["backchannel_logout_session_required"] =
                 (own["attributes"]["backchannel.logout.session.required"] != "false").into();
         }
+
+        self.left_out.extend(unknown::of_client(own).into_iter().map(str::to_owned));
+        if grants.contains(&IMPLICIT) {
+            self.left_out.remove("implicitFlowEnabled");
+        }
+        if self.id().contains("${") {
+            self.left_out.insert("the value of the variable in its ID".to_owned());
+        }
         body
     }
+}
+
+/// Whether a provider enforces a FAPI profile.
+pub(super) fn has_fapi(provider: &Value) -> bool {
+    !is_blank(&provider["advancedOAuth2Config"]["securityProfile"])
 }
 
 /// Describes how a client authenticates: its method, and the URL of its keys.
@@ -555,6 +647,7 @@ impl Export {
             ImportedClient {
                 id: client.id().to_owned(),
                 body,
+                differences: client.differences(),
                 notes: client.notes,
                 expected: Expected::Absent,
                 has_secret: false,
@@ -589,10 +682,7 @@ impl Export {
             }
 
             client.body(&Value::Null);
-            client.left_out.extend(unknown::of_client(client.own).into_iter().map(str::to_owned));
-            if client.grants().contains(&IMPLICIT) {
-                client.left_out.remove("implicitFlowEnabled");
-            }
+            client.left_out.append(&mut client.to_add);
             if client.grants().contains(&"client_credentials") && !self.service_accounts.contains_key(client.id()) {
                 findings.tasks.push(format!(
                     "{object}: confirm that its service account is enabled, or import it too: the files do not have it"

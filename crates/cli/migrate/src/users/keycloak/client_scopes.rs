@@ -11,10 +11,19 @@ pub(super) const OFFLINE: &str = "offline_access";
 /// Scopes that Keycloak gives to every client, and does not list in tokens.
 const HIDDEN: [&str; 5] = ["acr", "basic", "roles", "service_account", "web-origins"];
 
+/// Scopes that Keycloak creates, and gives to each new client by default and as optional ones.
+const BUILT_IN_DEFAULT: [&str; 3] = ["profile", "email", "roles"];
+const BUILT_IN_OPTIONAL: [&str; 3] = ["address", "phone", "microprofile-jwt"];
+
+/// Attribute of a realm with which Keycloak creates its own scopes, although the file declares some.
+pub(super) const CREATE_BUILT_IN: &str = "CreateDefaultClientScopes";
+
 /// Client scopes of a client.
 pub(super) struct Scopes<'e> {
     pub default: Vec<&'e str>,
     pub optional: Vec<&'e str>,
+    /// Those that it names or would usually have, but that Keycloak neither finds in the files nor creates.
+    pub undeclared: Vec<&'e str>,
 }
 
 impl<'e> Scopes<'e> {
@@ -22,25 +31,25 @@ impl<'e> Scopes<'e> {
     pub fn of(export: &'e Export, client: &'e Value) -> Self {
         let listed = |default: &'e Value, optional: &'e Value| {
             let names = |scopes| list(scopes).iter().map(text).collect();
-            (!default.is_null() || !optional.is_null())
-                .then(|| Self { default: names(default), optional: names(optional) })
+            (!default.is_null() || !optional.is_null()).then(|| Self {
+                default: names(default),
+                optional: names(optional),
+                undeclared: Vec::new(),
+            })
         };
 
         let realm = &export.settings;
         listed(&client["defaultClientScopes"], &client["optionalClientScopes"])
             .or_else(|| listed(&realm["defaultDefaultClientScopes"], &realm["defaultOptionalClientScopes"]))
-            .unwrap_or_else(|| Self { default: vec!["profile", "email", "roles"], optional: Vec::new() })
+            .unwrap_or_else(|| Self { default: BUILT_IN_DEFAULT.into(), optional: Vec::new(), undeclared: Vec::new() })
     }
 
-    /// Like [`of`](Self::of), with the optional scopes that Keycloak gives to a client if the export names none.
+    /// Like [`of`](Self::of), with the scopes that Keycloak adds by itself, and without those that it does not find.
     pub fn with_built_in(export: &'e Export, client: &'e Value) -> Self {
         let mut scopes = Self::of(export, client);
 
-        let of_client = ["defaultClientScopes", "optionalClientScopes"].map(|name| &client[name]);
-        let of_realm = ["defaultDefaultClientScopes", "defaultOptionalClientScopes"].map(|name| &export.settings[name]);
-        if of_client.into_iter().chain(of_realm).all(Value::is_null) {
-            scopes.optional = vec!["address", "phone", "microprofile-jwt"];
-            scopes.optional.extend((!is_limited_to_roles(export, OFFLINE)).then_some(OFFLINE));
+        if client["defaultClientScopes"].is_null() && client["optionalClientScopes"].is_null() {
+            scopes.add_built_in(export);
         }
 
         // This one is for SAML.
@@ -48,8 +57,28 @@ impl<'e> Scopes<'e> {
             list.retain(|scope| {
                 *scope != "role_list" && export.find("clientScopes", "name", scope)["protocol"] != "saml"
             });
+            scopes.undeclared.extend(list.extract_if(.., |scope| !exists(export, scope)));
         }
+
+        // Tokens here are the same without these.
+        scopes.undeclared.retain(|scope| *scope == "roles" || !(HIDDEN.contains(scope) || *scope == "openid"));
         scopes
+    }
+
+    /// Adds the scopes that Keycloak creates, which become defaults of the realm.
+    fn add_built_in(&mut self, export: &Export) {
+        if !creates_built_in(export) && export.settings["defaultDefaultClientScopes"].is_null() {
+            self.undeclared.append(&mut self.default);
+        }
+
+        let present = Vec::from_iter(self.all());
+        let is_added = |scope: &&str| {
+            !present.contains(scope) && exists(export, scope) && export.find("clientScopes", "name", scope).is_null()
+        };
+        let is_offline_used = !is_limited_to_roles(export, OFFLINE) || export.is_assigned(&Role::new(None, OFFLINE));
+
+        self.default.extend(BUILT_IN_DEFAULT.into_iter().filter(is_added));
+        self.optional.extend(BUILT_IN_OPTIONAL.into_iter().chain(is_offline_used.then_some(OFFLINE)).filter(is_added));
     }
 
     /// Whether a scope applies to all tokens, and none lists it.
@@ -60,6 +89,19 @@ impl<'e> Scopes<'e> {
     pub fn all(&self) -> impl Iterator<Item = &'e str> {
         self.default.iter().chain(&self.optional).copied()
     }
+}
+
+fn creates_built_in(export: &Export) -> bool {
+    export.settings["clientScopes"].is_null() || export.settings["attributes"][CREATE_BUILT_IN] == "true"
+}
+
+/// Whether Keycloak has a scope after it has imported the files.
+fn exists(export: &Export, scope: &str) -> bool {
+    let is_built_in = [&BUILT_IN_DEFAULT[..], &BUILT_IN_OPTIONAL, &HIDDEN, &["organization"]].concat().contains(&scope);
+
+    scope == OFFLINE
+        || (creates_built_in(export) && is_built_in)
+        || !export.find("clientScopes", "name", scope).is_null()
 }
 
 /// Whether Keycloak gave a scope only to users with certain roles. Here, every user of a client can get its scopes.

@@ -5,15 +5,19 @@ use super::{
     allowed::Allowed,
     api_rules::LostScopes,
     claims::NO_GROUPS,
-    client::{self, ADVANCED, CORE, ImportedClient, OPENID, SIGNING},
+    client::{
+        self, ADVANCED, CORE, HIDDEN_SCOPES, ImportedClient, LOGOUT_PREFIXES, OMITS_AUDIENCE, OPENID, PREFIXES,
+        REUSABLE, SIGNING,
+    },
     client_records::{CLIENTS, Item, Record, SecretFault, Source},
     export::Export,
     lifetimes::positive,
     readiness::Applications,
     roles::BUILT_IN_CLIENTS,
     target::{Resource, Target},
+    uris::has_any_port,
 };
-use crate::users::json::{list, text};
+use crate::users::json::{is_blank, list, text};
 use quorate_base::text::percent;
 use quorate_commands::{
     admin::{Expected, Unreachable},
@@ -27,10 +31,15 @@ use quorate_commands::{
 use quorate_crest::Object;
 use quorate_tokens::keycloak::roles::{Role, RoleScope};
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+};
 
 /// Section and name of each list of what a client may do.
-const PERMISSIONS: [(&str, &str); 9] = [
+const PERMISSIONS: [(&str, &str); 11] = [
+    (ADVANCED, PREFIXES),
+    (ADVANCED, LOGOUT_PREFIXES),
     (ADVANCED, "grantTypes"),
     (ADVANCED, "javascriptOrigins"),
     (CORE, "redirectionUris"),
@@ -43,6 +52,9 @@ const PERMISSIONS: [(&str, &str); 9] = [
 ];
 
 pub(super) const LOOPBACK: &str = "loopbackInterfaceRedirection";
+
+/// Settings with which a client cannot use prefixes of URIs.
+pub(super) const EXCLUDE_PREFIXES: [&str; 2] = ["securityProfile", "dynamicRegistration"];
 
 /// The clients of an export, compared with those on the server.
 #[derive(Default)]
@@ -66,6 +78,11 @@ impl Export {
     pub fn clients_for(&mut self, target: &mut Target<'_>) -> Result<Clients, Unreachable> {
         if self.clients.is_empty() {
             return Ok(Clients::default());
+        }
+
+        self.has_format_level_7 = target.session.format_level()? >= Some(7);
+        if self.options.redirect_prefixes && !self.has_format_level_7 {
+            return Err(io::Error::other("--redirect-prefixes needs format level 7: finish the upgrade first").into());
         }
 
         let provider = target.settings(Resource::Provider)?;
@@ -171,6 +188,16 @@ fn attribute<'c>(client: &'c Value, section: &str, name: &str) -> &'c Value {
     compare::value(&client[section][name]).unwrap_or(&Value::Null)
 }
 
+/// Adds the `values` that a list of a client lacks.
+fn add_to_list(client: &mut Value, (section, name): (&str, &str), values: &Value) {
+    let current = list(attribute(client, section, name)).to_vec();
+    let added = Vec::from_iter(list(values).iter().filter(|value| !current.contains(value)).cloned());
+
+    if !added.is_empty() {
+        client[section][name] = [current, added].concat().into();
+    }
+}
+
 fn into_object(client: Value) -> Object {
     if let Value::Object(members) = client { members } else { Object::new() }
 }
@@ -181,6 +208,7 @@ fn kept_out(id: &str, existing: Value, is_enabled: bool) -> ImportedClient {
         id: id.to_owned(),
         body: into_object(existing),
         notes: Vec::new(),
+        differences: Vec::new(),
         expected: Expected::Any,
         has_secret: false,
         allowed: Allowed::default(),
@@ -280,8 +308,25 @@ impl ImportedClient {
         }
     }
 
+    /// Adds the prefixes for which the options have asked to the `existing` client, unless it cannot use any.
+    fn give_prefixes(&self, existing: &mut Value) {
+        if EXCLUDE_PREFIXES.iter().any(|name| !is_blank(attribute(existing, ADVANCED, name))) {
+            return;
+        }
+
+        for name in [PREFIXES, LOGOUT_PREFIXES] {
+            add_to_list(existing, (ADVANCED, name), self.get(ADVANCED, name));
+        }
+
+        let needs_any_port = list(self.get(ADVANCED, PREFIXES)).iter().any(|prefix| has_any_port(text(prefix)));
+        if needs_any_port && self.get(CORE, LOOPBACK) == true {
+            existing[CORE][LOOPBACK] = true.into();
+        }
+    }
+
     /// Replaces the body by the `existing` client, with those imported values that are stricter.
-    pub(super) fn tighten(&mut self, existing: Value, provider: &Value) {
+    pub(super) fn tighten(&mut self, mut existing: Value, provider: &Value) {
+        self.give_prefixes(&mut existing);
         self.add_allowed(&existing);
 
         let imported = Value::Object(self.body.clone());
@@ -300,8 +345,10 @@ impl ImportedClient {
         let places = difference.unwrap_or_default().differs;
         let names = Vec::from_iter(places.iter().filter_map(|place| place.rsplit('/').next()));
         if !names.is_empty() {
-            self.notes
-                .push(format!("an import only restricts it, so it differs from the file in {}", names.join(", ")));
+            let note = format!("an import only restricts it, so it differs from the file in {}", names.join(", "));
+            self.differences
+                .push(format!("{note}: edit it, or delete it and repeat the import with --restore-deleted"));
+            self.notes.push(note);
         }
         self.body = result;
     }
@@ -332,10 +379,15 @@ impl Tightening<'_> {
             (ADVANCED, "pkce", json!("required")),
             (ADVANCED, "refreshTokenGracePeriod", json!(0)),
             (CORE, LOOPBACK, json!(false)),
+            (OPENID, OMITS_AUDIENCE, json!(true)),
         ] {
             if self.imported[section][name] == strict {
                 self.take_over(section, name);
             }
+        }
+
+        if self.current(ADVANCED, REUSABLE) == true && self.imported[ADVANCED][REUSABLE] != true {
+            self.result[ADVANCED][REUSABLE] = false.into();
         }
 
         let classes = "acceptedAcrValues";
@@ -426,6 +478,7 @@ impl Tightening<'_> {
     }
 
     fn claims(&mut self) {
+        add_to_list(&mut self.result, (OPENID, HIDDEN_SCOPES), &self.imported[OPENID][HIDDEN_SCOPES]);
         self.result[OPENID]["roleGroups"] = self.common_entries("roleGroups").into();
 
         let name = "claimGroups";

@@ -7,11 +7,14 @@ use super::{
 };
 use crate::users::json::{list, text};
 use quorate_crest::Object;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,
 };
+
+/// Required actions that enroll a passkey.
+pub(super) const PASSKEY_ACTIONS: [&str; 2] = ["webauthn-register", "webauthn-register-passwordless"];
 
 /// What one file contributes.
 #[derive(Default)]
@@ -22,6 +25,7 @@ pub struct Part {
     pub(super) groups: Vec<Value>,
     pub(super) clients: Vec<Value>,
     pub(super) has_federated_users: bool,
+    has_unverified_addresses: bool,
     assigned_roles: BTreeSet<Role>,
     /// Roles that the record of each user names; `None` if there are no users.
     common_roles: Option<BTreeSet<Role>>,
@@ -38,6 +42,7 @@ impl Part {
     pub(super) fn note_user(&mut self, user: &Value) {
         self.assigned_roles.extend(Role::assigned_to(user));
         let Some(client) = user["serviceAccountClientId"].as_str() else {
+            self.has_unverified_addresses |= !text(&user["email"]).is_empty() && user["emailVerified"] != true;
             self.users_roles.extend(Role::assigned_to(user));
             return self.keep_common(Role::assigned_to(user).into_iter().collect());
         };
@@ -71,6 +76,7 @@ impl Part {
         self.groups.extend(other.groups);
         self.clients.extend(other.clients);
         self.has_federated_users |= other.has_federated_users;
+        self.has_unverified_addresses |= other.has_unverified_addresses;
         self.assigned_roles.extend(other.assigned_roles);
         self.users_roles.extend(other.users_roles);
         self.disabled_services.extend(other.disabled_services);
@@ -94,11 +100,14 @@ pub(crate) struct Export {
     pub(super) hierarchy: Hierarchy,
     /// Roles that all users are known to have; `None` if the files have no users.
     pub(super) common_roles: Option<BTreeSet<Role>>,
-    /// Roles that some user is known to have.
+    /// Roles that some user or group is known to have.
     pub(super) users_roles: BTreeSet<Role>,
     pub(super) disabled_services: BTreeSet<String>,
     pub(super) service_accounts: BTreeMap<String, Value>,
     pub(super) has_federated_users: bool,
+    pub(super) has_unverified_addresses: bool,
+    /// Whether the cluster accepts the settings of clients that need this level.
+    pub(super) has_format_level_7: bool,
     /// Whether the realm's own file is missing, so that its settings are unknown.
     pub has_only_users: bool,
 }
@@ -127,13 +136,15 @@ impl Export {
             realm: whole.realm,
             existing_profiles: BTreeMap::new(),
             common_roles: whole.common_roles.map(|roles| hierarchy.expand(Vec::from_iter(roles))),
-            users_roles: hierarchy.expand(Vec::from_iter(whole.users_roles)),
+            users_roles: hierarchy.expand(whole.users_roles.into_iter().chain(hierarchy.roles_of_groups()).collect()),
             hierarchy,
             settings,
             clients: whole.clients,
             disabled_services: whole.disabled_services,
             service_accounts: whole.service_accounts,
             has_federated_users: whole.has_federated_users,
+            has_unverified_addresses: whole.has_unverified_addresses,
+            has_format_level_7: true,
             has_only_users,
         }
     }
@@ -150,6 +161,37 @@ impl Export {
             Some(role) => self.hierarchy.expand(vec![role]),
             None => roles::built_in_defaults().into_iter().collect(),
         }
+    }
+
+    /// Returns the roles of a client's service account.
+    pub(super) fn roles_of_service_account(&self, client: &str) -> BTreeSet<Role> {
+        match self.service_accounts.get(client) {
+            Some(account) => self.hierarchy.roles_of(account),
+            // Keycloak has written the file, so the account exists elsewhere, and may have lost any role.
+            None if !self.settings["keycloakVersion"].is_null() => BTreeSet::new(),
+            // Keycloak creates it when it reads the file.
+            None => &self.default_roles() | &self.hierarchy.roles_of(&self.new_user()),
+        }
+    }
+
+    /// Whether some user, group or service account in the files has a role.
+    pub(super) fn is_assigned(&self, role: &Role) -> bool {
+        let mut accounts = self.service_accounts.values();
+
+        self.users_roles.contains(role) || accounts.any(|account| self.hierarchy.roles_of(account).contains(role))
+    }
+
+    /// Returns the roles and groups that Keycloak gives to every new user, in the form of a user's record.
+    pub(super) fn new_user(&self) -> Value {
+        // Releases before 13 have lists instead of one composite role.
+        let of_realm = list(&self.settings["defaultRoles"]).iter().chain(self.settings["defaultRole"].get("name"));
+        let of_clients = self.clients.iter().map(|client| (text(&client["clientId"]), client["defaultRoles"].clone()));
+
+        json!({
+            "realmRoles": Vec::from_iter(of_realm),
+            "clientRoles": Value::from_iter(of_clients),
+            "groups": self.settings["defaultGroups"],
+        })
     }
 
     /// Whether the client with this id has the token profile `keycloak` after the import.
@@ -174,4 +216,9 @@ impl Export {
             .filter(|action| action["defaultAction"] == true && action["enabled"] != false)
             .map(|action| text(&action["alias"]))
     }
+}
+
+/// Whether a required action enrolls a second factor.
+pub(super) fn is_enrollment(action: &str) -> bool {
+    action == "CONFIGURE_TOTP" || PASSKEY_ACTIONS.contains(&action)
 }

@@ -2,10 +2,9 @@
 //! command asks for more.
 
 use super::{
-    export::Export,
+    export::{Export, is_enrollment},
     flows::{Flow, Need, Subject},
     lifetimes::positive,
-    login_rules::is_enrollment,
     settings,
     target::{Resource, Settings, Target},
 };

@@ -1,7 +1,7 @@
 //! What Keycloak requires of each user before it starts a session: the browser flow, and the required actions.
 
 use super::{
-    export::Export,
+    export::{Export, PASSKEY_ACTIONS, is_enrollment},
     flows::{Flow, Need, Subject, User},
 };
 use crate::users::{
@@ -11,17 +11,9 @@ use crate::users::{
 use jiff::Timestamp;
 use serde_json::Value;
 
-/// Required actions that enroll a passkey.
-const PASSKEY_ACTIONS: [&str; 2] = ["webauthn-register", "webauthn-register-passwordless"];
-
 /// Required actions that neither verify anything nor ask for an agreement.
 const PROFILE_ACTIONS: [&str; 4] =
     ["UPDATE_PROFILE", "VERIFY_PROFILE", "update_user_locale", "CONFIGURE_RECOVERY_AUTHN_CODES"];
-
-/// Whether a required action enrolls a second factor.
-pub(super) fn is_enrollment(action: &str) -> bool {
-    action == "CONFIGURE_TOTP" || PASSKEY_ACTIONS.contains(&action)
-}
 
 /// Rules of a realm for the logins of its users.
 pub(in crate::users) struct LoginRules<'e> {

@@ -44,6 +44,22 @@ impl<'e> Mapper<'e> {
         self.config("claim.name")
     }
 
+    /// Returns the audience that it adds; empty if it adds none.
+    pub fn audience(self) -> &'e str {
+        match self.config("included.client.audience") {
+            "" => self.config("included.custom.audience"),
+            client => client,
+        }
+    }
+
+    /// Whether Keycloak applies it to introspection responses.
+    pub fn is_introspected(self) -> bool {
+        match self.config("introspection.token.claim") {
+            "" => self.config("access.token.claim") == "true",
+            flag => flag == "true",
+        }
+    }
+
     pub fn maps_roles(self) -> bool {
         [REALM_ROLES, CLIENT_ROLES].contains(&self.kind())
     }
@@ -84,6 +100,8 @@ pub(super) struct Mapping<'e> {
     pub has_built_in_roles_scope: bool,
     /// Roles that its tokens may have; `None` for all.
     pub role_scope: Option<BTreeSet<Role>>,
+    /// Roles that a mapper renames, for all or some of its tokens.
+    pub renamed_roles: Vec<&'e str>,
 }
 
 impl<'e> Mapping<'e> {
@@ -101,12 +119,24 @@ impl<'e> Mapping<'e> {
         let has_built_in_roles_scope =
             scopes.default.contains(&"roles") && export.find("clientScopes", "name", "roles").is_null();
         let own = list(&client["protocolMappers"]).iter().map(|declaration| Mapper { declaration, scope: None });
-        let mut mapping =
-            Self { export, client, client_id, mappers: own.collect(), has_built_in_roles_scope, role_scope };
+        let mut mapping = Self {
+            export,
+            client,
+            client_id,
+            mappers: own.collect(),
+            has_built_in_roles_scope,
+            role_scope,
+            renamed_roles: Vec::new(),
+        };
 
         for scope in &scopes.default {
             mapping.mappers.extend(mapping.mappers_of(scope));
         }
+
+        let optional = scopes.optional.iter().flat_map(|scope| mapping.mappers_of(scope));
+        let renaming =
+            mapping.mappers.iter().copied().chain(optional).filter(|it| it.kind() == "oidc-role-name-mapper");
+        mapping.renamed_roles = renaming.map(|mapper| mapper.config("role")).collect();
         mapping
     }
 
@@ -120,25 +150,29 @@ impl<'e> Mapping<'e> {
 
     /// Returns the roles that the client's tokens may have under their own names.
     pub fn visible_roles(&self) -> impl Iterator<Item = &'e Role> {
-        let is_renamed = |role: &Role| {
-            let mut renaming = self.mappers.iter().filter(|mapper| mapper.kind() == "oidc-role-name-mapper");
-            renaming.any(|mapper| role.is_named(mapper.config("role")))
-        };
         let export: &'e Export = self.export;
         export.hierarchy.roles().filter(move |role| {
             role.group().is_some()
                 && self.role_scope.as_ref().is_none_or(|scope| scope.contains(*role))
-                && !is_renamed(role)
+                && !self.is_renamed(role)
         })
+    }
+
+    pub fn is_renamed(&self, role: &Role) -> bool {
+        self.renamed_roles.iter().any(|name| role.is_named(name))
+    }
+
+    /// Whether access tokens have only the claims of mappers that say so.
+    pub fn is_lightweight(&self) -> bool {
+        self.client["attributes"]["client.use.lightweight.access.token.enabled"] == "true"
     }
 
     /// Returns the places that get the claim of a mapper.
     pub fn places(&self, mapper: Mapper<'_>) -> Vec<Place> {
-        let is_lightweight = self.client["attributes"]["client.use.lightweight.access.token.enabled"] == "true";
         let switch = |place| match place {
             Place::UserInfo if !mapper.config("userinfo.token.claim").is_empty() => "userinfo.token.claim",
             Place::IdToken | Place::UserInfo => "id.token.claim",
-            Place::AccessToken if is_lightweight => "lightweight.claim",
+            Place::AccessToken if self.is_lightweight() => "lightweight.claim",
             Place::AccessToken => "access.token.claim",
         };
         Place::ALL.into_iter().filter(|place| mapper.config(switch(*place)) == "true").collect()

@@ -20,6 +20,9 @@ pub struct KeycloakOptions {
     /// For Keycloak: turn on the implicit grant in the realm, for the clients that have it
     #[arg(long)]
     pub implicit_grant: bool,
+    /// For Keycloak: import wildcards such as `https://shop.example.com/*` as prefixes of URIs, which need PKCE
+    #[arg(long)]
+    pub redirect_prefixes: bool,
     /// For Keycloak: give new clients this server's usual tokens, with the claim `roles`, instead of Keycloak's
     #[arg(long)]
     pub no_token_profile: bool,

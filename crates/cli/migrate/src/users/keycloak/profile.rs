@@ -2,13 +2,14 @@
 
 use super::{
     client::{ADVANCED, OPENID},
-    client_scopes::{OFFLINE, Scopes, is_limited_to_roles, is_listed_in_tokens, scope_mappings},
+    client_scopes::{CREATE_BUILT_IN, OFFLINE, Scopes, is_limited_to_roles, is_listed_in_tokens, scope_mappings},
     export::Export,
+    mapper_differences,
     mapping::{CLIENT_ROLES, GROUPS, Mapper as Declared, Mapping, REALM_ROLES, USER_PROPERTIES},
     roles::{self, Role},
     service_account,
 };
-use crate::users::json::text;
+use crate::users::json::{list, text};
 use quorate_app::state::user_profile::PREFERRED_LOCALE;
 use quorate_tokens::{
     keycloak::{
@@ -21,7 +22,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 /// The mappers of the scopes that Keycloak creates, for an export that does not declare them.
-const BUILT_IN: [(&str, &[&str]); 11] = [
+const BUILT_IN: [(&str, &[&str]); 12] = [
     (
         "profile",
         &[
@@ -71,6 +72,7 @@ const BUILT_IN: [(&str, &[&str]); 11] = [
     (OFFLINE, &[]),
     ("acr", &[]),
     ("basic", &[]),
+    ("organization", &[]),
     ("service_account", &[]),
     ("web-origins", &[]),
 ];
@@ -135,6 +137,10 @@ pub(super) struct Profile {
     pub roles_of_some: Vec<String>,
     /// Descriptions of what tokens lack.
     pub left_out: Vec<String>,
+    /// Differences that follow from the users in the files, and that no setting of the client can replace.
+    pub limits: Vec<String>,
+    /// Roles that the mappers of some scope need.
+    needed_roles: Vec<naming::Role>,
     /// Claims of the mappers that are left out.
     pub missing_claims: Vec<String>,
 }
@@ -142,7 +148,19 @@ pub(super) struct Profile {
 impl Profile {
     pub fn of(export: &Export, client: &Value, scopes: &Scopes<'_>) -> Self {
         let mapping = Mapping::new(export, client, scopes);
-        let mut profile = Self::default();
+        let conditions = scopes.all().filter_map(|scope| Condition::of(export, scopes, scope));
+        let mut profile = Self { needed_roles: conditions.flat_map(|it| it.roles).collect(), ..Self::default() };
+
+        if mapping.is_lightweight() {
+            profile.left_out.push("the claims that introspection adds to its lightweight tokens".to_owned());
+        }
+        if !scopes.undeclared.is_empty() {
+            profile.left_out.push(format!(
+                "the scopes {}, which the files do not declare or assign (a file with clientScopes gets Keycloak's own \
+                 only if the realm's attribute {CREATE_BUILT_IN} is true)",
+                scopes.undeclared.join(" ")
+            ));
+        }
 
         for mapper in mapping.mappers.iter().filter(|mapper| mapper.scope.is_none()) {
             profile.add(&mapping, *mapper, &Condition::default());
@@ -160,6 +178,9 @@ impl Profile {
         profile.add_service_account(&mapping);
         profile.add_role_scope(&mapping);
         profile.add_roles_without_groups(&mapping);
+        profile.left_out.extend(profile.mappers.iter().filter_map(|row| mapper_differences::of_values(export, row)));
+        profile.note_missing_roles(&mapping);
+        profile.note_defaults_of_new_users(&mapping);
         profile
     }
 
@@ -169,11 +190,14 @@ impl Profile {
             return mapping.mappers_of(scope).for_each(|mapper| self.add(mapping, mapper, condition));
         }
 
-        let Some((_, rows)) = BUILT_IN.iter().find(|(name, _)| *name == scope) else {
-            return self.left_out.push(format!("the mappers of the scope {scope}, which the files do not declare"));
-        };
-        for mapper in rows.iter().filter_map(|row| row.parse::<Mapper>().ok()) {
-            self.push(condition.limit(mapper));
+        let rows = BUILT_IN.iter().filter(|(name, _)| *name == scope).flat_map(|(_, rows)| *rows);
+        for mut mapper in rows.filter_map(|row| row.parse::<Mapper>().ok()) {
+            if mapping.is_lightweight() {
+                mapper.places.retain(|place| *place != Place::AccessToken);
+            }
+            if !mapper.places.is_empty() {
+                self.push(condition.limit(mapper));
+            }
         }
     }
 
@@ -182,7 +206,10 @@ impl Profile {
             let role = declared.config("role");
             let role =
                 role.rsplit_once('.').map_or(Role::new(None, role), |(client, name)| Role::new(Some(client), name));
-            if role.has_clear_name() {
+
+            // A fixed role would meet the conditions of other rows, which it did not in Keycloak.
+            let is_needed = self.needed_roles.iter().any(|needed| needed.group_name() == role.setting());
+            if role.has_clear_name() && !is_needed && !mapping.is_renamed(&role) {
                 self.fixed_roles.insert(role.setting());
                 self.service_roles.insert(role.setting());
                 return;
@@ -192,17 +219,15 @@ impl Profile {
         let rows = rows(mapping, declared).map(|rows| Vec::from_iter(rows.into_iter().map(|row| condition.limit(row))));
 
         match rows.filter(|rows| rows.iter().all(can_be_written)) {
-            Some(rows) => rows.into_iter().for_each(|row| self.push(row)),
+            Some(_) if WITHOUT_ROWS.contains(&declared.kind()) => {}
+            Some(rows) => {
+                rows.into_iter().for_each(|row| self.push(row));
+                self.left_out.extend(mapper_differences::of_settings(mapping, declared));
+            }
             None => {
-                let owner = declared.scope.map(|scope| format!(" of the scope {scope}")).unwrap_or_default();
-                self.left_out.push(format!("the mapper {}{owner}", text(&declared.declaration["name"])));
+                self.left_out.push(mapper_differences::description(declared));
                 self.missing_claims.extend(path_of(declared.claim()).into_iter().next());
             }
-        }
-
-        let is_for_others = declared.kind() == "oidc-audience-mapper" && audience(declared) != mapping.client_id;
-        if is_for_others && declared.config("id.token.claim") == "true" {
-            self.left_out.push(format!("the audience {} in ID tokens", audience(declared)));
         }
     }
 
@@ -230,8 +255,7 @@ impl Profile {
     fn add_role_scope(&mut self, mapping: &Mapping<'_>) {
         let (clear, unclear): (Vec<&Role>, Vec<&Role>) =
             mapping.visible_roles().partition(|role| role.has_clear_name());
-        let renames_roles = mapping.mappers.iter().any(|mapper| mapper.kind() == "oidc-role-name-mapper");
-        let can_use_wildcards = unclear.is_empty() && !renames_roles;
+        let can_use_wildcards = unclear.is_empty() && mapping.renamed_roles.is_empty();
 
         if !unclear.is_empty() {
             let names = Vec::from_iter(unclear.iter().map(|role| role.setting())).join(" ");
@@ -254,9 +278,8 @@ impl Profile {
         let is_in_scope = |role: &&Role| mapping.role_scope.as_ref().is_none_or(|scope| scope.contains(*role));
         let is_built_in = |role: &&Role| role.group().is_none() && !role.is_administrative() && is_in_scope(role);
 
-        let account = export.service_accounts.get(mapping.client_id).unwrap_or(&Value::Null);
         let is_visible = |role: &&Role| is_built_in(role) || mapping.visible_roles().any(|visible| visible == *role);
-        let of_account = export.hierarchy.roles_of(account);
+        let of_account = export.roles_of_service_account(mapping.client_id);
         self.service_roles
             .extend(of_account.iter().filter(is_visible).filter(|role| role.has_clear_name()).map(Role::setting));
 
@@ -266,6 +289,44 @@ impl Profile {
         let is_of_account = |role: &&Role| role.client.as_deref() == Some(roles::ACCOUNT) && is_in_scope(role);
         if !common.iter().any(|role| is_of_account(&role)) {
             self.roles_of_some = export.users_roles.iter().filter(is_of_account).map(Role::setting).collect();
+        }
+    }
+
+    fn maps_roles(&self) -> bool {
+        let mut sources = self.mappers.iter().map(|mapper| &mapper.source);
+
+        sources.any(|source| matches!(source, Source::RealmRoles | Source::ClientRoles(_) | Source::RoleClients))
+    }
+
+    /// Notes the roles that the tokens of some users had, and that are neither groups nor fixed roles here.
+    fn note_missing_roles(&mut self, mapping: &Mapping<'_>) {
+        let is_in_scope = |role: &&Role| mapping.role_scope.as_ref().is_none_or(|scope| scope.contains(*role));
+        let without_group = mapping.export.users_roles.iter().filter(is_in_scope).filter(|role| role.group().is_none());
+        let missing = Vec::from_iter(without_group.map(Role::setting).filter(|role| !self.fixed_roles.contains(role)));
+
+        if self.maps_roles() && !missing.is_empty() {
+            self.limits.push(format!("the tokens of users lack these roles of Keycloak itself: {}", missing.join(" ")));
+        }
+    }
+
+    /// Notes the roles and groups in its tokens that Keycloak gives to each new user.
+    fn note_defaults_of_new_users(&mut self, mapping: &Mapping<'_>) {
+        let user = mapping.export.new_user();
+        let mut missing = Vec::new();
+
+        if self.maps_roles() {
+            let defaults = mapping.export.hierarchy.roles_of(&user);
+            let visible = mapping.visible_roles().filter(|role| defaults.contains(*role)).map(Role::setting);
+            missing.extend(visible.filter(|group| !roles::is_default(group)));
+        }
+        if self.mappers.iter().any(|mapper| matches!(mapper.source, Source::Groups | Source::GroupPaths)) {
+            missing.extend(list(&user["groups"]).iter().map(|path| roles::group_name(text(path))));
+        }
+
+        if !missing.is_empty() {
+            let groups = missing.join(", ");
+            self.limits
+                .push(format!("users who are created here get no default roles or groups: add them to {groups}"));
         }
     }
 
@@ -306,13 +367,6 @@ fn can_be_written(row: &Mapper) -> bool {
     row.to_string().parse().as_ref() == Ok(row)
 }
 
-fn audience(declared: Declared<'_>) -> &str {
-    match declared.config("included.client.audience") {
-        "" => declared.config("included.custom.audience"),
-        client => client,
-    }
-}
-
 /// Returns the rows for a mapper; `None` if it has no counterpart.
 fn rows(mapping: &Mapping<'_>, declared: Declared<'_>) -> Option<Vec<Mapper>> {
     let places = mapping.places(declared);
@@ -332,22 +386,24 @@ fn rows(mapping: &Mapping<'_>, declared: Declared<'_>) -> Option<Vec<Mapper>> {
     let single = match declared.kind() {
         kind if WITHOUT_ROWS.contains(&kind) => return Some(Vec::new()),
         "oidc-audience-resolve-mapper" if declared.config("access.token.claim") == "false" => return Some(Vec::new()),
+        "oidc-audience-resolve-mapper" if mapping.is_lightweight() && !places.contains(&Place::AccessToken) => {
+            return Some(Vec::new());
+        }
         "oidc-audience-resolve-mapper" => audiences(Source::RoleClients),
         "oidc-audience-mapper" if !places.contains(&Place::AccessToken) => return Some(Vec::new()),
-        "oidc-audience-mapper" => audiences(Source::Text(audience(declared).to_owned())),
+        "oidc-audience-mapper" => audiences(Source::Text(declared.audience().to_owned())),
 
-        "oidc-usermodel-attribute-mapper" | "oidc-usermodel-property-mapper" => {
-            let source = user_source(declared.config("user.attribute"), is_json)?;
-            row(claim, declared.config("multivalued") == "true", source)
+        "oidc-usermodel-attribute-mapper" => {
+            row(claim, declared.config("multivalued") == "true", attribute(declared.config("user.attribute"), is_json))
         }
+        "oidc-usermodel-property-mapper" => row(claim, false, property(declared, is_json)?),
         "oidc-full-name-mapper" => row("name", false, Source::FullName),
         "oidc-address-mapper" => {
             let member = |(member, setting): (&str, &str)| {
-                let attribute =
-                    Some(declared.config(&format!("user.attribute.{setting}"))).filter(|name| !name.is_empty());
-                Some(row(&format!("address.{member}"), false, user_source(attribute.unwrap_or(setting), false)?))
+                let name = Some(declared.config(&format!("user.attribute.{setting}"))).filter(|name| !name.is_empty());
+                row(&format!("address.{member}"), false, attribute(name.unwrap_or(setting), false))
             };
-            return ADDRESS.into_iter().filter(|_| !places.is_empty()).map(member).collect();
+            return Some(ADDRESS.into_iter().filter(|_| !places.is_empty()).map(member).collect());
         }
 
         "oidc-hardcoded-claim-mapper" => {
@@ -364,6 +420,8 @@ fn rows(mapping: &Mapping<'_>, declared: Declared<'_>) -> Option<Vec<Mapper>> {
             _ => return None,
         },
 
+        // Keycloak gives one of the roles, and does not define which.
+        REALM_ROLES | CLIENT_ROLES if declared.config("multivalued") != "true" && !places.is_empty() => return None,
         REALM_ROLES => role_list(Source::RealmRoles),
         CLIENT_ROLES => {
             let client = Some(declared.config("usermodel.clientRoleMapping.clientId")).filter(|id| !id.is_empty());
@@ -379,20 +437,30 @@ fn rows(mapping: &Mapping<'_>, declared: Declared<'_>) -> Option<Vec<Mapper>> {
     Some(Vec::from_iter((!single.places.is_empty() && !single.claim().is_empty()).then_some(single)))
 }
 
-/// Returns the source for a property or attribute of a user in Keycloak.
-fn user_source(name: &str, is_json: bool) -> Option<Source> {
+/// Returns the source for the property of a user that a mapper reads; `None` if it has no counterpart.
+fn property(declared: Declared<'_>, is_json: bool) -> Option<Source> {
+    let is_named = |name: &&str| name.eq_ignore_ascii_case(declared.config("user.attribute"));
+    let mut names = ["id", "username", "emailVerified"].into_iter().chain(USER_PROPERTIES.map(|(name, _)| name));
+
+    match names.find(is_named)? {
+        "id" => Some(Source::Subject),
+        // Without a type, Keycloak gives a text. OpenID Connect defines the type of the standard claim.
+        "emailVerified" => (is_json || declared.claim() == "email_verified").then_some(Source::EmailVerified),
+        name => Some(attribute(name, is_json)),
+    }
+}
+
+/// Returns the source for an attribute of a user in Keycloak.
+fn attribute(name: &str, is_json: bool) -> Source {
     let attribute = match name {
-        "id" => return Some(Source::Subject),
-        "username" => return Some(Source::Username),
-        "emailVerified" => return Some(Source::EmailVerified),
-        "createdTimestamp" | "enabled" | "federationLink" | "serviceAccountClientLink" => return None,
+        "username" => return Source::Username,
         "locale" => PREFERRED_LOCALE.name.to_owned(),
         other => match USER_PROPERTIES.into_iter().find(|(property, _)| *property == other) {
             Some((_, attribute)) => attribute.to_owned(),
             None => format!("custom-{other}"),
         },
     };
-    Some(if is_json { Source::JsonAttribute(attribute) } else { Source::Attribute(attribute) })
+    if is_json { Source::JsonAttribute(attribute) } else { Source::Attribute(attribute) }
 }
 
 #[cfg(test)]

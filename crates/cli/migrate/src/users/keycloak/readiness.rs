@@ -1,28 +1,41 @@
 //! Whether the application of each client works after the import, and the steps that are left, each with its command.
+//!
+//! An application is ready if it has no step. Each difference that the conversion has recorded is a step. So is each URI,
+//! scope, grant or secret of the export that the resulting client lacks, and each loss of the realm or its users.
+
+mod uris;
 
 use super::{
-    allowed::allows,
-    client::{ADVANCED, CORE, Client, DEVICE_GRANT, IMPLICIT, ImportedClient, OPENID},
-    client_scopes::is_limited_to_roles,
-    existing_clients::{LOOPBACK, object},
+    client::{ADVANCED, CORE, Client, IMPLICIT, ImportedClient, OPENID},
+    client_scopes::{OFFLINE, is_limited_to_roles},
+    existing_clients::object,
     export::Export,
     roles::{self, Role},
+    settings,
     target::{Resource, Target},
-    uris::{has_any_port, is_exact, needs_switch},
+    unknown,
 };
-use crate::users::json::{list, text};
+use crate::users::{
+    json::{list, text},
+    report_texts::{ADMINISTERS, PLAIN_PASSWORDS},
+};
 use quorate_app::identity::keycloak_issuer;
 use quorate_commands::{
     admin::Unreachable,
-    transfer::report::{Report, Verdict, printable},
+    transfer::report::{Entry, Report, Verdict, printable},
 };
 use quorate_policy::api::IDENTITY_SCOPES;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fmt};
-use url::Url;
 
 const PROVIDER: &str = "advancedOAuth2Config";
+
+/// What no setting changes. The differential test accepts these differences.
+const GENERAL_DIFFERENCES: &str = "For all applications: tokens lack allowed-origins, clientHost, clientAddress, \
+    session_state and Keycloak's acr. Only ID tokens have nonce. Without the full scope, tokens lack the role \
+    offline_access. Service accounts get no ID tokens. Public clients must store each new refresh token. The error \
+    unauthorized_client has the status 400. A caller of introspection need not be in the token's audience.";
 
 /// Whether an application works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -49,6 +62,8 @@ struct Application {
     client: String,
     state: State,
     steps: Vec<Step>,
+    #[serde(skip)]
+    has_users: bool,
 }
 
 /// The part of the report about the applications of a Keycloak realm.
@@ -57,6 +72,8 @@ pub(crate) struct Applications {
     all: Vec<Application>,
     /// What concerns all of them.
     remarks: Vec<String>,
+    /// The first of the users, groups and settings that did not arrive as they were.
+    first_loss: Option<String>,
 }
 
 impl Applications {
@@ -77,26 +94,37 @@ impl Applications {
             let steps = Assessment::steps(&client, result, provider, &apis, &connection);
             let state = steps.iter().map(|step| step.state).max().unwrap_or(State::Ready);
 
-            all.push(Application { client: client.id().to_owned(), state, steps });
+            let has_users = result.is_some_and(ImportedClient::has_users);
+            all.push(Application { client: client.id().to_owned(), state, steps, has_users });
         }
 
-        let mut remarks = if all.is_empty() { Vec::new() } else { remarks(export, target, provider, &apis)? };
-        if results.iter().any(|result| result.allowed.logout_redirects.iter().any(|uri| uri.ends_with('*'))) {
-            remarks.push(format!(
-                "After a logout, a wildcard allows only the page at which it starts. For another page, run: \
-                 quorate client update CLIENT {connection} --add-logout-uri URI"
-            ));
-        }
-        Ok(Self { all, remarks })
+        let remarks = if all.is_empty() { Vec::new() } else { remarks(export, target, provider, &apis)? };
+        Ok(Self { all, remarks, first_loss: None })
     }
 
-    /// Takes account of the clients that could not be written.
+    /// Takes account of the result for a user, a group or a setting.
+    pub fn note_entry(&mut self, entry: &Entry) {
+        let is_about_users = entry.object.starts_with("user ") || entry.object == PLAIN_PASSWORDS;
+        let is_changed = is_about_users && entry.notes.iter().any(|note| note != ADMINISTERS);
+
+        if is_changed || entry.verdict == Verdict::Failed {
+            self.first_loss.get_or_insert_with(|| entry.object.clone());
+        }
+    }
+
+    /// Takes account of the clients that could not be written, and of what was lost of their users.
     pub fn note_results(&mut self, report: &Report) {
         if report.unfinished.is_some() {
             *self = Self::default();
         }
 
         for application in &mut self.all {
+            if let Some(first) = self.first_loss.as_ref().filter(|_| application.has_users) {
+                let text = format!("Some users may not sign in as before: see the entries above, such as `{first}`.");
+                application.state = application.state.max(State::Review);
+                application.steps.push(Step { state: State::Review, text, commands: Vec::new() });
+            }
+
             let name = object(&application.client);
             if report.entries.iter().any(|entry| entry.verdict == Verdict::Failed && entry.object == name) {
                 let text = "Its import has failed: see its entry above.".to_owned();
@@ -127,7 +155,7 @@ impl fmt::Display for Applications {
         }
 
         writeln!(f, "\nApplications:")?;
-        for Application { client, state, steps } in &self.all {
+        for Application { client, state, steps, .. } in &self.all {
             let state = match state {
                 State::Ready => "ready",
                 State::Review => "review",
@@ -195,6 +223,8 @@ fn remarks(
         let audiences = audiences.join(", ");
         remarks.push(format!("These audiences can become declared APIs, with --write-apis FILE: {audiences}."));
     }
+
+    remarks.push(GENERAL_DIFFERENCES.to_owned());
     Ok(remarks)
 }
 
@@ -204,19 +234,17 @@ fn quoted(word: &str) -> String {
     if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
 
-/// Returns a URI that a pattern allows, with words in capitals for the parts that it leaves open.
-fn sample(pattern: &str) -> String {
-    let start = pattern.trim_end_matches('*');
-    let is_web = start.starts_with("http");
+/// Turns a note into a sentence.
+fn sentence(note: &str) -> String {
+    let mut characters = note.chars();
+    let first = characters.next().map(|first| first.to_ascii_uppercase());
 
-    if start.contains(['$', '*']) || !start.contains(':') {
-        "https://HOST/PATH".to_owned()
-    } else if is_web && start.ends_with(':') && start.contains("//") {
-        format!("{start}PORT/PATH")
-    } else if is_web && !Url::parse(start).is_ok_and(|url| url.has_host()) {
-        "https://HOST/PATH".to_owned()
-    } else {
-        format!("{}/PATH", start.strip_suffix('/').unwrap_or(start))
+    first.into_iter().chain(characters).chain(['.']).collect()
+}
+
+impl ImportedClient {
+    fn has_users(&self) -> bool {
+        list(self.get(ADVANCED, "grantTypes")).iter().any(|grant| grant != "client_credentials")
     }
 }
 
@@ -254,12 +282,13 @@ impl<'a> Assessment<'a> {
         let update = format!("quorate client update {} {connection}", quoted(client.id()));
         let mut assessment = Self { client, result, provider, update, steps: Vec::new() };
         assessment.secret();
-        assessment.redirect_uris();
+        assessment.uris();
         assessment.pkce();
         assessment.grants();
         assessment.scopes_and_claims();
         assessment.audiences(apis);
-        assessment.features();
+        assessment.offline_access();
+        assessment.differences();
 
         assessment.steps.sort_by_key(|step| std::cmp::Reverse(step.state));
         assessment.steps
@@ -281,75 +310,12 @@ impl<'a> Assessment<'a> {
 
     fn secret(&mut self) {
         // A client without grants needs its secret only if it introspects tokens.
-        let has_grants = !self.values(ADVANCED, "grantTypes").is_empty();
-        if self.client.lacks_secret() && has_grants && !self.result.has_secret {
+        let state = if self.values(ADVANCED, "grantTypes").is_empty() { State::Review } else { State::NotReady };
+
+        if self.client.lacks_secret() && !self.result.has_secret {
             let text = "The export has no valid secret. Set the one that the application has:";
-            self.add(State::NotReady, text, ["--secret-file FILE".to_owned()]);
+            self.add(state, text, ["--secret-file FILE".to_owned()]);
         }
-    }
-
-    fn redirect_uris(&mut self) {
-        if !self.has_grant("authorization_code") && !self.has_grant(IMPLICIT) {
-            return;
-        }
-        let present = self.values(CORE, "redirectionUris");
-        let registered = &self.result.allowed.redirects;
-        let missing = registered.iter().filter(|uri| !present.iter().any(|present| allows(uri, present)));
-        let (exact, patterns): (Vec<&String>, Vec<&String>) = missing.partition(|uri| is_exact(uri));
-
-        let has_other_use = !present.is_empty() || self.has_grant("client_credentials") || self.has_grant(DEVICE_GRANT);
-        let state = if has_other_use { State::Review } else { State::NotReady };
-
-        if !patterns.is_empty() {
-            let changes =
-                BTreeSet::from_iter(patterns.iter().map(|pattern| self.options_to_add(pattern, &sample(pattern))));
-            let patterns = Vec::from_iter(patterns.iter().map(|pattern| pattern.as_str())).join(" ");
-            self.add(
-                state,
-                format!("Redirect URIs must be exact. Add each that it uses in place of {patterns}:"),
-                changes,
-            );
-        }
-
-        for uri in exact {
-            let text = match needs_switch(uri) {
-                true => format!(
-                    "Any app can claim the scheme of {uri}. To accept that, start each node with \
-                     compat.redirect_schemes_without_dot = true, and add the URI:"
-                ),
-                false => "It lacks a redirect URI of the export:".to_owned(),
-            };
-            self.add(state, text, [self.options_to_add(uri, uri)]);
-        }
-
-        if present.iter().any(|uri| has_any_port(uri)) && self.result.get(CORE, LOOPBACK) != true {
-            let text = "If it listens on a free port, allow any port in all of its loopback URIs:";
-            self.add(State::Review, text, ["--any-loopback-port".to_owned()]);
-        }
-    }
-
-    /// Returns the options that add `uri` for a redirect URI of the export, with what Keycloak has derived from that.
-    fn options_to_add(&self, registered: &str, uri: &str) -> String {
-        let allowed = &self.result.allowed;
-        let mut options = format!("--add-redirect-uri {}", quoted(uri));
-
-        let has_logout_uri = self.values(OPENID, "postLogoutRedirectUri").iter().any(|other| allows(registered, other));
-        if allowed.logout_redirects.iter().any(|other| other == registered) && !has_logout_uri {
-            options += &format!(" --add-logout-uri {}", quoted(uri));
-        }
-
-        let origin =
-            uri.strip_suffix("/PATH").filter(|origin| origin.starts_with("http") && origin.matches('/').count() == 2);
-        let is_missing = |origin: &&str| !self.values(ADVANCED, "javascriptOrigins").contains(origin);
-        let is_allowed = allowed.origins.iter().any(|other| other == "*" || other.contains("${"));
-        if let Some(origin) = origin.filter(is_missing).filter(|_| is_allowed && self.client.is_public()) {
-            options += &format!(" --add-origin {}", quoted(origin));
-        }
-
-        if has_any_port(registered) {
-            options += " --any-loopback-port";
-        }
-        options
     }
 
     fn pkce(&mut self) {
@@ -400,31 +366,30 @@ impl<'a> Assessment<'a> {
         };
 
         let present = self.values(CORE, "scopes");
-        let has_users = self.values(ADVANCED, "grantTypes") != ["client_credentials"];
-        for scope in scopes.all().filter(|scope| !present.contains(scope)) {
+        let is_unused = |scope: &str| scope == OFFLINE && !export.is_assigned(&Role::new(None, OFFLINE));
+        for scope in scopes.all() {
+            let is_missing = !present.contains(&scope);
+
             if !is_limited_to_roles(export, scope) {
-                self.add(State::Review, format!("A request for the scope {scope} fails."), []);
-            } else if has_users && !scopes.is_hidden_default(export, scope) {
+                if is_missing {
+                    self.add(State::Review, format!("A request for the scope {scope} fails."), []);
+                }
+            } else if is_missing && !is_unused(scope) && !scopes.is_hidden_default(export, scope) {
                 let text = format!(
                     "Only users with certain roles got the scope {scope}. If it requests that, allow it to all:"
                 );
                 self.add(State::Review, text, [format!("--add-scope {}", quoted(scope))]);
+            } else if !is_missing && scope != OFFLINE {
+                self.add(
+                    State::Review,
+                    format!("The scope {scope} no longer depends on roles, and adds none to tokens."),
+                    [],
+                );
             }
         }
 
-        if !profile.left_out.is_empty() {
-            self.add(State::Review, format!("Its tokens lack {}.", profile.left_out.join("; ")), []);
-        }
-
-        let rows = self.values(OPENID, "protocolMappers");
-        if profile.mappers.iter().any(|mapper| !rows.contains(&mapper.to_string().as_str())) {
-            let text =
-                "It lacks mappers of the export. Add them, or delete it and repeat the import with --restore-deleted.";
-            self.add(State::Review, text, []);
-        }
-
         let role = Role::new(Some(roles::ACCOUNT), "view-profile").setting();
-        if has_users
+        if self.result.has_users()
             && profile.roles_of_some.contains(&role)
             && !self.values(OPENID, "fixedRoles").contains(&role.as_str())
         {
@@ -461,27 +426,30 @@ impl<'a> Assessment<'a> {
         }
     }
 
-    /// Names the features of Keycloak that the client has turned on, and that do not exist here.
-    fn features(&mut self) {
-        let Client { export, own, .. } = self.client;
-        let account = export.service_accounts.get(self.client.id()).unwrap_or(&Value::Null);
-        let administers = export.hierarchy.roles_of(account).iter().any(Role::is_administrative);
+    fn offline_access(&mut self) {
+        let has_offline_tokens = self.has_grant("refresh_token") && self.values(CORE, "scopes").contains(&OFFLINE);
 
-        for (is_on, feature) in [
-            (own["implicitFlowEnabled"] == true && !self.has_grant(IMPLICIT), "the implicit flow"),
-            (
-                own["directAccessGrantsEnabled"] == true && own["bearerOnly"] != true && !self.has_grant("password"),
-                "direct access grants",
-            ),
-            (own["authorizationServicesEnabled"] == true, "Keycloak's Authorization Services"),
-            (administers, "Keycloak's Admin REST API"),
-            (self.client.attribute("standard.token.exchange.enabled").is_some(), "token exchange"),
-            (self.client.attribute("oidc.ciba.grant.enabled").is_some(), "CIBA"),
-            (self.client.attribute("frontchannel.logout.url").is_some(), "front-channel logout"),
-        ] {
-            if is_on {
-                self.add(State::Review, format!("It may use {feature}, which the import does not carry over."), []);
-            }
+        if has_offline_tokens && self.result.get(ADVANCED, "offlineRefreshTokenLifetime").is_null() {
+            let text = "If it uses offline tokens, they end early: repeat the import with --keycloak-sessions, or set its \
+                        offlineRefreshTokenLifetime and offlineMaxGrantLifetime.";
+            self.add(State::Review, text, []);
+        }
+    }
+
+    /// Adds a step for everything else that the import has left out or changed, of the client or of its realm.
+    fn differences(&mut self) {
+        let export = self.client.export;
+        let mut differences = self.result.differences.clone();
+
+        let unknown = unknown::for_applications(&export.settings).join(", ");
+        differences.extend((!unknown.is_empty()).then(|| format!("left out of its realm: {unknown}")));
+
+        if self.result.has_users() {
+            differences.extend(settings::tasks_for_users(export).iter().map(|task| format!("for its users, {task}")));
+        }
+
+        for difference in differences {
+            self.add(State::Review, sentence(&difference), []);
         }
     }
 }
@@ -489,22 +457,6 @@ impl<'a> Assessment<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_sample_shows_what_a_pattern_leaves_open() {
-        for (pattern, expected) in [
-            ("https://app.example.com/*", "https://app.example.com/PATH"),
-            ("https://app.example.com*", "https://app.example.com/PATH"),
-            ("http://localhost:*", "http://localhost:PORT/PATH"),
-            ("com.example.app:*", "com.example.app:/PATH"),
-            ("https://*", "https://HOST/PATH"),
-            ("${APP}/*", "https://HOST/PATH"),
-            ("/*", "https://HOST/PATH"),
-            ("*", "https://HOST/PATH"),
-        ] {
-            assert_eq!(sample(pattern), expected);
-        }
-    }
 
     #[test]
     fn a_name_stays_one_word_in_a_command() {

@@ -94,8 +94,9 @@ pub fn is_default(group: &str) -> bool {
 /// Returns the roles that Keycloak gives to every new user, unless a realm changes them.
 pub fn built_in_defaults() -> Vec<Role> {
     let of_realm = ["offline_access", "uma_authorization"].map(|name| Role::new(None, name));
-    let of_account = ["manage-account", "view-profile"].map(|name| Role::new(Some(ACCOUNT), name));
-    [of_realm, of_account].concat()
+    let of_account =
+        ["manage-account", "manage-account-links", "view-profile"].map(|name| Role::new(Some(ACCOUNT), name));
+    of_realm.into_iter().chain(of_account).collect()
 }
 
 /// Returns the elements of the realm's list, and of each client's list with its id.
@@ -129,6 +130,8 @@ pub struct Hierarchy {
     roles: BTreeMap<Role, Vec<Role>>,
     /// The groups with each path. There can be several, because a name can have slashes.
     groups: BTreeMap<String, Vec<Group>>,
+    /// Names of the attributes that some group has, in lower case.
+    group_attributes: BTreeSet<String>,
 }
 
 struct Group {
@@ -173,6 +176,9 @@ impl Hierarchy {
         self.mention(roles.clone());
         roles.extend_from_slice(inherited);
 
+        let attributes = group["attributes"].as_object().into_iter().flatten();
+        self.group_attributes.extend(attributes.map(|(name, _)| name.to_lowercase()));
+
         for child in list(&group["subGroups"]) {
             self.add_group(&path, &roles, child);
         }
@@ -181,6 +187,15 @@ impl Hierarchy {
 
     pub fn roles(&self) -> impl Iterator<Item = &Role> {
         self.roles.keys()
+    }
+
+    /// Returns the roles that are assigned to some group.
+    pub fn roles_of_groups(&self) -> impl Iterator<Item = Role> {
+        self.groups.values().flatten().flat_map(|group| group.roles.clone())
+    }
+
+    pub fn has_group_attribute(&self, name: &str) -> bool {
+        self.group_attributes.contains(&name.to_lowercase())
     }
 
     /// Returns the path and the name of each group.

@@ -2,9 +2,8 @@
 //! without it.
 
 use super::{
-    export::Export,
+    export::{Export, is_enrollment},
     flows::{Flow, Need, Subject},
-    login_rules::is_enrollment,
     unknown,
 };
 use crate::users::json::{is_blank, list, text};
@@ -48,6 +47,13 @@ pub(super) fn tasks(export: &Export, server_url: &str) -> Vec<String> {
         tasks.push(format!("review these settings of the realm: {}", to_review.join(", ")));
     }
     tasks
+}
+
+/// Returns the tasks without which some users cannot sign in to any application.
+pub(super) fn tasks_for_users(export: &Export) -> Vec<String> {
+    let names = ["identityProviders", "components", "registrationAllowed"];
+
+    names.into_iter().filter_map(|name| task(name, &export.settings[name])).collect()
 }
 
 /// Returns the tasks for what the flow and the required actions ask of users who are not in the export.

@@ -54,7 +54,7 @@ const REALM_ATTRIBUTES: Known = Known {
         REALM_NUMBERS,
         "actionTokenGeneratedByUserLifespan.* cibaBackchannelTokenDeliveryMode cibaExpiresIn cibaInterval \
          cibaAuthRequestedUserHint realmReusableOtpCode frontendUrl shortVerificationUri userProfileEnabled darkMode \
-         adminEventsExpiration _browser_header.* saml.signature.algorithm",
+         adminEventsExpiration _browser_header.* saml.signature.algorithm CreateDefaultClientScopes",
     ],
     if_off: "organizationsEnabled verifiableCredentialsEnabled adminPermissionsEnabled acr.loa.map",
     values: "",
@@ -102,6 +102,20 @@ const CLIENT_ATTRIBUTES: Known = Known {
     values: "request.object.required=not required, request.object.signature.alg=any, \
         request.object.encryption.alg=any, request.object.encryption.enc=any, access.token.signed.response.alg=RS256",
 };
+
+const MAPPER: Known = Known {
+    always: &["claim.name claim.value jsonType.label multivalued aggregate.attrs full.path role user.attribute \
+        user.attribute.* user.session.note usermodel.* included.client.audience included.custom.audience id.token.claim \
+        access.token.claim userinfo.token.claim introspection.token.claim lightweight.claim"],
+    if_off: "access.tokenResponse.claim",
+    values: "",
+};
+
+/// Settings of a realm that are not imported, and that no application notices: they concern pages, events and credentials.
+const INVISIBLE_TO_APPLICATIONS: &str = "displayName* loginTheme accountTheme adminTheme emailTheme localizationTexts \
+    internationalizationEnabled supportedLocales defaultLocale events* enabledEventTypes adminEvents* adminPermissions* \
+    otpPolicy* webAuthnPolicy* rememberMe editUsernameAllowed registrationEmailAsUsername maxTemporaryLockouts \
+    maxSecondaryAuthFailures scimApiEnabled";
 
 /// Authenticators, each with the known keys of its configuration.
 const AUTHENTICATORS: [(&str, &str); 11] = [
@@ -186,6 +200,20 @@ pub(super) fn of_realm(realm: &Value) -> Vec<&str> {
     let of_actions = list(&realm["requiredActions"]).iter().flat_map(|action| members(&action["config"]));
     let of_actions = Vec::from_iter(of_actions.map(|(name, _)| name));
     [REALM.others_in(realm), attributes, COMPONENTS.others_in(&realm["components"]), of_actions].concat()
+}
+
+/// Returns those unknown settings of a realm on which an application may depend.
+pub(super) fn for_applications(realm: &Value) -> Vec<&str> {
+    let mut names = of_realm(realm);
+
+    // Default groups are named at the applications whose tokens have them.
+    names.retain(|name| !is_listed(INVISIBLE_TO_APPLICATIONS, name) && *name != "defaultGroups");
+    names
+}
+
+/// Returns the unknown settings of a protocol mapper.
+pub(super) fn of_mapper(mapper: &Value) -> Vec<&str> {
+    MAPPER.others_in(&mapper["config"])
 }
 
 /// Returns the unknown authenticators of all flows, and the unknown keys in the configuration of the others.

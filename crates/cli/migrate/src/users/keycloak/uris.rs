@@ -1,10 +1,10 @@
-//! The URIs of a client. Only exact ones are imported.
+//! The URIs of a client. Exact ones are imported, and on request the prefixes for which wildcards stand.
 
 use super::allowed::Allowed;
 use crate::users::json::{list, text};
 use quorate_app::app::site::Compat;
 use quorate_base::text::{uri::redirect_uri, web::origin_of};
-use quorate_tokens::settings::checks::can_redirect_to;
+use quorate_tokens::settings::{checks::can_redirect_to, redirect_prefixes::is_prefix};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use url::Url;
@@ -17,6 +17,9 @@ const AS_REDIRECTS: &str = "+";
 pub(super) struct Uris {
     pub redirects: Vec<String>,
     pub after_logout: Vec<String>,
+    pub prefixes: BTreeSet<String>,
+    pub logout_prefixes: BTreeSet<String>,
+    uses_prefixes: bool,
     pub origins: BTreeSet<String>,
     pub backchannel: Option<String>,
     pub any_loopback_port: bool,
@@ -26,6 +29,15 @@ pub(super) struct Uris {
 /// Whether a URI has no wildcard and no variable, and is complete.
 pub(super) fn is_exact(uri: &str) -> bool {
     !uri.contains(['*', '#', '$']) && redirect_uri(uri)
+}
+
+/// Returns the prefix that a wildcard at one origin allows.
+pub(super) fn prefix_of(pattern: &str) -> Option<String> {
+    let start = pattern.strip_suffix('*').filter(|start| !start.contains('$'))?;
+    let start = start.strip_suffix(':').filter(|host| loopback(host).is_some()).unwrap_or(start);
+    let prefix = format!("{}/", start.strip_suffix('/').unwrap_or(start));
+
+    is_prefix(&prefix).then_some(prefix)
 }
 
 /// Whether an exact URI needs the setting `compat.redirect_schemes_without_dot`.
@@ -45,7 +57,7 @@ fn loopback(uri: &str) -> Option<(Url, bool)> {
 
 /// Whether Keycloak accepts a redirect URI with any port: it does for a loopback URI without one.
 pub(super) fn has_any_port(uri: &str) -> bool {
-    loopback(uri).is_some_and(|(_, has_port)| !has_port)
+    loopback(prefix_of(uri).as_deref().unwrap_or(uri)).is_some_and(|(_, has_port)| !has_port)
 }
 
 /// Completes a URI that is relative to the client's root URL.
@@ -64,6 +76,21 @@ fn texts<'c>(client: &'c Value, name: &str) -> impl Iterator<Item = &'c str> + u
     list(&client[name]).iter().map(text)
 }
 
+/// Returns the origins that Keycloak takes from the redirect URIs, if a client has no list of origins.
+fn default_origins(client: &Value, redirects: &[String]) -> Vec<String> {
+    if client["webOrigins"].is_null() { origins_of(redirects) } else { Vec::new() }
+}
+
+fn origins_of(uris: &[String]) -> Vec<String> {
+    let pages = uris.iter().map(|uri| without_wildcard(uri));
+
+    pages.filter(|uri| is_exact(uri)).filter_map(|uri| origin_of(&uri)).collect()
+}
+
+fn without_wildcard(uri: &str) -> String {
+    prefix_of(uri).unwrap_or_else(|| uri.trim_end_matches("/*").to_owned())
+}
+
 fn uses_redirects(client: &Value) -> bool {
     client["implicitFlowEnabled"] == true || client["standardFlowEnabled"] != false
 }
@@ -76,12 +103,14 @@ fn logout_entries(client: &Value) -> impl Iterator<Item = &str> {
 
 impl Uris {
     /// Converts the URIs of a client.
-    pub fn of(client: &Value) -> Self {
+    pub fn of(client: &Value, uses_prefixes: bool) -> Self {
         let has_redirects = uses_redirects(client) && client["bearerOnly"] != true;
         let registered = expanded(client, texts(client, "redirectUris").filter(|_| has_redirects), &[]);
 
-        let mut uris = Self::default();
-        uris.redirects = uris.usable("redirect URIs", registered.clone());
+        let mut uris = Self { uses_prefixes, ..Self::default() };
+        uris.prefixes = registered.iter().filter_map(|uri| uris.prefix(uri)).collect();
+        let others = registered.iter().filter(|uri| uris.prefix(uri).is_none()).cloned().collect();
+        uris.redirects = uris.usable("redirect URIs", others);
         uris.any_loopback_port = uris.can_have_any_port();
         uris.add_logout_uris(client, &registered);
         uris.add_origins(client, &registered);
@@ -89,6 +118,10 @@ impl Uris {
         let backchannel = expanded(client, [text(&client["attributes"]["backchannel.logout.url"])].into_iter(), &[]);
         uris.backchannel = uris.usable("back-channel URIs", backchannel).pop();
         uris
+    }
+
+    fn prefix(&self, pattern: &str) -> Option<String> {
+        prefix_of(pattern).filter(|_| self.uses_prefixes)
     }
 
     /// Returns the URIs that the server accepts, and notes the others.
@@ -104,16 +137,19 @@ impl Uris {
 
     /// Whether some redirect URI needs any port, and none would get ports that it did not have. The setting is for all.
     fn can_have_any_port(&self) -> bool {
-        let loopbacks = Vec::from_iter(self.redirects.iter().filter_map(|uri| loopback(uri)));
+        let loopbacks = Vec::from_iter(self.redirects.iter().chain(&self.prefixes).filter_map(|uri| loopback(uri)));
         !loopbacks.is_empty() && loopbacks.iter().all(|(url, _)| loopbacks.contains(&(url.clone(), false)))
     }
 
     /// Adds the exact logout URIs, and the page at which each wildcard starts: most applications return there.
     fn add_logout_uris(&mut self, client: &Value, registered: &[String]) {
-        let own = expanded(client, logout_entries(client), &[]);
+        let mut own = expanded(client, logout_entries(client), &[]);
+        own.retain(|uri| self.prefix(uri).is_none());
         self.usable("logout URIs", own);
 
         for uri in expanded(client, logout_entries(client), registered) {
+            self.logout_prefixes.extend(self.prefix(&uri));
+
             let start = uri.strip_suffix("/*").filter(|start| !start.contains('?'));
             let candidates =
                 start.map_or_else(|| vec![uri.clone()], |start| vec![start.to_owned(), format!("{start}/")]);
@@ -128,16 +164,15 @@ impl Uris {
 
     /// Adds the exact origins. If Keycloak allowed all, they are those of the redirect URIs.
     fn add_origins(&mut self, client: &Value, registered: &[String]) {
-        let without_path = |uri: &String| uri.trim_end_matches("/*").to_owned();
-        let entries =
-            Vec::from_iter(expanded(client, texts(client, "webOrigins"), registered).iter().map(without_path));
+        let entries = expanded(client, texts(client, "webOrigins"), registered);
+        let entries = entries.iter().map(|uri| without_wildcard(uri));
 
         let allows_all = texts(client, "webOrigins").any(|origin| origin == "*");
-        let implied = registered.iter().filter(|_| allows_all).map(without_path).filter(|uri| is_exact(uri));
+        let implied = if allows_all { origins_of(registered) } else { default_origins(client, registered) };
 
-        let web_entries = entries.into_iter().filter(|uri| !uri.is_empty() && !needs_switch(uri)).collect();
+        let web_entries = entries.filter(|uri| !uri.is_empty() && !needs_switch(uri)).collect();
         let exact = self.usable("origins", web_entries);
-        self.origins = exact.into_iter().chain(implied).filter_map(|uri| origin_of(&uri)).collect();
+        self.origins = exact.into_iter().filter_map(|uri| origin_of(&uri)).chain(implied).collect();
     }
 
     /// Returns the URIs that Keycloak allows a client, with their wildcards.

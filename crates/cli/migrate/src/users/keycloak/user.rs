@@ -8,6 +8,7 @@ use crate::users::{
     Record,
     fields::Fields,
     json::{is_blank, list, text},
+    report_texts::ADMINISTERS,
 };
 use quorate_app::state::links::ANY_IDENTIFIER;
 use quorate_authn::directory::imported::ImportedEntry;
@@ -32,7 +33,7 @@ pub(super) fn convert(number: u64, user: Value, problem: Option<String>) -> Opti
         fields.push("emailVerified", "false");
     }
     if !is_blank(&user["clientRoles"][roles::MANAGEMENT]) {
-        fields.notes.push("it administers Keycloak, and gets no privilege here".to_owned());
+        fields.notes.push(ADMINISTERS.to_owned());
     }
 
     for (name, value) in user.as_object().into_iter().flatten() {
