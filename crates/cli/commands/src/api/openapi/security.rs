@@ -72,8 +72,7 @@ pub(super) struct Security<'d> {
     /// Field that has the schemes.
     schemes_field: &'static str,
     schemes: &'d Value,
-    is_public_by_default: bool,
-    ignores_flows: bool,
+    settings: Settings,
     uses: Vec<Use<'d>>,
     /// The scopes that routes need: the declared name for each name in the document.
     names: BTreeMap<&'d str, Arc<str>>,
@@ -92,8 +91,7 @@ impl<'d> Security<'d> {
             api,
             schemes_field,
             schemes,
-            is_public_by_default: settings.public_without_security,
-            ignores_flows: settings.ignore_flows,
+            settings: settings.clone(),
             uses: Vec::new(),
             names: BTreeMap::new(),
             taken: HashSet::new(),
@@ -108,7 +106,9 @@ impl<'d> Security<'d> {
             (None, Some(global)) if global.as_array().is_none_or(|listed| !listed.is_empty()) => {
                 ("security".to_owned(), global)
             }
-            (None, _) if self.is_public_by_default && operation.get(WHEN).is_none() => return Ok(Access::public()),
+            (None, _) if self.settings.public_without_security && operation.get(WHEN).is_none() => {
+                return Ok(Access::public());
+            }
             (None, _) => {
                 let finding = "No `security`, so any token for the API passes; see --public-without-security";
                 document.note_briefly(field, finding);
@@ -122,7 +122,11 @@ impl<'d> Security<'d> {
         }
 
         let parse = |(index, entry)| self.alternative(&format!("{security_field}[{index}]"), entry);
-        let alternatives: Vec<Alternative<'d>> = listed.iter().enumerate().map(parse).collect::<Result<_, _>>()?;
+        let mut alternatives: Vec<Alternative<'d>> = listed.iter().enumerate().map(parse).collect::<Result<_, _>>()?;
+        if self.settings.ignore_empty_requirement {
+            alternatives.retain(|alternative| !alternative.schemes.is_empty());
+        }
+
         let best = alternatives.iter().map(|alternative| alternative.credential).max();
         let Some(best) = best.filter(|_| alternatives.iter().all(|alternative| !alternative.schemes.is_empty())) else {
             if alternatives.iter().any(|alternative| !alternative.schemes.is_empty()) {
@@ -179,7 +183,11 @@ impl<'d> Security<'d> {
             };
 
             let declared: Scopes = names.iter().copied().map(|name| self.scope(field, name)).collect();
-            choices.push((alternative.subject_type(), declared));
+            if self.settings.any_scope && schemes.len() == 1 && declared.len() > 1 {
+                choices.extend(declared.into_iter().map(|scope| (alternative.subject_type(), Scopes::from([scope]))));
+            } else {
+                choices.push((alternative.subject_type(), declared));
+            }
             self.uses.push(Use { field: field.to_owned(), alternative, accepted: accepted.clone() });
         }
         Access::one_of(&choices)
@@ -244,7 +252,7 @@ impl<'d> Security<'d> {
             }
             _ => None,
         });
-        let first = types.next().flatten().filter(|_| !self.ignores_flows)?;
+        let first = types.next().flatten().filter(|_| !self.settings.ignore_flows)?;
         types.all(|other| other == Some(first)).then_some(first)
     }
 

@@ -26,6 +26,12 @@ pub struct Settings {
     /// Do not take `subjectType` from the flows of the security schemes
     #[arg(long)]
     pub ignore_flows: bool,
+    /// Require any one of the scopes that a requirement lists for its only scheme; OpenAPI requires all
+    #[arg(long)]
+    pub any_scope: bool,
+    /// Ignore the requirement {} beside others; otherwise it makes the operation public
+    #[arg(long)]
+    pub ignore_empty_requirement: bool,
     /// Path parameter whose values have several segments, although the document does not say so; may be repeated
     #[arg(long, value_name = "PARAMETER")]
     pub multi_segment: Vec<String>,
@@ -57,12 +63,14 @@ impl Settings {
                 "allowHead" => settings.allow_head = flag()?,
                 "allowFinalSlash" => settings.allow_final_slash = flag()?,
                 "ignoreFlows" => settings.ignore_flows = flag()?,
+                "anyScope" => settings.any_scope = flag()?,
+                "ignoreEmptyRequirement" => settings.ignore_empty_requirement = flag()?,
                 "multiSegment" => settings.multi_segment = list()?,
                 "keep" => settings.keep = list()?,
                 _ => {
                     return Err(invalid(
                         "unknown option; use basePath, publicWithoutSecurity, allowHead, allowFinalSlash, ignoreFlows, \
-                         multiSegment or keep",
+                         anyScope, ignoreEmptyRequirement, multiSegment or keep",
                     ));
                 }
             }
@@ -81,6 +89,8 @@ impl Settings {
             allow_head: self.allow_head || given.allow_head,
             allow_final_slash: self.allow_final_slash || given.allow_final_slash,
             ignore_flows: self.ignore_flows || given.ignore_flows,
+            any_scope: self.any_scope || given.any_scope,
+            ignore_empty_requirement: self.ignore_empty_requirement || given.ignore_empty_requirement,
             multi_segment: both(&self.multi_segment, &given.multi_segment),
             keep: both(&self.keep, &given.keep),
         }
@@ -96,6 +106,8 @@ impl Settings {
             ("allowHead", flag(self.allow_head)),
             ("allowFinalSlash", flag(self.allow_final_slash)),
             ("ignoreFlows", flag(self.ignore_flows)),
+            ("anyScope", flag(self.any_scope)),
+            ("ignoreEmptyRequirement", flag(self.ignore_empty_requirement)),
             ("multiSegment", list(&self.multi_segment)),
             ("keep", list(&self.keep)),
         ];
