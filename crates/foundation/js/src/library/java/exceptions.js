@@ -98,7 +98,10 @@ export function exceptionMessage(thrown) {
   return Throwable.is(exception) ? (text(exception.getMessage()) ?? "") : undefined;
 }
 
-/** Throws what a script sees when a Java method throws this exception. */
+/**
+ * Throws what a script sees when a Java method throws this exception.
+ * @type {(className: string, message?: string | null) => never}
+ */
 export function fail(className, message = null) {
   const javaException = Throwable.named(className, message);
   throw error("JavaException", String(javaException), { javaException, rhinoException: javaException });

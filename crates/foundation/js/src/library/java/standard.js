@@ -7,7 +7,9 @@ import * as headers from "../http/headers.js";
 import * as messages from "../http/messages.js";
 import * as promise from "../http/promise.js";
 import * as status from "../http/status.js";
+import * as builders from "../jose/builders.js";
 import * as claims from "../jose/claims.js";
+import * as encryptedJwt from "../jose/encrypted_jwt.js";
 import * as jwt from "../jose/jwt.js";
 import * as keys from "../jose/keys.js";
 import * as cipher from "./cipher.js";
@@ -32,6 +34,7 @@ import * as util from "./util.js";
 const standard = [
   ...[cipher, collections, exceptions, interfaces, lang, net, numbers, object, security, text, time, util],
   ...[claims, form, headers, identity, jsonValue, jwt, keys, messages, oauth2, promise, rhino, status],
+  ...[builders, encryptedJwt],
 ].flatMap(Object.values);
 
 for (const exported of standard.flat()) {

@@ -13,9 +13,9 @@ function tagOf(key, header, iv, encrypted) {
   return subtle("sign", HMAC, key.slice(0, 16), utf8(header).concat(iv, encrypted, bits)).slice(0, 16);
 }
 
-/** Encrypts text, and returns the compact form. `cty` is the type of the text. */
-export function encrypt(key, text, cty) {
-  const [header, iv] = [encodeJson({ ...HEADER, cty }), random(16)];
+/** Encrypts text, and returns the compact form. `cty` is the type of the text; `more` are further headers. */
+export function encrypt(key, text, cty, more = {}) {
+  const [header, iv] = [encodeJson({ ...more, ...HEADER, cty }), random(16)];
   const encrypted = subtle("encrypt", { name: "AES-CBC", iv }, key.slice(16), utf8(text));
   const parts = [iv, encrypted, tagOf(key, header, iv, encrypted)].map((bytes) => encode(bytes, { urlSafe: true }));
   return [header, "", ...parts].join(".");

@@ -1,6 +1,4 @@
-// Signed JSON Web Tokens (RFC 7515) in AM's way:
-// `new JwtBuilderFactory().jws(handler).headers().alg(JwsAlgorithm.HS256).done().claims(claims).build()`.
-// Encrypted ones are in `assertions.js`.
+// Signed JSON Web Tokens (RFC 7515).
 
 import { decode, encode } from "../java/base64.js";
 import { fromUtf8, utf8 } from "../java/bytes.js";
@@ -9,7 +7,6 @@ import { enumOf } from "../java/enums.js";
 import { fail } from "../java/exceptions.js";
 import { JavaObject } from "../java/object.js";
 import { subtle } from "../java/realm.js";
-import { string } from "../java/strings.js";
 import { JwtClaimsSet } from "./claims.js";
 import { SigningHandler } from "./keys.js";
 
@@ -51,82 +48,15 @@ export function sign(handler, header, payload) {
   return `${content}.${encode(signature, { urlSafe: true })}`;
 }
 
-/** Says whether the parts of a compact form are signed with the handler's key. */
+/**
+ * Says whether the parts of a compact form are signed with the handler's key.
+ * @type {(handler: unknown, parts: string[]) => boolean}
+ */
 export function isSigned(handler, [header, payload, signature = "", ...more]) {
   const bytes = decode(signature);
   if (more.length > 0 || bytes === undefined) return false;
   const algorithm = algorithmOf(handler, String(decodeJson(header).alg));
   return subtle("verify", algorithm, SigningHandler.keyOf(handler), utf8(`${header}.${payload}`), bytes);
-}
-
-export class JwtBuilderFactory extends JavaObject {
-  static className = "org.forgerock.json.jose.builders.JwtBuilderFactory";
-
-  jws(handler) {
-    return new SignedJwtBuilder(handler);
-  }
-
-  /** Reads a signed token; its signature is checked by `verify`. */
-  reconstruct(given) {
-    return new SignedJwt(given);
-  }
-}
-
-export class SignedJwtBuilder extends JavaObject {
-  static className = "org.forgerock.json.jose.builders.SignedJwtBuilderImpl";
-
-  #handler;
-  #header = { typ: "JWT" };
-  #claims = {};
-
-  constructor(handler) {
-    super();
-    this.#handler = handler;
-  }
-
-  headers() {
-    return new HeaderBuilder(this, this.#header);
-  }
-
-  claims(claims) {
-    this.#claims = claims;
-    return this;
-  }
-
-  /** Returns the token in its compact form. */
-  build() {
-    return string(sign(this.#handler, this.#header, JSON.stringify(this.#claims)));
-  }
-}
-
-export class HeaderBuilder extends JavaObject {
-  static className = "org.forgerock.json.jose.builders.JwsHeaderBuilder";
-
-  #builder;
-  #header;
-
-  constructor(builder, header) {
-    super();
-    this.#builder = builder;
-    this.#header = header;
-  }
-
-  header(name, value) {
-    this.#header[String(name)] = String(value);
-    return this;
-  }
-
-  alg(algorithm) {
-    return this.header("alg", algorithm);
-  }
-
-  kid(id) {
-    return this.header("kid", id);
-  }
-
-  done() {
-    return this.#builder;
-  }
 }
 
 export class JwsHeader extends JavaObject {
