@@ -398,6 +398,7 @@ pub fn service_with(
                 .configure(authzen::configure)
                 .configure(microservices::configure)
                 .configure(quorate_scim::configure)
+                .configure(quorate_rest_users::openidm::configure)
                 .configure(quorate_web::configure),
         )
         .route("/livez", reading().to(live))
@@ -407,6 +408,7 @@ pub fn service_with(
         .configure(signals::configure_root)
         .configure(authzen::configure_root)
         .configure(microservices::configure_root)
+        .configure(quorate_rest_users::openidm::configure)
         .configure(environment::hosted::configure);
     match metrics {
         Some(metrics) => service.app_data(web::Data::new(metrics)).route("/metrics", reading().to(scrape::page)),

@@ -12,11 +12,28 @@ DECISION = "AUTHENTICATION_TREE_DECISION_NODE"
 CUSTOM = "5b1f0c52-0000-4000-8000-000000000001"
 BUILT_IN = "d22f9a0c-426a-4466-b95e-d0f125b0d5fa"
 BUILT_IN_DECISION = "01e1a3c0-038b-4c16-956a-6c9d89328cff"
+FAILURE = "e301438c-0bd0-429c-ab0c-66126501069a"
+
+# By a part of the node type: the outcome that continues, and the one that fails.
+OUTCOMES = {
+    "Decision": ["true", "false"],
+    "Evaluator": ["true", "false"],
+    "Identify": ["true", "false"],
+    "PatchObject": ["PATCHED", "FAILURE"],
+    "CreateObject": ["CREATED", "FAILURE"],
+}
 
 
 def script(script_id: str, source: str, language: str = "GROOVY", context: str = MODIFICATION) -> Json:
     body = {"_id": script_id, "name": script_id, "language": language, "context": context, "script": [source]}
     return {"script": {script_id: body | {"default": script_id != CUSTOM, "lastModifiedBy": "null"}}}
+
+
+def decision(source: str) -> Json:
+    """Returns a next-generation script for a scripted decision."""
+    export = script(CUSTOM, source, "JAVASCRIPT", DECISION)
+    export["script"][CUSTOM]["evaluatorVersion"] = "2.0"
+    return export
 
 
 def client(**overrides: object) -> Json:
@@ -39,8 +56,8 @@ def journey(name: str, *steps: tuple[str, Json]) -> Json:
     places = {}
 
     for node_id, following, (node_type, settings) in zip(ids, [*ids[1:], SUCCESS], steps, strict=True):
-        decision = {"true": following, "false": "e301438c-0bd0-429c-ab0c-66126501069a"}
-        connections = {"outcome": following} if "Collector" in node_type else decision
+        outcomes = next((names for part, names in OUTCOMES.items() if part in node_type), ["outcome"])
+        connections = dict(zip(outcomes, [following, FAILURE], strict=False))
         nodes[node_id] = {"_id": node_id, "_type": {"_id": node_type}, **settings}
         places[node_id] = {"nodeType": node_type, "displayName": node_type, "connections": connections}
 
@@ -49,6 +66,12 @@ def journey(name: str, *steps: tuple[str, Json]) -> Json:
 
 def decided_by(script_id: str) -> tuple[str, Json]:
     return "ScriptedDecisionNode", {"script": script_id, "outcomes": ["true", "false"]}
+
+
+def start_journey(realm: Realm, name: str, session: Json | None = None) -> Json:
+    path = f"{realm.rest}/authenticate?authIndexType=service&authIndexValue={name}&ForceAuth=true"
+    step: Json = realm.node.request("POST", path, {"Accept-API-Version": "resource=2.1", **(session or {})}, {})[1]
+    return step
 
 
 def write(realm: Realm, *exports: Json) -> str:

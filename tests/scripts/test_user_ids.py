@@ -5,7 +5,7 @@ import pytest
 from tests.keycloak.exports import PASSWORD, Json
 from tests.keycloak.realm import Realm
 
-from .exports import CUSTOM, DECISION, client, decided_by, import_failures, journey, script, selecting
+from .exports import CUSTOM, client, decided_by, decision, import_failures, journey, script, selecting, start_journey
 
 NAME: tuple[str, Json] = ("UsernameCollectorNode", {})
 IDS = {"samuel": "sam~~1", "sam": "sam~~2", "kim": "kim"}
@@ -44,18 +44,11 @@ def pass_name_on(realm: Realm) -> None:
 
 
 def prepare(realm: Realm, source: str, *steps: tuple[str, Json]) -> None:
-    export = script(CUSTOM, source, "JAVASCRIPT", DECISION) | client() | {"trees": journey("Test", *steps)}
-    export["script"][CUSTOM]["evaluatorVersion"] = "2.0"
+    export = decision(source) | client() | {"trees": journey("Test", *steps)}
     assert import_failures(realm, export) == {}
 
     hire(realm, "sam")
     hire(realm, "kim")
-
-
-def start(realm: Realm) -> Json:
-    path = f"{realm.rest}/authenticate?authIndexType=service&authIndexValue=Test"
-    step: Json = realm.node.request("POST", path, {"Accept-API-Version": "resource=2.1"}, {})[1]
-    return step
 
 
 def answer(realm: Realm, step: Json, text: str) -> Json:
@@ -73,14 +66,14 @@ def test_a_script_reads_and_changes_the_identified_user(realm: Realm, attribute:
     pass_name_on(realm)
 
     for name, user_id in IDS.items():
-        answer(realm, start(realm), name)
+        answer(realm, start_journey(realm, "Test"), name)
         assert description(realm, name) == [f"{user_id},{user_id},{user_id},{name}"]
 
 
 def test_a_rename_during_the_journey_does_not_change_the_user(realm: Realm) -> None:
     identify = ("IdentifyExistingUserNode", {"identityAttribute": "userName"})
     prepare(realm, LOOKUPS, NAME, identify, ("PasswordCollectorNode", {}), decided_by(CUSTOM))
-    step = answer(realm, start(realm), "sam")
+    step = answer(realm, start_journey(realm, "Test"), "sam")
 
     pass_name_on(realm)
     answer(realm, step, PASSWORD)
@@ -95,7 +88,7 @@ def test_a_script_signs_a_user_in_by_id(realm: Realm, ending: str) -> None:
     prepare(realm, "action.goTo('true')" + ending, (node_type, settings | {"firstFactorOutcome": "true"}))
     pass_name_on(realm)
 
-    session = {"iPlanetDirectoryPro": start(realm)["tokenId"]}
+    session = {"iPlanetDirectoryPro": start_journey(realm, "Test")["tokenId"]}
     assert realm.node.request("GET", f"{realm.rest}/users/samuel", session)[0] == 200
     assert realm.node.request("GET", f"{realm.rest}/users/sam", session)[0] == 403
 

@@ -2,6 +2,7 @@
 
 use super::Exit;
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
+use quorate_authn::journey::nodes::scripted::openidm::TestUser;
 use quorate_commands::transfer::report::printable;
 use quorate_js::{Engine, Failure, Launch};
 use quorate_raft::RealmPath;
@@ -65,7 +66,9 @@ impl Run {
         };
         let context = contexts::find(&self.context).ok_or_else(|| io::Error::other("there is no such context"))?;
         let name = self.file.file_stem().unwrap_or_default().to_string_lossy();
+        let user = TestUser::of(given.bindings.get("identity"));
         let test = TestRun {
+            managed: Some(&user),
             engine: &Engine::new(Launch::Process),
             context,
             realm: &RealmPath::from(&*self.realm),

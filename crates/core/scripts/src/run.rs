@@ -6,9 +6,11 @@
 //! | `property`, `secret`   | a value that administrators set for scripts                    |
 //! | `user`                 | the user with a name or universal id                           |
 //! | `attributes`, `groups` | about a user, group or client of the realm: see [`identities`] |
+//! | `unknownGroups`        | the groups in which the membership of a user is unknown        |
 //! | `evaluate`, `…Tree`    | decisions by the policies of the realm                         |
 //! | `input`                | a member of the input that was not sent with the script        |
 //! | `library`              | the source of a library, for `require`                         |
+//! | `openidm`              | the response of the caller's [`ManagedObjects`]                |
 //!
 //! Running a script changes nothing by itself: the caller decides what its result may change.
 
@@ -64,6 +66,12 @@ pub struct PolicyAccess<'r> {
 pub type PolicyEvaluator =
     for<'r> fn(Consistent<'r>, Runner<'r>, &'r str, Value) -> LocalBoxFuture<'r, Result<Value, String>>;
 
+/// Serves the binding `openidm`.
+pub trait ManagedObjects {
+    /// Returns the response to a script's call.
+    fn call(&self, request: Value) -> LocalBoxFuture<'_, Value>;
+}
+
 /// Member of the input with texts that must not appear in log lines.
 pub const CONFIDENTIAL: &str = "confidential";
 
@@ -108,7 +116,7 @@ impl Runner<'_> {
         on_demand: OnDemand<'_>,
     ) -> Result<Value, NoResult> {
         let script = self.script(contexts, id)?;
-        Ok(self.run_found(id, &script, input, on_demand).await?.0)
+        Ok(self.run_found(id, &script, input, on_demand, None).await?.0)
     }
 
     /// As [`run`](Self::run). Also returns the libraries that the script has loaded, directly or through others.
@@ -122,10 +130,14 @@ impl Runner<'_> {
         input: Map<String, Value>,
     ) -> Result<(Value, Revisions), NoResult> {
         let script = self.script(contexts, id)?;
-        self.run_found(id, &script, input, &|_| Value::Null).await
+        self.run_found(id, &script, input, &|_| Value::Null, None).await
     }
 
-    fn script(&self, contexts: &[&str], id: &str) -> Result<Arc<Script>, NoResult> {
+    /// Returns the script `id`.
+    ///
+    /// # Errors
+    /// If the realm has none for one of `contexts`.
+    pub fn script(&self, contexts: &[&str], id: &str) -> Result<Arc<Script>, NoResult> {
         let script = find(self.app, self.realm, id).filter(|script| contexts.contains(&&*script.context));
         script.ok_or_else(|| {
             tracing::warn!(script = id, realm = %self.realm, ?contexts, "there is no such script for this purpose");
@@ -133,7 +145,7 @@ impl Runner<'_> {
         })
     }
 
-    /// As [`run`](Self::run), with a script that is part of something else. `id` names it in the log.
+    /// As [`run`](Self::run), for the script of a journey. `id` names it in the log.
     ///
     /// # Errors
     /// As [`run`](Self::run).
@@ -142,8 +154,9 @@ impl Runner<'_> {
         id: &str,
         script: &Arc<Script>,
         input: Map<String, Value>,
+        managed: &dyn ManagedObjects,
     ) -> Result<Value, NoResult> {
-        Ok(self.run_found(id, script, input, &|_| Value::Null).await?.0)
+        Ok(self.run_found(id, script, input, &|_| Value::Null, Some(managed)).await?.0)
     }
 
     #[boxed(?Send)]
@@ -153,6 +166,7 @@ impl Runner<'_> {
         script: &Arc<Script>,
         mut input: Map<String, Value>,
         on_demand: OnDemand<'a>,
+        managed: Option<&'a dyn ManagedObjects>,
     ) -> Result<(Value, Revisions), NoResult> {
         if let Some(isolation) = self.app.isolation() {
             isolation.skip_script();
@@ -168,7 +182,8 @@ impl Runner<'_> {
                 *member = on_demand(name);
             }
         }
-        let services = Services { runner: self, id, script, limits, secrets, on_demand, libraries: RefCell::default() };
+        let services =
+            Services { runner: self, id, script, limits, secrets, on_demand, managed, libraries: RefCell::default() };
         let job = Job {
             context: contexts::bindings(context, &script.evaluator_version),
             source: script.source.as_str().into(),
@@ -207,6 +222,7 @@ struct Services<'s> {
     /// Secrets that the script has read, which must not appear in its log lines.
     secrets: RefCell<Vec<String>>,
     on_demand: OnDemand<'s>,
+    managed: Option<&'s dyn ManagedObjects>,
     /// Libraries that the script has loaded.
     libraries: RefCell<Revisions>,
 }
@@ -300,6 +316,7 @@ impl Host for Services<'_> {
                 let secret = self.property(text("id"))?.filter(Property::is_secret);
                 Ok(answer(secret, "string", &mut self.secrets.borrow_mut()))
             }
+            "openidm" => Ok(self.managed.ok_or("Only scripts of journeys can use openidm")?.call(input).await),
             "input" => Ok((self.on_demand)(text("name"))),
             "library" => self.library(text("name")).ok_or_else(|| "There is no such library".into()),
             _ => Err(format!("Scripts cannot use {name} here")),

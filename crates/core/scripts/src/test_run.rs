@@ -8,7 +8,7 @@
 //! | `variables`, `secrets` | what `systemEnv` and `secrets` return               | [`TestInput`]        |
 //! | `libraries`            | sources for `require`; otherwise those of the realm | [`TestInput`]        |
 
-use super::{contexts::Context, identities::named_identity};
+use super::{contexts::Context, identities::named_identity, run::ManagedObjects};
 use quorate_base::boxed;
 use quorate_js::{Engine, Failure, Host, Job, Level, Limits};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
@@ -96,6 +96,8 @@ pub struct TestRun<'t> {
     pub depth: usize,
     /// Returns the source of a library that is not given.
     pub library: &'t dyn Fn(&str) -> Option<String>,
+    /// Serves `openidm`.
+    pub managed: Option<&'t dyn ManagedObjects>,
 }
 
 /// Result of a test run.
@@ -254,6 +256,7 @@ impl Host for TestHost<'_> {
                     None => json!({"cause": format!("The test has no response to {method} {url}")}),
                 })
             }
+            "openidm" => Ok(self.test.managed.ok_or("This test has no managed users")?.call(input).await),
             "property" => Ok(json!({"value": variables.get(text("name"))})),
             "secret" => Ok(json!({"value": secrets.get(text("id"))})),
             "user" => {
@@ -306,6 +309,7 @@ mod tests {
 
     async fn test(context: &str, source: &str, given: Value) -> Value {
         let run = TestRun {
+            managed: None,
             engine: &Engine::new(Launch::Thread),
             context: contexts::find(context).expect("is known"),
             realm: &RealmPath::from("/alpha"),

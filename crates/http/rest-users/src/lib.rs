@@ -8,10 +8,11 @@
 //! | `sessions`                                       | sessions and logouts                   | [`sessions`] |
 //! | `realm-audit/trail`, `realm-audit/failed-logins` | search in the audit files of all nodes | [`trail`]    |
 //!
-//! [`tokens`] serves AM's administration of tokens below `{context}/frrest`.
+//! [`tokens`] serves AM's administration of tokens below `{context}/frrest`, and [`openidm`] IDM's managed users.
 
 pub mod group_relations;
 pub mod groups;
+pub mod openidm;
 pub mod sessions;
 pub mod tokens;
 pub mod trail;

@@ -109,6 +109,9 @@ type Maker = Rc<dyn Fn(&[String]) -> Rc<dyn Served>>;
 /// Turns the OpenAPI document of the top-level realm into that of `?_api=complete`, given the URL of the deployment.
 pub type Completion = fn(Value, &str) -> Value;
 
+/// Derives a realm from the elements of a path.
+pub type RealmOf = fn(&[String]) -> InPath;
+
 /// Target of a route.
 #[derive(Clone)]
 pub(super) enum Target {
@@ -136,6 +139,7 @@ pub struct Routes {
     /// requested often. Paths of instances are unbounded, so they are not cached.
     known: RefCell<HashMap<Box<str>, Known>>,
     pub(super) completion: Option<Completion>,
+    realm_of: Option<RealmOf>,
 }
 
 /// Maximum number of cached paths. Realms change, and callers can invent any number of them.
@@ -209,6 +213,12 @@ impl Routes {
         Self { completion: Some(completion), ..self }
     }
 
+    /// Gives the global endpoints a realm, for an API that names it in another way than AM.
+    #[must_use]
+    pub fn with_realm_from(self, realm_of: RealmOf) -> Self {
+        Self { realm_of: Some(realm_of), ..self }
+    }
+
     fn add(mut self, scope: Scope, path: &str, target: Target) -> Self {
         self.table.push(Route { scope, template: path.split('/').map(str::to_owned).collect(), target });
         self
@@ -266,7 +276,8 @@ impl Routes {
     fn look(&self, path: &str) -> Result<(usize, Found), Error> {
         let path = Path::parse(path)?;
         if let Some((at, route)) = self.endpoint(Scope::Global, &path.elements) {
-            return Ok((at, found(route, Named::Global, &path.elements)?));
+            let named = self.realm_of.map(|realm_of| Named::In(realm_of(&path.elements), path.elements.join("/")));
+            return Ok((at, found(route, named.unwrap_or(Named::Global), &path.elements)?));
         }
 
         let is_endpoint = |rest: &[String]| self.endpoint(Scope::Realm, rest).is_some();

@@ -30,6 +30,7 @@ use quorate_app::{
         records::{Unreadable, is_record, scripts::ScriptName},
     },
 };
+use quorate_authn::journey::nodes::scripted::openidm::TestUser;
 use quorate_crest::{
     Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
     Shape, Version, unchanged,
@@ -41,7 +42,7 @@ use quorate_scripts::{
     contexts::{LIBRARY, bindings},
     find, http,
     model::{Author, Script},
-    test_run::TestRun,
+    test_run::{TestInput, TestRun},
 };
 use serde_json::{Value, json};
 
@@ -211,7 +212,8 @@ async fn validate(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
 async fn test(call: &Call<'_>, id: Option<&str>, content: &Object) -> Result<Value, Error> {
     let mut given = content.clone();
     let [source, context, ..] = ["script", "context", "language", "evaluatorVersion"].map(|name| given.remove(name));
-    let given = serde_json::from_value(Value::Object(given)).map_err(|error| Error::bad_request(error.to_string()))?;
+    let given: TestInput =
+        serde_json::from_value(Value::Object(given)).map_err(|error| Error::bad_request(error.to_string()))?;
     let stored = match id {
         Some(id) => Some(find(call.app, call.realm, id).ok_or_else(|| unknown(call, id))?),
         None => None,
@@ -227,7 +229,9 @@ async fn test(call: &Call<'_>, id: Option<&str>, content: &Object) -> Result<Val
     };
     let context = context.ok_or_else(|| Error::bad_request("Script type must be specified"))?;
     let version = stored.as_ref().map(|stored| &*stored.evaluator_version).or(context.versions.first().copied());
+    let user = TestUser::of(given.bindings.get("identity"));
     let run = TestRun {
+        managed: Some(&user),
         engine: call.app.scripts(),
         context,
         realm: call.realm,

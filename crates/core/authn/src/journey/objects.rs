@@ -12,6 +12,7 @@
 //! | types, titles and policies of attributes                                                  | [`schema`]                          |
 //! | what may be written                                                                       | [`write`](mod@write)                |
 
+pub mod idm;
 pub mod schema;
 pub mod settings;
 pub mod write;
@@ -193,12 +194,15 @@ pub async fn find(
 }
 
 impl NodeContext<'_, '_> {
-    /// Returns what the caller typed to name the object: the collected value of `attribute`, else the user name.
+    /// Returns what the caller typed to name the object: the collected value of `attribute`, else the user name,
+    /// else its value in the shared state.
     pub fn typed_identity(&self, attribute: &str) -> Option<String> {
         let collected = collected(&self.journey.state, attribute);
         let collected = collected.as_ref().and_then(Value::as_str).map(str::to_owned);
         let name = if is_name(attribute) { self.journey.username() } else { self.journey.typed_username() };
-        collected.or_else(|| name.map(|name| self.value_for_name(attribute, name)))
+        let shared = || self.journey.state.shared(attribute)?.as_str().map(str::to_owned);
+
+        collected.or_else(|| name.map(|name| self.value_for_name(attribute, name))).or_else(shared)
     }
 
     /// Returns the value that finds the user with this name. As `_id`, the name itself would find its first holder.

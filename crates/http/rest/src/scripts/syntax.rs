@@ -87,6 +87,7 @@ pub async fn exports(call: &Call<'_>, script: &Script) -> Value {
         source: &script.source,
         classes: contexts::classes(call.app, context, &script.evaluator_version),
         given: &TestInput::default(),
+        managed: None,
         depth: http::depth(call.request),
         library: &|name| library(call.app, call.realm, name).map(|library| library.source.clone()),
     };

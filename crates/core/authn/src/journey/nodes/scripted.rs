@@ -14,6 +14,7 @@
 pub mod callbacks;
 pub mod exchange;
 pub mod first_factor;
+pub mod openidm;
 pub mod profiles;
 
 use super::data::set_properties;

@@ -229,11 +229,34 @@ fn credit_provider(body: &mut Map<String, Value>, before: &Map<String, Value>, d
     }
 }
 
-/// Keeps a value that is no attribute under its own name.
-fn keep(body: &mut Map<String, Value>, name: &str, value: &Value) -> Result<(), Reason> {
+/// Whether a field that is no attribute may have this name.
+pub fn is_free_name(name: &str) -> bool {
     let is_plain = name.len() <= 64 && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
     let is_reserved = name.starts_with('_') || RESERVED.iter().any(|known| known.eq_ignore_ascii_case(name));
-    if !is_plain || is_reserved {
+
+    is_plain && !is_reserved
+}
+
+/// Replaces fields that are no attributes in the document of a user.
+///
+/// # Errors
+/// If a name is reserved, or the profile becomes too large.
+pub fn replace_fields(body: &mut Map<String, Value>, fields: &Map<String, Value>) -> Result<(), String> {
+    for (name, value) in fields {
+        // The removal of roles or groups must not seem to succeed.
+        if !is_free_name(name) {
+            return Err(not_changeable(name));
+        }
+
+        keep(body, name, &Value::Null)?;
+        keep(body, name, value)?;
+    }
+    Ok(())
+}
+
+/// Keeps a value that is no attribute under its own name.
+fn keep(body: &mut Map<String, Value>, name: &str, value: &Value) -> Result<(), Reason> {
+    if !is_free_name(name) {
         // Nodes leave empty lists for what they did not find.
         return if is_nothing(value) { Ok(()) } else { Err(not_changeable(name)) };
     }

@@ -1,27 +1,42 @@
-// `openidm`: there is no identity management server here. Its managed users are the users of the realm, which scripts
-// can read; whatever else a script asks for is an error that says what is missing.
-//
-// | call                                                          | result                             |
-// |---------------------------------------------------------------|------------------------------------|
-// | `read("managed/alpha_user/ann")`                              | the user, or null                  |
-// | `query("managed/alpha_user", {_queryFilter: 'userName eq …'})` | the user with that name or `_id`   |
-// | `create`, `update`, `patch`, `delete`, `action`               | an error                           |
+// `openidm`: reads, queries and patches the users of the realm as managed users. Every other call throws an error.
 
-import { toJava } from "../java/convert.js";
+import { toJava, toJson } from "../java/convert.js";
 import { fail } from "../java/exceptions.js";
 import { JavaObject } from "../java/object.js";
 
-const USERS = /^\/?managed\/\w*user(?:\/([^/]+))?$/;
+const USERS = /^\/?managed\/\w*user(?:\/([^/]+))?\/?$/;
 
-/** A filter for one user: `userName eq "ann"`, with or without a slash in front of the name. */
-const BY_NAME = /^\s*\/?(?:userName|_id)\s+eq\s+["']([^"']*)["']\s*$/;
+/** @type {Record<number, string>} Classes of exceptions by HTTP status. */
+const EXCEPTIONS = {
+  400: "BadRequestException",
+  403: "ForbiddenException",
+  404: "NotFoundException",
+  412: "PreconditionFailedException",
+  501: "NotSupportedException",
+};
 
-/** Attributes whose name in IDM is another one. */
-const NAMES = { inetUserStatus: "accountStatus", username: "userName" };
+/**
+ * @param {number} code
+ * @param {string} message
+ */
+function reject(code, message) {
+  return fail(`org.forgerock.json.resource.${EXCEPTIONS[code] ?? "ResourceException"}`, message);
+}
 
+/**
+ * @param {string} method
+ * @param {unknown} resource
+ */
 function missing(method, resource) {
-  const text = `openidm.${method} of ${resource} is not supported here: only users of the realm can be read`;
-  return fail("org.forgerock.json.resource.NotSupportedException", text);
+  return reject(501, `openidm.${method} of ${resource} is not supported here: scripts read, query and patch users`);
+}
+
+/**
+ * @param {string} method
+ * @param {unknown} resource
+ */
+function idOf(method, resource) {
+  return USERS.exec(String(resource))?.[1] ?? missing(method, resource);
 }
 
 export class Openidm extends JavaObject {
@@ -29,38 +44,49 @@ export class Openidm extends JavaObject {
 
   #host;
 
+  /** @param {{ ask(name: string, input: object): { value?: unknown, code?: number, message: string } }} host */
   constructor(host) {
     super();
     this.#host = host;
   }
 
-  #user(name) {
-    const known = this.#host.ask("user", { name });
-    if (known === null) return null;
-    const user = { _id: known.id, userName: known.name };
-    const attributes = this.#host.ask("attributes", { universalId: known.universalId });
-    for (const [name, values] of Object.entries(attributes)) {
-      const value = values.length > 1 ? values : values[0];
-      user[NAMES[name] ?? name] = name === "inetUserStatus" ? String(value).toLowerCase() : value;
-    }
-    return user;
+  /** @param {object} request */
+  #call(request) {
+    const { value, code, message } = this.#host.ask("openidm", request);
+    return code === undefined ? toJava(value) : reject(code, message);
   }
 
+  /** @param {unknown} resource */
   read(resource) {
-    const id = USERS.exec(String(resource))?.[1];
-    return id === undefined ? missing("read", resource) : toJava(this.#user(id));
+    return this.#call({ method: "read", id: idOf("read", resource) });
   }
 
+  /**
+   * @param {unknown} resource
+   * @param {unknown} parameters
+   */
   query(resource, parameters) {
-    const name = BY_NAME.exec(String(parameters?._queryFilter))?.[1];
-    if (!USERS.test(String(resource)) || name === undefined) {
-      return missing("query", `${resource} with ${parameters?._queryFilter}`);
-    }
-    const user = this.#user(name);
-    return toJava({ result: user === null ? [] : [user], resultCount: user === null ? 0 : 1 });
+    if (!USERS.test(String(resource))) return missing("query", resource);
+
+    const pairs = Object.entries(toJson(parameters) ?? {}).map((pair) => pair.map(encodeURIComponent).join("="));
+    return this.#call({ method: "query", parameters: pairs.join("&") });
+  }
+
+  /**
+   * @param {unknown} resource
+   * @param {unknown} revision
+   * @param {unknown} operations
+   */
+  patch(resource, revision, operations) {
+    return this.#call({
+      method: "patch",
+      id: idOf("patch", resource),
+      revision: revision ? String(revision) : null,
+      operations: toJson(operations),
+    });
   }
 }
 
-for (const name of ["create", "update", "patch", "delete", "action"]) {
-  Object.defineProperty(Openidm.prototype, name, { value: (resource) => missing(name, resource) });
+for (const name of ["create", "update", "delete", "action"]) {
+  Object.defineProperty(Openidm.prototype, name, { value: (/** @type {unknown} */ resource) => missing(name, resource) });
 }

@@ -73,7 +73,7 @@ fn names(keys: &[String], key: &str) -> bool {
 }
 
 impl Script<'_> {
-    /// Runs the script. Nothing has changed yet: that is for [`Changes`].
+    /// Runs the script. Only `openidm` has written yet: the rest is for [`Changes`].
     ///
     /// # Errors
     /// If there is no such script, or it fails. The log has script, line and cause.
@@ -97,12 +97,16 @@ impl Script<'_> {
             known.extend(texts);
         }
         input.extend(more);
-        let result = match &self.text {
-            None => runner.run(self.contexts, self.id, input).await,
+        let script = match &self.text {
+            None => runner.script(self.contexts, self.id),
             Some(Text { script, properties }) => {
                 input.insert("properties".into(), properties.clone().into());
-                runner.run_script(self.id, script, input).await
+                Ok(script.clone())
             }
+        };
+        let result = match script {
+            Ok(script) => runner.run_script(self.id, &script, input, visit).await,
+            Err(unknown) => Err(unknown),
         };
         let result = result.map_err(|failure| match failure {
             NoResult::Failed(Failure::Busy) => Unavailable::Overloaded.into(),

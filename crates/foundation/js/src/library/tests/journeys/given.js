@@ -10,6 +10,11 @@ const libraries = {
 const answers = {
   library: ({ name }, host) => libraries[name] ?? host.ask("no"),
   user: ({ name }) => (name === "ann" ? { id: name, name, universalId: "id=ann", realm: "o=alpha", type: "user" } : null),
+  openidm: ({ method, id }) => {
+    const ann = { mail: "ann@example.com", sn: "Lee" };
+    if (method === "query") return { value: { result: [ann] } };
+    return { value: id === "ann" ? ann : null };
+  },
   attributes: () => ({ mail: ["ann@example.com"], sn: ["Lee"] }),
 };
 

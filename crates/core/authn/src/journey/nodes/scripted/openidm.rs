@@ -1,0 +1,142 @@
+//! Serves the binding `openidm`: see `crates/foundation/js/src/library/contexts/openidm.js`.
+
+use super::profiles;
+use crate::journey::{
+    node::NodeContext,
+    objects::{
+        ManagedUser,
+        idm::{self, Patched},
+    },
+};
+use futures_util::future::LocalBoxFuture;
+use quorate_app::state::{user_profile::USERNAME, views::offload};
+use quorate_crest::{Error, Item, Listing, Object, Params, Patch, Query, Totals, pointer::Names};
+use quorate_scripts::run::ManagedObjects;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::cell::RefCell;
+
+/// Maximum number of users in the result of a query.
+const MAX_RESULTS: usize = 200;
+
+/// Call of a script.
+#[derive(Deserialize)]
+#[serde(tag = "method", rename_all = "lowercase")]
+enum Request {
+    Read { id: String },
+    Query { parameters: String },
+    Patch { id: String, revision: Option<String>, operations: Vec<Value> },
+}
+
+impl Request {
+    fn of(json: Value) -> Result<Self, Error> {
+        serde_json::from_value(json).map_err(|_| Error::bad_request("The patch must be an array of operations"))
+    }
+}
+
+fn response(result: Result<Value, Error>) -> Value {
+    match result {
+        Ok(value) => json!({"value": value}),
+        Err(error) => json!({"code": error.code(), "message": error.message()}),
+    }
+}
+
+/// Parses a query. Its page has room to show that the result exceeds the limit.
+fn bounded_query(parameters: &str) -> Result<Query, Error> {
+    let mut query = Query::parse(&Params::parse(parameters)?)?;
+    if !(1..=MAX_RESULTS).contains(&query.page_size) {
+        query.page_size = MAX_RESULTS + 1;
+    }
+    Ok(query)
+}
+
+fn query_result(listing: &Listing) -> Result<Value, Error> {
+    if listing.items.len() > MAX_RESULTS {
+        let remedy = "narrow the filter, or use _pageSize and _pagedResultsOffset";
+        return Err(Error::bad_request(format!("More than {MAX_RESULTS} users match: {remedy}")));
+    }
+
+    let users: Vec<Value> = listing.items.iter().map(|item| item.whole()).collect();
+    Ok(json!({"resultCount": users.len(), "result": users, "remainingPagedResults": listing.remaining}))
+}
+
+impl ManagedObjects for NodeContext<'_, '_> {
+    fn call(&self, request: Value) -> LocalBoxFuture<'_, Value> {
+        Box::pin(async move { response(serve(self, request).await) })
+    }
+}
+
+async fn serve(visit: &NodeContext<'_, '_>, request: Value) -> Result<Value, Error> {
+    let views = visit.context.app.views();
+    let realm = visit.context.realm;
+
+    match Request::of(request)? {
+        Request::Read { id } => Ok(ManagedUser::load(views, realm, &id).await.map(|user| user.item().whole()).into()),
+        Request::Query { parameters } => {
+            let listing = idm::search(views, realm, &bounded_query(&parameters)?).await?;
+
+            offload(move || query_result(&listing)).await
+        }
+        Request::Patch { id, revision, operations } => {
+            let patch = Patch::of(operations)?;
+            let key = ManagedUser::load(views, realm, &id).await.ok_or_else(Error::not_found)?.key;
+
+            let change = |body: &Object| {
+                let current = views.entry(&key).map(|entry| entry.document.revision.0.to_string());
+                if revision.is_some() && revision != current {
+                    return Err(Error::stale(&id));
+                }
+                Patched::of(idm::fields(body), &patch)
+            };
+            profiles::amend(visit, &key, &change).await??;
+
+            let entry = views.entry(&key).ok_or_else(Error::not_found)?;
+            Ok(ManagedUser { key, entry }.item().whole())
+        }
+    }
+}
+
+/// The only user of a test run, if it has one. Patches change it in memory.
+pub struct TestUser(Option<(String, RefCell<Object>)>);
+
+impl TestUser {
+    /// Creates the user from the test's binding `identity`.
+    pub fn of(identity: Option<&Value>) -> Self {
+        Self(identity.filter(|identity| identity.is_object()).map(|identity| {
+            let name = identity["name"].as_str().unwrap_or("demo");
+            let mut body = identity["attributes"].as_object().cloned().unwrap_or_default();
+            USERNAME.set(&mut body, name);
+
+            (name.to_owned(), RefCell::new(body))
+        }))
+    }
+
+    fn item(&self) -> Option<Item> {
+        self.0.as_ref().map(|(name, body)| Item::new(name, None, idm::fields(&body.borrow())))
+    }
+
+    fn serve(&self, request: Value) -> Result<Value, Error> {
+        match Request::of(request)? {
+            Request::Read { id } => Ok(self.item().filter(|item| item.id == id).map(|item| item.whole()).into()),
+            Request::Query { parameters } => {
+                query_result(&bounded_query(&parameters)?.answer(self.item(), Names::AnyCase, Totals::Remaining)?)
+            }
+            Request::Patch { id, operations, .. } => {
+                let (_, stored) = self.0.as_ref().filter(|(name, _)| *name == id).ok_or_else(Error::not_found)?;
+                let mut body = stored.borrow().clone();
+
+                let patched = Patched::of(idm::fields(&body), &Patch::of(operations)?)?;
+                profiles::apply(&mut body, &patched)?;
+
+                stored.replace(body);
+                Ok(self.item().map(|item| item.whole()).into())
+            }
+        }
+    }
+}
+
+impl ManagedObjects for TestUser {
+    fn call(&self, request: Value) -> LocalBoxFuture<'_, Value> {
+        Box::pin(std::future::ready(response(self.serve(request))))
+    }
+}

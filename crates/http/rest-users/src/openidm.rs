@@ -1,0 +1,107 @@
+//! `/openidm/managed/user`: reads, queries and patches users in the format of IDM (ADR 86).
+//!
+//! Callers and privileges are those of [`Users`], which also makes every write.
+
+use crate::users::Users;
+use actix_web::web;
+use quorate_app::{identity::realms::InPath, state::privileges::Endpoint};
+use quorate_authn::journey::objects::{
+    ManagedUser,
+    idm::{self, Patched},
+    write::replace_fields,
+};
+use quorate_crest::{
+    Call, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource, Shape, Verb, unchanged,
+};
+use quorate_rest::{Routes, Scope, mount};
+
+/// Returns the endpoints, relative to the root of the host or to the context path.
+pub fn routes() -> Routes {
+    let resource = |ids: &[String]| ManagedUsers { object_type: ids.concat() };
+
+    Routes::default().below(Scope::Global, "openidm/managed/{type}", resource).with_realm_from(realm_of)
+}
+
+/// Mounts the endpoints.
+pub fn configure(config: &mut web::ServiceConfig) {
+    config.service(web::scope("/openidm").configure(|config| mount(routes(), config)));
+}
+
+/// `alpha_user` names the realm `/alpha`, as in AM's hosted service.
+fn realm_of(path: &[String]) -> InPath {
+    let name = path.get(2).and_then(|object_type| object_type.strip_suffix("_user"));
+
+    name.map_or(InPath::Nothing, |name| InPath::Absolute(format!("/{name}").as_str().into()))
+}
+
+struct ManagedUsers {
+    object_type: String,
+}
+
+async fn find(call: &Call<'_>, id: &str) -> Result<ManagedUser, Error> {
+    ManagedUser::load(call.app.views(), call.realm, id).await.ok_or_else(Error::not_found)
+}
+
+/// Patches this revision of a user.
+async fn write(call: &Call<'_>, user: &ManagedUser, patch: &Patch) -> Result<Item, Error> {
+    let Patched { mut attributes, others } = Patched::of(user.item().content, patch)?;
+
+    // An update must not be empty.
+    attributes.insert("_id".into(), user.id().into());
+
+    let when = Match::Revision(user.entry.document.revision.0.to_string());
+    let edit = |body: &mut Object| replace_fields(body, &others).map_err(Error::bad_request);
+    Users.update_key(call, &user.key, &attributes, &when, &edit).await?;
+
+    let entry = call.app.views().entry(&user.key).ok_or_else(Error::not_found)?;
+    Ok(ManagedUser { key: user.key.clone(), entry }.item())
+}
+
+impl Resource for ManagedUsers {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn describe(&self) -> Description {
+        Description::of(self.shape()).can([Operation::Read, Operation::Query, Operation::Patch])
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Users
+    }
+
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        call.permits(self.endpoint(), verb)?;
+        if matches!(verb, Verb::Patch(..)) {
+            call.administrator()?;
+        }
+
+        if self.object_type != "user" && !self.object_type.ends_with("_user") {
+            return Err(Error::new(404, "The only managed objects are users: use managed/user or managed/REALM_user"));
+        }
+        Ok(())
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        Ok(find(call, id).await?.item())
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        idm::search(call.app.views(), call.realm, query).await
+    }
+
+    async fn patch(&self, call: &Call<'_>, id: &str, patch: &Patch, when: &Match) -> Result<Item, Error> {
+        let mut retries = call.app.retries(&(call.realm, id));
+        loop {
+            retries.next().await?;
+            let user = find(call, id).await?;
+            unchanged(when, id, user.entry.document.revision)?;
+
+            match write(call, &user, patch).await {
+                // Another write came first.
+                Err(error) if error.code() == 412 => {}
+                result => return result,
+            }
+        }
+    }
+}
