@@ -290,7 +290,8 @@ async fn scripts_come_with_their_text() {
 async fn journeys_for_self_service_are_taken_over_whole() {
     let cluster = Cluster::single().await;
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/journeys/self-service.json");
-    let output = run(&cluster, 0, &["import", file.to_str().expect("text"), "--strict", "--json"]);
+    let smtp = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/import/smtp.json");
+    let output = run(&cluster, 0, &["import", file.to_str().expect("text"), smtp, "--strict", "--json"]);
     assert_eq!(output.status.code(), Some(0), "{}", text(&output));
     let told = report(&output);
     for journey in ["Registration", "ForgottenPassword", "ForgottenUsername"] {

@@ -500,8 +500,18 @@ impl Session {
     }
 
     fn read_outside_trial(&mut self, path: &str) -> Result<Reply, Unreachable> {
+        self.send_outside_trial("GET", path, None)
+    }
+
+    /// Sends a request without effects to the cluster itself.
+    pub(crate) fn send_outside_trial(
+        &mut self,
+        method: &str,
+        path: &str,
+        body: Option<&Value>,
+    ) -> Result<Reply, Unreachable> {
         let trial = std::mem::take(&mut self.trial);
-        let reply = self.send("GET", path, "protocol=2.0,resource=1.0", None);
+        let reply = self.send(method, path, "protocol=2.0,resource=1.0", body);
 
         self.trial = trial;
         reply

@@ -133,6 +133,7 @@ pub fn prepare(mut session: Session, found: Sources, realm: &str) -> Result<(Wor
     let restrictions = Restrictions::of(&mut session, &realms, &mut contents)?;
 
     let mut work = Work::new(session, realms, restrictions);
+    work.journeys().add_pending(&contents.items);
     contents.notices.drain(..).for_each(|text| work.notices().add(text));
     Ok((work, Contents { items: order::ordered(contents.items), ..contents }))
 }

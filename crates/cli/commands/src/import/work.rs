@@ -35,7 +35,7 @@ use quorate_app::{
         user_profile::{self, Status},
     },
 };
-use quorate_base::text::percent;
+use quorate_authn::journey::unsupported::note_on_node;
 use quorate_crest::{
     Object,
     files::{OMITTED, OmittedEntry},
@@ -173,6 +173,11 @@ impl Work {
         &mut self.identities
     }
 
+    /// Returns what is known about the parts of journeys.
+    pub const fn journeys(&mut self) -> &mut Journeys {
+        &mut self.journeys
+    }
+
     /// Returns the version that the server had of the last object; empty if it had none.
     pub const fn former(&self) -> &Object {
         &self.former
@@ -275,23 +280,18 @@ impl Work {
             }
         };
         let is_there = matches!(verdict, Verdict::Created | Verdict::Updated | Verdict::Unchanged);
+        self.journeys.record(&item, &Entry::new(&item, verdict, notes.clone()));
+
         let mut found = Vec::new();
         match item.kind.member {
             "workloadIssuers" if is_there && issuers::lacks_token(&item.body) => {
                 let has_token = self.stored(&item)?[HAS_BEARER_TOKEN] == true;
                 found.extend((!has_token).then(|| NO_BEARER_TOKEN.to_owned()));
             }
-            "nodes" => found.extend(self.journeys.node(&item, is_there)),
+            "nodes" if is_there => found.extend(note_on_node(item.subtype.as_deref().unwrap_or_default(), &item.body)),
             "authenticationModules" => found.extend(self.journeys.module(&item, is_there)),
             "authenticationChains" if is_there => found.extend(self.journeys.chain(&item)),
-            "trees" if is_there => {
-                for (of_type, id) in self.journeys.unseen_nodes(&item) {
-                    let path = format!("{}/{}", node_path(&item.realm, &of_type), percent::encode(&id));
-                    let reply = self.session.send("GET", &path, item.kind.version, None)?;
-                    self.journeys.seen(&item.realm, &id, reply.status == 200);
-                }
-                found = self.journeys.tree(&item);
-            }
+            "trees" if is_there => found = self.journeys.tree(&mut self.session, &item)?,
             _ => {}
         }
         for note in found {
@@ -610,11 +610,6 @@ fn comparable(item: &Item, mut stored: Object, wanted: &Object) -> Object {
 /// Whether an update keeps all attributes that it leaves out.
 fn merges(kind: &Kind) -> bool {
     kind.shape != Shape::Collection || kind.member == "user"
-}
-
-/// Returns the path of nodes of a type.
-fn node_path(realm: &str, of_type: &str) -> String {
-    Kind::of_member("nodes").map_or_else(String::new, |kind| kind.collection(realm, Some(of_type)))
 }
 
 /// Returns the reason why an object cannot be written, if it contains placeholders instead of real values.

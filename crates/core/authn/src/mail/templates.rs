@@ -70,6 +70,11 @@ pub struct Text {
     pub is_html: bool,
 }
 
+/// Whether the server has a template with this name in all realms.
+pub fn is_built_in(name: &str) -> bool {
+    BUILT_IN.contains_key(name)
+}
+
 impl Template {
     fn read(stored: &Value) -> Self {
         let text = |name: &str| stored.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();

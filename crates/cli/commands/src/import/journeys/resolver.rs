@@ -1,0 +1,272 @@
+//! Follows every reference of a journey, and describes what is missing or differs from its source.
+
+use super::{
+    engine::{Engine, Generation},
+    objects::Objects,
+    source::References,
+};
+use crate::{
+    admin::{Session, Unreachable},
+    import::dependencies::{self, Part, flag, text},
+    transfer::{Item, realm_path, scripts},
+};
+use quorate_authn::{
+    journey::{
+        engine::MAX_DEPTH,
+        nodes::{NodeConfig, designed},
+        objects::settings,
+        unsupported::{self, NOT_RUN, fails_at},
+    },
+    mail::{self, templates},
+};
+use serde_json::{Value, json};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    env,
+    rc::Rc,
+};
+
+const VERSION: &str = "protocol=2.1,resource=1.0";
+
+/// The search from one journey.
+pub(super) struct Resolver<'r> {
+    pub session: &'r mut Session,
+    pub objects: &'r mut Objects,
+    pub engine: &'r mut Engine,
+    pub realm: &'r str,
+    pub findings: Findings,
+}
+
+/// What keeps a journey from being exact.
+#[derive(Default)]
+pub(super) struct Findings {
+    /// Names of the things at which it fails, by their description.
+    failures: BTreeMap<&'static str, BTreeSet<String>>,
+    notes: BTreeSet<String>,
+}
+
+impl Findings {
+    fn fails_at(&mut self, what: &'static str, name: &str) {
+        self.failures.entry(what).or_default().insert(name.to_owned());
+    }
+
+    fn note(&mut self, text: impl Into<String>) {
+        self.notes.insert(text.into());
+    }
+
+    fn inherit(&mut self, item: &Item) {
+        self.notes.extend(item.notes.iter().map(|note| format!("{}: {note}", label(item))));
+    }
+
+    fn into_notes(self) -> Vec<String> {
+        let failures = self.failures.iter();
+        let failures = failures.filter_map(|(what, names)| fails_at(what, names.iter().map(String::as_str).collect()));
+
+        failures.chain(self.notes).collect()
+    }
+}
+
+fn label(item: &Item) -> String {
+    let name = text(&item.body, "name").filter(|_| item.kind.member == "script");
+
+    name.map_or_else(|| item.to_string(), |name| format!("script \"{name}\""))
+}
+
+impl Resolver<'_> {
+    /// Returns the notes of a journey.
+    pub fn notes(mut self, journey: &Item) -> Result<Vec<String>, Unreachable> {
+        // Each part comes with the number of journeys around it.
+        let mut pending: Vec<(Part, usize)> = dependencies::of(journey).into_iter().map(|part| (part, 1)).collect();
+        let mut seen = BTreeSet::new();
+
+        while let Some((part, around)) = pending.pop() {
+            let depth = match &part {
+                Part::Journey(name) if around == MAX_DEPTH => {
+                    self.findings.fails_at("journeys that are nested too deeply", name);
+                    continue;
+                }
+                Part::Journey(_) => around + 1,
+                Part::Script(_) => 0,
+                _ => around,
+            };
+
+            if seen.insert((part.clone(), depth)) {
+                pending.extend(self.visit(&part)?.into_iter().map(|inner| (inner, depth)));
+            }
+        }
+        Ok(self.findings.into_notes())
+    }
+
+    /// Checks one dependency, and returns its own.
+    fn visit(&mut self, part: &Part) -> Result<Vec<Part>, Unreachable> {
+        let Some(address) = part.address(self.realm) else { return Ok(Vec::new()) };
+        let id = address.id.clone();
+
+        let Some(item) = self.objects.at(self.session, address)? else {
+            let what = match part {
+                Part::Script(_) => "scripts that are missing",
+                Part::Journey(_) => "journeys that are missing",
+                _ => "nodes that are missing",
+            };
+            self.findings.fails_at(what, &id);
+            return Ok(Vec::new());
+        };
+
+        let mut parts = dependencies::of(&item);
+        match part {
+            Part::Node { node_type, .. } if unsupported::of_node(node_type, &item.body).is_some() => {
+                self.findings.fails_at(NOT_RUN, node_type);
+                return Ok(parts);
+            }
+            Part::Node { node_type, .. } => parts.extend(self.node(node_type, &item)?),
+            Part::Journey(_) if flag(&item.body, "enabled") == Some(false) => {
+                self.findings.fails_at("journeys that are disabled", &id);
+            }
+            Part::Script(_) => {
+                let source = item.body.get("script").and_then(scripts::text).unwrap_or_default();
+                parts.extend(self.script(&item, &source, generation_of(&item))?);
+            }
+            _ => {}
+        }
+
+        self.findings.inherit(&item);
+        Ok(parts)
+    }
+
+    fn node(&mut self, node_type: &str, node: &Item) -> Result<Vec<Part>, Unreachable> {
+        if let Some(service) = node_type.strip_prefix(designed::PREFIX) {
+            let Some(definition) = self.inherited("nodeTypes", &designed::id_of(service))? else {
+                self.findings.fails_at("node types that are missing", node_type);
+                return Ok(Vec::new());
+            };
+
+            self.findings.inherit(&definition);
+            return self.script(&definition, text(&definition.body, "script").unwrap_or_default(), Generation::Next);
+        }
+
+        if let Some(limit) = unsupported::limit_of_node(node_type, &node.body) {
+            self.findings.note(format!("{node}: {limit}"));
+        }
+
+        match NodeConfig::parse(node_type, &Value::Object(node.body.clone())) {
+            NodeConfig::EmailSuspend(_) | NodeConfig::EmailTemplate(_) => self.mail(node)?,
+            NodeConfig::AcceptTerms(_) => self.user_setting("termsVersion", "selfservice.terms")?,
+            NodeConfig::KbaCreate(_) if flag(&node.body, "allowUserDefinedQuestions") == Some(false) => {
+                self.user_setting("questions", "selfservice.kba")?;
+            }
+            NodeConfig::SelectIdP(_) => self.identity_providers()?,
+            _ => {}
+        }
+        Ok(Vec::new())
+    }
+
+    /// Returns an object of the realm, or else of the top-level realm.
+    fn inherited(&mut self, member: &str, id: &str) -> Result<Option<Rc<Item>>, Unreachable> {
+        self.objects.find(self.session, &[self.realm, "/"], member, id)
+    }
+
+    /// Whether a setting of one of the realm's services has a value, its own or the global default.
+    fn has_setting(&mut self, service: &str, name: &str) -> Result<bool, Unreachable> {
+        let value = match self.objects.find(self.session, &[self.realm], "service", service)? {
+            Some(own) => own.body.get(name).cloned().unwrap_or_default(),
+            None => {
+                let global = self.session.send("GET", &format!("/global-config/services/{service}"), VERSION, None)?;
+                global.json["defaults"][name].clone()
+            }
+        };
+
+        Ok(![Value::Null, json!(""), json!("[Empty]"), json!([])].contains(&value))
+    }
+
+    fn user_setting(&mut self, name: &str, of_idm: &str) -> Result<(), Unreachable> {
+        if !self.has_setting(settings::SERVICE, name)? {
+            let service = settings::SERVICE;
+            self.findings.note(format!("it needs {name} in the service {service}: set it, or import IDM's {of_idm}"));
+        }
+        Ok(())
+    }
+
+    fn mail(&mut self, node: &Item) -> Result<(), Unreachable> {
+        let service = mail::settings::SERVICE;
+        if !self.has_setting(service, "hostname")? && !self.has_setting(service, "transportType")? {
+            self.findings.note("it sends email, and the realm has no SMTP server: configure the service email");
+        }
+
+        let Some(name) = text(&node.body, "emailTemplateName") else { return Ok(()) };
+        match self.inherited("emailTemplate", name)? {
+            Some(template) => self.findings.inherit(&template),
+            None if templates::is_built_in(name) => {}
+            None => self.findings.note(format!("the email template {name} is missing, so it sends the default text")),
+        }
+        Ok(())
+    }
+
+    fn identity_providers(&mut self) -> Result<(), Unreachable> {
+        let service = format!("{}/realm-config/services/SocialIdentityProviders", realm_path(self.realm));
+        let path = format!("{service}?_action=nextdescendents");
+        let reply = self.session.send("POST", &path, VERSION, Some(&json!({})))?;
+
+        let providers = reply.json["result"].as_array().into_iter().flatten();
+        let enabled: Vec<&Value> = providers.filter(|provider| provider["enabled"] != false).collect();
+        if enabled.is_empty() {
+            self.findings.note("it offers identity providers, and the realm has none: import or configure them");
+        }
+
+        for provider in enabled {
+            if let Some(imported) = self.objects.provider(self.realm, provider["_id"].as_str().unwrap_or_default()) {
+                self.findings.inherit(imported);
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the source of a script or node type, and returns its libraries.
+    fn script(&mut self, item: &Item, source: &str, generation: Generation) -> Result<Vec<Part>, Unreachable> {
+        let references = References::of(source);
+        let label = label(item);
+
+        let mut lacking = self.engine.missing(self.session, generation, &references.globals)?;
+        lacking.extend(references.unsupported_idm);
+        if !lacking.is_empty() {
+            self.findings.note(format!("{label} uses what this server lacks: {}", lacking.join(", ")));
+        }
+        if references.has_idm_scope {
+            let remedy = "/openidm needs the session of a user who may administer users";
+            self.findings.note(format!("{label} requests a scope of IDM, but {remedy}"));
+        }
+
+        for name in &references.variables {
+            if !self.has_variable(name)? {
+                self.findings.fails_at("variables or secrets that are not set", name);
+            }
+        }
+
+        let mut libraries = Vec::new();
+        for name in &references.libraries {
+            match self.objects.library(self.session, self.realm, name)? {
+                Some(id) => libraries.push(Part::Script(id)),
+                None => self.findings.fails_at("libraries that are missing", name),
+            }
+        }
+        Ok(libraries)
+    }
+
+    /// The environment of the nodes cannot be read, so that of the command stands for it.
+    fn has_variable(&mut self, name: &str) -> Result<bool, Unreachable> {
+        let id = name.replace('.', "-");
+        let is_in_environment = env::var_os(name.replace('.', "_").to_uppercase()).is_some();
+
+        Ok(is_in_environment || self.inherited("variable", &id)?.is_some() || self.inherited("secret", &id)?.is_some())
+    }
+}
+
+fn generation_of(script: &Item) -> Generation {
+    let has_both = matches!(text(&script.body, "context"), Some(context) if HAS_LEGACY_BINDINGS.contains(&context));
+    let is_legacy = has_both && text(&script.body, "evaluatorVersion") != Some("2.0");
+
+    if is_legacy { Generation::Legacy } else { Generation::Next }
+}
+
+/// Contexts whose scripts are of the first generation by default.
+const HAS_LEGACY_BINDINGS: [&str; 3] =
+    ["AUTHENTICATION_TREE_DECISION_NODE", "CONFIG_PROVIDER_NODE", "SOCIAL_IDP_PROFILE_TRANSFORMATION"];
