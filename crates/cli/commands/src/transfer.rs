@@ -6,6 +6,8 @@
 //! | frodo, all | `{"meta": …, "global": {…}, "realm": {"root-alpha": {…}}}`                 | [`frodo`]  |
 //! | Amster     | `{"metadata": {"realm", "entityType", "entityId"}, "data": object}`        | [`amster`] |
 //!
+//! AM's [`file_based`] configuration and the directories of [`config_manager`] are converted to the same objects.
+//!
 //! APIs, workload issuers and clients also have a short hand-written format ([`declarations`]).
 //!
 //! Settings of the identity microservices are read, too ([`microservices`]), and what journeys need of identity management
@@ -16,7 +18,9 @@
 
 pub mod amster;
 pub mod compare;
+pub mod config_manager;
 pub mod declarations;
+pub mod file_based;
 pub mod frodo;
 mod groovy;
 pub mod input;
@@ -239,6 +243,9 @@ pub fn realms_in(object: &Object) -> Vec<Realm> {
 /// # Errors
 /// See [`Unreadable`].
 pub fn read(object: &Object, place: &DefaultRealm, known: &[Realm]) -> Result<Contents, Unreadable> {
+    if file_based::is_one(object) {
+        return file_based::read(object);
+    }
     if amster::is_one(object) {
         return amster::read(object, if let DefaultRealm::Realm(realm) = place { realm } else { "/" });
     }

@@ -8,6 +8,7 @@ use crate::{
     in_realm::RealmOption,
     transfer::{
         self, Contents, DefaultRealm, Item, Kind, Realm, SkippedObject, Unreadable, amster,
+        config_manager::Location,
         declarations::{self, Version, all_errors, detection},
         input::{self, MAX_FILE},
         microservices,
@@ -37,7 +38,7 @@ pub struct FileOptions {
     /// Realm for files that do not specify one
     #[command(flatten)]
     pub realm: RealmOption,
-    /// Create this realm of the API files if it does not exist; may be repeated
+    /// Create this realm of the API files or of fr-config-manager if it does not exist; may be repeated
     #[arg(long, value_name = "REALM")]
     pub create_realm: Vec<String>,
     /// Value for the placeholder &{NAME} in the files; may be repeated
@@ -66,6 +67,8 @@ enum Format {
     Export,
     /// Declaration, with its lines if they are known.
     Declaration(Option<Node>),
+    /// File in a directory of fr-config-manager.
+    ConfigManager(Location),
 }
 
 /// Files that were read, and files in directories that cannot be imported.
@@ -120,7 +123,14 @@ pub(crate) fn collect_readable(
 }
 
 fn read(path: &Path, named: bool) -> Result<Vec<Source>, String> {
-    parsed(path, named, &input::read(path).map_err(|error| error.to_string())?)
+    let mut sources = parsed(path, named, &input::read(path).map_err(|error| error.to_string())?)?;
+
+    for source in sources.iter_mut().filter(|_| is_json(path)) {
+        if let Some(location) = Location::of(path, &source.object) {
+            source.format = Format::ConfigManager(location);
+        }
+    }
+    Ok(sources)
 }
 
 /// Parses the text of a file.
@@ -305,7 +315,13 @@ impl Sources {
         for Source { path, named, object, format, mut notes, expected } in self.files {
             unread.remove(&path);
             let place = place_of(&path, &object, realm, &known);
-            let found = match format {
+            let location = if let Format::ConfigManager(location) = &format { Some(location) } else { None };
+            let script_base = location.map_or(path.as_path(), |location| location.script_base(&path));
+            let found = match &format {
+                Format::ConfigManager(location) => location.read(&object, realm, &self.options.values, &mut |name| {
+                    unread.remove(&path.with_file_name(name));
+                    beside(&path, name)
+                }),
                 Format::Export => transfer::read(&object, &place, &known),
                 Format::Declaration(node) => {
                     let realm = if let DefaultRealm::Realm(own) = &place { own } else { realm };
@@ -333,7 +349,7 @@ impl Sources {
                     );
                     left_out.extend(contents.left);
                     bad.extend(contents.errors);
-                    for own in &contents.declared_realms {
+                    for own in contents.declared_realms.iter().chain(location.and_then(Location::realm)) {
                         let exists = own == "/" || known.iter().any(|other| other.eq_ignore_ascii_case(own));
                         if to_create.remove(own) && !exists {
                             items.extend(declarations::new_realm(&path, own).map(|item| (item, path.clone())));
@@ -347,7 +363,7 @@ impl Sources {
                         item.notes.append(&mut notes);
                         item.expected = expected.clone();
                         if let Some(script) = item.body.get("script").and_then(scripts::file_of) {
-                            unread.remove(&path.with_file_name(script.trim_start_matches('/')));
+                            unread.remove(&script_base.with_file_name(script.trim_start_matches('/')));
                         }
                         item.body.values_mut().for_each(|value| placeholders::fill(value, &self.options.values));
                         item.id = placeholders::filled(&item.id, &self.options.values);
@@ -358,8 +374,8 @@ impl Sources {
                             Some(_) => Ok(item),
                             None => with_secrets(item, self.options.secrets.as_deref(), self.skips_secrets),
                         };
-                        let item = item.and_then(|item| with_text(item, &path, self.uploaded.as_ref()));
-                        let global = item.iter().filter(|item| is_edited_global_script(item, &object));
+                        let item = item.and_then(|item| with_text(item, script_base, self.uploaded.as_ref()));
+                        let global = item.iter().filter(|item| is_edited_global_script(item, &object, &format));
                         global_scripts.extend(global.map(|script| script.id.clone()));
 
                         let item = match item.and_then(script_conversion::converted) {
@@ -439,6 +455,7 @@ fn has_export(path: &Path, depth: usize) -> bool {
     if path.is_file() {
         let has_objects = |source: &Source| match source.format {
             Format::Export => transfer::read(&source.object, &DefaultRealm::Realm("/".into()), &[]).is_ok(),
+            Format::ConfigManager(_) => true,
             Format::Declaration(_) => detection::is_declaration(&source.object),
         };
         return read(path, false).is_ok_and(|found| found.iter().any(has_objects));
@@ -517,10 +534,13 @@ fn place_of(path: &Path, object: &Object, realm: &str, known: &[Realm]) -> Defau
 }
 
 /// Whether an object is an edited built-in script of AM. There, it applies to all realms, but an export may list it in only one.
-fn is_edited_global_script(item: &Item, file: &Object) -> bool {
+fn is_edited_global_script(item: &Item, file: &Object, format: &Format) -> bool {
     let is_built_in = item.kind.member == "script" && built_in::find(&item.id).is_some();
     let is_of_frodo = file.get("meta").is_some_and(|meta| meta["exportTool"] == "frodo");
-    let is_of_am = is_of_frodo || amster::is_one(file) || script_conversion::is_groovy(&item.body);
+    let is_of_am = is_of_frodo
+        || matches!(format, Format::ConfigManager(_))
+        || amster::is_one(file)
+        || script_conversion::is_groovy(&item.body);
 
     is_built_in && is_of_am && !shipped_scripts::is_unchanged(&item.id, &item.body)
 }

@@ -77,7 +77,7 @@ pub fn read(object: &Object, realm: &str, known: &[Realm]) -> Result<Contents, U
         return Ok(contents);
     }
     if let Some(name) = object.get("_id").and_then(Value::as_str).and_then(|id| id.strip_prefix("emailTemplate/")) {
-        section(&mut contents, realm, "emailTemplate", &Object::from_iter([(name.to_owned(), object.clone().into())]));
+        single(&mut contents, realm, "emailTemplate", name, object.clone());
         return Ok(contents);
     }
     let of_realms = object
@@ -232,6 +232,11 @@ fn of_realm(contents: &mut Contents, realm: &str, members: &Object) {
             }
         }
     }
+}
+
+/// Reads one object of the kind that exports have in `member`.
+pub(super) fn single(contents: &mut Contents, realm: &str, member: &str, id: &str, body: Object) {
+    section(contents, realm, member, &Object::from_iter([(id.to_owned(), body.into())]));
 }
 
 /// Reads the objects of one kind, by id.

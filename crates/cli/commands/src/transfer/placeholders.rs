@@ -59,7 +59,8 @@ pub fn fill(value: &mut Value, given: &[(String, String)]) {
             // A placeholder may be wrapped in its type: `{"$int": "&{port}"}`.
             let text = |of_type: &str| members.get(of_type).and_then(Value::as_str).filter(|_| members.len() == 1);
             let parsed = text("$bool").or(text("$int")).and_then(|text| text.parse::<Value>().ok());
-            if let Some(plain) = parsed.or_else(|| text("$string").map(Value::from)) {
+            let list = text("$list").map(|text| text.split(',').filter(|item| !item.is_empty()).collect::<Value>());
+            if let Some(plain) = parsed.or(list).or_else(|| text("$string").map(Value::from)) {
                 *value = plain;
             }
         }
