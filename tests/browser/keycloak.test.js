@@ -76,8 +76,7 @@ async function importRealm() {
   }));
 
   await am.realm({ name: 'shop' });
-  await quorate('import', '--keycloak-paths', '--plain-passwords', file);
-  await quorate('client', 'update', 'web', '--add-redirect-uri', `${pages}/`, '--add-redirect-uri', `${pages}/orders`);
+  await quorate('import', '--keycloak-paths', '--plain-passwords', '--redirect-prefixes', file);
 }
 
 async function startProxy() {
@@ -123,9 +122,10 @@ test('keycloak-js signs in, sees roles, refreshes and signs out', async (t) => {
   const page = await am.page();
   const roles = () => page.evaluate(() => [keycloak.hasRealmRole('buyer'), keycloak.hasResourceRole('reviewer'), keycloak.hasRealmRole('reviewer')]);
 
-  await page.goto(`${pages}/orders`);
+  await page.goto(`${pages}/orders?id=7#/items`);
   await signIn(page, 'ann');
   await page.getByRole('heading', { name: 'Hello Ann Lee' }).waitFor();
+  assert.equal(page.url(), `${pages}/orders?id=7#/items`);
   assert.deepEqual(await roles(), [true, true, false]);
   assert.equal((await page.evaluate(() => keycloak.loadUserInfo())).preferred_username, 'ann');
   assert.equal((await page.evaluate(() => keycloak.loadUserProfile())).lastName, 'Lee');
