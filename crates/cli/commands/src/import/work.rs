@@ -54,7 +54,8 @@ use std::{
 /// without a check.
 const MAX_WRONG_SECRETS: usize = 2;
 
-const STAYS_DELETED: &str = "it was deleted here, and stays deleted; --restore-deleted of `quorate import` creates it again";
+const STAYS_DELETED: &str =
+    "it was deleted here, and stays deleted; --restore-deleted of `quorate import` creates it again";
 
 /// Maximum number of attempts to write an object without unknown members.
 const ATTEMPTS: usize = 24;
