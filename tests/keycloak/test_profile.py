@@ -413,9 +413,11 @@ def test_a_hidden_scope_gives_only_its_claims(realm: Realm, export: Export) -> N
     wiki = imported(realm, export)
 
     tokens = wiki.refresh(wiki.sign_in("openid tier"))
-    for claims in (decoded(tokens["access_token"]), wiki.introspect(tokens), wiki.userinfo(tokens)):
+    for claims in (decoded(tokens["access_token"]), decoded(tokens["id_token"]), wiki.introspect(tokens)):
         assert claims["tier"] == "gold" and "tier" not in claims.get("scope", "")
-    assert "tier" not in wiki.userinfo(wiki.sign_in())
+
+    assert "tier" not in wiki.userinfo(tokens), "as in Keycloak, userinfo follows the scope of the token"
+    assert "tier" not in decoded(wiki.sign_in()["access_token"])
 
 
 @pytest.mark.parametrize(("version", "expected"), [(None, "account"), ("26.7.3", None)])

@@ -20,7 +20,6 @@ use crate::{
         authenticated::AuthenticatedClient,
         presented::{Presented, Proof},
     },
-    keycloak::access_token::HIDDEN_SCOPE,
     oidc::protected,
     request::{Request, Unconfirmed},
     tokens::{refresh, refreshable},
@@ -221,7 +220,6 @@ pub fn of_access_token<'t>(app: &AppState, provider: &Provider, token: &'t Activ
     let of_am = in_form_of_am(token);
     let mut modification = token.modification();
     modification.fields.remove(group_claims::RECORD);
-    modification.fields.remove(HIDDEN_SCOPE);
     modification.aud.take_if(|_| matches!(token, ActiveToken::ClientBased(claims) if claims.omits_aud));
 
     IntrospectionResponse {

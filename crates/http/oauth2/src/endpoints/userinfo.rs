@@ -12,7 +12,6 @@
 //! | OIDC Core §5.3.2 | `sub` always; signed responses contain `iss` and `aud` | [`handle`]     |
 
 use crate::{
-    keycloak::access_token::with_hidden_scopes,
     oidc::{
         protected,
         user_claims::{UserClaims, add_configured},
@@ -76,7 +75,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         request,
         (facts.client, &client),
         (facts.owner, wants_groups),
-        &with_hidden_scopes(facts.scope, &token.modification(), &client),
+        facts.scope,
         Place::UserInfo,
     );
     body.insert("sub".into(), client.subject(app, &realm, facts.owner)?.into());

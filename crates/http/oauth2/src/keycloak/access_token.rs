@@ -9,14 +9,11 @@ use quorate_tokens::{
         mapper::{AUDIENCE, INTROSPECTED},
         roles::Role,
     },
-    modification::{Content, Modification},
-    settings::{claim_mappings::Place, client::Client},
+    modification::Content,
+    settings::claim_mappings::Place,
 };
 use serde_json::Value;
 use std::sync::Arc;
-
-/// Claim with the hidden scopes that were granted, from which userinfo knows its mappers.
-pub const HIDDEN_SCOPE: &str = "quorate_hidden_scope";
 
 /// Adds the claims of the client's service account to its own token.
 pub fn add_service_account(content: &mut Content, id: &str, profile: &KeycloakProfile) {
@@ -32,23 +29,9 @@ pub fn add_service_account(content: &mut Content, id: &str, profile: &KeycloakPr
 
 /// Removes the hidden scopes from a token, after its mappers have set their claims. A declared API needs its scopes.
 pub fn hide_scopes(content: &mut Content, profile: &KeycloakProfile) {
-    content.modification.fields.remove(HIDDEN_SCOPE);
-    if content.api.is_some() {
-        return;
+    if content.api.is_none() {
+        content.scope.retain(|scope| !profile.hides(scope));
     }
-
-    let hidden = Vec::from_iter(content.scope.extract_if(.., |scope| profile.hides(scope)));
-    if !hidden.is_empty() {
-        content.modification.fields.insert(HIDDEN_SCOPE.into(), hidden.join(" ").into());
-    }
-}
-
-/// Returns the `scope` of a token, with the hidden scopes that were granted.
-pub fn with_hidden_scopes(scope: &[Arc<str>], token: &Modification, client: &Client) -> Vec<Arc<str>> {
-    let recorded = token.fields.get(HIDDEN_SCOPE).and_then(Value::as_str).unwrap_or_default();
-    let is_hidden = |scope: &&str| client.keycloak.as_ref().is_some_and(|profile| profile.hides(scope));
-
-    scope.iter().cloned().chain(recorded.split(' ').filter(is_hidden).map(Arc::from)).collect()
 }
 
 /// Completes a token of the client `id`, after its mappers have set their claims.

@@ -153,6 +153,7 @@ impl Profile {
 
         if mapping.is_lightweight() {
             profile.left_out.push("the claims that introspection adds to its lightweight tokens".to_owned());
+            profile.limits.push("userinfo accepts its lightweight tokens, which Keycloak 26.7 rejects".to_owned());
         }
         if !scopes.undeclared.is_empty() {
             profile.left_out.push(format!(
