@@ -137,6 +137,10 @@ impl Access {
 
 /// Returns the component that handles `path`, which is below the context path.
 fn component(path: &str) -> Component {
+    if path.starts_with("/openidm/") {
+        return Component::Users;
+    }
+
     let Some(json) = path.strip_prefix("/json/") else {
         let is_authzen = !path.starts_with("/oauth2/")
             && path.split('/').any(|element| matches!(element, "access" | "authzen-configuration"));
@@ -327,6 +331,7 @@ mod tests {
             ("/json/authenticate", Component::Authentication),
             ("/json/realms/root/sessions", Component::Session),
             ("/json/realms/root/users/demo", Component::Users),
+            ("/openidm/managed/user/demo", Component::Users),
             ("/json/groups", Component::Groups),
             ("/json/policies", Component::Policy),
             ("/json/alpha/resourcetypes/x", Component::Policy),
