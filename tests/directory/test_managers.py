@@ -1,5 +1,6 @@
 """A directory as the manager of accounts, also after an import, and the ties of its mappings."""
 
+import re
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -98,8 +99,9 @@ def test_a_mapping_stays_with_its_group(binary: Path, tmp_path: Path) -> None:
         assert unknown_groups(company, "bob") == set()
 
 
-def test_members_that_cannot_be_read_are_unknown(binary: Path, tmp_path: Path) -> None:
-    rules = ["access to filter=(description=secret) attrs=member by * none", "access to * by * read"]
+@pytest.mark.parametrize(("hidden", "cause"), [("member", "no member can be read"), ("entry", "was not found")])
+def test_members_that_cannot_be_read_are_unknown(binary: Path, tmp_path: Path, hidden: str, cause: str) -> None:
+    rules = [f"access to filter=(description=secret) attrs={hidden} by * none", "access to * by * read"]
     with company_with(binary, tmp_path, *rules) as company:
         company.server.add_group(SALES, company.server.add_person("ann", PEOPLE))
         company.set_up([f"{SALES}=sales"])
@@ -107,7 +109,7 @@ def test_members_that_cannot_be_read_are_unknown(binary: Path, tmp_path: Path) -
 
         company.server.modify(SALES, "add", "description", "secret")
         company.node.wait_until("her membership is unknown", lambda: unknown_groups(company, "ann") == {"sales"})
-        assert "no member can be read" in risk(company)
+        assert cause in risk(company)
 
         company.server.add_person("bob")
         company.sign_in("bob")
@@ -128,7 +130,7 @@ def test_an_export_keeps_the_ties_of_mappings(binary: Path, tmp_path: Path) -> N
 
         assert "_groupTies" not in command(binary, company.node, "export").stdout
         assert command(binary, company.node, "export", "--users", "--out", export).returncode == 0
-        assert "needs no change" in command(binary, company.node, "apply", export).stdout
+        assert re.search(r"applied: unchanged \d+\n", command(binary, company.node, "apply", export).stdout)
 
         server.move(SALES, "cn=former")
         server.add_group(SALES, server.add_person("bob"))

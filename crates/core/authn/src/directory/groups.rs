@@ -45,7 +45,8 @@ impl Memberships {
         let mut unreadable = GroupIds::new();
         if !self.are_listed {
             missing.extend(&source.not_found | &source.hidden);
-            unreadable.clone_from(&source.hidden);
+            // A group that the service account may no longer read looks like a deleted one.
+            unreadable = &source.missing | &source.hidden;
         }
 
         let mut covered = &source.local_groups(|_| true) - &missing;
