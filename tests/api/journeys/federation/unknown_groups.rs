@@ -226,6 +226,12 @@ async fn the_help_desk_cannot_take_over_an_absent_administrator() {
     company.let_groups_expire().await;
     assert_eq!(set_password().await, 403);
 
+    let session = company.server.session(&company.realm, Kind::User, "hal").await;
+    let lock =
+        company.server.rest("PUT", "/alpha/users/ada").session(&session).json(json!({"inetUserStatus": ["Inactive"]}));
+    assert_eq!(lock.send().await.status, 200);
+    company.admin("PUT", "users/ada", json!({"inetUserStatus": ["Active"]})).await;
+
     company.login_ada(json!({"groups": []})).await;
     assert_eq!(set_password().await, 200);
 }
@@ -278,8 +284,9 @@ async fn a_first_login_that_asks_for_a_name_keeps_the_response() {
 #[apply(async_test!)]
 async fn a_script_reads_unknown_memberships() {
     let company = with_policies().await;
+    // These are `contractors`, and `externals`, which contains it.
     let source =
-        "authorized = identity.getUnknownMemberships().size() === 1 && identity.getMemberships('GROUP').isEmpty()";
+        "authorized = identity.getUnknownMemberships().size() === 2 && identity.getMemberships('GROUP').isEmpty()";
     let script = json!({"name": "unknown", "context": "POLICY_CONDITION", "language": "JAVASCRIPT", "script": STANDARD.encode(source)});
     let script = company.admin("POST", "scripts?_action=create", script).await;
 

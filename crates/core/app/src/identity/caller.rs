@@ -227,10 +227,11 @@ impl Caller {
     }
 
     /// Whether the caller's rank is enough to lock a user, and to end its sessions. That gives the caller nothing, so the
-    /// help desk may also do it for the members of teams.
+    /// help desk may also do it for the members of teams, and despite unknown memberships.
     pub fn may_lock(&self, views: &Views, user: &DocumentKey) -> bool {
         let is_administrator = user.realm == RealmPath::root() && &*user.id == ADMINISTRATOR_ID;
-        let is_ordinary = user.kind == Kind::User && !is_administrator && possible(views, user).is_empty();
+        let has_privileges = || !privileges::of_user(views, &user.realm, &user.id).is_empty();
+        let is_ordinary = user.kind == Kind::User && !is_administrator && !has_privileges();
 
         is_ordinary || self.outranks(views, user)
     }
