@@ -80,18 +80,39 @@ pub fn has_chosen_name(views: &Views, key: &DocumentKey, user: &Value) -> bool {
     !is_allowed(user) && manager_of(views, key, user).has_chosen_name()
 }
 
+/// Returns the providers whose accounts have the value of a SCIM client's attribute as their ID.
+fn providers_identifying(views: &Views, realm: &RealmPath, client: &str, by: Identifier) -> Vec<StoredProvider> {
+    let identifies = |provider: &StoredProvider| {
+        Lookup::of(provider.settings()).is_some_and(|lookup| {
+            let is_account_id = lookup.claim.is_empty() || provider.settings()["authenticationIdKey"] == lookup.claim;
+            lookup.client == client && lookup.by == by && is_account_id
+        })
+    };
+
+    StoredProvider::all(views, realm).into_iter().filter(identifies).collect()
+}
+
 /// Returns the accounts that a SCIM client means by `value`, at the providers of that client.
 fn accounts_named_by(views: &Views, realm: &RealmPath, client: &str, by: Identifier, value: &str) -> Vec<String> {
     let account = |provider: &StoredProvider| {
-        let lookup = Lookup::of(provider.settings()).filter(|lookup| lookup.client == client && lookup.by == by)?;
-        let is_account_id = lookup.claim.is_empty() || provider.settings()["authenticationIdKey"] == lookup.claim;
-
         let account = format!("{}-{value}", provider.name);
         let is_there = StoredProvider::of_account(views, realm, &account).is_some_and(|it| it.name == provider.name);
-        (is_account_id && is_there).then_some(account)
+        is_there.then_some(account)
     };
 
-    StoredProvider::all(views, realm).iter().filter_map(account).collect()
+    providers_identifying(views, realm, client, by).iter().filter_map(account).collect()
+}
+
+/// Whether a link shows which `externalId` a SCIM client must send when it adopts a user.
+pub fn is_identified_by_link(views: &Views, realm: &RealmPath, user: &Value, client: &str) -> bool {
+    if provisioned::is_provisioned(user) || views.format_level() < FormatLevel::L7 {
+        return false;
+    }
+
+    providers_identifying(views, realm, client, Identifier::ExternalId)
+        .iter()
+        .flat_map(|provider| links::accounts_at(views, realm, user, &provider.name))
+        .any(|account| logins::is_upstream_account(views, realm, user, &account))
 }
 
 /// Whether a user is linked to the account that a SCIM client means by `value`, at a provider of that client. A link that
@@ -102,14 +123,16 @@ pub fn is_linked_to(views: &Views, realm: &RealmPath, user: &Value, client: &str
     accounts.iter().any(|account| logins::is_upstream_account(views, realm, user, account))
 }
 
-/// Returns the user whom a provider of a SCIM client manages, and who signs in there by this `externalId`.
+/// Returns the user whom a provider of a SCIM client manages or would adopt, and who signs in there by this `externalId`.
 pub fn user_of_provider(views: &Views, realm: &RealmPath, client: &str, external_id: &str) -> Option<DocumentKey> {
     let users = views.stored_rows(realm, Kind::User);
 
     accounts_named_by(views, realm, client, Identifier::ExternalId, external_id).iter().find_map(|account| {
         let manager = Manager::Provider(StoredProvider::of_account(views, realm, account)?.name.into());
-        let is_holder =
-            |user: &Value| Manager::of(user) == manager && logins::is_upstream_account(views, realm, user, account);
+        let is_holder = |user: &Value| {
+            logins::manager_or_heir(views, realm, user) == manager
+                && logins::is_upstream_account(views, realm, user, account)
+        };
 
         let mut linked = users.ids_with(ALIASES.name, account).filter_map(|id| users.get(&id));
         linked.find(|row| is_holder(row.entry.json())).map(|row| DocumentKey::new(realm, Kind::User, &row.id))

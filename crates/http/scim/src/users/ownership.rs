@@ -30,7 +30,7 @@ enum FixedId<'u> {
     Open,
     /// Only the value that the user had.
     To(&'u str),
-    /// No value: the user had none, so nothing shows that a request means the same person.
+    /// Only that of its link: the user had none, so nothing else shows that a request means the same person.
     Missing,
 }
 
@@ -52,9 +52,14 @@ impl<'u> FixedId<'u> {
         let stored = user[provisioned::EXTERNAL_ID].as_str();
         let is_linked = |id: &str| is_linked_to(context, user, Identifier::ExternalId, id);
 
+        let Directory { views, realm, client, .. } = &context.directory;
+        let is_identified = || adoption::is_identified_by_link(views, realm, user, client);
+
         let fixed = match (Self::of(user), stored, sent) {
             // The person with the stored value has signed in to this account.
             (Self::Open, Some(id), _) if sent != stored && is_linked(id) => Self::To(id),
+            // The client has found the account by its name, which a newcomer may have got.
+            (Self::Open, None, _) if is_identified() && !sent.is_some_and(is_linked) => Self::Missing,
             (Self::Missing, _, Some(id)) if is_linked(id) => Self::To(id),
             // The client has changed its mapping, to the ID by which this person signs in.
             (Self::To(former), _, Some(id)) if is_linked(id) && !is_linked(former) => Self::To(id),
