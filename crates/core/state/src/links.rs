@@ -39,16 +39,28 @@ pub const ENTRY_IDENTIFIERS: [&str; 4] = ["objectGUID", "nsUniqueId", "entryUUID
 /// Stands for any of the [`ENTRY_IDENTIFIERS`] in a tie. Keycloak's users do not say which one it is.
 pub const ANY_IDENTIFIER: &str = "LDAP_ID";
 
+/// Returns the `scimClient` of a provider, if its history can record that.
+fn recorded_scim_client(views: &Views, settings: &Value) -> Option<String> {
+    Lookup::of(settings).filter(|_| views.format_level() >= FormatLevel::L7).map(|lookup| lookup.client)
+}
+
 impl NameHistory {
     fn of(views: &Views, realm: &RealmPath, name: &str) -> Result<Option<Arc<Self>>, Unreadable> {
         views.cached(&Self::key(realm, name))
     }
 
     fn passed_to(self, issuer: String) -> Self {
-        Self { epoch: self.epoch + u64::from(issuer != self.issuer), issuer, scim_client: None }
+        Self { epoch: self.epoch + u64::from(issuer != self.issuer), issuer, ..self }
     }
 
-    /// Returns the write that goes with the creation or deletion of a provider. An update keeps the provider's links.
+    /// Records the settings of a provider that are about to end.
+    fn with_former(mut self, views: &Views, settings: &Value) -> Self {
+        self.scim_clients.extend(recorded_scim_client(views, settings));
+
+        Self { issuer: issuer(settings), ..self }
+    }
+
+    /// Returns the write that goes with the write of a provider. An update keeps the provider's links.
     pub fn after(views: &Views, write: &Write) -> Option<Write> {
         let realm = &write.key.realm;
         let name = provider_name(&write.key.id).filter(|_| write.key.kind == Kind::Service)?;
@@ -61,10 +73,17 @@ impl NameHistory {
                 let new = issuer(&serde_json::from_slice::<Value>(body).unwrap_or_default());
                 history.filter(|_| !new.is_empty())?.passed_to(new)
             }
+            (Change::Put { body, .. }, Some(stored)) => {
+                let former = recorded_scim_client(views, stored.json())?;
+                let next = recorded_scim_client(views, &serde_json::from_slice::<Value>(body).unwrap_or_default());
+                if next == Some(former) {
+                    return None;
+                }
+
+                history.unwrap_or_default().with_former(views, stored.json())
+            }
             (Change::Delete, Some(stored)) => {
-                let lookup = Lookup::of(stored.json()).filter(|_| views.format_level() >= FormatLevel::L7);
-                let scim_client = lookup.map(|lookup| lookup.client);
-                let deleted = Self { issuer: issuer(stored.json()), scim_client, ..history.unwrap_or_default() };
+                let deleted = history.unwrap_or_default().with_former(views, stored.json());
 
                 // A provider of another type may have been created under the name before this deletion.
                 let is_successor = |it: &StoredProvider| it.name == name && it.created() > stored.document.generation;
@@ -90,12 +109,17 @@ pub fn is_deleted_provider(views: &Views, realm: &RealmPath, name: &str) -> bool
         && StoredProvider::all(views, realm).iter().all(|it| it.name != name)
 }
 
-/// Whether a deleted provider had this `scimClient`, and no other has got its name.
-pub fn was_named_by_deleted(views: &Views, realm: &RealmPath, client: &str) -> bool {
+/// Whether the provider with this name had this `scimClient` earlier.
+pub fn had_scim_client(views: &Views, realm: &RealmPath, provider: &str, client: &str) -> bool {
+    matches!(NameHistory::of(views, realm, provider), Ok(Some(history)) if history.scim_clients.contains(client))
+}
+
+/// Whether any provider had this `scimClient` earlier.
+pub fn is_former_scim_client(views: &Views, realm: &RealmPath, client: &str) -> bool {
     views
         .list::<NameHistory>(realm)
         .iter()
-        .any(|(key, row)| row.entry.record(key).map_or(true, |history| history.scim_client.as_deref() == Some(client)))
+        .any(|(key, row)| row.entry.record(key).map_or(true, |history| history.scim_clients.contains(client)))
 }
 
 /// Returns the names that the provider of an account can have, the longest first.

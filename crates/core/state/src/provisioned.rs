@@ -5,6 +5,7 @@ pub mod profile;
 use super::{
     administrative_clients::administrative_scopes,
     authentication::Security,
+    inheritance,
     layers::{AUTHENTICATION, Layers},
     managers::Manager,
     principal::PRESENT_NAME,
@@ -99,6 +100,15 @@ fn has_scope(client: &Value) -> bool {
 /// Whether a realm has this client, and it has a scope of SCIM.
 pub fn is_client(views: &Views, realm: &RealmPath, id: &str) -> bool {
     views.document(realm, Kind::OAuth2Client, id).is_some_and(|client| client.glance(has_scope))
+}
+
+/// Like [`is_client`], but the client must also be active.
+pub fn is_active_client(views: &Views, realm: &RealmPath, id: &str) -> bool {
+    views.document(realm, Kind::OAuth2Client, id).is_some_and(|client| {
+        let group = inheritance::group(views, &client);
+
+        client.glance(has_scope) && inheritance::account_state(&client, group.as_deref()).active
+    })
 }
 
 /// Returns the ids of a realm's clients that have a scope of SCIM.

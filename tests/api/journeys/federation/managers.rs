@@ -339,8 +339,12 @@ async fn the_users_of_a_replaced_or_deleted_scim_client_sign_in_upstream() {
     assert!(company.risk("managedBy").await.contains("ada"));
 
     company.admin("PUT", PROVIDER, json!({"scimClient": ""})).await;
-    assert!(!company.signs_in_upstream("ada").await, "the client still reports leavers");
+    assert!(company.signs_in_upstream("ada").await);
+    assert!(company.risk("managedBy").await.contains("ada"));
+
+    company.admin("PUT", PROVIDER, json!({"scimClient": "hr"})).await;
     assert_eq!(company.risk("managedBy").await, "");
+    company.admin("PUT", PROVIDER, json!({"scimClient": ""})).await;
 
     company.delete("realm-config/agents/OAuth2Client/hr").await;
     assert!(company.signs_in_upstream("ada").await);
@@ -366,4 +370,51 @@ async fn links_pass_to_another_issuer_only_with_a_confirmation() {
     company.admin("PUT", "realm-config/authentication", json!({"security": {"confirmIssuerChanges": false}})).await;
     assert_eq!(update(json!({"issuer": "https://other.example"})).await, 200);
     assert!(company.risk(SETTING).await.contains("employer"));
+}
+
+#[apply(async_test!)]
+async fn scim_gives_a_linked_account_only_to_the_person_of_that_link() {
+    let company = Company::new(json!({"scimClient": "hr"})).await;
+    company.admin("PUT", "users/ada", json!({"userpassword": null, (ALIASES.name): ["employer-00u1"]})).await;
+
+    for (external_id, status) in [(Some("00u2"), 409), (None, 200), (Some("00u2"), 409), (Some("00u1"), 200)] {
+        let user = json!({"userName": "ada", "externalId": external_id, "active": true});
+        assert_eq!(company.scim_status("PUT", "Users/uYWRh", user).await, status, "{external_id:?}");
+    }
+
+    assert_eq!(company.login(json!({"sub": "00u2", "preferred_username": "ada"})).await, None);
+    assert_eq!(company.login(ada()).await.as_deref(), Some("ada"));
+}
+
+#[apply(async_test!)]
+async fn neither_a_new_issuer_nor_an_inactive_scim_client_opens_a_login() {
+    let company = Company::new(json!({"scimClient": "hr"})).await;
+    company.provision("ada", "00u1").await;
+
+    company.delete(PROVIDER).await;
+    company.admin("PUT", PROVIDER, json!({"clientId": "us", "issuer": "https://other.example"})).await;
+    assert!(company.signs_in_upstream("ada").await);
+
+    let company = Company::new(json!({})).await;
+    company.provision("ada", "00u1").await;
+
+    let inactive = json!({"coreOAuth2ClientConfig": {"status": "Inactive", "scopes": ["quorate:scim"]}});
+    company.admin("PUT", "realm-config/agents/OAuth2Client/hr", inactive).await;
+    assert!(company.signs_in_upstream("ada").await);
+    assert!(company.risk("managedBy").await.contains("ada"));
+}
+
+#[apply(async_test!)]
+async fn doctor_names_the_employees_whom_no_system_has_adopted() {
+    let company = Company::new(json!({})).await;
+    company.login(ada()).await.expect("a new user");
+    company.server.write("/alpha", Kind::User, "lee", json!({"username": "lee", "_imported": "a digest"})).await;
+    assert_eq!(company.risk("unadoptedUsers").await, "");
+
+    company.admin("PUT", PROVIDER, json!({"managesUsers": true})).await;
+    assert!(company.risk("unadoptedUsers").await.contains("ada, lee"));
+
+    company.admin("PUT", "users/ada", json!({"managedBy": "provider:employer"})).await;
+    company.admin("PUT", "users/lee", json!({"managedBy": "administrator"})).await;
+    assert_eq!(company.risk("unadoptedUsers").await, "");
 }

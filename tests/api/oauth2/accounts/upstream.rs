@@ -206,7 +206,7 @@ async fn a_new_login_is_requested_with_prompt_and_max_age() {
 #[apply(async_test!)]
 async fn a_provider_that_reports_no_recent_login_meets_no_max_age() {
     let it = Federation::new(json!({})).await;
-    let plain_oauth2 = json!({"scopes": ["email"], "wellKnownEndpoint": "", "clientId": "us",
+    let plain_oauth2 = json!({"scopes": ["email"], "wellKnownEndpoint": "", "clientId": "us", "formerIssuer": it.provider.url,
         "authorizationEndpoint": format!("{}/authorize", it.provider.url),
         "tokenEndpoint": format!("{}/token", it.provider.url), "userInfoEndpoint": format!("{}/userinfo", it.provider.url)});
 
@@ -279,7 +279,7 @@ async fn a_leaver_whom_nothing_reports_cannot_refresh_after_a_week() {
     const SETTING: &str = "security.upstreamGrantLifetime";
 
     for manages_users in [true, false] {
-        let it = Federation::new(json!({"managesUsers": manages_users})).await;
+        let mut it = Federation::new(json!({"managesUsers": manages_users})).await;
         let trip = it.authorize(&[("scope", "openid")], |_| json!({})).await;
         let tokens = it.tokens(&trip).await;
 
@@ -289,6 +289,8 @@ async fn a_leaver_whom_nothing_reports_cannot_refresh_after_a_week() {
 
         it.realm.advance_clock(2 * DAY).await;
         assert_eq!(it.realm.refresh(&refreshed).await.status, if manages_users { 400 } else { 200 });
+
+        it.realm.server.admin = it.realm.session(&"/".into(), Kind::User, "amadmin").await;
         assert_eq!(it.realm.finding(SETTING).await, None);
 
         it.realm.set("realm-config/authentication", json!({"security": {"upstreamGrantLifetime": 0}})).await;

@@ -2,7 +2,7 @@
 //! writes it to an existing one.
 
 use super::{
-    logins::CLIENT_OF_DELETED_PROVIDER,
+    logins::FORMER_SCIM_CLIENT,
     manager::{ATTRIBUTES, Manager, managed_attributes},
 };
 use crate::{
@@ -29,8 +29,8 @@ pub const BLOCKED_BY: &str = "blockedBy";
 /// Member of [`SOURCES`] if the user has a second factor here. No export contains that.
 const HAS_SECOND_FACTOR: &str = "hasSecondFactor";
 
-/// Member of [`SOURCES`] with the user's SCIM client, if a deleted provider has named it. No export contains that provider.
-const DELETED_PROVIDER: &str = "clientOfDeletedProvider";
+/// Member of [`SOURCES`] with the user's SCIM client, if a provider had named it earlier. No export has that history.
+const FORMER_CLIENT: &str = "formerScimClient";
 
 /// Maximum size of [`SOURCES`], in bytes.
 const MAX_BYTES: usize = 256 << 10;
@@ -50,7 +50,7 @@ const MEMBERS: [Member; 15] = [
     ("scim", SCIM, Value::is_object),
     ("externalId", EXTERNAL_ID, Value::is_string),
     ("fixedExternalId", FIXED_EXTERNAL_ID, |id| id.is_string() || id.is_boolean()),
-    (DELETED_PROVIDER, CLIENT_OF_DELETED_PROVIDER, Value::is_string),
+    (FORMER_CLIENT, FORMER_SCIM_CLIENT, Value::is_string),
     ("directoryPasswordTime", DIRECTORY_PASSWORD_TIME, Value::is_i64),
     ("importedEntry", IMPORTED_ENTRY, Value::is_string),
     ("enrollmentRequired", ENROLLMENT_REQUIRED, Value::is_boolean),
@@ -70,9 +70,9 @@ pub fn sources_of(views: &Views, realm: &RealmPath, user: &Object) -> Object {
         sources.insert(HAS_SECOND_FACTOR.to_owned(), true.into());
     }
     if let Manager::Scim(client) = Manager::of(user)
-        && links::was_named_by_deleted(views, realm, &client)
+        && links::is_former_scim_client(views, realm, &client)
     {
-        sources.insert(DELETED_PROVIDER.to_owned(), client.to_string().into());
+        sources.insert(FORMER_CLIENT.to_owned(), client.to_string().into());
     }
     sources
 }

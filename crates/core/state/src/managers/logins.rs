@@ -14,8 +14,8 @@ use crate::{
 };
 use quorate_raft::{DocumentKey, FormatLevel, RealmPath};
 
-/// Member of an imported user with its SCIM client, if a provider of the exported realm had named that until it was deleted.
-pub(super) const CLIENT_OF_DELETED_PROVIDER: &str = "_clientOfDeletedProvider";
+/// Member of an imported user with its SCIM client, if a provider of the exported realm had named that earlier.
+pub(super) const FORMER_SCIM_CLIENT: &str = "_formerScimClient";
 
 /// Whether a user has a password here.
 pub fn has_password(user: &impl Document) -> bool {
@@ -26,28 +26,27 @@ fn is_lifted(views: &Views, realm: &RealmPath) -> bool {
     Layers::of(views, realm, AUTHENTICATION).get(&Security::federated_password_reset())
 }
 
-/// Whether a provider names a user's SCIM client, or did so until it was deleted.
-fn is_named_by_provider(views: &Views, realm: &RealmPath, user: &impl Document, client: &str) -> bool {
+fn is_named_by_provider(views: &Views, realm: &RealmPath, client: &str) -> bool {
     let names_client =
         |provider: &StoredProvider| Lookup::of(provider.settings()).is_some_and(|it| it.client == client);
 
     StoredProvider::all(views, realm).iter().any(names_client)
-        || links::was_named_by_deleted(views, realm, client)
-        || user.field(CLIENT_OF_DELETED_PROVIDER).is_some_and(|named| named == client)
 }
 
-/// Whether the SCIM client that manages a user was deleted, has lost its scope, or was replaced at the user's provider.
+/// Whether the SCIM client that manages a user can no longer get a token, or no provider names it any more.
 pub fn has_lost_scim_client(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
     let client = match Manager::of(user) {
         Manager::Scim(client) if !client.is_empty() => client,
         _ => return false,
     };
 
-    let named: Vec<Lookup> =
-        linked_providers(views, realm, user).iter().filter_map(|it| Lookup::of(it.settings())).collect();
-    let is_replaced = !named.is_empty() && named.iter().all(|lookup| lookup.client != *client);
+    let was_named = || {
+        links::is_former_scim_client(views, realm, &client)
+            || user.field(FORMER_SCIM_CLIENT).is_some_and(|named| *named == *client)
+    };
+    let is_retired = !is_named_by_provider(views, realm, &client) && was_named();
 
-    is_replaced || !provisioned::is_client(views, realm, &client)
+    is_retired || !provisioned::is_active_client(views, realm, &client)
 }
 
 /// Returns the providers of a user's [upstream accounts](is_upstream_account).
@@ -98,7 +97,7 @@ pub fn is_unmonitored(views: &Views, realm: &RealmPath, user: &impl Document) ->
 /// Whether an account must sign in upstream unless it has a password, at format level 7.
 pub fn relies_on_upstream(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
     let has_provider =
-        matches!(Manager::of(user), Manager::Scim(client) if is_named_by_provider(views, realm, user, &client));
+        matches!(Manager::of(user), Manager::Scim(client) if is_named_by_provider(views, realm, &client));
 
     (has_provider || is_unmonitored(views, realm, user)) && !is_lifted(views, realm)
 }
@@ -129,7 +128,11 @@ pub fn is_account_of_manager(views: &Views, realm: &RealmPath, user: &impl Docum
         Manager::Provider(name) => provider.name == *name,
         Manager::Scim(client) => match Lookup::of(provider.settings()) {
             Some(lookup) => lookup.client == *client,
-            None => provider.manages_users() && has_lost_scim_client(views, realm, user),
+            None => {
+                let is_employer =
+                    provider.manages_users() || links::had_scim_client(views, realm, &provider.name, &client);
+                is_employer && has_lost_scim_client(views, realm, user)
+            }
         },
         Manager::Directory => provider.manages_users(),
         Manager::Administrator | Manager::User => false,

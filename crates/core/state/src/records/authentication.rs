@@ -4,7 +4,10 @@ use crate::records::key::Key;
 use quorate_raft::{DocumentKey, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// Result of the last check of a directory's accounts.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -56,15 +59,15 @@ impl DirectoryGroups {
     }
 }
 
-/// What remains of the deleted providers with one name.
+/// What remains of the deleted or changed providers with one name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NameHistory {
     /// Issuer of the links of this epoch.
     pub(crate) issuer: String,
     pub(crate) epoch: u64,
-    /// The `scimClient` of the deleted provider, until another one gets the name. Needs format level 7.
-    #[serde(default, rename = "scimClient", skip_serializing_if = "Option::is_none")]
-    pub(crate) scim_client: Option<String>,
+    /// Earlier values of their `scimClient`. Needs format level 7.
+    #[serde(default, rename = "scimClients", skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) scim_clients: BTreeSet<String>,
 }
 
 impl NameHistory {

@@ -288,5 +288,5 @@ fn formats_of_managers() {
     let body = r#"{"generation":1,"groups":{"cn=a":{"dn":"cn=b","id":"entryUUID=7","isMissing":false}}}"#;
     pin(&DirectoryGroups::key(&source), "/r directory-groups/ldap/a", body);
 
-    pin(&NameHistory::key(&realm(), "a"), "/r identity-provider/a", r#"{"epoch":0,"issuer":"i","scimClient":"c"}"#);
+    pin(&NameHistory::key(&realm(), "a"), "/r identity-provider/a", r#"{"epoch":0,"issuer":"i","scimClients":["c"]}"#);
 }

@@ -52,7 +52,15 @@ pub(super) fn sent_alone<'c>(content: &'c Object, name: &str) -> Option<&'c Valu
 /// Gives a user the manager that `content` asks for.
 pub(super) fn change(call: &Call<'_>, key: &DocumentKey, content: &Object, user: &mut Object) -> Result<(), Error> {
     let views = call.app.views();
-    let Some(manager) = requested(content)?.filter(|manager| *manager != Manager::of(&*user)) else { return Ok(()) };
+    let Some(manager) = requested(content)? else { return Ok(()) };
+
+    if manager == Manager::of(&*user) {
+        // An import stores no manager, and `doctor` names its users until somebody has chosen one.
+        if sent_alone(content, MANAGED_BY).is_some() && call.signed_in()?.administers(call.realm) {
+            manager.store_in(user, call.app.format_level());
+        }
+        return Ok(());
+    }
 
     if sent_alone(content, MANAGED_BY).is_none() {
         warnings::warn(call.request, "managedBy was ignored: send it in a request of its own".to_owned());

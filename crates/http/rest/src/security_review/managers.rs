@@ -5,7 +5,7 @@ use quorate_app::{
     app::{AppState, site::Finding},
     maintenance::users::Search,
     state::{
-        credentials::{self, BOUND_DEVICES, WEBAUTHN_DEVICES},
+        credentials::{self, BOUND_DEVICES, IMPORTED, WEBAUTHN_DEVICES},
         directories,
         groups::{SCIM, UPSTREAM, import_record::imported_groups},
         links,
@@ -42,6 +42,30 @@ async fn users(app: &AppState, realm: &RealmPath, selects: impl Fn(&Value) -> bo
     };
 
     Search::in_realm(realm, may_be_managed).first(app, MAX_NAMES + 1, |_, user| is_listed(user)).await
+}
+
+/// Returns some of the active users who may be employees, and whose leaving no system would notice.
+async fn unadopted_users(app: &AppState, realm: &RealmPath, providers: &[StoredProvider]) -> Vec<String> {
+    let views = app.views();
+    let employers: Vec<_> = providers.iter().filter(|it| it.manages_users() || it.has_scim_client()).collect();
+    if employers.is_empty() {
+        return Vec::new();
+    }
+
+    let has_employer = |user: &Value| {
+        let mut accounts = employers.iter().flat_map(|provider| links::accounts_at(views, realm, user, &provider.name));
+        accounts.any(|account| logins::is_upstream_account(views, realm, user, &account))
+    };
+    let is_unadopted = |user: &Value| match Manager::of(user) {
+        Manager::Administrator => user.get(IMPORTED).is_some() && !Manager::is_stored_in(user),
+        Manager::User => has_employer(user),
+        _ => false,
+    };
+
+    let may_match =
+        |user: &Document| may_be_managed(user) || str::from_utf8(&user.body).is_ok_and(|body| body.contains(IMPORTED));
+    let is_listed = |user: &Value| STATUS.get(user) == Status::Active && is_unadopted(user);
+    Search::in_realm(realm, may_match).first(app, MAX_NAMES + 1, |_, user| is_listed(user)).await
 }
 
 /// Whether a journey of the realm may sign in a user who has no credential here.
@@ -148,9 +172,16 @@ pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> 
         ),
         (
             "managedBy",
-            "The SCIM client of these users was deleted or replaced, so nothing deactivates them or ends their memberships",
+            "The SCIM client of these users was deleted, deactivated or replaced, so nothing blocks them or ends their memberships",
             users(app, realm, |user| logins::has_lost_scim_client(views, realm, user)).await,
-            "Let another client adopt them, or choose their manager with `quorate user set-manager`. Delete the leavers.",
+            "Delete that client, so that another one can adopt them, or choose their manager with `quorate user set-manager`. Delete the leavers.",
+        ),
+        (
+            "unadoptedUsers",
+            "No SCIM client or provider has adopted these imported or linked users, so they keep their access when they leave",
+            unadopted_users(app, realm, &providers).await,
+            "After the first synchronization, delete the leavers among them. Choose the manager of the others with \
+             `quorate user set-manager`.",
         ),
         (
             "security.confirmIssuerChanges",
