@@ -11,7 +11,7 @@ import pytest
 from tests.keycloak.exports import PASSWORD, Json
 from tests.keycloak.realm import Realm
 
-from .exports import client, decided_by, decision, import_failures, journey, start_journey
+from .exports import CUSTOM, client, decided_by, decision, import_failures, journey, start_journey
 
 INCREMENT = {"operation": "increment", "field": "/frUnindexedInteger1", "value": 1}
 
@@ -74,6 +74,66 @@ def test_a_script_neither_verifies_an_address_nor_overwrites_a_later_revision(re
 
     assert evaluate(realm, change)["unverifiedMail"] == "ann@example.com"
     assert "PreconditionFailedException" in evaluate(realm, change)
+
+
+def test_a_patch_writes_only_what_reads_back(realm: Realm) -> None:
+    before = realm.admin("PUT", "users/ann", {"custom_credentials": ["a", "b"], "custom_tags": ["a", "b"]})
+    removal = {"operation": "remove", "value": "a"}
+    operations = [
+        replace("custom_approved", False),
+        replace("custom_count", 0),
+        replace("custom_list", ["a"]),
+        *(replace(name, "x") for name in ("custom_mustChangePassword", "state", "managedBy", "subject")),
+        *(removal | {"field": name} for name in ("custom_credentials", "custom_Tags", "SN", "oathDeviceProfiles")),
+    ]
+
+    for operation in operations:
+        assert send(realm, "PATCH", "/ann", [operation])[0] == 400, operation
+    assert "Write a string" in evaluate(realm, patch(operations[0]))
+    assert realm.admin("GET", "users/ann")["_rev"] == before["_rev"]
+
+    ann = send(realm, "PATCH", "/ann", [removal | {"field": "custom_tags"}, replace("approved", False)])[1]
+    assert (ann["custom_tags"], ann["approved"]) == ("b", False)
+
+
+def test_only_a_replacement_verifies_earlier_values(realm: Realm) -> None:
+    whole = [replace("mail", "ceo@example.com"), replace("frIndexedMultivalued2", ["own"])]
+    partial = [
+        {"operation": "remove", "field": "mail", "value": "other@example.com"},
+        {"operation": "add", "field": "frIndexedMultivalued2/-", "value": "given"},
+    ]
+    evaluate(realm, patch(*whole))
+
+    def unverified_after(operations: list[Json]) -> list[str]:
+        assert send(realm, "PATCH", "/ann", operations)[0] == 200
+        ann = realm.admin("GET", "users/ann")
+        return [*ann.get("unverifiedMail", []), *ann.get("unverifiedAttributes", [])]
+
+    assert unverified_after(partial) == ["ceo@example.com", "frIndexedMultivalued2"]
+    assert unverified_after(whole) == []
+
+
+def test_a_patch_for_another_realm_changes_no_namesake(realm: Realm) -> None:
+    assert "cannot change users of" in evaluate(realm, patch(INCREMENT).replace("alpha", Realm(realm.server).name))
+    assert evaluate(realm, patch(INCREMENT).replace("alpha", realm.name))["frUnindexedInteger1"] == 1
+
+
+def test_a_query_by_name_accepts_a_universal_id(realm: Realm) -> None:
+    names = [*realm.admin("GET", "users/ann")["universalid"], "ANN", "a*", ""]
+    queries = [{"_queryFilter": f'{field} eq "{name}"'} for field in ("userName", "/_id") for name in names]
+    counts = f"{json.dumps(queries)}.map(query => openidm.query('managed/user', query).resultCount)"
+
+    assert evaluate(realm, counts) == [1, 1, 0, 0] * 2
+
+
+def test_a_name_in_the_spelling_of_idm_needs_a_node_that_identifies_the_user(realm: Realm) -> None:
+    identify = ("IdentifyExistingUserNode", {"identityAttribute": "userName"})
+    trees = journey("Plain", decided_by(CUSTOM)) | journey("Identify", decided_by(CUSTOM), identify)
+    export = decision("nodeState.putShared('userName', 'ann'); action.goTo('true');")
+    assert import_failures(realm, export | {"trees": trees}) == {}
+
+    assert start_journey(realm, "Plain")["code"] == 401
+    assert "tokenId" in start_journey(realm, "Identify")
 
 
 def test_a_test_run_patches_only_its_own_user(realm: Realm) -> None:

@@ -4,14 +4,22 @@
 
 use crate::users::Users;
 use actix_web::web;
-use quorate_app::{identity::realms::InPath, state::privileges::Endpoint};
+use quorate_app::{
+    identity::realms::InPath,
+    state::{
+        attributes::unverified::{self, UNVERIFIED_ATTRIBUTES},
+        privileges::Endpoint,
+        user_profile::{MAIL, UNVERIFIED_MAIL},
+    },
+};
 use quorate_authn::journey::objects::{
     ManagedUser,
     idm::{self, Patched},
     write::replace_fields,
 };
 use quorate_crest::{
-    Call, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource, Shape, Verb, unchanged,
+    Call, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource, Shape, Verb,
+    patch::Operation::Replace, unchanged,
 };
 use quorate_rest::{Routes, Scope, mount};
 
@@ -42,12 +50,25 @@ async fn find(call: &Call<'_>, id: &str) -> Result<ManagedUser, Error> {
     ManagedUser::load(call.app.views(), call.realm, id).await.ok_or_else(Error::not_found)
 }
 
+/// Keeps the fields of `user` unverified that the patch does not replace. An update would verify all of their values.
+fn keep_unverified(attributes: &mut Object, user: &Object, patch: &Patch) {
+    let is_replaced = |name: &str| {
+        let is_whole = |path: &[String]| matches!(path, [only] if only.eq_ignore_ascii_case(name));
+        patch.operations().iter().any(|step| matches!(step, Replace { field, .. } if is_whole(field.elements())))
+    };
+
+    if !is_replaced(MAIL.name) {
+        attributes.entry(UNVERIFIED_MAIL.name).or_insert_with(|| UNVERIFIED_MAIL.all(user).collect());
+    }
+
+    let remaining = unverified::names(user).filter(|name| !is_replaced(name));
+    attributes.insert(UNVERIFIED_ATTRIBUTES.into(), remaining.collect());
+}
+
 /// Patches this revision of a user.
 async fn write(call: &Call<'_>, user: &ManagedUser, patch: &Patch) -> Result<Item, Error> {
     let Patched { mut attributes, others } = Patched::of(user.item().content, patch)?;
-
-    // An update must not be empty.
-    attributes.insert("_id".into(), user.id().into());
+    keep_unverified(&mut attributes, user.entry.json().as_object().ok_or_else(Error::not_found)?, patch);
 
     let when = Match::Revision(user.entry.document.revision.0.to_string());
     let edit = |body: &mut Object| replace_fields(body, &others).map_err(Error::bad_request);

@@ -548,9 +548,9 @@ impl Journey {
         Some(self.login_name.as_ref().filter(|(_, owner)| owner == name).map_or(name, |(typed, _)| typed))
     }
 
-    /// Returns the user name, if known. It may not be verified yet. AM's default journeys also use IDM's spelling.
+    /// Returns the user name, if known. It may not be verified yet.
     pub fn username(&self) -> Option<&str> {
-        self.state.text("username").or_else(|| self.state.text("userName")).filter(|name| !name.is_empty())
+        self.state.text("username").filter(|name| !name.is_empty())
     }
 }
 

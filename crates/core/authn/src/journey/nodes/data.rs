@@ -3,6 +3,7 @@
 use crate::journey::{
     node::{Node, NodeContext, Step},
     node_error::NodeError,
+    objects::USER_NAME,
     state::{CustomCookie, Journey},
 };
 use quorate_app::identity::sessions::{present_name, properties::is_default};
@@ -84,6 +85,12 @@ impl Node for SessionData {
                 key => session.data.properties.get(key).map(|value| value.to_string()),
             });
         if let Some(value) = value {
+            // AM's default journeys name the session's user in IDM's spelling, and then verify that user's password.
+            let names_user = self.session_data_key == "UserToken" && self.shared_state_key == USER_NAME;
+            if names_user && visit.journey.username().is_none() {
+                visit.journey.state.put_shared("username", value.as_str());
+            }
+
             visit.journey.state.put_shared(&self.shared_state_key, value);
         }
         Step::done()

@@ -1,11 +1,11 @@
 //! Users in the format of IDM, for the binding `openidm` and for `/openidm` (ADR 86). Nothing here writes.
 
-use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, schema, single};
+use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, schema, single, write::is_free_name};
 use crate::{journey::callback::AttributeType, profile::MANAGED, questions::QUESTIONS};
 use quorate_app::{
     audit::redact::is_secret_name,
     state::{
-        attributes::canonical,
+        attributes::{self, canonical, unverified::UNVERIFIED_ATTRIBUTES},
         principal::{PRESENT_NAME, unpinned, user_name},
         user_profile::{STATUS, USERNAME},
         views::{Row, StoredRows, Views},
@@ -19,6 +19,22 @@ use quorate_raft::{Kind, RealmPath};
 use quorate_scripts::identities::{resolve, script_id};
 use serde_json::{Value, json};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
+
+/// Members of a user that other endpoints manage. A patch of them must not seem to succeed.
+const MANAGED_ELSEWHERE: [&str; 12] = [
+    "blockedBy",
+    "boundDeviceProfiles",
+    "boundDevices",
+    "devicePrintProfiles",
+    "deviceProfiles",
+    "managedBy",
+    "oathDeviceProfiles",
+    "pushDeviceProfiles",
+    "sources",
+    "subject",
+    UNVERIFIED_ATTRIBUTES,
+    "webauthnDeviceProfiles",
+];
 
 fn is_shown(name: &str) -> bool {
     let hidden = [USERNAME.name, STATUS.name, QUESTIONS, "roles"];
@@ -141,7 +157,7 @@ impl Patched {
     /// Applies a patch to the [`fields`] of a user.
     ///
     /// # Errors
-    /// As [`Patch::apply`], and 400 for a new name.
+    /// As [`Patch::apply`], and 400 for a new name, or for a value that would not read back as written.
     pub fn of(mut before: Object, patch: &Patch) -> Result<Self, Error> {
         let targets = patch.operations().iter().filter_map(|operation| operation.field().elements().first());
         let mut names: BTreeSet<&String> = targets.collect();
@@ -159,6 +175,9 @@ impl Patched {
         let mut patched = Self::default();
         for name in names.into_iter().filter(|name| *name != USER_NAME) {
             let value = after.get(name).cloned().unwrap_or_default();
+            check_name(name, &before)?;
+            check_type(name, &value, &before)?;
+
             match attribute_of(name) {
                 Some(attribute) => patched.attributes.insert(attribute.into_owned(), value),
                 None => patched.others.insert(name.clone(), value),
@@ -168,10 +187,53 @@ impl Patched {
     }
 }
 
+/// Whether a patch can write this field. Except for the password, it writes only what can be read.
+pub fn is_patchable(field: &str) -> bool {
+    let is_free = is_free_name(field) && !MANAGED_ELSEWHERE.iter().any(|name| name.eq_ignore_ascii_case(field));
+
+    field == PASSWORD || (is_shown(field) && (is_free || canonical(field).is_some()))
+}
+
+fn check_name(name: &str, before: &Object) -> Result<(), Error> {
+    if !is_patchable(name) {
+        let remedy = "Use /json/users, or another name";
+        return Err(Error::bad_request(format!(
+            "A patch cannot change {name}, which managed users do not show. {remedy}"
+        )));
+    }
+
+    // A patch compares names exactly, but attributes ignore letter case.
+    let existing = before.keys().find(|known| *known != name && known.eq_ignore_ascii_case(name));
+    match existing.map(Cow::from).or_else(|| canonical(name)).filter(|known| known != name) {
+        Some(known) => Err(Error::bad_request(format!("A patch cannot change {name}: spell it {known}"))),
+        None => Ok(()),
+    }
+}
+
+/// Rejects a value whose type an attribute would lose: `false` would become `"false"`, which is true in a script.
+fn check_type(name: &str, value: &Value, before: &Object) -> Result<(), Error> {
+    let Some(stored) = canonical(name).and_then(|known| attributes::stored(&known, value)) else { return Ok(()) };
+    let read = typed(name, &stored);
+
+    let is_removed = stored == json!([]);
+    let changes_list = stored == *value && before.get(name).is_some_and(Value::is_array);
+    if read == *value || read.is_number() || is_removed || changes_list {
+        return Ok(());
+    }
+
+    let expected = match (is_list(name), is_number(name)) {
+        (true, _) => "a list of strings",
+        (_, true) => "an integer",
+        _ => "a string",
+    };
+    let remedy = "or use a field that keeps any JSON, such as preferences";
+    Err(Error::bad_request(format!("{name} cannot keep the type of this value. Write {expected}, {remedy}")))
+}
+
 /// Returns AM's name of a field, if it is an attribute.
 pub fn attribute_of(field: &str) -> Option<Cow<'_, str>> {
     let password = quorate_app::state::user_profile::PASSWORD.name;
-    let names = [(PASSWORD, password), (ACCOUNT_STATUS, STATUS.name), (QUESTIONS, QUESTIONS)];
+    let names = [(PASSWORD, password), (ACCOUNT_STATUS, STATUS.name)];
     let known = names.into_iter().find(|(of_idm, _)| of_idm.eq_ignore_ascii_case(field));
 
     known.map(|(_, of_am)| Cow::Borrowed(of_am)).or_else(|| canonical(field))

@@ -230,7 +230,7 @@ fn credit_provider(body: &mut Map<String, Value>, before: &Map<String, Value>, d
 }
 
 /// Whether a field that is no attribute may have this name.
-pub fn is_free_name(name: &str) -> bool {
+pub(super) fn is_free_name(name: &str) -> bool {
     let is_plain = name.len() <= 64 && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
     let is_reserved = name.starts_with('_') || RESERVED.iter().any(|known| known.eq_ignore_ascii_case(name));
 
@@ -243,11 +243,6 @@ pub fn is_free_name(name: &str) -> bool {
 /// If a name is reserved, or the profile becomes too large.
 pub fn replace_fields(body: &mut Map<String, Value>, fields: &Map<String, Value>) -> Result<(), String> {
     for (name, value) in fields {
-        // The removal of roles or groups must not seem to succeed.
-        if !is_free_name(name) {
-            return Err(not_changeable(name));
-        }
-
         keep(body, name, &Value::Null)?;
         keep(body, name, value)?;
     }

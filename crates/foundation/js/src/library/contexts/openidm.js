@@ -80,6 +80,7 @@ export class Openidm extends JavaObject {
   patch(resource, revision, operations) {
     return this.#call({
       method: "patch",
+      realm: /^\/?managed\/(\w+)_user\//.exec(String(resource))?.[1] ?? null,
       id: idOf("patch", resource),
       revision: revision ? String(revision) : null,
       operations: toJson(operations),

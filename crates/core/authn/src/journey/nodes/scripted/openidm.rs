@@ -4,14 +4,20 @@ use super::profiles;
 use crate::journey::{
     node::NodeContext,
     objects::{
-        ManagedUser,
+        ManagedUser, USER_NAME,
         idm::{self, Patched},
     },
 };
 use futures_util::future::LocalBoxFuture;
 use quorate_app::state::{user_profile::USERNAME, views::offload};
-use quorate_crest::{Error, Item, Listing, Object, Params, Patch, Query, Totals, pointer::Names};
-use quorate_scripts::run::ManagedObjects;
+use quorate_crest::{
+    Error, Item, Listing, Object, Params, Patch, Query, Totals,
+    filter::{Assertion, Filter, Operator},
+    pointer::Names,
+    query::Select,
+};
+use quorate_raft::RealmPath;
+use quorate_scripts::{identities, run::ManagedObjects};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::cell::RefCell;
@@ -25,7 +31,7 @@ const MAX_RESULTS: usize = 200;
 enum Request {
     Read { id: String },
     Query { parameters: String },
-    Patch { id: String, revision: Option<String>, operations: Vec<Value> },
+    Patch { realm: Option<String>, id: String, revision: Option<String>, operations: Vec<Value> },
 }
 
 impl Request {
@@ -66,18 +72,58 @@ impl ManagedObjects for NodeContext<'_, '_> {
     }
 }
 
+/// Returns the name or id, if a query asks for nothing else.
+fn named_in(query: &Query) -> Option<&str> {
+    let Select::Filter(Filter::Compare(field, Operator::Equal, Assertion::Text(name))) = &query.select else {
+        return None;
+    };
+
+    matches!(field.elements(), [only] if only == USER_NAME || only == "_id").then_some(name)
+}
+
+async fn read(visit: &NodeContext<'_, '_>, id: &str) -> Result<Option<Item>, Error> {
+    let (app, realm) = (visit.context.app, visit.context.realm);
+    let user = ManagedUser::load(app.views(), realm, id).await;
+
+    // An ambiguous name must not look unused.
+    if user.is_none() {
+        identities::user(app, realm, id).map_err(Error::bad_request)?;
+    }
+    Ok(user.map(|user| user.item()))
+}
+
+/// Rejects `managed/NAME_user` if `/NAME` is another realm, because the patch would change a namesake in this one.
+fn check_realm(visit: &NodeContext<'_, '_>, name: &str) -> Result<(), Error> {
+    let named = RealmPath::from(format!("/{name}").as_str());
+    if named == *visit.context.realm || !visit.context.app.realm_exists(&named) {
+        return Ok(());
+    }
+
+    Err(Error::new(403, format!("This script cannot change users of {named}. For its own realm, use managed/user")))
+}
+
 async fn serve(visit: &NodeContext<'_, '_>, request: Value) -> Result<Value, Error> {
     let views = visit.context.app.views();
     let realm = visit.context.realm;
 
     match Request::of(request)? {
-        Request::Read { id } => Ok(ManagedUser::load(views, realm, &id).await.map(|user| user.item().whole()).into()),
+        Request::Read { id } => Ok(read(visit, &id).await?.map(|user| user.whole()).into()),
         Request::Query { parameters } => {
-            let listing = idm::search(views, realm, &bounded_query(&parameters)?).await?;
+            let mut query = bounded_query(&parameters)?;
+            let listing = if let Some(name) = named_in(&query) {
+                let user = read(visit, name).await?;
+
+                query.select = Select::Filter(Filter::Literal(true));
+                query.answer(user, Names::AnyCase, Totals::Remaining)?
+            } else {
+                idm::search(views, realm, &query).await?
+            };
 
             offload(move || query_result(&listing)).await
         }
-        Request::Patch { id, revision, operations } => {
+        Request::Patch { realm: named, id, revision, operations } => {
+            named.map_or(Ok(()), |name| check_realm(visit, &name))?;
+
             let patch = Patch::of(operations)?;
             let key = ManagedUser::load(views, realm, &id).await.ok_or_else(Error::not_found)?.key;
 

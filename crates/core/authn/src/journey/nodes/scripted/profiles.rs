@@ -5,8 +5,8 @@ use crate::{
         node::NodeContext,
         node_error::NodeError,
         objects::{
-            idm::{Patched, attribute_of},
-            write::{is_free_name, replace_fields},
+            idm::{Patched, attribute_of, is_patchable},
+            write::replace_fields,
         },
     },
     profile::{Amended, amend_as},
@@ -48,7 +48,7 @@ fn writable(name: &str) -> Option<Cow<'_, str>> {
 
 /// Whether scripts may change this field of a managed user.
 pub fn may_patch(field: &str) -> bool {
-    attribute_of(field).map_or_else(|| is_free_name(field), |attribute| writable(&attribute).is_some())
+    is_patchable(field) && attribute_of(field).is_none_or(|attribute| writable(&attribute).is_some())
 }
 
 /// Returns an attribute as it is stored.
