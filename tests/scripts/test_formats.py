@@ -45,38 +45,42 @@ def entry(realm: str | None, entity: str, entity_id: str, data: Json) -> Json:
 
 def file_based(realm: str) -> Json:
     script = SCRIPT | {"script": {"$base64:encode": {"$inline": "Pass.javascript"}}}
+    places = {node_id: place | {"version": 1} for node_id, place in UPDATE["tree"]["nodes"].items()}
+    tree = UPDATE["tree"] | {"nodes": places, "identityResource": "null"}
     files = {
         "trees.json": entry(realm, "authenticationTreesService", "default", {}),
-        "update.json": entry(realm, "authenticationTreesService", "default/Update", UPDATE["tree"]),
+        "update.json": entry(realm, "authenticationTreesService", "default/Update", tree),
         "script.json": entry(realm, "ScriptingService", f"default/scriptConfigurations/{CUSTOM}", script),
         "Pass.javascript": SOURCE,
     }
 
     for node_id, node in NODES.items():
-        data = {"nodes": [f"{FIELD}:ValidatedPasswordNode:Password"]} if "nodes" in node else node
+        data = {"nodes": [f"{FIELD}:ValidatedPasswordNode:Password"], "stage": "null"} if "nodes" in node else node
         files[f"{node_id}.json"] = entry(realm, node["_type"]["_id"], f"default/{node_id}", data)
     return files
 
 
-def config_manager(realm: str) -> Json:
+def config_manager(realm: str, scripts: str = "scripts/scripts-config") -> Json:
     files = {
         "journeys/Update/Update.json": UPDATE["tree"],
-        f"scripts/scripts-config/{CUSTOM}.json": SCRIPT | {"script": {"file": "scripts-content/Pass.js"}},
+        f"{scripts}/{CUSTOM}.json": SCRIPT | {"script": {"file": "scripts-content/Pass.js"}},
         "scripts/scripts-content/Pass.js": SOURCE,
         **{f"journeys/Update/nodes/Node - {node_id}.json": node for node_id, node in NODES.items()},
     }
     return {f"realms/{realm}/{name}": content for name, content in files.items()}
 
 
-@pytest.mark.parametrize("layout", ["file-based", "fr-config-manager"])
+@pytest.mark.parametrize("layout", ["file-based", "scripts/scripts-config", "scripts"])
 def test_a_user_updates_the_password(realm: Realm, tmp_path: Path, layout: str) -> None:
-    files = file_based(realm.name) if layout == "file-based" else config_manager(realm.name)
+    files = file_based(realm.name) if layout == "file-based" else config_manager(realm.name, layout)
     report = realm.run("import", "--strict", store(tmp_path, files))
     assert report.status == 0, report.text
 
     realm.admin("PUT", "users/ann", {"userpassword": PASSWORD})
     session: Json = {"iPlanetDirectoryPro": realm.session()}
     step = start_journey(realm, "Update", session)
+    assert "stage" not in step
+
     for password in (PASSWORD, "Another-horse-8"):
         step["callbacks"][0]["input"][0]["value"] = password
         step = realm.authenticate(session, step)

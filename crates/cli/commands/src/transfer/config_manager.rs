@@ -81,7 +81,7 @@ fn content_in_realm(path: &[&str], object: &Object) -> Content {
     Content::Object(match path {
         ["journeys", _, _] => "trees",
         ["journeys", _, "nodes", ..] => "nodes",
-        ["scripts", "scripts-config", _] => "script",
+        ["scripts", "scripts-config", _] | ["scripts", _] => "script",
         ["services", _] => "service",
         ["services", "SocialIdentityProviders", _] => "idp",
         ["services", _, _] if subtype == Some("scriptedJwtIssuers") => "scriptedJwtIssuers",
@@ -135,7 +135,9 @@ impl Location {
 
     /// Returns the path beside which the source of the script in `file` is.
     pub fn script_base<'p>(&self, file: &'p Path) -> &'p Path {
-        file.parent().filter(|_| self.content == Content::Object("script")).unwrap_or(file)
+        let is_script = self.content == Content::Object("script");
+
+        file.parent().filter(|directory| is_script && directory.ends_with("scripts-config")).unwrap_or(file)
     }
 
     /// Reads the object of the file. `realm` is the default realm, and `values` are those of `--set`.
@@ -178,11 +180,19 @@ impl Location {
                 realm: realm.to_owned(),
                 what: "file".to_owned(),
                 id: format!("{}.json", self.name),
-                why: "this part of fr-config-manager's configuration is not imported".to_owned(),
+                why: self.why_unsupported().to_owned(),
                 broken: false,
             }),
         }
         Ok(contents)
+    }
+
+    fn why_unsupported(&self) -> &'static str {
+        if self.name.contains("/password-policy/") {
+            "it is not imported, so journeys may accept weaker passwords: set the realm's password policy"
+        } else {
+            "this part of fr-config-manager's configuration is not imported"
+        }
     }
 
     fn all_realms(&self) -> Option<Vec<Realm>> {

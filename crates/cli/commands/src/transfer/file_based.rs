@@ -23,7 +23,11 @@ const SERVICES: [(&str, &str); 9] = [
 /// Beginnings of the values that AM has encrypted with its own key.
 const ENCRYPTED: [&str; 2] = ["AQIC", "AAAAA0FFUw"];
 
-const NOT_READ: &str = "it is not read from file-based configuration: if you need it, export it with frodo or Amster";
+/// Members for which the store has the text `null` if they are not set.
+const OPTIONAL_TEXTS: [&str; 3] = ["description", "identityResource", "stage"];
+
+const NOT_READ: &str =
+    "it is not read from file-based configuration: leave the file out, or export it with frodo or Amster";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -90,6 +94,9 @@ pub fn read(object: &Object) -> Result<Contents, Unreadable> {
     let mut body = object.get("data").and_then(Value::as_object).cloned().ok_or_else(|| broken("data"))?;
     body.retain(|name, _| !matches!(name.as_str(), "_id" | "_type") && !is_validator(name));
 
+    // Other members can have this text on purpose, such as a value to compare with.
+    body.retain(|name, value| value != "null" || !OPTIONAL_TEXTS.contains(&name.as_str()));
+
     let mut contents = Contents::default();
     let Some(Target { member, subtype, id }) = metadata.target(&body) else {
         // An entry without attributes only holds other entries.
@@ -102,6 +109,7 @@ pub fn read(object: &Object) -> Result<Contents, Unreadable> {
 
     match (member, subtype) {
         ("script", _) => convert_script(&mut body, metadata.realm.is_none()),
+        ("trees", _) => convert_tree(&mut body),
         ("nodes", Some("PageNode")) => convert_page(&mut body),
         ("realm", _) => list(&mut body, "aliases").into_iter().for_each(|all| all.retain(|alias| alias != "")),
         _ => {}
@@ -140,6 +148,17 @@ fn convert_script(script: &mut Object, is_global: bool) {
     if let Some(file) = script.get("script").and_then(|source| source["$base64:encode"]["$inline"].as_str()) {
         let reference = format!("file://{file}");
         script.insert("script".into(), reference.into());
+    }
+}
+
+/// The store has the version of a node as a number.
+fn convert_tree(tree: &mut Object) {
+    let nodes = tree.get_mut("nodes").and_then(Value::as_object_mut).into_iter().flatten();
+
+    for version in nodes.filter_map(|(_, node)| node.get_mut("version")) {
+        if let Some(number) = version.as_f64() {
+            *version = format!("{number:.1}").into();
+        }
     }
 }
 
