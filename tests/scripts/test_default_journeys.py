@@ -17,6 +17,8 @@ from tests.keycloak.realm import ADMIN_PASSWORD, Realm, Server
 
 from .exports import journey, start_journey, write
 
+pytestmark = pytest.mark.extended
+
 Step = tuple[str, Json]
 
 ADDRESS = "ann@example.com"

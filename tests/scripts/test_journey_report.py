@@ -1,13 +1,14 @@
 """A journey is exact only if all that it refers to exists, runs, and is exact."""
 
 import json
+from pathlib import Path
 
 import pytest
 
 from tests.keycloak.exports import Json
 from tests.keycloak.realm import Realm
 
-from .exports import CUSTOM, decided_by, decision, journey, write
+from .exports import CUSTOM, FAILURE, decided_by, decision, journey, write
 
 LIBRARY = "5b1f0c52-0000-4000-8000-000000000002"
 
@@ -80,6 +81,11 @@ def test_the_report_names_what_a_script_needs(realm: Realm, is_in_library: bool)
         "openidm.read(managed/role/)": "openidm.read('managed/role/' + id)",
         "openidm.patch of password": "openidm.patch(user, null, [{field: '/password'}])",
         "/openidm/endpoint/sync": "httpClient.send('http://localhost/openidm/endpoint/sync')",
+        "effectiveRoles of managed users": "openidm.read(user, null, ['effectiveRoles'])",
+        "groups of managed users": "openidm.read(user).groups",
+        "roles of managed users": "openidm.read(user + '/roles')",
+        "custom_approved, whose values are strings": "openidm.read(user).custom_approved",
+        "openidm.patch of oathDeviceProfiles": "openidm.patch(user, null, [{field: 'oathDeviceProfiles'}])",
         "a scope of IDM": "var scope = 'fr:idm:*'",
     }
     source = "function unused() {" + ";\n".join(cases.values()) + "}"
@@ -91,6 +97,25 @@ def test_the_report_names_what_a_script_needs(realm: Realm, is_in_library: bool)
     found = notes(realm, trees, trees)["Test"]
 
     assert [expected for expected in cases if expected not in found] == []
+
+
+def test_a_journey_needs_a_path_to_success(realm: Realm) -> None:
+    trees = journey("Draft", ("UsernameCollectorNode", {}))
+    trees["Draft"]["tree"]["entryNodeId"] = FAILURE
+
+    assert "no path leads from its start to Success" in notes(realm, {"trees": trees})["Draft"]
+
+
+@pytest.mark.parametrize("command", ["import", "apply"])
+def test_strict_fails_only_for_a_loss(realm: Realm, command: str) -> None:
+    shipped = Path(__file__).parents[2] / "deploy/journeys/self-service.json"
+    report = realm.run(command, "--strict", "--realm", realm.name, str(shipped))
+    assert report.status == 0, report.text
+    assert "at run time: it sends email" in report.text
+    assert "no path" not in report.text
+
+    lossy = write(realm, {"trees": journey("Saml", ("product-Saml2Node", {}))})
+    assert realm.run(command, "--strict", "--realm", realm.name, lossy).status == 1
 
 
 def test_what_runs_is_exact(realm: Realm) -> None:

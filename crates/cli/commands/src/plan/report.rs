@@ -243,7 +243,7 @@ impl From<Entry> for ObjectReport {
             Verdict::Unsupported => Action::Unsupported,
             Verdict::Failed => Action::Failed,
         };
-        Self { notes: entry.notes, ..Self::new(entry.object, action) }
+        Self { advisory_notes: entry.advisory_notes(), notes: entry.notes, ..Self::new(entry.object, action) }
     }
 }
 

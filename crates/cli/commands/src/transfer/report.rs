@@ -4,6 +4,9 @@ use super::{Item, SkippedObject};
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, fmt};
 
+/// Begins a note on what an object needs in order to run. The import has lost nothing, so `--strict` accepts it.
+pub const AT_RUN_TIME: &str = "at run time: ";
+
 /// Result for an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verdict {
@@ -67,6 +70,11 @@ impl Entry {
             _ if self.notes.is_empty() => Some(Fidelity::Exact),
             _ => Some(Fidelity::Adapted),
         }
+    }
+
+    /// Returns the number of notes that do not fail `--strict`.
+    pub fn advisory_notes(&self) -> usize {
+        self.notes.iter().filter(|note| note.starts_with(AT_RUN_TIME)).count()
     }
 
     /// Returns the entry as `--json` prints it.
@@ -142,7 +150,10 @@ impl Report {
 
     /// Whether all objects were imported exactly as in the files.
     pub fn is_exact(&self) -> bool {
-        self.unfinished.is_none() && self.count_if(|_, fidelity| fidelity != Some(Fidelity::Exact)) == 0
+        let is_lossless = |entry: &Entry| entry.fidelity().is_some() && entry.notes.len() == entry.advisory_notes();
+        let is_rest_exact = self.tally.keys().all(|(_, fidelity)| *fidelity == Some(Fidelity::Exact));
+
+        self.unfinished.is_none() && self.entries.iter().all(is_lossless) && is_rest_exact
     }
 
     /// Returns the report as JSON.

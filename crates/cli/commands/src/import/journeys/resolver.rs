@@ -8,11 +8,12 @@ use super::{
 use crate::{
     admin::{Session, Unreachable},
     import::dependencies::{self, Part, flag, text},
-    transfer::{Item, realm_path, scripts},
+    transfer::{Item, realm_path, report::AT_RUN_TIME, scripts},
 };
 use quorate_authn::{
     journey::{
         engine::MAX_DEPTH,
+        model::SUCCESS,
         nodes::{NodeConfig, designed},
         objects::settings,
         unsupported::{self, NOT_RUN, fails_at},
@@ -37,17 +38,30 @@ pub(super) struct Resolver<'r> {
     pub findings: Findings,
 }
 
+/// Where a failure comes from.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Cause {
+    /// One of the journey's own nodes, which fails `--strict`.
+    OwnNode,
+    /// Another object. If the import has changed that, its own entry fails `--strict`.
+    Reference,
+}
+
 /// What keeps a journey from being exact.
 #[derive(Default)]
 pub(super) struct Findings {
-    /// Names of the things at which it fails, by their description.
-    failures: BTreeMap<&'static str, BTreeSet<String>>,
+    /// Names of the things at which it fails, by their cause and description.
+    failures: BTreeMap<(Cause, &'static str), BTreeSet<String>>,
     notes: BTreeSet<String>,
 }
 
 impl Findings {
     fn fails_at(&mut self, what: &'static str, name: &str) {
-        self.failures.entry(what).or_default().insert(name.to_owned());
+        self.fails_by(Cause::Reference, what, name);
+    }
+
+    fn fails_by(&mut self, cause: Cause, what: &'static str, name: &str) {
+        self.failures.entry((cause, what)).or_default().insert(name.to_owned());
     }
 
     fn note(&mut self, text: impl Into<String>) {
@@ -59,10 +73,13 @@ impl Findings {
     }
 
     fn into_notes(self) -> Vec<String> {
-        let failures = self.failures.iter();
-        let failures = failures.filter_map(|(what, names)| fails_at(what, names.iter().map(String::as_str).collect()));
+        let advisory = |note: String| format!("{AT_RUN_TIME}{note}");
+        let failures = self.failures.iter().filter_map(|((cause, what), names)| {
+            let note = fails_at(what, names.iter().map(String::as_str).collect())?;
+            Some(if *cause == Cause::OwnNode { note } else { advisory(note) })
+        });
 
-        failures.chain(self.notes).collect()
+        failures.chain(self.notes.into_iter().map(advisory)).collect()
     }
 }
 
@@ -72,9 +89,27 @@ fn label(item: &Item) -> String {
     name.map_or_else(|| item.to_string(), |name| format!("script \"{name}\""))
 }
 
+/// Whether connections lead from the start of a journey to Success.
+fn can_succeed(journey: &Item) -> bool {
+    let mut pending = Vec::from_iter(text(&journey.body, "entryNodeId"));
+    let mut reached = BTreeSet::new();
+
+    while let Some(id) = pending.pop() {
+        if reached.insert(id) {
+            let connections = journey.body.get("nodes").and_then(|nodes| nodes[id]["connections"].as_object());
+            pending.extend(connections.into_iter().flatten().filter_map(|(_, next)| next.as_str()));
+        }
+    }
+    reached.contains(SUCCESS)
+}
+
 impl Resolver<'_> {
     /// Returns the notes of a journey.
     pub fn notes(mut self, journey: &Item) -> Result<Vec<String>, Unreachable> {
+        if !can_succeed(journey) {
+            self.findings.note("it signs nobody in, because no path leads from its start to Success");
+        }
+
         // Each part comes with the number of journeys around it.
         let mut pending: Vec<(Part, usize)> = dependencies::of(journey).into_iter().map(|part| (part, 1)).collect();
         let mut seen = BTreeSet::new();
@@ -91,14 +126,15 @@ impl Resolver<'_> {
             };
 
             if seen.insert((part.clone(), depth)) {
-                pending.extend(self.visit(&part)?.into_iter().map(|inner| (inner, depth)));
+                let cause = if depth == 1 { Cause::OwnNode } else { Cause::Reference };
+                pending.extend(self.visit(&part, cause)?.into_iter().map(|inner| (inner, depth)));
             }
         }
         Ok(self.findings.into_notes())
     }
 
     /// Checks one dependency, and returns its own.
-    fn visit(&mut self, part: &Part) -> Result<Vec<Part>, Unreachable> {
+    fn visit(&mut self, part: &Part, cause: Cause) -> Result<Vec<Part>, Unreachable> {
         let Some(address) = part.address(self.realm) else { return Ok(Vec::new()) };
         let id = address.id.clone();
 
@@ -108,14 +144,14 @@ impl Resolver<'_> {
                 Part::Journey(_) => "journeys that are missing",
                 _ => "nodes that are missing",
             };
-            self.findings.fails_at(what, &id);
+            self.findings.fails_by(cause, what, &id);
             return Ok(Vec::new());
         };
 
         let mut parts = dependencies::of(&item);
         match part {
             Part::Node { node_type, .. } if unsupported::of_node(node_type, &item.body).is_some() => {
-                self.findings.fails_at(NOT_RUN, node_type);
+                self.findings.fails_by(cause, NOT_RUN, node_type);
                 return Ok(parts);
             }
             Part::Node { node_type, .. } => parts.extend(self.node(node_type, &item)?),
@@ -229,6 +265,9 @@ impl Resolver<'_> {
         lacking.extend(references.unsupported_idm);
         if !lacking.is_empty() {
             self.findings.note(format!("{label} uses what this server lacks: {}", lacking.join(", ")));
+        }
+        for field in &references.custom_fields {
+            self.findings.note(format!("{label} uses {field}, whose values are strings here, even \"false\""));
         }
         if references.has_idm_scope {
             let remedy = "/openidm needs the session of a user who may administer users";

@@ -39,6 +39,13 @@ static DECLARED: Pattern = pattern!(r"\b(?:var|let|const|typeof)\s+([A-Za-z]+)")
 static IDM_CALLS: Pattern = pattern!(r#"\bopenidm\s*\.\s*([a-z]+)\s*\(\s*((?:["'`][A-Za-z0-9_/-]*)?)"#);
 static IDM_PATHS: Pattern = pattern!(r"/openidm/([A-Za-z0-9_/-]*)((?:\?_action=[A-Za-z]+)?)");
 static PATCHED_FIELDS: Pattern = pattern!(r#"\bfield["']?\s*:\s*["'`]/?([A-Za-z0-9_-]+)"#);
+static USES_IDM: Pattern = pattern!(r"\b(openidm)\s*[./]");
+static CUSTOM_FIELDS: Pattern = pattern!(r"\b(custom_[A-Za-z0-9_]+)");
+/// Relationships of IDM's users, as a member, in a path or in a list of fields.
+static RELATIONSHIPS: Pattern = pattern!(concat!(
+    r#"[./"'`=,](adminOfOrg|assignments|authzRoles|effective(?:Applications|Assignments|Groups|Roles)|groups|"#,
+    r"memberOfOrg(?:IDs)?|ownerOfOrg|reports|roles)\b"
+));
 
 /// What a script refers to.
 #[derive(Default)]
@@ -50,6 +57,8 @@ pub(super) struct References {
     pub globals: BTreeSet<String>,
     /// Calls and endpoints of IDM that this server lacks.
     pub unsupported_idm: BTreeSet<String>,
+    /// Custom fields of managed users, which have a type in IDM.
+    pub custom_fields: BTreeSet<String>,
     /// Whether it requests a token with a scope of IDM.
     pub has_idm_scope: bool,
 }
@@ -59,12 +68,14 @@ impl References {
         let with_strings = without(source, &['/']);
         let code = without(source, &['/', '"', '\'']);
         let bindings = &BINDINGS.names(&code) - &DECLARED.names(&code);
+        let with_idm = if USES_IDM.names(&with_strings).is_empty() { "" } else { &with_strings };
 
         Self {
             libraries: LIBRARIES.names(&with_strings),
             variables: VARIABLES.names(&with_strings),
             globals: &bindings | &used_classes(&code),
-            unsupported_idm: unsupported_idm(&with_strings),
+            unsupported_idm: unsupported_idm(with_idm),
+            custom_fields: CUSTOM_FIELDS.names(with_idm),
             has_idm_scope: with_strings.contains("fr:idm:"),
         }
     }
@@ -97,7 +108,8 @@ fn may_be_users(resource: &str) -> bool {
 }
 
 fn unsupported_idm(code: &str) -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
+    let mut found: BTreeSet<_> =
+        RELATIONSHIPS.names(code).iter().map(|name| format!("{name} of managed users")).collect();
 
     let calls: Vec<[&str; 2]> = IDM_CALLS.groups(code);
     for [method, argument] in &calls {
