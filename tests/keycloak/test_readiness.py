@@ -54,6 +54,19 @@ def test_a_wildcard_needs_one_command_which_outlasts_the_next_import(realm: Real
     }
 
 
+@pytest.mark.parametrize(("version", "origin", "advice"), [("22.0.5", "+", "useNonce"), ("26.0.0", "*", "origins *")])
+def test_an_old_library_or_any_origin_is_a_step(realm: Realm, version: str, origin: str, advice: str) -> None:
+    export = Export()
+    export.realm["keycloakVersion"] = version
+    export.realm["attributes"]["acr.loa.map"] = "[]"
+    export.realm["clients"].append(public("web", "https://app.example.com/cb") | {"webOrigins": [origin]})
+    report = applications(realm, export)
+
+    [step] = report["web"]["steps"]
+    assert advice in step["text"]
+    assert [report[name]["state"] for name in ("wiki", "web")] == ["ready", "review"]
+
+
 def test_native_apps_arrive(realm: Realm) -> None:
     export = Export()
     export.realm["clients"] += [

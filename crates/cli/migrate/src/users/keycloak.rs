@@ -17,7 +17,7 @@
 //! | whether their applications work, and what is left      | `readiness`                              |
 //! | scopes that can become declared APIs                   | `api_file`                               |
 //! | clients that exist already                             | `existing_clients`, `allowed`            |
-//! | what the server remembers of them                      | `client_records`                         |
+//! | what the server remembers of them                      | `client_records`, `history`              |
 //! | what earlier imports had, and the files lack           | `withdrawals`                            |
 //! | roles and groups                                       | `roles`                                  |
 //! | settings that are carried over, and those that are not | `limits`, `settings`                     |
@@ -33,6 +33,7 @@ mod client_scopes;
 mod existing_clients;
 mod export;
 mod flows;
+mod history;
 mod lifetimes;
 mod limits;
 mod login_rules;

@@ -3,9 +3,11 @@
 use super::{
     client::{LOGOUT_PREFIXES, PREFIXES},
     client_records::fingerprint,
+    history::NewerSetting,
     uris::prefix_of,
 };
 use quorate_tokens::keycloak::mapper::Mapper;
+use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// Values of a client's lists, in addition to those that are imported.
@@ -34,9 +36,16 @@ pub(crate) struct Allowed {
     pub any_loopback_port: bool,
     /// Upper limits of the settings for offline access.
     pub offline: Vec<(&'static str, u64)>,
+    /// What it would get if it were created now.
+    pub newer: Vec<NewerSetting>,
 }
 
 impl Allowed {
+    /// Returns the value that a new client would get for a setting; `null` if that is the imported one.
+    pub fn newer_value(&self, name: &str) -> &Value {
+        self.newer.iter().find(|setting| setting.name == name).map_or(&Value::Null, |setting| &setting.value)
+    }
+
     /// Whether a mapper of the export differs from `row` only in applying to users with further roles, or to all.
     fn has_wider_mapper(&self, row: &Mapper) -> bool {
         let is_wider = |other: &Mapper| other.roles.is_empty() || row.roles.iter().all(|it| other.roles.contains(it));
@@ -51,6 +60,10 @@ impl Allowed {
         let is_matched = |patterns: &[String]| patterns.iter().any(|pattern| allows(pattern, value));
         let is_added_here = || self.imported.as_ref().is_some_and(|imported| !imported.contains(&fingerprint(value)));
         let is_origin = |uri: &String| uri == "*" || uri.contains("${") || uri.starts_with(&format!("{value}/"));
+
+        if self.newer_value(list).as_array().is_some_and(|values| values.iter().any(|other| other == value)) {
+            return true;
+        }
 
         match list {
             "redirectionUris" => is_matched(&self.redirects),

@@ -8,6 +8,7 @@ use super::{
     client_scopes::{OFFLINE, Scopes, has_usable_name, is_limited_to_roles, is_listed_in_tokens},
     export::Export,
     flows::{self, Flow, Need, Subject},
+    history::{NewerSetting, Reading},
     lifetimes::{self, Lifetimes, positive},
     profile::Profile,
     roles::{self, Role},
@@ -96,6 +97,8 @@ pub(super) struct Client<'c> {
     pub profile: Option<Profile>,
     /// What is left out.
     left_out: BTreeSet<String>,
+    /// What else is left out. In the first reading, these are no tasks.
+    details: BTreeSet<String>,
     /// The URIs, scopes and secret that are left out. `readiness` checks whether an administrator has added them.
     to_add: BTreeSet<String>,
     /// Further differences, which are no tasks.
@@ -104,9 +107,10 @@ pub(super) struct Client<'c> {
 }
 
 impl<'c> Client<'c> {
-    fn new(export: &'c Export, own: &'c Value) -> Self {
+    fn new(export: &'c Export, own: &'c Value, reading: Reading) -> Self {
         let has_profile = export.gives_profile(text(&own["clientId"]));
-        let scopes = if has_profile { Scopes::with_built_in(export, own) } else { Scopes::of(export, own) };
+        let scopes =
+            if has_profile { Scopes::with_built_in(export, own, reading) } else { Scopes::of(export, own, reading) };
         let profile = has_profile.then(|| Profile::of(export, own, &scopes));
 
         Self {
@@ -115,6 +119,7 @@ impl<'c> Client<'c> {
             scopes,
             profile,
             left_out: BTreeSet::new(),
+            details: BTreeSet::new(),
             to_add: BTreeSet::new(),
             limits: Vec::new(),
             notes: Vec::new(),
@@ -273,6 +278,7 @@ impl<'c> Client<'c> {
     fn claims(&mut self) -> Claims {
         if let Some(profile) = &self.profile {
             self.left_out.extend(profile.left_out.iter().cloned());
+            self.details.extend(profile.details.iter().cloned());
             return Claims::default();
         }
 
@@ -313,7 +319,7 @@ impl<'c> Client<'c> {
             body[ADVANCED]["refreshTokenGracePeriod"] = if is_revoked { 0 } else { REFRESH_GRACE }.into();
 
             // The tokens of a public client must be replaced (RFC 9700 §4.14.2).
-            if !is_revoked && !self.is_public() && self.export.has_format_level_7 {
+            if !is_revoked && !self.is_public() && !self.scopes.reading.is_first() {
                 body[ADVANCED][REUSABLE] = true.into();
             }
         }
@@ -338,7 +344,7 @@ impl<'c> Client<'c> {
             let algorithm = self.attribute(name).filter(|algorithm| *algorithm != "unsigned")?;
             let is_supported = SIGNATURES.contains(&algorithm);
 
-            self.left_out.extend((!is_supported).then(|| name.to_owned()));
+            self.details.extend((!is_supported).then(|| name.to_owned()));
             is_supported.then_some(algorithm)
         };
 
@@ -353,10 +359,8 @@ impl<'c> Client<'c> {
 
     /// Adds the settings with which its tokens have no scope and no audience that Keycloak's lacked.
     fn add_omissions(&mut self, body: &mut Value, provider: &Value) {
-        if !self.export.has_format_level_7 {
-            let limit = "until `quorate cluster upgrade`, its tokens can have hidden scopes and the client as their \
-                         audience, and each refresh replaces its refresh token";
-            return self.limits.push(limit.to_owned());
+        if self.scopes.reading.is_first() {
+            return;
         }
 
         let is_hidden = |scope: &&str| *scope != "openid" && !is_listed_in_tokens(self.export, scope);
@@ -383,7 +387,7 @@ impl<'c> Client<'c> {
 
     /// Describes what its conversion has left out or changed.
     fn differences(&self) -> Vec<String> {
-        let left_out = self.left_out.iter().map(|what| format!("left out: {what}"));
+        let left_out = self.left_out.union(&self.details).map(|what| format!("left out: {what}"));
 
         left_out.chain(self.notes.iter().chain(&self.limits).cloned()).collect()
     }
@@ -445,7 +449,12 @@ impl<'c> Client<'c> {
         let imported = settings.map(|value| fingerprint(&value)).collect();
         let audiences = self.profile.iter().flat_map(Profile::scope_audiences);
         let audiences = audiences.map(|(audience, scope)| (audience.to_owned(), scope.to_owned())).collect();
-        let source = Source { restrictions, authentication, service_roles, audiences, imported };
+
+        let uris = Uris::of(self.own, self.export.options.redirect_prefixes);
+        let mut history = self.export.history(self.id());
+        history.had_prefixes |= !uris.prefixes.is_empty() || !uris.logout_prefixes.is_empty();
+
+        let source = Source { restrictions, authentication, service_roles, audiences, imported, history };
 
         // The server also compares a placeholder, because an earlier import may have stored it.
         let secret = self.own["secret"].as_str().filter(|_| uses_secret && !self.is_secret_expired());
@@ -504,6 +513,9 @@ impl<'c> Client<'c> {
 
         let mut uris = Uris::of(own, self.export.options.redirect_prefixes && !has_fapi(provider));
         self.to_add.append(&mut uris.left_out);
+        if self.scopes.reading.is_first() && own["webOrigins"].is_null() {
+            uris.origins.clear();
+        }
 
         let has_signed_in_users = grants.iter().any(|grant| *grant != "client_credentials");
         if !has_signed_in_users {
@@ -608,7 +620,7 @@ impl<'c> Client<'c> {
             self.left_out.remove("implicitFlowEnabled");
         }
         if self.id().contains("${") {
-            self.left_out.insert("the value of the variable in its ID".to_owned());
+            self.details.insert("the value of the variable in its ID".to_owned());
         }
         body
     }
@@ -627,7 +639,8 @@ pub(super) fn authentication(method: &str, keys: Option<&str>) -> String {
 impl Export {
     /// Returns the clients that are not parts of Keycloak.
     pub(super) fn own_clients(&self) -> impl Iterator<Item = Client<'_>> {
-        let clients = self.clients.iter().map(|own| Client::new(self, own));
+        let clients =
+            self.clients.iter().map(|own| Client::new(self, own, self.history(text(&own["clientId"])).reading));
         clients.filter(|client| !roles::BUILT_IN_CLIENTS.contains(&client.id()))
     }
 
@@ -642,11 +655,16 @@ impl Export {
     pub(super) fn convert_clients(&self, provider: &Value) -> Vec<ImportedClient> {
         let convertible = self.own_clients().filter(|client| client.restrictions().is_empty());
         let convert = |mut client: Client<'_>| {
-            let body = client.body(provider).as_object().cloned().unwrap_or_default();
-            let allowed = client.allowed();
+            let body = client.body(provider);
+            let mut allowed = client.allowed();
+            if client.scopes.reading.is_first() {
+                let latest = Client::new(self, client.own, Reading::Second).body(provider);
+                allowed.newer = NewerSetting::between(&body, &latest);
+            }
+
             ImportedClient {
                 id: client.id().to_owned(),
-                body,
+                body: body.as_object().cloned().unwrap_or_default(),
                 differences: client.differences(),
                 notes: client.notes,
                 expected: Expected::Absent,
@@ -683,6 +701,9 @@ impl Export {
 
             client.body(&Value::Null);
             client.left_out.append(&mut client.to_add);
+            if !client.scopes.reading.is_first() {
+                client.left_out.append(&mut client.details);
+            }
             if client.grants().contains(&"client_credentials") && !self.service_accounts.contains_key(client.id()) {
                 findings.tasks.push(format!(
                     "{object}: confirm that its service account is enabled, or import it too: the files do not have it"

@@ -1,6 +1,6 @@
 //! What the server remembers of the clients of earlier imports.
 
-use super::target::Target;
+use super::{history::History, target::Target};
 use quorate_base::text::hex;
 use quorate_commands::{
     admin::Unreachable,
@@ -31,6 +31,8 @@ pub(super) struct Source {
     pub audiences: BTreeSet<(String, String)>,
     /// Fingerprints of its scopes, mappers and fixed roles, which the client here may also have from an administrator.
     pub imported: BTreeSet<String>,
+    #[serde(flatten)]
+    pub history: History,
 }
 
 /// Returns a short value that stands for a text, because the size of a record is limited.

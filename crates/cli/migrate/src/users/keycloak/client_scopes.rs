@@ -1,6 +1,6 @@
 //! The client scopes of a client, and which of them it gets here.
 
-use super::{export::Export, roles::Role};
+use super::{export::Export, history::Reading, roles::Role};
 use crate::users::json::{list, text};
 use quorate_policy::api::PRIVILEGED_SCOPES;
 use quorate_tokens::{scope_list::is_scope, settings::privileged};
@@ -24,32 +24,43 @@ pub(super) struct Scopes<'e> {
     pub optional: Vec<&'e str>,
     /// Those that it names or would usually have, but that Keycloak neither finds in the files nor creates.
     pub undeclared: Vec<&'e str>,
+    /// The rules for them and their mappers.
+    pub reading: Reading,
 }
 
 impl<'e> Scopes<'e> {
     /// A client that lists no scopes has those of the realm.
-    pub fn of(export: &'e Export, client: &'e Value) -> Self {
+    pub fn of(export: &'e Export, client: &'e Value, reading: Reading) -> Self {
         let listed = |default: &'e Value, optional: &'e Value| {
             let names = |scopes| list(scopes).iter().map(text).collect();
             (!default.is_null() || !optional.is_null()).then(|| Self {
                 default: names(default),
                 optional: names(optional),
                 undeclared: Vec::new(),
+                reading,
             })
         };
 
         let realm = &export.settings;
         listed(&client["defaultClientScopes"], &client["optionalClientScopes"])
             .or_else(|| listed(&realm["defaultDefaultClientScopes"], &realm["defaultOptionalClientScopes"]))
-            .unwrap_or_else(|| Self { default: BUILT_IN_DEFAULT.into(), optional: Vec::new(), undeclared: Vec::new() })
+            .unwrap_or_else(|| Self {
+                default: BUILT_IN_DEFAULT.into(),
+                optional: Vec::new(),
+                undeclared: Vec::new(),
+                reading,
+            })
     }
 
     /// Like [`of`](Self::of), with the scopes that Keycloak adds by itself, and without those that it does not find.
-    pub fn with_built_in(export: &'e Export, client: &'e Value) -> Self {
-        let mut scopes = Self::of(export, client);
+    pub fn with_built_in(export: &'e Export, client: &'e Value, reading: Reading) -> Self {
+        let mut scopes = Self::of(export, client, reading);
 
         if client["defaultClientScopes"].is_null() && client["optionalClientScopes"].is_null() {
-            scopes.add_built_in(export);
+            match reading {
+                Reading::First => scopes.add_usual_optional(export),
+                Reading::Second => scopes.add_built_in(export),
+            }
         }
 
         // This one is for SAML.
@@ -57,12 +68,22 @@ impl<'e> Scopes<'e> {
             list.retain(|scope| {
                 *scope != "role_list" && export.find("clientScopes", "name", scope)["protocol"] != "saml"
             });
-            scopes.undeclared.extend(list.extract_if(.., |scope| !exists(export, scope)));
+            scopes.undeclared.extend(list.extract_if(.., |scope| !reading.is_first() && !exists(export, scope)));
         }
 
         // Tokens here are the same without these.
         scopes.undeclared.retain(|scope| *scope == "roles" || !(HIDDEN.contains(scope) || *scope == "openid"));
         scopes
+    }
+
+    /// Adds Keycloak's own optional scopes, if the realm names no defaults.
+    fn add_usual_optional(&mut self, export: &Export) {
+        let lists = ["defaultDefaultClientScopes", "defaultOptionalClientScopes"];
+
+        if lists.into_iter().all(|name| export.settings[name].is_null()) {
+            self.optional.extend(BUILT_IN_OPTIONAL);
+            self.optional.extend((!is_limited_to_roles(export, OFFLINE)).then_some(OFFLINE));
+        }
     }
 
     /// Adds the scopes that Keycloak creates, which become defaults of the realm.

@@ -11,6 +11,7 @@ use super::{
     },
     client_records::{CLIENTS, Item, Record, SecretFault, Source},
     export::Export,
+    history::{History, Reading},
     lifetimes::positive,
     readiness::Applications,
     roles::BUILT_IN_CLIENTS,
@@ -112,8 +113,8 @@ impl Export {
             self.options.no_token_profile = true;
         }
 
+        let records = self.read_records(target, &on_server)?;
         let items = self.client_records();
-        let records = target.read_client_records(&items)?;
         let converted = self.convert_clients(provider).into_iter();
         let mut converted: BTreeMap<_, _> = converted.map(|client| (client.id.clone(), client)).collect();
 
@@ -135,6 +136,26 @@ impl Export {
             }
         }
         Ok(clients)
+    }
+
+    /// Returns the record of each client, and keeps the histories of those that are `on_server`.
+    fn read_records(
+        &mut self,
+        target: &mut Target<'_>,
+        on_server: &BTreeMap<String, Value>,
+    ) -> Result<Vec<Record>, Unreachable> {
+        let items = self.client_records();
+        let records = target.read_client_records(&items)?;
+
+        let mut histories = BTreeMap::new();
+        for (item, record) in items.iter().zip(&records) {
+            if let Some(existing) = on_server.get(item.id) {
+                histories.insert(item.id.to_owned(), history_of(existing, record));
+            }
+        }
+
+        self.histories = histories;
+        Ok(records)
     }
 
     /// Records the clients for the next import, unless their `entries` say that they were not written.
@@ -162,6 +183,9 @@ impl Export {
         let mut client = match converted {
             Some(mut client) => {
                 client.allowed.imported = record.source.as_ref().map(|source| source.imported.clone());
+                if !self.history(item.id).had_prefixes {
+                    client.give_prefixes(&mut existing);
+                }
                 client.tighten(existing, provider);
                 client
             }
@@ -186,6 +210,16 @@ const KEEPS_WORKING: &str = "it exists here and keeps working, with its own gran
 
 fn attribute<'c>(client: &'c Value, section: &str, name: &str) -> &'c Value {
     compare::value(&client[section][name]).unwrap_or(&Value::Null)
+}
+
+fn history_of(existing: &Value, record: &Record) -> History {
+    // A client has no record after an interrupted import, or in a copy of its realm.
+    let reading = if attribute(existing, OPENID, OMITS_AUDIENCE) == true { Reading::Second } else { Reading::First };
+    let mut history = record.source.as_ref().map_or(History { reading, had_prefixes: false }, |source| source.history);
+
+    history.had_prefixes |=
+        [PREFIXES, LOGOUT_PREFIXES].iter().any(|name| !is_blank(attribute(existing, ADVANCED, name)));
+    history
 }
 
 /// Adds the `values` that a list of a client lacks.
@@ -306,16 +340,22 @@ impl ImportedClient {
         if self.allowed.any_loopback_port && attribute(existing, CORE, LOOPBACK) == true {
             self.set(CORE, LOOPBACK, true);
         }
+        if self.allowed.newer_value(REUSABLE) == true && attribute(existing, ADVANCED, REUSABLE) == true {
+            self.set(ADVANCED, REUSABLE, true);
+        }
     }
 
     /// Adds the prefixes for which the options have asked to the `existing` client, unless it cannot use any.
-    fn give_prefixes(&self, existing: &mut Value) {
+    fn give_prefixes(&mut self, existing: &mut Value) {
         if EXCLUDE_PREFIXES.iter().any(|name| !is_blank(attribute(existing, ADVANCED, name))) {
             return;
         }
 
         for name in [PREFIXES, LOGOUT_PREFIXES] {
             add_to_list(existing, (ADVANCED, name), self.get(ADVANCED, name));
+
+            let added = Vec::from_iter(list(self.get(ADVANCED, name)).iter().map(text)).join(" ");
+            self.notes.extend((!added.is_empty()).then(|| format!("it gets the {name} {added}")));
         }
 
         let needs_any_port = list(self.get(ADVANCED, PREFIXES)).iter().any(|prefix| has_any_port(text(prefix)));
@@ -325,8 +365,7 @@ impl ImportedClient {
     }
 
     /// Replaces the body by the `existing` client, with those imported values that are stricter.
-    pub(super) fn tighten(&mut self, mut existing: Value, provider: &Value) {
-        self.give_prefixes(&mut existing);
+    pub(super) fn tighten(&mut self, existing: Value, provider: &Value) {
         self.add_allowed(&existing);
 
         let imported = Value::Object(self.body.clone());
@@ -379,7 +418,6 @@ impl Tightening<'_> {
             (ADVANCED, "pkce", json!("required")),
             (ADVANCED, "refreshTokenGracePeriod", json!(0)),
             (CORE, LOOPBACK, json!(false)),
-            (OPENID, OMITS_AUDIENCE, json!(true)),
         ] {
             if self.imported[section][name] == strict {
                 self.take_over(section, name);

@@ -1,6 +1,7 @@
 //! Everything in an export except its users. It can be spread over several files, in any order.
 
 use super::{
+    history::{History, Reading},
     options::KeycloakOptions,
     roles::{self, Hierarchy, Role},
     service_account,
@@ -95,6 +96,8 @@ pub(crate) struct Export {
     pub(super) realm: Option<String>,
     /// Whether each client that exists here has the token profile. An import does not change that.
     pub(super) existing_profiles: BTreeMap<String, bool>,
+    /// The history of each client that exists here.
+    pub(super) histories: BTreeMap<String, History>,
     pub(super) settings: Value,
     pub(super) clients: Vec<Value>,
     pub(super) hierarchy: Hierarchy,
@@ -135,6 +138,7 @@ impl Export {
             options: KeycloakOptions::default(),
             realm: whole.realm,
             existing_profiles: BTreeMap::new(),
+            histories: BTreeMap::new(),
             common_roles: whole.common_roles.map(|roles| hierarchy.expand(Vec::from_iter(roles))),
             users_roles: hierarchy.expand(whole.users_roles.into_iter().chain(hierarchy.roles_of_groups()).collect()),
             hierarchy,
@@ -155,22 +159,23 @@ impl Export {
     }
 
     /// Returns the roles that Keycloak gives to every new user.
-    pub(super) fn default_roles(&self) -> BTreeSet<Role> {
+    pub(super) fn default_roles(&self, reading: Reading) -> BTreeSet<Role> {
         let default = self.settings["defaultRole"]["name"].as_str().map(|name| Role::new(None, name));
         match default.filter(|role| self.hierarchy.roles().any(|declared| declared == role)) {
             Some(role) => self.hierarchy.expand(vec![role]),
-            None => roles::built_in_defaults().into_iter().collect(),
+            None => roles::built_in_defaults(reading).into_iter().collect(),
         }
     }
 
     /// Returns the roles of a client's service account.
-    pub(super) fn roles_of_service_account(&self, client: &str) -> BTreeSet<Role> {
+    pub(super) fn roles_of_service_account(&self, client: &str, reading: Reading) -> BTreeSet<Role> {
         match self.service_accounts.get(client) {
             Some(account) => self.hierarchy.roles_of(account),
+            None if reading.is_first() => BTreeSet::new(),
             // Keycloak has written the file, so the account exists elsewhere, and may have lost any role.
             None if !self.settings["keycloakVersion"].is_null() => BTreeSet::new(),
             // Keycloak creates it when it reads the file.
-            None => &self.default_roles() | &self.hierarchy.roles_of(&self.new_user()),
+            None => &self.default_roles(reading) | &self.hierarchy.roles_of(&self.new_user()),
         }
     }
 
@@ -192,6 +197,13 @@ impl Export {
             "clientRoles": Value::from_iter(of_clients),
             "groups": self.settings["defaultGroups"],
         })
+    }
+
+    /// Returns the history of the client with this id, or that with which a new one starts.
+    pub(super) fn history(&self, id: &str) -> History {
+        let reading = if self.has_format_level_7 { Reading::Second } else { Reading::First };
+
+        self.histories.get(id).copied().unwrap_or(History { reading, had_prefixes: false })
     }
 
     /// Whether the client with this id has the token profile `keycloak` after the import.

@@ -37,16 +37,19 @@ pub(super) fn of_settings(mapping: &Mapping<'_>, declared: Declared<'_>) -> Vec<
         settings.push("its own rule for introspection");
     }
 
-    let is_for_others = !["", mapping.client_id].contains(&declared.audience());
-    if is_for_others && declared.config("id.token.claim") == "true" {
-        settings.push("the audience in ID tokens");
-    }
-
     if [declared.config("claim.value"), declared.audience()].iter().any(|value| value.contains("${")) {
         settings.push("the value of its variable");
     }
 
     settings.into_iter().map(|setting| format!("of {}, {setting}", description(declared))).collect()
+}
+
+/// Describes the audience that a mapper adds to ID tokens, which are only for their client here.
+pub(super) fn of_audience(mapping: &Mapping<'_>, declared: Declared<'_>) -> Option<String> {
+    let is_for_others = !["", mapping.client_id].contains(&declared.audience());
+    let is_lost = is_for_others && declared.config("id.token.claim") == "true";
+
+    is_lost.then(|| format!("of {}, the audience in ID tokens", description(declared)))
 }
 
 /// Describes the values that a row does not find here.

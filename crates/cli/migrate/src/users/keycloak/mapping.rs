@@ -3,6 +3,7 @@
 use super::{
     client_scopes::{Scopes, scope_mappings},
     export::Export,
+    history::Reading,
     roles::Role,
 };
 use crate::users::json::{list, text};
@@ -102,6 +103,7 @@ pub(super) struct Mapping<'e> {
     pub role_scope: Option<BTreeSet<Role>>,
     /// Roles that a mapper renames, for all or some of its tokens.
     pub renamed_roles: Vec<&'e str>,
+    pub reading: Reading,
 }
 
 impl<'e> Mapping<'e> {
@@ -127,13 +129,15 @@ impl<'e> Mapping<'e> {
             has_built_in_roles_scope,
             role_scope,
             renamed_roles: Vec::new(),
+            reading: scopes.reading,
         };
 
         for scope in &scopes.default {
             mapping.mappers.extend(mapping.mappers_of(scope));
         }
 
-        let optional = scopes.optional.iter().flat_map(|scope| mapping.mappers_of(scope));
+        let optional = scopes.optional.iter().filter(|_| !scopes.reading.is_first());
+        let optional = optional.flat_map(|scope| mapping.mappers_of(scope));
         let renaming =
             mapping.mappers.iter().copied().chain(optional).filter(|it| it.kind() == "oidc-role-name-mapper");
         mapping.renamed_roles = renaming.map(|mapper| mapper.config("role")).collect();

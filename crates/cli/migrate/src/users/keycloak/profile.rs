@@ -137,6 +137,8 @@ pub(super) struct Profile {
     pub roles_of_some: Vec<String>,
     /// Descriptions of what tokens lack.
     pub left_out: Vec<String>,
+    /// Further ones, which are no tasks in the first reading.
+    pub details: Vec<String>,
     /// Differences that follow from the users in the files, and that no setting of the client can replace.
     pub limits: Vec<String>,
     /// Roles that the mappers of some scope need.
@@ -152,7 +154,7 @@ impl Profile {
         let mut profile = Self { needed_roles: conditions.flat_map(|it| it.roles).collect(), ..Self::default() };
 
         if mapping.is_lightweight() {
-            profile.left_out.push("the claims that introspection adds to its lightweight tokens".to_owned());
+            profile.details.push("the claims that introspection adds to its lightweight tokens".to_owned());
             profile.limits.push("userinfo accepts its lightweight tokens, which Keycloak 26.7 rejects".to_owned());
         }
         if !scopes.undeclared.is_empty() {
@@ -179,7 +181,7 @@ impl Profile {
         profile.add_service_account(&mapping);
         profile.add_role_scope(&mapping);
         profile.add_roles_without_groups(&mapping);
-        profile.left_out.extend(profile.mappers.iter().filter_map(|row| mapper_differences::of_values(export, row)));
+        profile.details.extend(profile.mappers.iter().filter_map(|row| mapper_differences::of_values(export, row)));
         profile.note_missing_roles(&mapping);
         profile.note_defaults_of_new_users(&mapping);
         profile
@@ -191,9 +193,11 @@ impl Profile {
             return mapping.mappers_of(scope).for_each(|mapper| self.add(mapping, mapper, condition));
         }
 
-        let rows = BUILT_IN.iter().filter(|(name, _)| *name == scope).flat_map(|(_, rows)| *rows);
-        for mut mapper in rows.filter_map(|row| row.parse::<Mapper>().ok()) {
-            if mapping.is_lightweight() {
+        let Some((_, rows)) = BUILT_IN.iter().find(|(name, _)| *name == scope) else {
+            return self.left_out.push(format!("the mappers of the scope {scope}, which the files do not declare"));
+        };
+        for mut mapper in rows.iter().filter_map(|row| row.parse::<Mapper>().ok()) {
+            if mapping.is_lightweight() && !mapping.reading.is_first() {
                 mapper.places.retain(|place| *place != Place::AccessToken);
             }
             if !mapper.places.is_empty() {
@@ -210,7 +214,8 @@ impl Profile {
 
             // A fixed role would meet the conditions of other rows, which it did not in Keycloak.
             let is_needed = self.needed_roles.iter().any(|needed| needed.group_name() == role.setting());
-            if role.has_clear_name() && !is_needed && !mapping.is_renamed(&role) {
+            let has_conflict = !mapping.reading.is_first() && (is_needed || mapping.is_renamed(&role));
+            if role.has_clear_name() && !has_conflict {
                 self.fixed_roles.insert(role.setting());
                 self.service_roles.insert(role.setting());
                 return;
@@ -223,7 +228,8 @@ impl Profile {
             Some(_) if WITHOUT_ROWS.contains(&declared.kind()) => {}
             Some(rows) => {
                 rows.into_iter().for_each(|row| self.push(row));
-                self.left_out.extend(mapper_differences::of_settings(mapping, declared));
+                self.left_out.extend(mapper_differences::of_audience(mapping, declared));
+                self.details.extend(mapper_differences::of_settings(mapping, declared));
             }
             None => {
                 self.left_out.push(mapper_differences::description(declared));
@@ -277,14 +283,16 @@ impl Profile {
     fn add_roles_without_groups(&mut self, mapping: &Mapping<'_>) {
         let export = mapping.export;
         let is_in_scope = |role: &&Role| mapping.role_scope.as_ref().is_none_or(|scope| scope.contains(*role));
-        let is_built_in = |role: &&Role| role.group().is_none() && !role.is_administrative() && is_in_scope(role);
+        let is_known = |role: &Role| export.hierarchy.is_known(role, mapping.reading);
+        let is_built_in =
+            |role: &&Role| role.group().is_none() && is_known(role) && !role.is_administrative() && is_in_scope(role);
 
         let is_visible = |role: &&Role| is_built_in(role) || mapping.visible_roles().any(|visible| visible == *role);
-        let of_account = export.roles_of_service_account(mapping.client_id);
+        let of_account = export.roles_of_service_account(mapping.client_id, mapping.reading);
         self.service_roles
             .extend(of_account.iter().filter(is_visible).filter(|role| role.has_clear_name()).map(Role::setting));
 
-        let common = export.common_roles.clone().unwrap_or_else(|| export.default_roles());
+        let common = export.common_roles.clone().unwrap_or_else(|| export.default_roles(mapping.reading));
         self.fixed_roles.extend(common.iter().filter(is_built_in).map(Role::setting));
 
         let is_of_account = |role: &&Role| role.client.as_deref() == Some(roles::ACCOUNT) && is_in_scope(role);
@@ -383,20 +391,25 @@ fn rows(mapping: &Mapping<'_>, declared: Declared<'_>) -> Option<Vec<Mapper>> {
 
     let claim = declared.claim();
     let is_json = !["", "String"].contains(&declared.config("jsonType.label"));
+    let is_list = declared.config("multivalued") == "true";
+    let is_first = mapping.reading.is_first();
 
     let single = match declared.kind() {
         kind if WITHOUT_ROWS.contains(&kind) => return Some(Vec::new()),
         "oidc-audience-resolve-mapper" if declared.config("access.token.claim") == "false" => return Some(Vec::new()),
-        "oidc-audience-resolve-mapper" if mapping.is_lightweight() && !places.contains(&Place::AccessToken) => {
+        "oidc-audience-resolve-mapper"
+            if !is_first && mapping.is_lightweight() && !places.contains(&Place::AccessToken) =>
+        {
             return Some(Vec::new());
         }
         "oidc-audience-resolve-mapper" => audiences(Source::RoleClients),
         "oidc-audience-mapper" if !places.contains(&Place::AccessToken) => return Some(Vec::new()),
         "oidc-audience-mapper" => audiences(Source::Text(declared.audience().to_owned())),
 
-        "oidc-usermodel-attribute-mapper" => {
-            row(claim, declared.config("multivalued") == "true", attribute(declared.config("user.attribute"), is_json))
+        "oidc-usermodel-attribute-mapper" | "oidc-usermodel-property-mapper" if is_first => {
+            row(claim, is_list, property_or_attribute(declared.config("user.attribute"), is_json)?)
         }
+        "oidc-usermodel-attribute-mapper" => row(claim, is_list, attribute(declared.config("user.attribute"), is_json)),
         "oidc-usermodel-property-mapper" => row(claim, false, property(declared, is_json)?),
         "oidc-full-name-mapper" => row("name", false, Source::FullName),
         "oidc-address-mapper" => {
@@ -417,12 +430,13 @@ fn rows(mapping: &Mapping<'_>, declared: Declared<'_>) -> Option<Vec<Mapper>> {
         }
         "oidc-usersessionmodel-note-mapper" => match declared.config("user.session.note") {
             "client_id" | "clientId" if claim != "client_id" => row(claim, false, Source::ServiceClient),
+            "AUTH_TIME" if !is_first && claim != "auth_time" => return None,
             note if claim == "client_id" || AUTOMATIC_NOTES.contains(&note) => return Some(Vec::new()),
             _ => return None,
         },
 
         // Keycloak gives one of the roles, and does not define which.
-        REALM_ROLES | CLIENT_ROLES if declared.config("multivalued") != "true" && !places.is_empty() => return None,
+        REALM_ROLES | CLIENT_ROLES if !is_first && !is_list && !places.is_empty() => return None,
         REALM_ROLES => role_list(Source::RealmRoles),
         CLIENT_ROLES => {
             let client = Some(declared.config("usermodel.clientRoleMapping.clientId")).filter(|id| !id.is_empty());
@@ -448,6 +462,16 @@ fn property(declared: Declared<'_>, is_json: bool) -> Option<Source> {
         // Without a type, Keycloak gives a text. OpenID Connect defines the type of the standard claim.
         "emailVerified" => (is_json || declared.claim() == "email_verified").then_some(Source::EmailVerified),
         name => Some(attribute(name, is_json)),
+    }
+}
+
+/// Returns the source for a name in the first reading, which treats both kinds of mappers alike.
+fn property_or_attribute(name: &str, is_json: bool) -> Option<Source> {
+    match name {
+        "id" => Some(Source::Subject),
+        "emailVerified" => Some(Source::EmailVerified),
+        "createdTimestamp" | "enabled" | "federationLink" | "serviceAccountClientLink" => None,
+        _ => Some(attribute(name, is_json)),
     }
 }
 

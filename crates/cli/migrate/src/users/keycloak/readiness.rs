@@ -35,7 +35,9 @@ const PROVIDER: &str = "advancedOAuth2Config";
 const GENERAL_DIFFERENCES: &str = "For all applications: tokens lack allowed-origins, clientHost, clientAddress, \
     session_state and Keycloak's acr. Only ID tokens have nonce. Without the full scope, tokens lack the role \
     offline_access. Service accounts get no ID tokens. Public clients must store each new refresh token. The error \
-    unauthorized_client has the status 400. A caller of introspection need not be in the token's audience.";
+    unauthorized_client has the status 400. A caller of introspection need not be in the token's audience. A request \
+    for a resource that is no declared API fails. Published keys have no x5c, and RSA keys no alg: a library that \
+    needs it must be set to RS256.";
 
 /// Whether an application works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -284,10 +286,12 @@ impl<'a> Assessment<'a> {
         assessment.secret();
         assessment.uris();
         assessment.pkce();
+        assessment.nonce();
         assessment.grants();
         assessment.scopes_and_claims();
         assessment.audiences(apis);
         assessment.offline_access();
+        assessment.newer_settings();
         assessment.differences();
 
         assessment.steps.sort_by_key(|step| std::cmp::Reverse(step.state));
@@ -330,6 +334,34 @@ impl<'a> Assessment<'a> {
         if self.client.is_public() && is_enforced && self.result.get(ADVANCED, "pkce").is_null() {
             let text = "Keycloak did not require PKCE. If the application cannot use it:";
             self.add(State::Review, text, ["--pkce optional".to_owned()]);
+        }
+    }
+
+    /// Applications tend to have the keycloak-js of their server's release.
+    fn nonce(&mut self) {
+        let version = text(&self.client.export.settings["keycloakVersion"]);
+        let major = version.split('.').next().and_then(|major| major.parse::<u32>().ok());
+        let has_login = self.has_grant("authorization_code") || self.has_grant(IMPLICIT);
+
+        // Until release 25, the server put the nonce into all tokens.
+        if self.client.is_public() && has_login && major.is_some_and(|major| major < 25) {
+            let text = "If it uses keycloak-js before 24, nobody can sign in: update that, or pass `useNonce: false` to init().";
+            self.add(State::Review, text, []);
+        }
+    }
+
+    /// Names the settings that it would have, if it were created now.
+    fn newer_settings(&mut self) {
+        let newer = self.result.allowed.newer.iter();
+        let missing = newer.filter(|it| *self.result.get(&it.section, &it.name) != it.value);
+        let names = Vec::from_iter(missing.map(|it| it.name.as_str())).join(", ");
+
+        if !names.is_empty() {
+            let text = format!(
+                "It is imported as by release 0.5. A new client is closer to Keycloak in {names}. If it needs that, \
+                 finish any upgrade; then edit it, or delete it and repeat the import with --restore-deleted."
+            );
+            self.add(State::Review, text, []);
         }
     }
 

@@ -1,6 +1,7 @@
 //! Roles of Keycloak become groups: `role/NAME` for the realm, and `client-role/CLIENT/NAME` for a client. A composite role
 //! is a subgroup of the roles that it includes.
 
+use super::history::Reading;
 use crate::users::json::{list, text};
 use quorate_app::state::principal::user_id;
 use quorate_tokens::keycloak::roles as naming;
@@ -92,11 +93,16 @@ pub fn is_default(group: &str) -> bool {
 }
 
 /// Returns the roles that Keycloak gives to every new user, unless a realm changes them.
-pub fn built_in_defaults() -> Vec<Role> {
+pub(super) fn built_in_defaults(reading: Reading) -> Vec<Role> {
     let of_realm = ["offline_access", "uma_authorization"].map(|name| Role::new(None, name));
-    let of_account =
-        ["manage-account", "manage-account-links", "view-profile"].map(|name| Role::new(Some(ACCOUNT), name));
-    of_realm.into_iter().chain(of_account).collect()
+    let of_account = ["manage-account", "view-profile"].map(|name| Role::new(Some(ACCOUNT), name));
+    let included = (!reading.is_first()).then(account_links);
+
+    of_realm.into_iter().chain(of_account).chain(included).collect()
+}
+
+fn account_links() -> Role {
+    Role::new(Some(ACCOUNT), "manage-account-links")
 }
 
 /// Returns the elements of the realm's list, and of each client's list with its id.
@@ -132,6 +138,8 @@ pub struct Hierarchy {
     groups: BTreeMap<String, Vec<Group>>,
     /// Names of the attributes that some group has, in lower case.
     group_attributes: BTreeSet<String>,
+    /// Whether the files themselves have the role [`account_links`].
+    names_account_links: bool,
 }
 
 struct Group {
@@ -154,14 +162,21 @@ impl Hierarchy {
             hierarchy.add_group("", &[], group);
         }
 
+        hierarchy.names_account_links = hierarchy.roles.contains_key(&account_links());
+
         // Keycloak creates the default role with these composites, if the export does not declare it.
         let is_undeclared =
             |role: &&Role| is_default(&role.setting()) && declared(roles).all(|(other, _)| other != **role);
         for role in Vec::from_iter(hierarchy.roles().filter(is_undeclared).cloned()) {
-            hierarchy.mention(built_in_defaults());
-            hierarchy.roles.insert(role, built_in_defaults());
+            hierarchy.mention(built_in_defaults(Reading::Second));
+            hierarchy.roles.insert(role, built_in_defaults(Reading::Second));
         }
         hierarchy
+    }
+
+    /// Whether a reading knows of a role.
+    pub(super) fn is_known(&self, role: &Role, reading: Reading) -> bool {
+        !reading.is_first() || self.names_account_links || *role != account_links()
     }
 
     fn mention(&mut self, roles: impl IntoIterator<Item = Role>) {

@@ -177,7 +177,7 @@ impl Known {
         let pair = format!("{name}={value}");
 
         self.always.iter().any(|words| is_listed(words, &name))
-            || (is_listed(self.if_off, &name) && ["false", "0", "{}"].contains(&value.as_str()))
+            || (is_listed(self.if_off, &name) && ["false", "0", "{}", "[]"].contains(&value.as_str()))
             || self.values.split(", ").any(|known| known == pair)
     }
 

@@ -112,7 +112,8 @@ impl<'a> Assessment<'a> {
     }
 
     fn advice_on_prefixes(&self, patterns: &[&str]) -> &'static str {
-        let can_be_imported = patterns.iter().all(|pattern| prefix_of(pattern).is_some());
+        let had_prefixes = self.client.export.history(self.client.id()).had_prefixes;
+        let can_be_imported = !had_prefixes && patterns.iter().all(|pattern| prefix_of(pattern).is_some());
 
         if !self.may_use_prefixes() {
             "change its code"
@@ -157,13 +158,13 @@ impl<'a> Assessment<'a> {
         }
     }
 
-    /// For `*`, the origins of its redirect URIs are enough, because its pages are there.
     fn origins(&mut self) {
         let present = self.values(ADVANCED, "javascriptOrigins");
         let Allowed { origins, redirects, .. } = &self.result.allowed;
 
         let is_covered = |entry: &str| match origin_of(entry.trim_end_matches('*')) {
-            _ if entry == "*" || entry.contains("${") => !present.is_empty(),
+            _ if entry == "*" => false,
+            _ if entry.contains("${") => !present.is_empty(),
             origin => origin.is_some_and(|origin| present.contains(&origin.as_str())),
         };
         let own = origins.iter().filter(|entry| *entry == "*" || !redirects.contains(entry));
