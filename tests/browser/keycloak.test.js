@@ -143,6 +143,21 @@ test('keycloak-js signs in, sees roles, refreshes and signs out', async (t) => {
   assert.equal(await second.evaluate(() => keycloak.updateToken(-1).then(() => 'refreshed', () => keycloak.authenticated)), false);
 });
 
+test('keycloak-js signs out to the page at which it has signed in', async () => {
+  const page = await am.page();
+  await page.goto(`${pages}/cart/7`);
+  await page.getByRole('heading', { name: 'Signed out' }).waitFor();
+
+  await page.evaluate(() => { keycloak.login(); });
+  await signIn(page, 'ann');
+  await page.getByRole('heading', { name: 'Hello Ann Lee' }).waitFor();
+  assert.equal(page.url(), `${pages}/cart/7`);
+
+  await page.evaluate(() => { keycloak.logout(); });
+  await page.getByRole('heading', { name: 'Signed out' }).waitFor();
+  assert.equal(page.url(), `${pages}/cart/7`);
+});
+
 test('oauth2-proxy signs in, sees roles, refreshes and signs out', async (t) => {
   t.after(() => setRole('add'));
   const page = await am.page();

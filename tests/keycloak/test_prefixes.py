@@ -1,5 +1,6 @@
 """An application that returns to its current page can sign in, and codes go to no other place."""
 
+from pathlib import Path
 from urllib.parse import urlencode
 
 import pytest
@@ -16,6 +17,7 @@ PAGE = f"{PREFIX}orders/7"
 ALLOWED = [
     f"{ORIGIN}/app",
     f"{ORIGIN}/app?t=1",
+    f"{PAGE}?client_id=7#client_id=wiki",
     *(
         PREFIX + rest
         for rest in ("", "a.b/c;v=1", "caf%C3%A9%20x", "@ann", "?next=/a/../b&zipcode=1", "#/orders?tab=1")
@@ -116,6 +118,42 @@ def test_only_the_option_adds_a_prefix_and_the_export_withdraws_it(realm: Realm)
 
         assert ("code" in wiki.authorize(realm.session(), **PKCE)) == works
         assert bool(location(wiki, None, "logout", post_logout_redirect_uri=PAGE)) == works
+
+
+def test_only_an_exact_uri_gets_the_client_id(realm: Realm) -> None:
+    wiki, session = import_with(realm, f"{PREFIX}*"), realm.session()
+
+    for scope, result in [("openid", "code"), ("unknown", "error")]:
+        assert wiki.authorize(session, scope=scope, **PKCE).keys() & {result, "client_id"} == {result}
+        assert Application(realm).authorize(session, scope=scope, **PKCE)["client_id"] == "wiki"
+
+
+@pytest.mark.parametrize("remaining", [[], [f"{PREFIX}news/"]])
+def test_an_import_names_the_prefixes_that_it_adds_and_restores_none(realm: Realm, remaining: list[str]) -> None:
+    export = Export()
+    export.wiki["redirectUris"] = [CALLBACK, f"{PREFIX}*"]
+    realm.run_import(export)
+    assert f"it gets the redirectUriPrefixes {PREFIX}" in realm.run_import(export, "--redirect-prefixes").text
+
+    assert set_advanced(realm, redirectUriPrefixes=remaining, postLogoutUriPrefixes=[]) == 200
+
+    for option in (False, True):
+        wiki = import_with(realm, f"{PREFIX}*", option=option)
+
+        assert wiki.authorize(realm.session(), **PKCE) == {}
+        assert location(wiki, None, "logout", post_logout_redirect_uri=PAGE) is None
+
+
+def test_a_change_of_redirect_uris_and_the_security_review_name_a_prefix(realm: Realm, tmp_path: Path) -> None:
+    import_with(realm, f"{PREFIX}*")
+
+    review = realm.node.request("GET", "/am/json/global-config/security-review", realm.server.admin)[1]
+    assert f"{PREFIX} (wiki)" in str([it for it in review["findings"] if it.get("realm") == f"/{realm.name}"])
+
+    file = tmp_path / "wiki.yaml"
+    client = "{secret: {keep: true}, redirectUris: ['https://new.example.com/cb'], grantTypes: {keep: true}}"
+    file.write_text(f"version: 2\nrealm: {realm.name}\nclients:\n  wiki: {client}\n")
+    assert f"redirectUriPrefixes, such as {PREFIX}" in realm.run("apply", str(file), "--confirm", "wiki").text
 
 
 @pytest.mark.parametrize("cause", ["FAPI client", "FAPI provider", "self-registered"])

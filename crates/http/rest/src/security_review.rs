@@ -82,6 +82,7 @@ impl Resource for SecurityReview {
             findings.extend(nesting::finding(call.app, &realm));
             findings.extend(of_direct_owners(call.app, &realm));
             findings.extend(of_shared_objects(call.app, &realm));
+            findings.extend(of_redirect_prefixes(call.app, &realm));
             findings.extend(quotas::findings(call.app, &realm));
             findings.extend(scim::findings(call.app, &realm));
             findings.extend(scim::of_providers(call.app, &realm).await);
@@ -105,6 +106,21 @@ fn naming(text: &str, names: impl Iterator<Item = impl ToString>) -> Option<Stri
         "and others".clone_into(last);
     }
     (!names.is_empty()).then(|| format!("{text}: {}.", names.join(", ")))
+}
+
+fn of_redirect_prefixes(app: &AppState, realm: &RealmPath) -> Option<Finding> {
+    let clients = app.rows(realm, Kind::OAuth2Client);
+    let prefixes = clients.iter().flat_map(|row| {
+        let (client, _) = Client::of(app.views(), realm, &row.id, &row.entry);
+        Vec::from_iter(client.redirect_prefixes.iter().map(|prefix| format!("{prefix} ({})", row.id)))
+    });
+
+    Some(Finding {
+        setting: "redirectUriPrefixes",
+        realm: Some(realm.to_string()),
+        risk: naming("Codes can go to any page below these prefixes", prefixes)?,
+        fix: "Register exact URIs where you can, and remove the prefixes with `quorate client update --remove-uri`.",
+    })
 }
 
 fn of_closure(app: &AppState) -> Option<Finding> {

@@ -61,7 +61,7 @@ impl Destination {
                 ("iss", Some(issuer.as_str())),
                 ("state", get("state")),
                 ("error", Some("access_denied")),
-                ("client_id", Some(id)),
+                ("client_id", target.client_id(id)),
             ];
             Some(target.location(ResponseMode::Query, &refusal))
         };

@@ -89,6 +89,7 @@ async fn only_an_administrator_adds_a_prefix_and_only_at_format_level_7() {
         succeeds(write(&company.server.admin, name, &prefixes).await);
 
         fails(&write(&company.sam, name, &["https://a.shop.example.com/"]).await, 403, "only an administrator");
+        succeeds(write(&company.sam, name, &["https://a.shop.example.com/app/orders/"]).await);
         succeeds(write(&company.sam, name, &[]).await);
     }
 

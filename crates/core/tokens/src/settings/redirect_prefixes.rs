@@ -7,9 +7,9 @@ use url::Url;
 const MAX_URI_BYTES: usize = 2048;
 
 /// Parameters of authorization responses. An application could take those of the URI for the server's.
-const RESPONSE_PARAMETERS: [&str; 13] = [
+/// `client_id` is not among them: no standard has it, so libraries neither read it nor remove it from their address.
+const RESPONSE_PARAMETERS: [&str; 12] = [
     "access_token",
-    "client_id",
     "code",
     "error",
     "error_description",

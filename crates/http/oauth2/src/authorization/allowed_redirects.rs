@@ -50,7 +50,7 @@ impl AllowedRedirects<'_> {
             return Err(Error::new(Code::RedirectUriMismatch, NEEDS_PKCE));
         }
 
-        Ok(Target { uri: uri.to_owned(), sent: true })
+        Ok(Target { uri: uri.to_owned(), sent: true, is_page: true })
     }
 
     /// Whether a code that was sent to `uri` may still be redeemed.

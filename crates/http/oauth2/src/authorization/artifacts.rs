@@ -279,7 +279,7 @@ impl Artifacts {
             ("id_token", self.id_token.as_deref()),
             ("iss", Some(&*asked.issuer)),
             ("state", asked.state()),
-            ("client_id", Some(asked.client_id).filter(|_| self.id_token.is_none())),
+            ("client_id", asked.target.client_id(asked.client_id).filter(|_| self.id_token.is_none())),
             ("token_type", token.map(|token| token.token_type)),
             ("expires_in", self.access.as_ref().map(|(_, seconds)| &**seconds)),
             ("scope", token.and_then(|token| token.scope.as_deref())),

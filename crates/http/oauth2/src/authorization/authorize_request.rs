@@ -141,7 +141,7 @@ impl<'r> AuthorizeRequest<'r> {
             ("iss", Some(&*self.issuer)),
             ("state", self.state()),
             ("error", Some(error.code().name())),
-            ("client_id", Some(self.client_id)),
+            ("client_id", self.target.client_id(self.client_id)),
         ];
         self.respond(&parameters)
     }

@@ -24,6 +24,8 @@ pub struct Target {
     pub uri: String,
     /// Whether the request contained the URI.
     pub sent: bool,
+    /// Whether it is any page of the application, and no registered callback.
+    pub is_page: bool,
 }
 
 /// Returns the redirect target for a request with redirection URI `sent`.
@@ -33,7 +35,9 @@ pub struct Target {
 pub(super) fn choose(client: &Client, sent: Option<&str>, compat: Compat) -> Result<Target> {
     let Some(sent) = sent else {
         return match client.redirect_uris.as_slice() {
-            [only] if can_redirect_to(only, compat) => Ok(Target { uri: only.to_string(), sent: false }),
+            [only] if can_redirect_to(only, compat) => {
+                Ok(Target { uri: only.to_string(), sent: false, is_page: false })
+            }
             _ => Err(Error::invalid_request("Missing parameter: redirect_uri")),
         };
     };
@@ -41,7 +45,7 @@ pub(super) fn choose(client: &Client, sent: Option<&str>, compat: Compat) -> Res
         return Err(Error::invalid_request("Invalid parameter: redirect_uri"));
     }
     if is_registered(client, sent, compat) {
-        Ok(Target { uri: sent.to_owned(), sent: true })
+        Ok(Target { uri: sent.to_owned(), sent: true, is_page: false })
     } else {
         Err(Error::of(Code::RedirectUriMismatch))
     }
@@ -117,6 +121,11 @@ impl ResponseMode {
 }
 
 impl Target {
+    /// Returns the parameter `client_id` of a response. A page gets none, because it would stay in its address.
+    pub fn client_id<'i>(&self, id: &'i str) -> Option<&'i str> {
+        (!self.is_page).then_some(id)
+    }
+
     /// Returns the URI with `parameters` added in the given order. Parameters without a value are left out.
     pub fn location(&self, mode: ResponseMode, parameters: &[(&str, Option<&str>)]) -> String {
         // Only a URI below a prefix can have a fragment.
@@ -178,7 +187,7 @@ mod tests {
     fn byte_equal_or_nothing() {
         let uri = "https://rp.example.com/cb?x=1";
         let one = client(&[uri], true);
-        assert_eq!(choose(&one, Some(uri)), Ok(Target { uri: uri.into(), sent: true }));
+        assert_eq!(choose(&one, Some(uri)), Ok(Target { uri: uri.into(), sent: true, is_page: false }));
         let mut mutants: Vec<String> = Vec::new();
         for cut in 0..uri.len() {
             mutants.push(format!("{}{}", &uri[..cut], &uri[cut + 1..]));
@@ -246,7 +255,7 @@ mod tests {
     fn leaving_it_out_needs_exactly_one() {
         assert_eq!(
             choose(&client(&["https://a/b"], false), None),
-            Ok(Target { uri: "https://a/b".into(), sent: false })
+            Ok(Target { uri: "https://a/b".into(), sent: false, is_page: false })
         );
         for uris in [&[][..], &["https://a/b", "https://a/c"]] {
             assert_eq!(
@@ -258,7 +267,7 @@ mod tests {
 
     #[test]
     fn parameters_join_the_query_that_is_there() {
-        let target = |uri: &str| Target { uri: uri.into(), sent: true };
+        let target = |uri: &str| Target { uri: uri.into(), sent: true, is_page: false };
         let parameters = [("code", Some("x&y")), ("state", None), ("iss", Some("https://a"))];
         let location = |uri| target(uri).location(ResponseMode::Query, &parameters);
         assert_eq!(location("https://a/b"), "https://a/b?code=x%26y&iss=https%3A%2F%2Fa");

@@ -127,6 +127,6 @@ fn destination(request: &Request<'_>, client: Option<&str>) -> Result<Option<Str
     if !allowed.is_some_and(|allowed| allowed.allows_after_logout(uri)) {
         return Err(Error::of(Code::RedirectUriMismatch));
     }
-    let target = Target { uri: uri.to_owned(), sent: true };
+    let target = Target { uri: uri.to_owned(), sent: true, is_page: true };
     Ok(Some(target.location(ResponseMode::Query, &[("state", request.params.get("state"))])))
 }

@@ -292,6 +292,7 @@ impl Agents {
         if let Some(former) = former {
             let shown = inheritance::merged(former.entry.json(), former.group());
             InheritedScripts::of(call, self.0).keep_unset(&shown, &mut stored);
+            super::redirects::warn_of_remaining_prefixes(call, &shown, &stored);
         }
         // A unique attribute cannot be inherited.
         inherited.retain(|(_, name)| self.0.unique.is_none_or(|unique| unique.name != *name));

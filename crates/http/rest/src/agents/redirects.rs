@@ -1,5 +1,6 @@
 //! Checks of a client's redirect URIs when it is written.
 
+use crate::warnings;
 use quorate_app::app::site::Compat;
 use quorate_crest::{Call, Error, Object};
 use quorate_oauth2::authorization::redirect;
@@ -25,6 +26,21 @@ pub fn has_ignored_prefixes(call: &Call<'_>, client: &Object) -> bool {
     let has_prefixes = !client.redirect_prefixes.is_empty() || !client.logout_prefixes.is_empty();
 
     has_prefixes && !client.may_use_prefixes(&Provider::of(call.app, call.realm))
+}
+
+/// Warns if the redirect URIs of a client change, and prefixes remain. The short form of a client does not show them.
+pub fn warn_of_remaining_prefixes(call: &Call<'_>, former: &Value, next: &Object) {
+    let former = Client::compile(former);
+    let next = Client::compile(&Value::Object(next.clone()));
+    let remaining = next.redirect_prefixes.iter().find(|prefix| former.redirect_prefixes.contains(prefix));
+
+    if let Some(prefix) = remaining.filter(|_| former.redirect_uris != next.redirect_uris) {
+        let text = format!(
+            "codes can still go to any page below its redirectUriPrefixes, such as {prefix}: remove those that it no \
+             longer needs with `quorate client update --remove-uri`"
+        );
+        warnings::warn(call.request, text);
+    }
 }
 
 /// Returns a redirect URI that sends codes over a network in clear text, if there is one.

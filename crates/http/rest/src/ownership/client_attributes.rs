@@ -2,7 +2,7 @@
 
 use quorate_app::state::holds::{OF_CLIENTS, Setting};
 use quorate_policy::api::IDENTITY_SCOPES;
-use quorate_tokens::settings::grant_type::GrantType;
+use quorate_tokens::settings::{grant_type::GrantType, redirect_prefixes::is_below};
 use serde_json::Value;
 
 /// The attribute that may use the hosts of a team.
@@ -59,8 +59,9 @@ pub(super) fn is_stricter(name: &str, next: &Value, former: &Value) -> bool {
     match name {
         "isConsentImplied" | "reusableRefreshTokens" => *next == false,
         "redirectUriPrefixes" | "postLogoutUriPrefixes" => {
-            let is_former = |prefix| former.as_array().is_some_and(|former| former.contains(prefix));
-            next.as_array().into_iter().flatten().all(is_former)
+            let former = Vec::from_iter(former.as_array().into_iter().flatten().filter_map(Value::as_str));
+            let is_covered = |prefix: &str| former.iter().any(|wider| is_below(prefix, wider));
+            next.as_array().into_iter().flatten().all(|prefix| prefix.as_str().is_some_and(is_covered))
         }
         "accessTokenLifetime" | "refreshTokenLifetime" | "authorizationCodeLifetime" | "jwtTokenLifetime" => {
             next.as_i64().zip(former.as_i64()).is_some_and(is_shorter)
