@@ -11,6 +11,7 @@ from .flows import Outcome, Request
 
 # Their values differ between any two servers or tokens.
 VOLATILE = {"at_hash", "auth_time", "exp", "iat", "iss", "jti", "sid"}
+NEVER_ISSUED = {"acr", "allowed-origins", "clientAddress", "clientHost", "session_state"}
 # Quorate may have these in addition. They describe the token, and grant nothing.
 BOOKKEEPING = {
     *("acr", "amr", "auditTrackingId", "authGrantId", "auth_level", "c_hash", "client_id", "cts", "expires_in"),
@@ -29,22 +30,43 @@ class Difference:
     # Whether Quorate gives more than Keycloak.
     is_excess: bool
 
-    def is_named(self, steps: str, remarks: str) -> bool:
+    def is_named(self, steps: str, remarks: str, has_full_scope: bool) -> bool:
         """Whether the steps of the application, or the remarks on all, name it. No report excuses an excess."""
         if self.is_excess:
             return False
-        if self.value == "400 unauthorized_client instead of 401 unauthorized_client":
-            return has_word(remarks, "unauthorized_client")
+        if remark := self.general_remark(has_full_scope):
+            return has_word(remarks, remark)
         if self.claim == "status":
             return has_word(steps, self.request.scope)
 
-        # The value of a role may have a prefix.
-        value = re.sub(r"^(R_|app:)", "", self.value.rpartition("=")[2].strip('"'))
         is_about_access = self.claim in ("aud", "scope", "realm_access", "resource_access")
 
-        return has_word(f"{steps} {remarks}", value) or (
-            not is_about_access and has_word(f"{steps} {remarks}", self.claim)
-        )
+        return has_word(steps, self.plain_value()) or (not is_about_access and has_word(steps, self.claim))
+
+    def plain_value(self) -> str:
+        """Returns the value without its path, and without the prefix of a role."""
+        return re.sub(r"^(R_|app:)", "", self.value.rpartition("=")[2].strip('"'))
+
+    def general_remark(self, has_full_scope: bool) -> str | None:
+        """Returns the words of the remark on all applications that covers exactly this case, if there is one."""
+        is_of_service = self.request.flow == "client_credentials"
+
+        if self.claim in NEVER_ISSUED:
+            return self.claim
+        if self.claim == "nonce" and self.place != "id_token":
+            return "Only ID tokens have nonce"
+        if self.place == "id_token" and is_of_service:
+            return "Service accounts get no ID tokens"
+        if self.place == self.claim == "introspection":
+            return "A caller of introspection need not be in the token's audience"
+        if self.value == "400 unauthorized_client instead of 401 unauthorized_client":
+            return "unauthorized_client has the status 400"
+
+        # The tokens of a service account have the scope only with the role.
+        if self.plain_value() == "offline_access" and not has_full_scope and (self.claim != "scope" or is_of_service):
+            return "Without the full scope, tokens lack the role offline_access"
+
+        return None
 
 
 def has_word(text: str, word: str) -> bool:

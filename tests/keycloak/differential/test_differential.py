@@ -68,9 +68,10 @@ def test_each_difference_is_a_loss_that_the_report_names(keycloak: KeycloakServe
         steps = " ".join(step["text"][0].lower() + step["text"][1:] for step in assessment["steps"])
         assert has_rare_features or assessment["state"] == "ready", assessment
 
+        has_full_scope = client.get("fullScopeAllowed", True)
         expected = Application(keycloak.port, realm.name, client).run(at_keycloak)
         found = Application(realm.node.port, realm.name, client).run(at_quorate)
 
         for request, outcome in expected.items():
             for difference in differences(request, outcome, found[request]):
-                assert difference.is_named(steps, general), f"{difference}\n{assessment}"
+                assert difference.is_named(steps, general, has_full_scope), f"{difference}\n{assessment}"
