@@ -2,6 +2,7 @@
 
 pub mod bindings;
 mod search;
+pub mod ties;
 
 pub(super) use search::{memberships, memberships_below};
 

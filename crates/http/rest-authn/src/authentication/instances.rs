@@ -25,7 +25,7 @@ use quorate_app::{
     },
 };
 use quorate_authn::{
-    directory::groups::bindings::exported as ties,
+    directory::groups::ties,
     journey::{
         model::module_key,
         nodes::{amster, designed},

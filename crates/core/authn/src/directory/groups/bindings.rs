@@ -3,9 +3,10 @@
 //! A mapping is tied to the identifier of the group that first has its DN. So it follows a rename or a move, and gives
 //! nothing to the members of a later group with that DN: their membership is unknown. A mapping whose group has never been readable compares DNs.
 
-pub mod exported;
-
-use super::{Memberships, memberships};
+use super::{
+    Memberships, memberships,
+    ties::{id_of, known_ties},
+};
 use crate::{
     directory::{
         Source, source,
@@ -26,7 +27,7 @@ use quorate_app::{
     },
 };
 use quorate_outbound::ldap::{Failure, Person, Query, Results};
-use quorate_raft::{DocumentKey, FormatLevel, Precondition, RealmPath};
+use quorate_raft::{FormatLevel, Precondition, RealmPath};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Number of groups in one search. Each can match two entries, and servers return 500 or more.
@@ -45,12 +46,6 @@ struct Bindings<'b> {
     when: Precondition,
     /// One group for each mapped DN.
     record: DirectoryGroups,
-}
-
-fn id_of(group: &DirectoryGroup) -> Option<EntryId> {
-    let (attribute, value) = group.id.as_ref()?.split_once('=')?;
-
-    EntryId::parse(attribute, value)
 }
 
 fn dn_of(group: &DirectoryGroup) -> Dn {
@@ -91,18 +86,6 @@ fn update(mapped: &Dn, group: &mut DirectoryGroup, results: &Results, with_membe
         is_replaced,
         hides_members: !has_members && entry.values(OBJECT_CLASS).iter().any(is_never_empty),
     };
-}
-
-/// Returns the ties of a node or module: those in its `record`, and else those that it was imported with.
-fn known_ties(app: &AppState, key: &DocumentKey, record: Option<&DirectoryGroups>) -> DirectoryGroups {
-    let entry = app.views().entry(key);
-    let generation = entry.as_ref().map_or(0, |entry| entry.document.generation.0);
-
-    let mut groups = exported::stored_in(entry.as_ref().and_then(|entry| entry.json().as_object()));
-    if let Some(record) = record.filter(|record| record.generation == generation) {
-        groups.extend(record.groups.clone());
-    }
-    DirectoryGroups { generation, groups }
 }
 
 impl<'b> Bindings<'b> {

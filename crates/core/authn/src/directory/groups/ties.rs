@@ -1,7 +1,10 @@
-//! The ties of mappings in an export. An import stores them in the node or module itself, so that no search comes first.
+//! The stored ties of mappings, and their form in an export. An import stores them in the node or module itself,
+//! so that no search comes first.
 
-use super::{id_of, known_ties};
-use crate::upstream_groups::{Mappings, SETTING};
+use crate::{
+    directory::tie::EntryId,
+    upstream_groups::{Mappings, SETTING},
+};
 use quorate_app::{
     app::AppState,
     state::{
@@ -30,6 +33,12 @@ pub type Ties = BTreeMap<String, DirectoryGroup>;
 #[error("Invalid _groupTies: use the value that `quorate export --users` has written, or remove it.")]
 pub struct InvalidTies;
 
+pub(super) fn id_of(group: &DirectoryGroup) -> Option<EntryId> {
+    let (attribute, value) = group.id.as_ref()?.split_once('=')?;
+
+    EntryId::parse(attribute, value)
+}
+
 /// Reads a value of [`GROUP_TIES`].
 fn parse(value: Option<&Value>) -> Result<Ties, InvalidTies> {
     let ties = value.map_or_else(|| Ok(Ties::new()), Ties::deserialize).map_err(|_| InvalidTies)?;
@@ -39,8 +48,20 @@ fn parse(value: Option<&Value>) -> Result<Ties, InvalidTies> {
 }
 
 /// Returns the ties that [`restore`] has checked and added to stored settings.
-pub(super) fn stored_in(settings: Option<&Object>) -> Ties {
+fn stored_in(settings: Option<&Object>) -> Ties {
     parse(settings.and_then(|settings| settings.get(GROUP_TIES))).unwrap_or_default()
+}
+
+/// Returns the ties of a node or module: those in its `record`, and else those that it was imported with.
+pub(super) fn known_ties(app: &AppState, key: &DocumentKey, record: Option<&DirectoryGroups>) -> DirectoryGroups {
+    let entry = app.views().entry(key);
+    let generation = entry.as_ref().map_or(0, |entry| entry.document.generation.0);
+
+    let mut groups = stored_in(entry.as_ref().and_then(|entry| entry.json().as_object()));
+    if let Some(record) = record.filter(|record| record.generation == generation) {
+        groups.extend(record.groups.clone());
+    }
+    DirectoryGroups { generation, groups }
 }
 
 /// Returns the present ties of a node or module. One that describes no directory has none.
