@@ -18,7 +18,7 @@ use crate::{
     upstream_groups::{self, GroupIds, Response},
 };
 use quorate_app::{
-    app::AppState,
+    app::{AppState, upstream_groups::present_ids},
     maintenance::users::Search,
     state::{groups::UPSTREAM, user_profile::ALIASES, views::Object},
 };
@@ -250,7 +250,8 @@ impl Round<'_> {
     }
 
     async fn check_groups(&mut self) -> Result<(), Failure> {
-        let source = &bindings::of_all(self.app, self.source).await?;
+        let source = self.source;
+        let mut tied = bindings::of_all(self.app, source).await?;
         let siblings = source.siblings(self.app);
         let mut pages = Pages::new(self.app, source);
 
@@ -266,7 +267,7 @@ impl Round<'_> {
 
         while let Some(page) = pages.next(GROUPS_PAGE).await {
             let accounts: Vec<&Account> = page.iter().filter(is_due).collect();
-            let found = read_groups(self.app, source, &accounts).await;
+            let found = read_confirmed_groups(self.app, source, &mut tied, &accounts).await;
             let found = self.survive(found).await?;
             if !found.is_empty() {
                 self.failed_pages = 0;
@@ -274,7 +275,7 @@ impl Round<'_> {
 
             for (account, memberships) in found {
                 let given = account.given_by(source).unwrap_or(&none);
-                let response = memberships.decide(source, given).response;
+                let response = memberships.decide(&tied, given).response;
                 if let Some((_, cause)) = memberships.gaps.first() {
                     self.note_user(account, cause);
                 }
@@ -304,6 +305,34 @@ impl Round<'_> {
         let synchronized = upstream_groups::synchronize(self.app, &account.key, &self.source.name, response).await;
         self.note_result(account, synchronized);
     }
+}
+
+/// Like [`read_groups`] for `tied`, which is `source` with the present DNs of its groups. If an account would lose a group,
+/// it first updates `tied`, because that group may have been renamed or hidden during the round.
+async fn read_confirmed_groups<'a>(
+    app: &AppState,
+    source: &Source,
+    tied: &mut Source,
+    accounts: &[&'a Account],
+) -> Result<Vec<(&'a Account, groups::Memberships)>, Failure> {
+    let found = read_groups(app, tied, accounts).await?;
+
+    let loses_group = |(account, memberships): &(&Account, groups::Memberships)| {
+        account.given_by(source).is_some_and(|given| {
+            let kept = memberships.decide(tied, given).response.groups;
+            !given.is_subset(&present_ids(app.views(), &source.realm, &kept))
+        })
+    };
+    if !found.iter().any(loses_group) {
+        return Ok(found);
+    }
+
+    let former = std::mem::replace(tied, bindings::of_all(app, source).await?);
+    if tied.mapped == former.mapped && tied.hidden == former.hidden {
+        return Ok(found);
+    }
+
+    read_groups(app, tied, accounts).await
 }
 
 /// Returns the groups of accounts with an entry of their own. Those whom only another source finds have none.
