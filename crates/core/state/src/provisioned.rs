@@ -25,6 +25,10 @@ pub const EXTERNAL_ID: &str = "_scimExternalId";
 /// Member of a user with the only `externalId` that it can get, or `false` if it can get none.
 pub const FIXED_EXTERNAL_ID: &str = "_scimFixedExternalId";
 
+/// Member of a user that is `true` if SCIM has adopted it by its name while it had a link. No login replaces that link,
+/// because the name may have passed to another person.
+pub const HAD_LINK: &str = "_scimHadLink";
+
 /// Entry of `scimPasswordClients` that stands for all clients.
 const ALL_CLIENTS: &str = "*";
 

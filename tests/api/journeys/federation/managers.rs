@@ -418,3 +418,19 @@ async fn doctor_names_the_employees_whom_no_system_has_adopted() {
     company.admin("PUT", "users/lee", json!({"managedBy": "administrator"})).await;
     assert_eq!(company.risk("unadoptedUsers").await, "");
 }
+
+#[apply(async_test!)]
+async fn no_login_replaces_the_link_of_an_account_that_scim_has_found_by_name() {
+    let company = Company::new(json!({"managesUsers": true})).await;
+    company.admin("PUT", "users/ada", json!({"userpassword": null, (ALIASES.name): ["employer-leaver"]})).await;
+
+    let newcomer = json!({"userName": "ada", "externalId": "00u1", "active": true});
+    company.scim("PUT", "Users/uYWRh", newcomer.clone()).await;
+    company.admin("PUT", PROVIDER, json!({"scimClient": "hr"})).await;
+    company.scim("PUT", "Users/uYWRh", newcomer.clone()).await;
+    assert_eq!(company.login(ada()).await, None);
+
+    company.admin("PUT", "users/ada", json!({"scimAdoption": "allow"})).await;
+    company.scim("PUT", "Users/uYWRh", newcomer).await;
+    assert_eq!(company.login(ada()).await.as_deref(), Some("ada"));
+}

@@ -103,16 +103,24 @@ fn accounts_named_by(views: &Views, realm: &RealmPath, client: &str, by: Identif
     providers_identifying(views, realm, client, by).iter().filter_map(account).collect()
 }
 
-/// Whether a link shows which `externalId` a SCIM client must send when it adopts a user.
-pub fn is_identified_by_link(views: &Views, realm: &RealmPath, user: &Value, client: &str) -> bool {
+/// Returns the accounts at providers that show who a user is, until SCIM adopts it. The providers need not exist yet.
+pub fn links_before_scim<'u>(views: &Views, realm: &RealmPath, user: &'u Value) -> Vec<&'u str> {
     if provisioned::is_provisioned(user) || views.format_level() < FormatLevel::L7 {
-        return false;
+        return Vec::new();
     }
 
-    providers_identifying(views, realm, client, Identifier::ExternalId)
-        .iter()
-        .flat_map(|provider| links::accounts_at(views, realm, user, &provider.name))
-        .any(|account| logins::is_upstream_account(views, realm, user, &account))
+    let accounts = ALIASES.all(user).filter(|alias| !links::is_directory_entry(alias));
+    accounts.filter(|account| logins::is_upstream_account(views, realm, user, account)).collect()
+}
+
+/// Whether a link shows which `externalId` a SCIM client must send when it adopts a user.
+pub fn is_identified_by_link(views: &Views, realm: &RealmPath, user: &Value, client: &str) -> bool {
+    let identifies = |linked: StoredProvider| {
+        providers_identifying(views, realm, client, Identifier::ExternalId).iter().any(|it| it.name == linked.name)
+    };
+
+    let accounts = links_before_scim(views, realm, user).into_iter();
+    accounts.filter_map(|account| StoredProvider::of_account(views, realm, account)).any(identifies)
 }
 
 /// Whether a user is linked to the account that a SCIM client means by `value`, at a provider of that client. A link that

@@ -172,12 +172,13 @@ impl<'p> Provisioning<'p> {
     /// Returns the user's accounts at the provider that a new link replaces; `None` if the link exists.
     fn replaced_links(&self, user: &impl Document, is_named_by_scim: bool) -> Result<Option<Vec<String>>, NotLinked> {
         let others = links::accounts_at(self.app.views(), self.realm, user, &self.provider);
+        let may_replace = is_named_by_scim && user.field(provisioned::HAD_LINK).is_none_or(|had| *had == false);
 
         if others.iter().any(|other| other == self.account) {
             Ok(None)
         } else if STATUS.get(user) != Status::Active {
             Err(NotLinked::Inactive)
-        } else if !others.is_empty() && !is_named_by_scim {
+        } else if !others.is_empty() && !may_replace {
             Err(NotLinked::OtherAccount)
         } else {
             Ok(Some(others))

@@ -10,7 +10,7 @@ use crate::{
     email::{WITHHELD, sources::ADDRESS_SOURCES},
     groups::{SCIM, UPSTREAM, unknown},
     links::{self, DIRECTORY_PASSWORD_TIME, IMPORTED_ENTRY, PROVIDER_LOGINS},
-    provisioned::{EXTERNAL_ID, FIXED_EXTERNAL_ID},
+    provisioned::{EXTERNAL_ID, FIXED_EXTERNAL_ID, HAD_LINK},
     sources::{Source, blocks},
     views::{Object, Views},
 };
@@ -38,7 +38,7 @@ const MAX_BYTES: usize = 256 << 10;
 /// The name of a member of [`SOURCES`], its name in the stored document, and the test of its type.
 type Member = (&'static str, &'static str, fn(&Value) -> bool);
 
-const MEMBERS: [Member; 15] = [
+const MEMBERS: [Member; 16] = [
     ("attributes", ATTRIBUTES, Value::is_object),
     ("addresses", ADDRESS_SOURCES, Value::is_object),
     ("withheldAddresses", WITHHELD, Value::is_array),
@@ -50,6 +50,7 @@ const MEMBERS: [Member; 15] = [
     ("scim", SCIM, Value::is_object),
     ("externalId", EXTERNAL_ID, Value::is_string),
     ("fixedExternalId", FIXED_EXTERNAL_ID, |id| id.is_string() || id.is_boolean()),
+    ("hadLink", HAD_LINK, Value::is_boolean),
     (FORMER_CLIENT, FORMER_SCIM_CLIENT, Value::is_string),
     ("directoryPasswordTime", DIRECTORY_PASSWORD_TIME, Value::is_i64),
     ("importedEntry", IMPORTED_ENTRY, Value::is_string),

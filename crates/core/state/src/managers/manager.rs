@@ -3,7 +3,7 @@
 use crate::{
     groups::{SCIM, UPSTREAM},
     links,
-    provisioned::{EXTERNAL_ID, FIXED_EXTERNAL_ID},
+    provisioned::{EXTERNAL_ID, FIXED_EXTERNAL_ID, HAD_LINK},
     sources::{Source, Sourced},
     user_profile::{ALIASES, Document, THING_TYPE},
     views::Object,
@@ -96,7 +96,7 @@ impl Manager {
             user.remove(ATTRIBUTES);
         }
         if !matches!(self, Self::Scim(_)) {
-            user.retain(|member, _| ![SCIM, EXTERNAL_ID, FIXED_EXTERNAL_ID].contains(&member.as_str()));
+            user.retain(|member, _| ![SCIM, EXTERNAL_ID, FIXED_EXTERNAL_ID, HAD_LINK].contains(&member.as_str()));
         }
 
         user.retain(|member, _| ![SCIM_CLIENT, SELF_REGISTERED].contains(&member.as_str()));

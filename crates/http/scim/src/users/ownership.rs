@@ -11,7 +11,7 @@ use quorate_app::{
     state::{
         principal::name_of,
         providers::StoredProvider,
-        provisioned::{self, FIXED_EXTERNAL_ID, Identifier, Lookup, Provisioned},
+        provisioned::{self, FIXED_EXTERNAL_ID, HAD_LINK, Identifier, Lookup, Provisioned},
         scim_problems::Problem,
         sources::{Source, blocks},
         views::Entry,
@@ -149,6 +149,12 @@ pub fn members(context: &Context<'_>, user: &Value, next: &mut Object) -> Result
     members.insert(provisioned::EXTERNAL_ID.to_owned(), sent.map_or(Value::Null, Value::from));
     if fixed != FixedId::Open || user.get(FIXED_EXTERNAL_ID).is_some() {
         members.insert(FIXED_EXTERNAL_ID.to_owned(), fixed.to_json());
+    }
+
+    let Directory { views, realm, .. } = &context.directory;
+    if user[HAD_LINK] == true || !adoption::links_before_scim(views, realm, user).is_empty() {
+        let is_confirmed = is_released || is_same_person(context, user, next);
+        members.insert(HAD_LINK.to_owned(), (!is_confirmed).into());
     }
     Ok(Some(members))
 }
