@@ -70,7 +70,7 @@ async function importRealm() {
       user('bob', `${PASSWORD} too`, { realmRoles: ['default-roles-shop'] }),
     ],
     clients: [
-      { clientId: 'web', publicClient: true, redirectUris: [`${pages}/*`], webOrigins: ['+'] },
+      { clientId: 'web', publicClient: true, redirectUris: [`${pages}/*`, `${pages}/start`], webOrigins: ['+'] },
       { clientId: 'proxy', secret: SECRET, redirectUris: [`${proxied}/oauth2/callback`] },
     ],
   }));
@@ -143,20 +143,22 @@ test('keycloak-js signs in, sees roles, refreshes and signs out', async (t) => {
   assert.equal(await second.evaluate(() => keycloak.updateToken(-1).then(() => 'refreshed', () => keycloak.authenticated)), false);
 });
 
-test('keycloak-js signs out to the page at which it has signed in', async () => {
-  const page = await am.page();
-  await page.goto(`${pages}/cart/7`);
-  await page.getByRole('heading', { name: 'Signed out' }).waitFor();
+for (const [path, match] of [['/cart/7', 'below a prefix'], ['/start', 'with an exact URI']]) {
+  test(`keycloak-js signs out to the page at which it has signed in, ${match}`, async () => {
+    const page = await am.page();
+    await page.goto(`${pages}${path}`);
+    await page.getByRole('heading', { name: 'Signed out' }).waitFor();
 
-  await page.evaluate(() => { keycloak.login(); });
-  await signIn(page, 'ann');
-  await page.getByRole('heading', { name: 'Hello Ann Lee' }).waitFor();
-  assert.equal(page.url(), `${pages}/cart/7`);
+    await page.evaluate(() => { keycloak.login(); });
+    await signIn(page, 'ann');
+    await page.getByRole('heading', { name: 'Hello Ann Lee' }).waitFor();
+    assert.equal(page.url(), `${pages}${path}`);
 
-  await page.evaluate(() => { keycloak.logout(); });
-  await page.getByRole('heading', { name: 'Signed out' }).waitFor();
-  assert.equal(page.url(), `${pages}/cart/7`);
-});
+    await page.evaluate(() => { keycloak.logout(); });
+    await page.getByRole('heading', { name: 'Signed out' }).waitFor();
+    assert.equal(page.url(), `${pages}${path}`);
+  });
+}
 
 test('oauth2-proxy signs in, sees roles, refreshes and signs out', async (t) => {
   t.after(() => setRole('add'));

@@ -24,7 +24,7 @@ pub struct Target {
     pub uri: String,
     /// Whether the request contained the URI.
     pub sent: bool,
-    /// Whether it is any page of the application, and no registered callback.
+    /// Whether it is a page on which the user stays, and not only a callback.
     pub is_page: bool,
 }
 
@@ -33,11 +33,12 @@ pub struct Target {
 /// # Errors
 /// Errors to show on a page. They must never be sent as a redirect.
 pub(super) fn choose(client: &Client, sent: Option<&str>, compat: Compat) -> Result<Target> {
+    // keycloak-js returns to the current page, also if that is registered exactly.
+    let is_page = client.public && client.keycloak.is_some();
+
     let Some(sent) = sent else {
         return match client.redirect_uris.as_slice() {
-            [only] if can_redirect_to(only, compat) => {
-                Ok(Target { uri: only.to_string(), sent: false, is_page: false })
-            }
+            [only] if can_redirect_to(only, compat) => Ok(Target { uri: only.to_string(), sent: false, is_page }),
             _ => Err(Error::invalid_request("Missing parameter: redirect_uri")),
         };
     };
@@ -45,7 +46,7 @@ pub(super) fn choose(client: &Client, sent: Option<&str>, compat: Compat) -> Res
         return Err(Error::invalid_request("Invalid parameter: redirect_uri"));
     }
     if is_registered(client, sent, compat) {
-        Ok(Target { uri: sent.to_owned(), sent: true, is_page: false })
+        Ok(Target { uri: sent.to_owned(), sent: true, is_page })
     } else {
         Err(Error::of(Code::RedirectUriMismatch))
     }
