@@ -90,6 +90,7 @@ def test_a_public_client_does_without_pkce_only_after_its_command(realm: Realm) 
     export = Export()
     export.wiki["publicClient"] = True
     report = applications(realm, export)["wiki"]
+    assert "useNonce" in json.dumps(report["steps"])
 
     # Like some frameworks, it sends a secret although it has none.
     wiki = Application(realm, secret="ignored")

@@ -343,9 +343,13 @@ impl<'a> Assessment<'a> {
         let major = version.split('.').next().and_then(|major| major.parse::<u32>().ok());
         let has_login = self.has_grant("authorization_code") || self.has_grant(IMPLICIT);
 
-        // Until release 25, the server put the nonce into all tokens.
-        if self.client.is_public() && has_login && major.is_some_and(|major| major < 25) {
-            let text = "If it uses keycloak-js before 24, nobody can sign in: update that, or pass `useNonce: false` to init().";
+        // Until release 25, the server put the nonce into all tokens. Until 24, the library sent no PKCE by default.
+        let lacks_pkce = self.client.attribute("pkce.code.challenge.method").is_none();
+        let may_be_old = major.map_or(lacks_pkce, |major| major < 25);
+
+        if self.client.is_public() && has_login && may_be_old {
+            let text = "If it uses keycloak-js before 24, nobody can sign in: update that. With 22 or 23, you can instead pass \
+                        `useNonce: false` and `pkceMethod: 'S256'` to init().";
             self.add(State::Review, text, []);
         }
     }
