@@ -155,7 +155,8 @@ class Case:
         person = self.somebody()
 
         with self.adding_no_access(f"{person.id} is renamed."):
-            person.name += "x"
+            # Two people can have had the same name, so the new one contains the id.
+            person.name += person.id
             self.upstream.synchronize(self.realm)
 
     def replace_group(self, directory: Directory, group: str) -> None:
