@@ -427,10 +427,10 @@ async fn no_login_replaces_the_link_of_an_account_that_scim_has_found_by_name() 
     let newcomer = json!({"userName": "ada", "externalId": "00u1", "active": true});
     company.scim("PUT", "Users/uYWRh", newcomer.clone()).await;
     company.admin("PUT", PROVIDER, json!({"scimClient": "hr"})).await;
-    company.scim("PUT", "Users/uYWRh", newcomer.clone()).await;
+    company.scim("PUT", "Users/uYWRh", newcomer).await;
     assert_eq!(company.login(ada()).await, None);
 
     company.admin("PUT", "users/ada", json!({"scimAdoption": "allow"})).await;
-    company.scim("PUT", "Users/uYWRh", newcomer).await;
+    company.replace("Users/uYWRh", "title", json!("Clerk")).await;
     assert_eq!(company.login(ada()).await.as_deref(), Some("ada"));
 }
