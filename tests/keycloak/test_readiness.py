@@ -141,6 +141,8 @@ LOSSES: dict[str, Callable[[Export], None]] = {
     "staff/sales": lambda it: it.realm.update(defaultGroups=["/staff/sales"]),
     "of.a.later.release": lambda it: it.wiki.update(attributes={"of.a.later.release": "true"}),
     "id.token.signed.response.alg": lambda it: it.wiki.update(attributes={"id.token.signed.response.alg": "HS256"}),
+    "as long as the session": lambda it: it.wiki.update(attributes={"access.token.lifespan": "-1"}),
+    "`registrations`": lambda it: it.realm.update(registrationAllowed=True),
     "defaultSignatureAlgorithm": lambda it: it.realm.update(defaultSignatureAlgorithm="ES256"),
     "${APP}/cb": lambda it: it.wiki["redirectUris"].append("${APP}/cb"),
     "scopes email phone": lambda it: it.realm.update(clientScopes=[], attributes={}),

@@ -287,6 +287,7 @@ impl<'a> Assessment<'a> {
         assessment.uris();
         assessment.pkce();
         assessment.nonce();
+        assessment.token_lifetime();
         assessment.grants();
         assessment.scopes_and_claims();
         assessment.audiences(apis);
@@ -350,6 +351,14 @@ impl<'a> Assessment<'a> {
         if self.client.is_public() && has_login && may_be_old {
             let text = "If it uses keycloak-js before 24, nobody can sign in: update that. With 22 or 23, you can instead pass \
                         `useNonce: false` and `pkceMethod: 'S256'` to init().";
+            self.add(State::Review, text, []);
+        }
+    }
+
+    fn token_lifetime(&mut self) {
+        if self.client.attribute("access.token.lifespan") == Some("-1") {
+            let text = "Its access tokens lasted as long as the session, and now have the realm's lifetime. If it does not \
+                        refresh them, raise its accessTokenLifetime.";
             self.add(State::Review, text, []);
         }
     }

@@ -122,7 +122,11 @@ fn task(name: &str, value: &Value) -> Option<String> {
                                   quick attempts do not lock an account"
             .to_owned(),
         "verifyEmail" => "verify the email addresses of new users: a login here does not require that".to_owned(),
-        "registrationAllowed" => "turn on registration".to_owned(),
+        "registrationAllowed" => {
+            "turn on registration; the path `registrations` does not exist, so let applications send \
+             `service=Registration` to `auth`"
+                .to_owned()
+        }
         "resetPasswordAllowed" => "turn on the password reset".to_owned(),
         _ => return None,
     })
