@@ -78,8 +78,8 @@ impl Site {
         let cluster = Cluster::with(3, &[small_cache()]).await;
         let mut site = Self { admin: cluster.admin(1).await, cluster, faults };
         site.cluster.register(1, &site.admin, "root", "svc", json!({})).await;
-        for first in (0..USERS).step_by(200) {
-            assert!(site.import(first, 200, "").await);
+        for first in (0..USERS).step_by(50) {
+            assert!(site.import(first, 50, "").await);
         }
         take_snapshot(&site.cluster, 0);
         site.cluster.nodes[0].stop();
