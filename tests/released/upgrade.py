@@ -4,7 +4,8 @@ Usage: python3 -m tests.released.upgrade OLD NEW
 
 Clients get, introspect and revoke tokens through HAProxy with the settings in deploy/. The check fails if a request
 fails, a token is lost, a revoked one is active again, or the replicas differ. After each restart, the checks of
-crossings.py run. Needs `haproxy`.
+crossings.py run. If OLD is 0.5 or later, it also fills the realm of employees.py, in which nobody's access may change,
+except as `doctor` announces before finalization. Needs `haproxy`, and OpenLDAP for that realm.
 """
 
 import argparse
@@ -20,11 +21,15 @@ from functools import partial
 from pathlib import Path
 from typing import Self
 
+from tests.directory.servers import OpenLdap
 from tests.harness.balancer import Balancer
 from tests.harness.cluster import Cluster
 from tests.harness.node import LOOPBACK, CheckFailedError, Node, free_ports, require, run
+from tests.managers import provider
+from tests.managers.realm import NODE_SETTINGS, Servers
 
 from .crossings import ApiCrossings, Crossings
+from .employees import Employees
 from .load import Load, register_clients
 
 NODE_IDS = (1, 2, 3)
@@ -54,6 +59,10 @@ class Build:
     def has_teams(self) -> bool:
         return self.version >= (0, 4)
 
+    @property
+    def has_membership_sources(self) -> bool:
+        return self.version >= (0, 5)
+
 
 class Upgrade:
     """A cluster that begins with the old build, behind a balancer. The stack stops all processes."""
@@ -67,6 +76,9 @@ class Upgrade:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         [port] = free_ports(1)
         settings = {"QUORATE_BASE_URL": f"http://{LOOPBACK}:{port}"}
+        if old.has_membership_sources:
+            settings |= NODE_SETTINGS
+
         self.cluster = stack.enter_context(Cluster(new.binary, directory, settings))
         nodes = [self.start(node_id, old) for node_id in NODE_IDS]
         self.cluster.wait_until_ready()
@@ -78,15 +90,34 @@ class Upgrade:
         self.crossings = Crossings(ports, password, admin)
         self.api_crossings = ApiCrossings(nodes[0], password, admin) if old.has_teams else None
         self.balancer = stack.enter_context(Balancer(directory, port, ports))
+        self.employees = self.add_employees(stack) if old.has_membership_sources else None
+
+    def add_employees(self, stack: ExitStack) -> Employees:
+        directory = self.cluster.directory
+        ldap = OpenLdap(directory)
+        stack.enter_context(ldap.running())
+        provider_url = stack.enter_context(provider.running())
+
+        node = self.cluster.nodes[1]
+        session = node.log_in(self.cluster.password)
+        return Employees(Servers(self.old.binary, directory, node, session, ldap, provider_url))
 
     def run(self, load: Load) -> None:
         def roll(title: str, build: Build, node_ids: Sequence[int] = NODE_IDS) -> None:
             for node_id in node_ids:
                 self.restart(node_id, build)
                 self.check_nodes_agree()
+                if self.employees:
+                    self.employees.check_tokens_at(self.cluster.nodes[node_id])
+
+            if self.employees:
+                self.employees.check_unchanged()
             print(f"{title}: {len(load.tokens)} tokens and {len(load.faults)} faults so far", flush=True)
 
         roll("upgraded", self.new)
+        if self.employees:
+            self.employees.hire_newcomers()
+
         # A backup makes its node write a snapshot, which the old build then has to read.
         for node_id in NODE_IDS:
             self.cluster.command(node_id, "backup", "cluster.backup")
@@ -97,11 +128,21 @@ class Upgrade:
             self.check_level_cannot_rise(node_id)
         roll("upgraded again", self.new, NODE_IDS[2:])
 
-        self.cluster.command(1, "upgrade")
+        self.finalize()
         roll("format level raised, and nodes restarted", self.new)
         for node_id, node in self.cluster.nodes.items():
             check_finalized(node, self.cluster.directory / str(node_id) / "quorate-data")
         self.check_nodes_agree()
+
+        if self.employees:
+            self.employees.check_leavers_lose_access()
+
+    def finalize(self) -> None:
+        announcements = self.employees.announcements(self.new.binary) if self.employees else []
+        self.cluster.command(1, "upgrade")
+
+        if self.employees:
+            self.employees.accept_announced_changes(announcements)
 
     def start(self, node_id: int, build: Build) -> Node:
         self.builds[node_id] = build
