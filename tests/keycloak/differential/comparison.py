@@ -57,6 +57,8 @@ class Difference:
             return "Only ID tokens have nonce"
         if self.place == "id_token" and is_of_service:
             return "Service accounts get no ID tokens"
+        if (self.place, self.claim) == ("introspection", "username") and is_of_service:
+            return "the username of a service account is its client's id"
         if self.place == self.claim == "introspection":
             return "A caller of introspection need not be in the token's audience"
         if self.value == "400 unauthorized_client instead of 401 unauthorized_client":

@@ -37,7 +37,9 @@ const GENERAL_DIFFERENCES: &str = "For all applications: tokens lack allowed-ori
     offline_access. Service accounts get no ID tokens. Public clients must store each new refresh token. The error \
     unauthorized_client has the status 400. A caller of introspection need not be in the token's audience. A request \
     for a resource that is no declared API fails. Published keys have no x5c, and RSA keys no alg: a library that \
-    needs it must be set to RS256.";
+    needs it must be set to RS256. In introspection, the username of a service account is its client's \
+    id. An email address signs in only if it is verified, and the files set loginWithEmailAllowed. A \
+    plain password that the policy rejects must be changed at the login page, and fails in the password grant.";
 
 /// Whether an application works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
