@@ -63,6 +63,7 @@ pub mod dependents;
 pub mod descriptors;
 pub mod environment;
 pub mod identity;
+mod issuer_changes;
 pub mod macaroons;
 pub mod ownership;
 pub mod plan;

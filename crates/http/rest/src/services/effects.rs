@@ -279,7 +279,7 @@ pub const EFFECTS: &[Row] = &[
         "SocialIdentityProviders/oidcConfig",
         "",
         &["formerIssuer"],
-        Honoured("crates/http/rest/src/services/identity_providers.rs"),
+        Honoured("crates/http/rest/src/issuer_changes.rs"),
     ),
     row(
         "iot",

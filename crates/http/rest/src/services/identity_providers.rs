@@ -2,25 +2,14 @@
 //! same attributes, and the types of well-known providers have their addresses as defaults.
 
 use super::instances::{InstanceType, anything};
-use crate::routes::Scope;
-use quorate_app::{
-    maintenance::users::Search,
-    state::{
-        links,
-        providers::{MANAGES_USERS, issuer},
-        user_profile::ALIASES,
-    },
-};
+use crate::{issuer_changes::FORMER_ISSUER, routes::Scope};
+use quorate_app::state::providers::MANAGES_USERS;
 use quorate_authn::providers::settings::{SERVICE, is_mfa_parameter};
 use quorate_authn::{settings::AuthenticationSettings, upstream_groups};
 use quorate_base::text::uri::web_url;
 use quorate_crest::schema::{Attribute as A, Default, Form, Schema, Section};
-use quorate_crest::{Call, Error, Object};
-use quorate_raft::{Document, FormatLevel};
-use serde_json::Value;
-
-/// Setting by which an administrator states that a provider's new issuer has the same accounts.
-const FORMER_ISSUER: &str = "formerIssuer";
+use quorate_crest::{Call, Object};
+use quorate_raft::FormatLevel;
 
 /// Ways in which this server authenticates at a provider.
 const METHODS: &[&str] = &["CLIENT_SECRET_POST", "CLIENT_SECRET_BASIC", "PRIVATE_KEY_JWT", "NONE"];
@@ -124,44 +113,6 @@ pub(super) fn with_defaults(call: &Call<'_>, of_type: &InstanceType, content: &O
         content.entry(MANAGES_USERS).or_insert(true.into());
     }
     content
-}
-
-/// Rejects an update that would give a provider's links to the accounts of another issuer, unless it confirms that. A subject
-/// is unique only at its issuer (OpenID Connect Core §5.7).
-pub(super) async fn check_issuer(
-    call: &Call<'_>,
-    of_type: &InstanceType,
-    name: &str,
-    former: &Object,
-    next: &Object,
-) -> Result<(), Error> {
-    let is_checked = of_type.service == SERVICE
-        && call.app.format_level() >= FormatLevel::L7
-        && AuthenticationSettings::of(call.app, call.realm).security.confirm_issuer_changes;
-    if !is_checked {
-        return Ok(());
-    }
-
-    let present = issuer(&former.clone().into());
-    let confirmed = next.get(FORMER_ISSUER).and_then(Value::as_str).unwrap_or_default().trim_end_matches('/');
-    if present == issuer(&next.clone().into()) || present == confirmed || !has_linked_user(call, name).await {
-        return Ok(());
-    }
-
-    Err(Error::new(
-        409,
-        format!(
-            "Users are linked to accounts at {present}, and accounts with the same ids at the new issuer would sign in as them. \
-         If the provider has only moved, set {FORMER_ISSUER} to {present}. Otherwise delete it, and create a new one."
-        ),
-    ))
-}
-
-async fn has_linked_user(call: &Call<'_>, provider: &str) -> bool {
-    let has_alias = |user: &Document| str::from_utf8(&user.body).is_ok_and(|body| body.contains(ALIASES.name));
-    let is_linked = |user: &Value| !links::accounts_at(call.app.views(), call.realm, user, provider).is_empty();
-
-    !Search::in_realm(call.realm, has_alias).first(call.app, 1, |_, user| is_linked(user)).await.is_empty()
 }
 
 /// All types.

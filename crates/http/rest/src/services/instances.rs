@@ -294,7 +294,7 @@ impl Resource for Instances {
         let (revision, former) = self.find(call, id)?;
         let when = unchanged(when, id, revision)?;
         let stored = self.read_content(call, id, content, LeftOut::Keep(&former))?;
-        identity_providers::check_issuer(call, self.0, id, &former, &stored).await?;
+        crate::issuer_changes::check(call, self.0.service, id, &former, &stored).await?;
         let write = put(self.0.key(call.realm, id), when, &Value::Object(stored.clone()), Vec::new(), false);
         Ok(self.0.shown(call, id, call.write(write).await?, &stored))
     }
