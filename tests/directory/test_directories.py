@@ -525,7 +525,13 @@ def test_500_mappings_at_a_round_trip_of_80_ms(openldap: OpenLdap, binary: Path,
         distant = [f"{LOOPBACK}:{relay.port}"]
         company.set_up(mappings, primaryLdapServer=distant, accountCheckSeconds=0)
 
-        # A login searches for the entry, for its groups, and twice for the state of those.
+        # Any mapped group may hide a new user, so the first login reads the state of all, in three parts.
+        for name in people:
+            company.sign_in(name, "sales")
+        assert len(relay.searches) == (2 + 2 * 3) * len(people)
+
+        # A later login searches for the entry, for its groups, and twice for the state of those.
+        relay.searches.clear()
         tokens = {name: company.sign_in(name, "sales") for name in people}
         assert len(relay.searches) == 4 * len(people)
 
