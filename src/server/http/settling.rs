@@ -1,4 +1,5 @@
-//! Holds each response back until the removals that it may report are settled (G16).
+//! Holds each response back until the removals that it may report are settled (G16), and the response to a write until
+//! gateways no longer reuse the permits that it may have ended (G18).
 
 use actix_web::{
     Error, HttpResponse,
@@ -9,7 +10,10 @@ use actix_web::{
     web::{self, Bytes},
 };
 use futures_util::stream;
-use quorate_app::app::{AppState, settling};
+use quorate_app::app::{
+    AppState,
+    settling::{self, permit_reuse},
+};
 use serde_json::json;
 use std::{future::poll_fn, pin::Pin};
 
@@ -19,7 +23,8 @@ pub(super) async fn hold_back<B: MessageBody + 'static>(
     request: ServiceRequest,
     next: Next<B>,
 ) -> Result<ServiceResponse<EitherBody<B>>, Error> {
-    let (response, is_login) = settling::login::observe(async || next.call(request).await).await;
+    let handler = async || permit_reuse::observe(async || next.call(request).await).await;
+    let ((response, delay), is_login) = settling::login::observe(handler).await;
     let response = response?;
 
     let status = response.status();
@@ -31,6 +36,13 @@ pub(super) async fn hold_back<B: MessageBody + 'static>(
     if !app.is_settled() && !is_exempt() && Box::pin(app.settled()).await.is_err() {
         return Ok(response.into_response(unavailable()).map_into_right_body());
     }
+
+    if let Some(delay) = delay.filter(|_| status != StatusCode::SERVICE_UNAVAILABLE)
+        && Box::pin(permit_reuse::wait(&app, delay)).await.is_err()
+    {
+        return Ok(response.into_response(unavailable()).map_into_right_body());
+    }
+
     Ok(match response.response().body().size() {
         BodySize::Stream => response.map_body(|_, body| EitherBody::right(held_back(app, body.boxed()))),
         BodySize::None | BodySize::Sized(_) => response.map_into_left_body(),

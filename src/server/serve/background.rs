@@ -15,6 +15,7 @@ use crate::server::{
 use quorate_app::{
     app::{
         AppState,
+        settling::permit_reuse,
         usage::{self, Changes},
     },
     identity::{secret_digests, sessions},
@@ -51,6 +52,7 @@ pub(super) fn start_workers(
         let node = node.clone();
         move || node.leader() == Some(node.id())
     };
+    tasks.spawn("reused permits", Stop::AfterDrain, permit_reuse::run(app.clone()));
     tasks.spawn("mail outbox", Stop::AfterDrain, outbox::run(app.clone(), leads.clone()));
     tasks.spawn("security notices", Stop::AfterDrain, notices::run(app.clone()));
     tasks.spawn("secret digests", Stop::AfterDrain, secret_digests::run(app.clone(), leads.clone()));

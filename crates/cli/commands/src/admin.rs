@@ -19,7 +19,10 @@ pub use expected::Expected;
 pub use options::{Access, Admin};
 use options::{Credentials, DEFAULT_CONTEXT, Target};
 use quorate_app::{
-    app::staging_copy::{ENDED as TRIAL_ENDED, FULL as TRIALS_FULL, PATH as TRIALS, Purpose},
+    app::{
+        settling::permit_reuse::{INTENT_HEADER, INTENT_TO_WRITE},
+        staging_copy::{ENDED as TRIAL_ENDED, FULL as TRIALS_FULL, PATH as TRIALS, Purpose},
+    },
     state::{consensus::Unavailable, principal::ADMINISTRATOR},
 };
 use quorate_authn::{journey::required::CHOOSE_FACTOR, settings::ADMIN_SERVICE};
@@ -659,6 +662,7 @@ impl Session {
         let mut headers =
             vec![(name.as_str(), value.expose()), ("Accept-API-Version", version), ("X-Requested-With", "quorate")];
         headers.extend(expected.header());
+        headers.extend((self.access == Access::Write).then_some((INTENT_HEADER, INTENT_TO_WRITE)));
         self.request(method, &format!("/json{}{path}", self.trial), &headers, body)
     }
 

@@ -308,7 +308,7 @@ impl AppState {
         let pending = self.0.audit.observe(&self.0.views, &command).map_err(|_| Unavailable::Overloaded)?;
         let account_changes = self.0.account_changes.of(&self.0.views, &command);
         let (command, admitted) = self.apply_limits(command, payer, purpose)?;
-        settling::login::note_proposal(&self.0.views, &command);
+        self.note_proposal(&command);
         let outcome = self.settle_limits(admitted, payer, self.0.consensus.propose(command).await)?;
         if let Some(pending) = pending {
             pending.record(&outcome);

@@ -113,6 +113,7 @@ mod permissions;
 pub mod pointer;
 mod pretty;
 pub mod query;
+mod repeated_writes;
 pub mod request;
 pub mod response;
 pub mod reused_names;

@@ -8,6 +8,7 @@ use crate::{
     history,
     item::{Item, MediaType},
     query::{Cookie, Query},
+    repeated_writes,
     request::{self, Head, Match, Verb},
     response::{self, ResourceResponse, ResponseFormat},
     served::Served,
@@ -110,6 +111,8 @@ async fn respond(app: &AppState, request: &HttpRequest, routed: Routed<'_>) -> H
             payer: caller.as_ref().map_or_else(|| Payer::anonymous(origin::address(app, request)), Caller::payer),
             purpose: Cell::new(purpose_of(&verb)),
         };
+        repeated_writes::note(&call, place.path, &verb);
+
         let asked = RequestedOperation { verb: &verb, put: head.is_put(), media_type: head.media_type.as_ref() };
         let answer = run(resource, &call, place, asked).await.map_err(|error| explain_rejection(&call, error))?;
         Ok::<_, Error>((answer, call.written.get()))

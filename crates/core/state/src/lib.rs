@@ -32,6 +32,7 @@ pub mod managers;
 pub mod master_key;
 pub mod mentions;
 pub mod owners;
+pub mod permit_reuse;
 pub mod policy_identities;
 pub mod principal;
 pub mod privileges;

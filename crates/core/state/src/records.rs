@@ -4,7 +4,8 @@
 //! A reader that cannot return [`Unreadable`] must choose the result that grants nothing.
 //!
 //! To add a record, list it below, and pin its key and bytes in `records/tests.rs`. `raft` has two more, which only it
-//! parses: the format level (`formats`) and the roster (`leases`).
+//! parses: the format level (`formats`) and the roster (`leases`). If gateway checks read it, also list it in
+//! [`permit_reuse`](crate::permit_reuse).
 
 pub mod apis;
 pub mod authentication;

@@ -25,6 +25,7 @@ mod stored_rows;
 use crate::{
     clock,
     groups::{summary::GroupSummary, unknown::UnknownGroups},
+    permit_reuse::PendingChanges,
     restrictions::RealmRestrictions,
 };
 pub use access_tokens::AccessTokens;
@@ -181,6 +182,8 @@ pub struct Views {
     pub apis: Apis,
     /// Restrictions of the realms that have any.
     restrictions: ForkableMap<RealmPath, Arc<RealmRestrictions>>,
+    /// Changes in spite of which gateways may still reuse permits.
+    pub pending_changes: PendingChanges,
     /// Streams and their events, by realm. Subscribers learn of each change.
     pub feeds: watch::Sender<Feeds>,
     /// Whether a search has found no user with a weak password hash, and none was stored since it began.
@@ -241,6 +244,11 @@ impl Views {
         };
         fork.stored.publish(&self.stored.current(), None);
         fork
+    }
+
+    /// Whether these are the views of a trial.
+    pub const fn is_fork(&self) -> bool {
+        self.is_fork
     }
 
     /// Returns the estimated memory of the replicated state, in bytes.

@@ -76,6 +76,11 @@ pub fn unwrap<'t>(app: &AppState, http: &HttpRequest, text: &'t str) -> Result<O
     Ok(caveats.map(|caveats| Unwrapped { token: token.into(), caveats, heirs }))
 }
 
+/// Whether a token has the form of a macaroon.
+pub fn is_macaroon(text: &str) -> bool {
+    Macaroon::parse(text).is_some()
+}
+
 /// Returns the token that the revocation of `text` ends. Caveats do not matter for that.
 ///
 /// # Errors

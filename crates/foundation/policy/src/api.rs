@@ -8,6 +8,7 @@ pub mod condition;
 mod field;
 pub mod flow_style;
 mod gateway;
+pub mod ids;
 pub mod layout;
 mod matcher;
 mod owner;

@@ -7,6 +7,7 @@ use crate::{
     identity, metadata,
     original::OriginalRequest,
     record::Record,
+    reuse::Permit,
     routes::{self, Reached},
     upgrade,
 };
@@ -16,7 +17,7 @@ use quorate_app::{
     audit::context,
     state::views::DeclaredApi,
 };
-use quorate_raft::RealmPath;
+use quorate_raft::{LogPosition, RealmPath};
 use std::borrow::Cow;
 
 impl RequestParts for OriginalRequest<'_> {
@@ -76,15 +77,20 @@ impl<'r> Check<'r> {
         denial.is_none_or(|denial| decision::is_only_reported(&self.api.api, self.original.path, denial))
     }
 
-    /// Records the decision, and returns the response.
-    pub fn respond(self, basis: Basis) -> HttpResponse {
+    /// Records the decision, and returns the response. The views had reached `applied` when the check began to read them.
+    pub fn respond(self, basis: Basis, applied: LogPosition) -> HttpResponse {
         let passes = self.passes();
         let Self { app, realm, api, original, caller, reached, decided } = self;
         context::in_realm(realm);
         let record = Record { app, realm, api, original, caller, reached: reached.as_ref() };
         let mut permit = match decided {
-            Ok(response) => {
+            Ok(mut response) => {
                 record.allowed();
+                if basis != Basis::Stale
+                    && let (Caller::Accepted(token), Some(reached)) = (caller, &reached)
+                {
+                    Permit { app, realm, api, original, token, reached }.offer_reuse(applied, &mut response);
+                }
                 response
             }
             Err(denial) if passes => {

@@ -13,6 +13,7 @@
 //! | decide, as [`explanation`] also does                       | `check`, `decision`, `holder`, `conditions`, `upgrade` |
 //! | count and record the decision                              | `record`, `known_callers` |
 //! | respond with the API and the caller, or with a challenge   | `identity`, `denial` |
+//! | say whether the gateway may reuse a permit (G18)           | `reuse`            |
 //! | hold a denial back until what it reports is settled (G16)  | `settled`          |
 //! | respond with 429 before the gateway gives up               | `deadline`         |
 //!
@@ -42,6 +43,7 @@ mod outcome;
 mod readiness;
 mod record;
 mod restrictions;
+mod reuse;
 mod routes;
 mod upgrade;
 
@@ -120,13 +122,14 @@ async fn decide(app: &AppState, address: &Address<'_>, original: &OriginalReques
         barrier = barrier(app) => barrier,
         Some(permit) = local::permit_after_wait(app, address, original) => return permit,
     };
+    let applied = app.views().applied();
     let denial = match barrier {
         Err(unavailable) => Denial::Undecided(unavailable.into()),
         Ok(state) => match address.find_api(app, original) {
             Ok((realm, api)) => {
                 api.compile().await;
                 let caller = Caller::of(state, &realm, &api, original).await;
-                return Check::decide(app, &realm, &api, original, &caller).respond(Basis::Barrier);
+                return Check::decide(app, &realm, &api, original, &caller).respond(Basis::Barrier, applied);
             }
             // An unknown realm or name is treated like any other API for which the token was not issued.
             Err(Denial::OtherAudience) => {

@@ -20,6 +20,7 @@ pub(crate) async fn permit(
     }
     // The lease comes first: it says nothing about views that were read before it.
     let lease = app.lease();
+    let applied = app.views().applied();
     let (realm, api) = address.find_api(app, original).ok()?;
     let state = lease.or_else(|| app.stale(api.api.gateway.max_stale?))?;
     api.compile().await;
@@ -27,7 +28,11 @@ pub(crate) async fn permit(
     let check = Check::decide(app, &realm, &api, original, &caller);
     // A public route or the report mode passes a token that this node does not know yet, but without its identity.
     let is_certain = check.is_allowed() && matches!(caller, Caller::Accepted(_) | Caller::Rejected(Denial::NoToken, _));
-    if is_certain || (state.is_stale() && check.passes()) { Some(check.respond(state.confirm()?)) } else { None }
+    if is_certain || (state.is_stale() && check.passes()) {
+        Some(check.respond(state.confirm()?, applied))
+    } else {
+        None
+    }
 }
 
 /// Like [`permit`], for a request that has just begun to wait for the barrier. It tries again once the wait is so long

@@ -17,10 +17,11 @@ mod stored;
 use crate::users::outranked;
 use actix_web::{dev::Service, http::header::HeaderValue, web};
 use quorate_app::{
-    app::AppState,
+    app::{AppState, settling::permit_reuse::note_revocation},
     request::accepted_locales,
     state::{
         consensus::Unavailable,
+        permit_reuse,
         principal::{addressed_user, user_id},
         views::offload,
     },
@@ -126,9 +127,24 @@ async fn find(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
 
 /// Returns a token that the caller may revoke: none of a user with more privileges.
 async fn revocable(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
-    let token = find(call, id).await?;
+    let caller = call.signed_in()?;
+    let found = find(call, id).await;
+
+    // An administrator may repeat the revocation of a client's own token (G18).
+    if found.is_err() && caller.administers(caller.realm()) {
+        note_revocation(permit_reuse::longest_within(call.app.views(), caller.realm()));
+    }
+
+    let token = found?;
     token.user(call.app).map_or(Ok(()), |user| outranked(call, &user))?;
     Ok(token)
+}
+
+/// Delays the response until no gateway reuses a permit for a revoked token (G18).
+fn wait_for_reused_permits(app: &AppState, token: &StoredToken) {
+    if token.user(app).is_none() {
+        note_revocation(permit_reuse::duration(app.views(), token.realm()));
+    }
 }
 
 impl Resource for Tokens {
@@ -171,7 +187,10 @@ impl Resource for Tokens {
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, _: &Match) -> Result<Item, Error> {
-        revocable(call, id).await?.revoke(call.app).await?;
+        let token = revocable(call, id).await?;
+        token.revoke(call.app).await?;
+        wait_for_reused_permits(call.app, &token);
+
         Ok(Item::new(id, None, Object::from_iter([("success".to_owned(), json!("true"))])))
     }
 
@@ -182,6 +201,8 @@ impl Resource for Tokens {
             return Err(Error::new(403, "Unauthorized"));
         }
         token.revoke_grant(call.app).await?;
+        wait_for_reused_permits(call.app, &token);
+
         Ok(json!({}).into())
     }
 

@@ -38,7 +38,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use futures_util::future::LocalBoxFuture;
 use metadata::{ORIGIN, Profile};
 use quorate_app::{
-    app::{AttemptError, Payer, Purpose},
+    app::{AttemptError, Payer, Purpose, settling::permit_reuse},
     audit::context,
     identity::origin,
     state::holders::{REGISTRAR, Registrar},
@@ -100,7 +100,11 @@ async fn dispatch(request: &Request<'_>, body: &[u8]) -> Result<HttpResponse> {
     match *request.http.method() {
         Method::POST => create(request, &object(body)?).await,
         Method::PUT => update(request, &object(body)?).await,
-        Method::DELETE => delete(request).await,
+        Method::DELETE => {
+            // A repeated deletion gets 401 (RFC 7592 §2.3).
+            permit_reuse::note_change(request.app.views());
+            delete(request).await
+        }
         _ => read(request).await,
     }
 }

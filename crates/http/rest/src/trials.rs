@@ -32,6 +32,7 @@ use actix_web::{HttpRequest, HttpResponse, http::Method, web::Payload};
 use quorate_app::{
     app::{
         AppState, WriteError,
+        settling::permit_reuse,
         staged::MAX_STAGED_BYTES,
         staging_copy::{Authority, ENDED, NotBegun, PATH, Purpose, StagingState, queue::Party, writes::StagingWrites},
     },
@@ -132,6 +133,11 @@ pub async fn manage(
             let purpose =
                 purpose.ok_or_else(|| Error::bad_request("The purpose is dryRun, plan, readOnlyPlan or apply"))?;
             permit(app, &caller, purpose)?;
+            if purpose == Purpose::Apply {
+                // A repeated apply finds no difference, and commits nothing.
+                permit_reuse::note_change(app.views());
+            }
+
             let session = (caller.kept == SessionStorage::ByCluster).then(|| caller.session.data.clone());
             match app.staging_copies().begin(state, authority(app, &caller), session, purpose).await {
                 Ok(id) => Ok(HttpResponse::Created().json(json!({"_id": id}))),

@@ -5,11 +5,12 @@
 //! enough, because the views keep changing while a handler runs. Outside of a request, each proposal waits instead.
 
 pub mod login;
+pub mod permit_reuse;
 
 use super::AppState;
 use crate::state::consensus::Unavailable;
 use actix_web::HttpResponse;
-use quorate_raft::removal::Removal;
+use quorate_raft::{Command, removal::Removal};
 
 struct Exempt;
 
@@ -50,6 +51,12 @@ impl AppState {
     /// As [`settled`](Self::settled).
     pub async fn settled_from(&self, at_least: Removal) -> Result<(), Unavailable> {
         if self.is_settled() { Ok(()) } else { self.0.consensus.settled(at_least).await }
+    }
+
+    /// Records a command for the response to the current request. Call it before the command is proposed.
+    pub(super) fn note_proposal(&self, command: &Command) {
+        login::note_proposal(self.views(), command);
+        permit_reuse::note_proposal(self.views(), command);
     }
 
     /// Ends a proposal. Its caller may report the outcome in any way, unless a response waits for it.

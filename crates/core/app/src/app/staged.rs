@@ -2,7 +2,7 @@
 //!
 //! They are stored in parts, as documents that mean nothing to anybody. One last entry unpacks all parts.
 
-use super::{AppState, Payer, Purpose, WriteError, reference_purge, settling::login};
+use super::{AppState, Payer, Purpose, WriteError, reference_purge};
 use crate::state::{
     consensus::Unavailable,
     records::{Key, cluster::StagedPart},
@@ -64,7 +64,7 @@ impl AppState {
                 self.unrecorded(vec![write]).await?;
             }
             let meant = Command::WriteDocuments(WriteDocuments(writes.clone()));
-            login::note_proposal(self.views(), &meant);
+            self.note_proposal(&meant);
             let pending = self.audit().observe(self.views(), &meant).map_err(|_| Unavailable::Overloaded)?;
             let unpack = |key: &Key<StagedPart>| Write { change: Change::Unpack, ..key.require(Precondition::Any) };
             let outcome = self.unrecorded(keys.iter().map(unpack).collect()).await?;

@@ -28,6 +28,7 @@ pub(super) fn coerce(attribute: &Attribute, value: &Value) -> Result<Value, Erro
         (Form::Flag, Value::String(text)) if text.eq_ignore_ascii_case("false") => Some(false.into()),
         (Form::Int(least), Value::Number(number)) => integer(number.as_i64(), least),
         (Form::Int(least), Value::String(text)) => integer(text.parse().ok(), least),
+        (Form::Range(least, most), _) => return in_range(attribute, value, least, most),
         (Form::Text(check), Value::String(text)) => check(text).then(|| value.clone()),
         (Form::Group, Value::String(text)) => is_name(text).then(|| value.clone()),
         (Form::Choice(of), Value::String(text)) => choose(of, text),
@@ -45,6 +46,7 @@ pub(super) fn json_schema(attribute: &Attribute, order: usize) -> Value {
     let (kind, more) = match attribute.form {
         Form::Flag => ("boolean", json!({})),
         Form::Int(_) => ("integer", json!({})),
+        Form::Range(least, most) => ("integer", json!({"minimum": least, "maximum": most})),
         Form::List(_) => ("array", json!({"items": {"type": "string"}})),
         Form::Map => ("object", json!({"patternProperties": {".*": {"type": "string"}}})),
         Form::Choice(of) => ("string", json!({"enum": of})),
@@ -63,6 +65,15 @@ pub(super) fn json_schema(attribute: &Attribute, order: usize) -> Value {
 
 fn integer(number: Option<i64>, least: i64) -> Option<Value> {
     number.filter(|number| (least..=MAX_INT).contains(number)).map(Value::from)
+}
+
+fn in_range(attribute: &Attribute, value: &Value, least: i64, most: i64) -> Result<Value, Error> {
+    let number = value.as_i64().or_else(|| value.as_str()?.parse().ok());
+
+    match number.filter(|number| (least..=most).contains(number)) {
+        Some(number) => Ok(number.into()),
+        None => Err(Error::bad_request(format!("{} must be an integer from {least} to {most}", attribute.name))),
+    }
 }
 
 fn choose(of: &[&str], text: &str) -> Option<Value> {

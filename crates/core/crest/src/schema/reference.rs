@@ -40,6 +40,7 @@ fn codes(texts: &[&str]) -> String {
 fn kind(form: Form) -> String {
     match form {
         Form::Flag => "boolean".into(),
+        Form::Range(least, most) => format!("integer from {least} to {most}"),
         Form::Int(least) => format!("integer ≥ {least}"),
         Form::Text(_) | Form::Group | Form::Dropped | Form::Others => "string".into(),
         Form::Choice(choices) => format!("one of {}", codes(choices)),

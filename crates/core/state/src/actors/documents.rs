@@ -4,14 +4,15 @@ use super::{Freeze, Install, NextExpiration, Resume, policy_sets};
 use crate::{
     consents, credentials,
     groups::{GroupSummary, group_id},
-    holders, login_names,
+    holders, login_names, permit_reuse,
     views::{Entry, Ordered, Views},
 };
 use actix::{Actor, AsyncContext, Context, Handler, Message, MessageResult};
 use quorate_raft::{
-    DocumentKey, Documents, Kind, RealmPath,
+    DocumentKey, Documents, FormatLevel, Kind, RealmPath,
     actors::{ActorState, Decided, Task, run},
     documents::{DocumentChange, DocumentCommand},
+    formats,
 };
 use std::sync::atomic::Ordering;
 use std::{
@@ -232,6 +233,7 @@ impl Handler<ApplyDocuments> for DocumentsActor {
         let policy = changed.iter().filter(|(key, _)| policy_sets::concerns(key)).cloned().collect();
         let any = changed.iter().any(|(key, _)| !key.kind.is_bookkeeping());
         let may_need_index = changed.iter().any(|(key, _)| configures_index(key));
+        self.views.pending_changes.add(permit_reuse::ended_by(&self.views, &changed));
         self.publish(changed, true);
         // The index of a small realm is complete when its setting is acknowledged.
         if may_need_index {
@@ -270,6 +272,10 @@ impl Handler<Install<Documents>> for DocumentsActor {
         let gone = std::mem::replace(&mut self.state, state);
         let lost = gone.resident().filter(|(key, _)| self.state.get(key).is_none());
         let fresh: Vec<DocumentChange> = lost.map(|(key, _)| (key, None)).chain(self.state.resident()).collect();
+        // A snapshot does not say whether reuse has just been turned off.
+        if FormatLevel::of(self.state.get(formats::key()).as_deref()) >= FormatLevel::L7 {
+            self.views.pending_changes.add(permit_reuse::MAX_DURATION);
+        }
         self.publish(fresh, false);
         // Logins need the indexes when the node is ready.
         while self.state.stored().is_building_index() {

@@ -51,6 +51,8 @@ pub enum Form {
     Flag,
     /// Integer with this minimum.
     Int(i64),
+    /// Integer from the first to the second number.
+    Range(i64, i64),
     /// String that passes the check.
     Text(fn(&str) -> bool),
     /// One of these strings. Letter case is ignored; the spelling listed here is stored.
@@ -302,6 +304,7 @@ impl Attribute {
     pub(super) const fn has_valid_default(&self) -> bool {
         match (self.form, self.default) {
             (Form::Int(least), Default::Int(number)) => number >= least,
+            (Form::Range(least, most), Default::Int(number)) => least <= number && number <= most,
             (Form::Choice(choices), Default::Text(text)) => contains(choices, text),
             (Form::Choice(_), default) => matches!(default, Default::None | Default::Hidden),
             _ => true,

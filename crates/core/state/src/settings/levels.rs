@@ -60,6 +60,7 @@ const INTRODUCED: &[(&str, FormatLevel)] = &[
     ("managedBy", L7),
     ("managesUsers", L7),
     ("omitDefaultAudience", L7),
+    ("permitReuseMillis", L7),
     ("postLogoutUriPrefixes", L7),
     ("providersManageUsers", L7),
     ("redirectUriPrefixes", L7),

@@ -26,7 +26,7 @@ use quorate_policy::{
     decide::{Decided, Decision},
 };
 use quorate_raft::RealmPath;
-use std::{net::IpAddr, sync::Arc};
+use std::{net::IpAddr, sync::Arc, time::Duration};
 
 /// Question to the policies of an API.
 #[derive(Clone, Copy)]
@@ -157,6 +157,31 @@ impl ApiQuestion<'_> {
             Some(last)
         };
         granting.iter().filter_map(end_of_scope).min()
+    }
+
+    /// Returns for how long a client that acts for itself keeps `scopes`, unless something is written.
+    /// `None` if that is unknown, because a hand-written policy has a condition.
+    pub(super) fn time_without_change(&self, scopes: &[Arc<str>]) -> Option<Duration> {
+        if self.cached(&[]).is_some() {
+            return Some(Duration::MAX);
+        }
+
+        let now = self.app.views().now().unix_millis();
+        let decided = self.evaluate(scopes, &ScriptResults::default())?;
+        if !decided.iter().all(|decided| decided.decision.allows(GRANT)) {
+            return None;
+        }
+
+        let mut shortest = Duration::MAX;
+        for policy in decided.iter().flat_map(|decided| &decided.asked).filter(|policy| policy.condition.is_some()) {
+            let end = self.api.api.rule_of(&policy.name)?.expires?.as_millisecond();
+
+            // A rule that has expired grants nothing, now or later.
+            if let Some(millis) = u64::try_from(end).ok().and_then(|end| end.checked_sub(now)) {
+                shortest = shortest.min(Duration::from_millis(millis));
+            }
+        }
+        Some(shortest)
     }
 
     /// Returns those of `scopes` that the API has, without duplicates. A policy with a wildcard grants no others.

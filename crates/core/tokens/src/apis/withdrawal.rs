@@ -22,10 +22,11 @@ use crate::{
 use quorate_app::{
     app::AppState,
     identity::login::{Login, LoginRecord},
+    state::views::DeclaredApi,
 };
 use quorate_policy::api::IDENTITY_SCOPES;
 use quorate_raft::RealmPath;
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 /// Returns a token with the scopes that its API still grants. The scope of other tokens is unchanged.
 ///
@@ -64,6 +65,29 @@ pub fn apply(app: &AppState, token: ActiveToken) -> Result<ActiveToken, ActiveTo
         let rest = scope.iter().filter(stays).cloned().collect();
         Ok(token.with_scope(rest))
     }
+}
+
+/// Returns for how long a client's own token keeps its scopes at `api`, unless something is written. `None` if that is
+/// unknown.
+pub fn time_without_change(
+    app: &AppState,
+    realm: &RealmPath,
+    api: &DeclaredApi,
+    token: &ActiveToken,
+) -> Option<Duration> {
+    let metadata = token.metadata();
+    let lifetime = metadata.expires.0.checked_sub(app.views().now().0)?;
+
+    let question = ApiQuestion {
+        app,
+        realm,
+        api,
+        client: metadata.client,
+        is_self_registered: Client::find(app, realm, metadata.client)?.0.is_self_registered,
+        subject: token.subject(),
+        address: token.api_record()?.claim.ip,
+    };
+    Some(question.time_without_change(metadata.scope)?.min(Duration::from_millis(lifetime)))
 }
 
 /// Returns the login of a token's subject. The tokens of the UMA grant do not record one.

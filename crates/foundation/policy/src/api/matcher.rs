@@ -3,7 +3,7 @@
 //! Gateway checks, explanations and the search for [void routes](super::VoidRoute) all use this matcher.
 
 use super::{
-    Route,
+    Route, ids,
     pattern::{Pattern, Segment},
 };
 use smallvec::SmallVec;
@@ -137,6 +137,18 @@ impl Tree {
         found
     }
 
+    /// Whether a segment may match some ids and not others.
+    fn distinguishes_ids(&self) -> bool {
+        let matches_some = |Segment { texts }: &Segment| {
+            let has_text = texts.iter().any(|text| !text.is_empty());
+
+            // Some routers accept a segment that ends before its first parameter.
+            ids::is_id(&texts[0]) || (has_text && texts.iter().all(|text| ids::may_be_in_id(text)))
+        };
+
+        self.literals.keys().any(|literal| ids::is_id(literal)) || self.segments.iter().any(matches_some)
+    }
+
     /// Returns the last `count` of some segments, or all if there are no more; `None` if `{+name}` cannot take the others.
     fn last_segments<'p>(&self, segments: &'p str, count: u32) -> Option<&'p str> {
         let slash = segments.rmatch_indices('/').nth(count as usize - 1);
@@ -152,6 +164,7 @@ impl Tree {
 pub struct Matcher {
     exact: Tree,
     lenient: Tree,
+    distinguishes_ids: bool,
 }
 
 impl Matcher {
@@ -162,7 +175,14 @@ impl Matcher {
         let lenient = numbered()
             .flat_map(|(index, route)| route.pattern.lenient().into_iter().map(move |pattern| (index, pattern)));
 
-        Self { exact: Tree::new(exact), lenient: Tree { takes_empty_segments: true, ..Tree::new(lenient) } }
+        let exact = Tree::new(exact);
+        let lenient = Tree { takes_empty_segments: true, ..Tree::new(lenient) };
+        Self { distinguishes_ids: exact.distinguishes_ids() || lenient.distinguishes_ids(), exact, lenient }
+    }
+
+    /// Whether two paths may match different routes although they differ only in [ids](ids::is_id).
+    pub const fn distinguishes_ids(&self) -> bool {
+        self.distinguishes_ids
     }
 
     /// Returns the indexes of the routes that match a decoded path as it is written, in ascending order.

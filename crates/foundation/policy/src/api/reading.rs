@@ -19,6 +19,7 @@ mod spelling;
 mod tests;
 
 pub use path::{accepted_path, below_base, has_dot_segments, lenient_path};
+pub use spelling::is_plain;
 
 use super::{GatewaySettings, Matcher, Pattern, Requirement, Route, RouteIndexes};
 use path::RequestPath;

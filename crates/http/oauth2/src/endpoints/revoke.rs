@@ -23,7 +23,10 @@ use crate::{
     },
 };
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_app::app::{AppState, Payer, Purpose};
+use quorate_app::{
+    app::{AppState, Payer, Purpose, settling},
+    state::permit_reuse,
+};
 use quorate_crypto::{
     refresh::RefreshToken,
     secrets::{HandleKind, Presented, grant_set_hint},
@@ -60,7 +63,11 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     } else if client_based::looks_like_jwt(token) {
         jws(request, &client, token).await?;
     } else {
+        let may_be_own = may_be_own_token(request, &client, token);
         opaque(request, &client, token).await?;
+        if may_be_own {
+            wait_for_reused_permits(request);
+        }
     }
     Ok(response::json(StatusCode::OK, &Empty {}))
 }
@@ -69,6 +76,21 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
 pub fn is_for_stored_token(app: &AppState, params: &Params<'_>) -> bool {
     let presented = params.get("token").and_then(|token| Presented::parse(HandleKind::Access, token));
     presented.is_some_and(|presented| app.views().access(&presented.hash).is_some())
+}
+
+/// Whether an opaque token may be one with which the client acts for itself. After its revocation, only the hint tells.
+fn may_be_own_token(request: &Request<'_>, client: &AuthenticatedClient, token: &str) -> bool {
+    let Some(Presented { hash, hint }) = Presented::parse(HandleKind::Access, token) else { return false };
+
+    match request.app.views().access(&hash) {
+        Some(stored) => stored.template.owner_generation.is_none(),
+        None => hint == grant_set_hint(&request.realm, &client.id, &OwnerId::from(client.id.as_str())),
+    }
+}
+
+/// Delays the response until no gateway reuses a permit for the revoked token (G18).
+fn wait_for_reused_permits(request: &Request<'_>) {
+    settling::permit_reuse::note_revocation(permit_reuse::duration(request.app.views(), &request.realm));
 }
 
 fn of_another_client() -> Error {
@@ -126,7 +148,11 @@ async fn jws(request: &Request<'_>, client: &AuthenticatedClient, token: &str) -
             };
         }
         Some(Read::Other(name)) => return Err(no_access_token(&name)),
-        None => return Ok(()),
+        None => {
+            // Its key may have just been removed.
+            settling::permit_reuse::note_change(request.app.views());
+            return Ok(());
+        }
     };
     // RFC 7009 §2.1 means the client to which the token was issued; AM uses the audience. Either may revoke the token.
     let id = client.id.as_str();
@@ -157,5 +183,8 @@ async fn jws(request: &Request<'_>, client: &AuthenticatedClient, token: &str) -
     }
     let token = Some(TokenName::Jwt { issuer: (&*claims.iss).into(), id: (&*claims.jti).into() });
     let fact = Fact::TokenRevoked { client, user: None, grant: id, token };
-    decide(request, Revocation::Jti(BlacklistJti { jti: claims.jti_hash(), until }), fact, &payer).await
+    decide(request, Revocation::Jti(BlacklistJti { jti: claims.jti_hash(), until }), fact, &payer).await?;
+
+    wait_for_reused_permits(request);
+    Ok(())
 }

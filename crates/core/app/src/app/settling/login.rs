@@ -55,7 +55,7 @@ pub fn note_success() {
 }
 
 /// Records a command before it is proposed.
-pub(crate) fn note_proposal(views: &Views, command: &Command) {
+pub(super) fn note_proposal(views: &Views, command: &Command) {
     note(|progress| progress.may_have_removed.set(progress.may_have_removed.get() || may_remove(views, command)));
 }
 

@@ -16,7 +16,8 @@ use quorate_app::{
     settings_group,
     state::{
         login_names::LOGIN_ATTRIBUTES,
-        settings::{EMPTY, EmptyMap, Pairs, SettingsGroup},
+        permit_reuse,
+        settings::{EMPTY, EmptyMap, Form, Pairs, SettingsGroup},
     },
 };
 use quorate_base::text::web::is_host_pattern as host_pattern;
@@ -43,6 +44,8 @@ pub const SCHEMA: Schema = Schema {
     ],
     opaque: &["aiAgentsConfig"],
 };
+
+const PERMIT_REUSE_RANGE: Form = Form::Range(0, permit_reuse::MAX_DURATION.as_millis() as i64);
 
 /// All attributes of a provider.
 pub struct ProviderConfig {
@@ -131,7 +134,7 @@ settings_group! {
 }
 
 settings_group! {
-    /// Grants, request objects, certificates and token exchange. The last three attributes and `tokensEndWithSession`
+    /// Grants, request objects, certificates and token exchange. The last four attributes and `tokensEndWithSession`
     /// do not exist in AM.
     pub struct AdvancedConfig(LOGIN_ATTRIBUTES.0, "Advanced") {
         /// Template for the URL of a custom login page, which replaces the built-in one.
@@ -266,6 +269,10 @@ settings_group! {
         /// Java class that implements scopes in older releases of AM.
         scope_implementation_class: Option<Box<str>>
             => "scopeImplementationClass", "Scope Implementation Class", no_effect(NO_CLASSES);
+        /// Time for which gateways may reuse a permit for a client's own token. Revocations of such tokens, and changes
+        /// of the configuration, then take that much longer. Unset or 0 turns reuse off.
+        permit_reuse_millis: Option<u64>
+            => "permitReuseMillis", "Reuse of Permits (milliseconds)", form(PERMIT_REUSE_RANGE);
         /// FAPI profile to enforce. If provider and client both have one, the stricter applies. Each error names the
         /// violated rule.
         security_profile: Option<Profile>

@@ -103,7 +103,7 @@ pub(super) fn push_folded(target: &mut String, text: &str) {
 }
 
 /// Whether a path has nothing that a server could decode or ignore, besides letter case and a final slash.
-pub(super) fn is_plain(raw: &str) -> bool {
+pub fn is_plain(raw: &str) -> bool {
     let is_ordinary = |byte: u8| byte.is_ascii_graphic() && byte != b'%' && byte != b';';
     raw.bytes().all(is_ordinary) && !raw.ends_with('.') && !raw.contains("./")
 }
