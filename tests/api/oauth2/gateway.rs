@@ -9,6 +9,7 @@ mod nesting;
 mod proposals;
 mod records;
 mod restrictions;
+mod reuse;
 mod routes;
 mod simulation;
 mod templates;
