@@ -2,6 +2,7 @@
 const { callerOf, keepsAccess } = require('./caller.js');
 const { CHECKED, IDENTITY, METHOD_OVERRIDES, RELAYED, SUBPROTOCOLS, pick } = require('./headers.js');
 const { Pool } = require('./pool.js');
+const { ReusablePermits, readClocks } = require('./reuse.js');
 const { apiName, baseUrl, probePaths, recheckInterval } = require('./settings.js');
 const { offeredToken } = require('./subprotocols.js');
 
@@ -36,6 +37,7 @@ class Check {
   #pool;
   #probePaths;
   #recheckMs;
+  #permits = new ReusablePermits();
 
   /** @param {ProtectOptions} options */
   constructor(options) {
@@ -60,13 +62,28 @@ class Check {
     if (this.#probePaths.has(path) && isPlainRead(request)) return { caller: null, identity: {} };
     if (request.method === 'GET' && METADATA_PATH.test(path)) return this.#metadata(path, headers);
 
-    const reply = await this.#ask(headers);
+    const reply = await this.#reuseOrAsk(request, headers);
     if (reply?.status !== 200) return relay(reply);
 
     const identity = pick(reply.headers, IDENTITY);
     const token = headers.authorization?.replace(/^\S+\s+/, '') || offeredToken(headers[SUBPROTOCOLS]);
     const caller = callerOf(identity, token);
     return { caller, identity, recheck: this.#recheck(headers, caller) };
+  }
+
+  /**
+   * @param {OriginalRequest} request
+   * @param {Record<string, string>} headers
+   */
+  async #reuseOrAsk(request, headers) {
+    const start = readClocks();
+    const reused = this.#permits.find(request.headers, headers, start);
+    if (reused) return reused;
+
+    const reply = await this.#ask(headers);
+    if (reply) this.#permits.keep(request.headers, headers, reply, start);
+
+    return reply;
   }
 
   /** @param {Record<string, string>} headers */

@@ -7,6 +7,9 @@ const METHOD_OVERRIDES = ['x-http-method-override', 'x-http-method', 'x-method-o
 /** The check gets this header too. Unlike the others, it may be repeated. */
 const SUBPROTOCOLS = 'sec-websocket-protocol';
 
+/** A node's offer to reuse its permit. Neither the handler nor the caller gets it. */
+const REUSE = 'x-quorate-reuse';
+
 /** The caller's headers that the check gets. A node may trust others, such as that of a client certificate. */
 const CHECKED = [
   'authorization',
@@ -49,7 +52,7 @@ const SET_BY_PROXY = /^(forwarded|x-forwarded-.*|x-real-ip)$/;
  * @param {boolean} isFromTrustedProxy
  */
 function mayReachHandler(name, isFromTrustedProxy) {
-  if (!PLAIN_NAME.test(name) || IDENTITY.includes(name) || REWRITES_REQUEST.test(name)) return false;
+  if (!PLAIN_NAME.test(name) || IDENTITY.includes(name) || name === REUSE || REWRITES_REQUEST.test(name)) return false;
 
   return isFromTrustedProxy || !SET_BY_PROXY.test(name);
 }
@@ -83,4 +86,14 @@ function givenHeaders(headers) {
   return values;
 }
 
-module.exports = { METHOD_OVERRIDES, SUBPROTOCOLS, CHECKED, IDENTITY, RELAYED, mayReachHandler, pick, givenHeaders };
+module.exports = {
+  METHOD_OVERRIDES,
+  SUBPROTOCOLS,
+  REUSE,
+  CHECKED,
+  IDENTITY,
+  RELAYED,
+  mayReachHandler,
+  pick,
+  givenHeaders,
+};

@@ -10,6 +10,8 @@ from ._caller import Caller, caller_of
 from ._connections import Reply
 from ._headers import CHECKED, IDENTITY, METHOD_OVERRIDES, RELAYED, Header, pick
 from ._pool import Pool
+from ._process import PerProcess
+from ._reuse import ReusablePermits, read_clocks
 from ._settings import api_name, base_url, exact_paths, recheck_seconds
 from ._streams import Recheck
 from ._subprotocols import SUBPROTOCOLS, entries, offered_token
@@ -59,6 +61,7 @@ class Check:
         self._pool = pool
         self._probe_paths = exact_paths(probe_paths)
         self._recheck_seconds = recheck_seconds(recheck_ms)
+        self._permits = PerProcess(ReusablePermits)
 
     async def decide(self, request: OriginalRequest) -> Permit | Reply:
         """Returns a permit, or the response that the caller gets in place of the handler's."""
@@ -72,7 +75,7 @@ class Check:
         if request.method == "GET" and METADATA_PATH.fullmatch(path):
             return await self._metadata(path, headers)
 
-        reply = await self._ask(headers)
+        reply = await self._reuse_or_ask(request, headers)
         if reply is None or reply.status != 200:
             return relay(reply)
 
@@ -80,6 +83,18 @@ class Check:
         token = headers.get("authorization", "").rpartition(" ")[2] or offered_token(headers.get(SUBPROTOCOLS, ""))
         caller = caller_of(identity, token)
         return Permit(caller, identity, self._recheck(headers, caller))
+
+    async def _reuse_or_ask(self, request: OriginalRequest, headers: Mapping[str, str]) -> Reply | None:
+        permits = self._permits.get()
+        start = read_clocks()
+        if reused := permits.find(request.headers, headers, start):
+            return reused
+
+        reply = await self._ask(headers)
+        if reply is not None:
+            permits.keep(request.headers, headers, reply, start)
+
+        return reply
 
     async def _ask(self, headers: Mapping[str, str]) -> Reply | None:
         return await self._pool.ask(f"/apis/{self._api}/forward-auth", headers, self._is_decision)

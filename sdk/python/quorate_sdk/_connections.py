@@ -10,7 +10,7 @@ from typing import TypeVar, cast
 
 import httpx2
 
-from ._headers import decoded, encoded
+from ._headers import decoded, encoded, joined
 from ._transport import PerLoopTransport
 
 PERSISTENT = httpx2.Limits(max_connections=64, max_keepalive_connections=64, keepalive_expiry=4)
@@ -81,7 +81,7 @@ async def send(transport: PerLoopTransport, request: httpx2.Request) -> Reply:
         async for chunk in response.aiter_raw():
             body = within_limit(body + chunk)
 
-    return Reply(response.status_code, dict(decoded(response.headers.raw)), body)
+    return Reply(response.status_code, joined(decoded(response.headers.raw)), body)
 
 
 def send_blocking(transport: httpx2.HTTPTransport, request: httpx2.Request, deadline: float) -> Reply:
@@ -94,7 +94,7 @@ def send_blocking(transport: httpx2.HTTPTransport, request: httpx2.Request, dead
             require_time_left(deadline)
             body = within_limit(body + chunk)
 
-    return Reply(response.status_code, dict(decoded(response.headers.raw)), body)
+    return Reply(response.status_code, joined(decoded(response.headers.raw)), body)
 
 
 def require_time_left(deadline: float) -> float:

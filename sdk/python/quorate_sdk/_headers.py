@@ -9,6 +9,9 @@ Header = tuple[str, str]
 
 METHOD_OVERRIDES = ("x-http-method-override", "x-http-method", "x-method-override")
 
+# A node's offer to reuse its permit. Neither the handler nor the caller gets it.
+REUSE = "x-quorate-reuse"
+
 # The caller's headers that the check gets. A node may trust others, such as that of a client certificate.
 CHECKED = (
     "authorization",
@@ -48,7 +51,7 @@ SET_BY_PROXY = re.compile("forwarded|x-forwarded-.*|x-real-ip")
 
 
 def may_reach_handler(name: str, keep_proxy_headers: bool) -> bool:
-    if not PLAIN_NAME.fullmatch(name) or name in IDENTITY or REWRITES_REQUEST.fullmatch(name):
+    if not PLAIN_NAME.fullmatch(name) or name in IDENTITY or name == REUSE or REWRITES_REQUEST.fullmatch(name):
         return False
 
     return keep_proxy_headers or not SET_BY_PROXY.fullmatch(name)
@@ -67,6 +70,15 @@ def for_handler(headers: Sequence[Header], identity: Mapping[str, str], keep_pro
 def pick(headers: Mapping[str, str], names: Iterable[str]) -> dict[str, str]:
     """Returns those of the named headers that have a value."""
     return {name: headers[name] for name in names if headers.get(name)}
+
+
+def joined(headers: Iterable[Header]) -> dict[str, str]:
+    """Joins the lines of each repeated header."""
+    values: dict[str, str] = {}
+    for name, value in headers:
+        values[name] = f"{values[name]}, {value}" if name in values else value
+
+    return values
 
 
 def decoded(headers: Iterable[tuple[bytes, bytes]]) -> list[Header]:

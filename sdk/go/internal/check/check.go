@@ -19,6 +19,8 @@ type Checker struct {
 	config Config
 	origin *url.URL
 	pool   *pool
+
+	permits reusablePermits
 }
 
 // Permit lets a handler run.
@@ -48,7 +50,7 @@ func (c *Checker) Decide(ctx context.Context, request Request) (*Permit, *Reply)
 		return nil, c.metadata(ctx, path, sent)
 	}
 
-	reply := c.ask(ctx, sent)
+	reply := c.reuseOrAsk(ctx, request, sent)
 	if reply.Status != http.StatusOK {
 		return nil, reply.relayed()
 	}
@@ -64,6 +66,17 @@ func (c *Checker) Decide(ctx context.Context, request Request) (*Permit, *Reply)
 		checker:  c,
 		sent:     sent,
 	}, nil
+}
+
+func (c *Checker) reuseOrAsk(ctx context.Context, request Request, sent http.Header) *Reply {
+	start := readClocks()
+	if reused := c.permits.find(request, sent, start); reused != nil {
+		return reused
+	}
+
+	reply := c.ask(ctx, sent)
+	c.permits.keep(request, sent, reply, start)
+	return reply
 }
 
 func (c *Checker) ask(ctx context.Context, header http.Header) *Reply {

@@ -12,6 +12,8 @@ const (
 	subprotocolHeader = "Sec-Websocket-Protocol"
 	// A browser cannot set Authorization for a WebSocket, so it sends its token as a subprotocol with this prefix.
 	tokenPrefix = "base64url.bearer.quorate."
+	// A node's offer to reuse its permit. Neither the handler nor the caller gets it.
+	reuseHeader = "X-Quorate-Reuse"
 )
 
 // All names have the canonical form of net/http.
@@ -48,6 +50,7 @@ func (c *Checker) handlerHeader(request Request, permit http.Header) http.Header
 	header := request.Header.Clone()
 	maps.DeleteFunc(header, func(name string, _ []string) bool {
 		return slices.Contains(identityHeaders, name) ||
+			name == reuseHeader ||
 			rewritesRequest.MatchString(name) ||
 			(!isFromProxy && setByProxy.MatchString(name)) ||
 			(!request.IsGRPC && !plainName.MatchString(name))

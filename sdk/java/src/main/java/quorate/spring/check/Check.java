@@ -3,4 +3,9 @@ package quorate.spring.check;
 /** Decides whether a request may reach its handler. */
 public interface Check {
     Decision decide(CheckRequest request);
+
+    /** Decides whether an open stream may continue. An implementation that reuses permits must not do so here. */
+    default Decision recheck(CheckRequest request) {
+        return decide(request);
+    }
 }

@@ -9,6 +9,9 @@ import java.util.stream.Stream;
 public final class Headers {
     public static final String SUBPROTOCOLS = "sec-websocket-protocol";
 
+    /** A node's offer to reuse its permit. Neither the handler nor the caller gets it. */
+    public static final String REUSE = "x-quorate-reuse";
+
     static final List<String> METHOD_OVERRIDES =
             List.of("x-http-method-override", "x-http-method", "x-method-override");
 
@@ -26,7 +29,8 @@ public final class Headers {
             SUBPROTOCOLS);
 
     /** The headers that a {@link CheckRequest} needs. */
-    public static final List<String> INSPECTED = Stream.concat(CHECKED.stream(), Stream.of("host", "upgrade")).toList();
+    public static final List<String> INSPECTED =
+            Stream.concat(CHECKED.stream(), Stream.of("host", "upgrade", "sec-websocket-extensions")).toList();
 
     /** The headers of a permit that the handler gets. */
     public static final List<String> IDENTITY = List.of(
@@ -60,6 +64,7 @@ public final class Headers {
 
         return PLAIN_NAME.matcher(name).matches()
                 && !name.equals(SUBPROTOCOLS)
+                && !name.equals(REUSE)
                 && !IDENTITY.contains(name)
                 && !REWRITES_REQUEST.matcher(name).matches();
     }

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -35,6 +36,7 @@ public final class NodeCheck implements Check {
     private final List<String> probePaths;
     private final Pool pool;
     private final ObservationRegistry observations;
+    private final ReusablePermits permits = new ReusablePermits();
 
     public NodeCheck(QuorateProperties properties, SSLContext tls, ObservationRegistry observations) {
         this.api = Settings.apiName("quorate.api", properties.api());
@@ -49,6 +51,15 @@ public final class NodeCheck implements Check {
 
     @Override
     public Decision decide(CheckRequest request) {
+        return decide(request, headers -> reuseOrAsk(request, headers));
+    }
+
+    @Override
+    public Decision recheck(CheckRequest request) {
+        return decide(request, this::ask);
+    }
+
+    private Decision decide(CheckRequest request, Function<Map<String, String>, Optional<Reply>> replyTo) {
         Map<String, String> headers = describe(request);
         Optional<Denial> rejection = rejectMalformed(request, headers);
         if (rejection.isPresent()) {
@@ -62,13 +73,9 @@ public final class NodeCheck implements Check {
             return metadata(request.path(), headers.get("x-forwarded-host"));
         }
 
-        Observation observation = Observation.createNotStarted("quorate.check", observations);
-        return observation.observe(() -> {
-            Decision decision = ask(request, headers);
-            int status = decision instanceof Denial denial ? denial.status() : 200;
-            observation.lowCardinalityKeyValue("status", Integer.toString(status));
-            return decision;
-        });
+        return replyTo.apply(headers)
+                .<Decision>map(reply -> reply.status() == 200 ? Permit.of(reply, request) : Denial.relayed(reply))
+                .orElse(Denial.UNDECIDED);
     }
 
     private boolean isProbe(CheckRequest request) {
@@ -78,10 +85,27 @@ public final class NodeCheck implements Check {
                 && !request.isHandshake();
     }
 
-    private Decision ask(CheckRequest request, Map<String, String> headers) {
-        return pool.ask("/apis/" + api + "/forward-auth", headers, this::isDecision)
-                .<Decision>map(reply -> reply.status() == 200 ? Permit.of(reply, request) : Denial.relayed(reply))
-                .orElse(Denial.UNDECIDED);
+    private Optional<Reply> reuseOrAsk(CheckRequest request, Map<String, String> headers) {
+        var start = ReusablePermits.Moment.readClocks();
+        Optional<Reply> reused = permits.find(request, headers, start);
+        if (reused.isPresent()) {
+            return reused;
+        }
+
+        Optional<Reply> reply = ask(headers);
+        reply.ifPresent(found -> permits.keep(request, headers, found, start));
+        return reply;
+    }
+
+    private Optional<Reply> ask(Map<String, String> headers) {
+        Observation observation = Observation.createNotStarted("quorate.check", observations);
+
+        return observation.observe(() -> {
+            Optional<Reply> reply = pool.ask("/apis/" + api + "/forward-auth", headers, this::isDecision);
+            int status = reply.map(Reply::status).orElse(Denial.UNDECIDED.status());
+            observation.lowCardinalityKeyValue("status", Integer.toString(status));
+            return reply;
+        });
     }
 
     /** The status alone is not enough: a wrong URL may lead to a server that responds with 200 to everything. */

@@ -110,7 +110,7 @@ public final class Rechecks implements AutoCloseable {
 
             // While nodes hang, a queue of checks must not keep streams open.
             boolean isLate = System.nanoTime() - due > MAX_DELAY_NANOS;
-            Decision decision = isLate ? Denial.UNDECIDED : check.decide(request);
+            Decision decision = isLate ? Denial.UNDECIDED : check.recheck(request);
 
             if (decision.equals(Denial.UNDECIDED)) {
                 undecided++;
