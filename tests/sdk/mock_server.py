@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from email.message import Message
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from ssl import SSLContext
+from time import sleep
 from typing import Literal, Self
 from urllib.parse import parse_qsl
 
@@ -21,6 +22,7 @@ class Reply:
     body: object = None
     # `hang` waits for `release` before the headers, and `stall` before the body.
     fault: Literal["close", "hang", "stall"] | None = None
+    delay_ms: int = 0
 
     def held(self) -> Self:
         """Returns this reply, to be sent only after `release`."""
@@ -84,6 +86,8 @@ class Handler(BaseHTTPRequestHandler):
         if reply.fault == "hang":
             self.server.release.wait(TIMEOUT_SECONDS)
 
+        sleep(reply.delay_ms / 1000)
+
         body = json.dumps(reply.body).encode()
         self.send_response(reply.status)
         for name, value in {"Content-Type": "application/json", "Content-Length": len(body), **reply.headers}.items():
@@ -94,7 +98,7 @@ class Handler(BaseHTTPRequestHandler):
             self.server.release.wait(TIMEOUT_SECONDS)
         self.wfile.write(body)
 
-    do_GET = do_POST = respond  # noqa: N815
+    do_GET = do_POST = do_DELETE = respond  # noqa: N815
 
     def handle(self) -> None:
         # The client may have given up.

@@ -34,6 +34,8 @@ type fixture struct {
 	issued atomic.Int32
 	// The status of checks; 0 means 200.
 	status atomic.Int32
+	// Whether permits may be reused.
+	offersReuse atomic.Bool
 	// Whether the token 1 is revoked.
 	isRevoked atomic.Bool
 	lastCheck atomic.Pointer[http.Request]
@@ -83,6 +85,10 @@ func (f *fixture) check(w http.ResponseWriter, r *http.Request) {
 	code := cmp.Or(int(f.status.Load()), http.StatusOK)
 	if f.isRevoked.Load() && r.Header.Get("Authorization") == "Bearer 1" {
 		code = http.StatusUnauthorized
+	}
+
+	if f.offersReuse.Load() {
+		w.Header().Set("X-Quorate-Reuse", "500")
 	}
 
 	w.Header().Set("X-Auth-Api", "stock")

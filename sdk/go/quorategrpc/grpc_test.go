@@ -67,6 +67,26 @@ func TestPermit(t *testing.T) {
 	}
 }
 
+func TestReusedPermit(t *testing.T) {
+	f := start(t)
+	f.offersReuse.Store(true)
+	conn := f.connect(f.api("http"))
+
+	// On a slow machine, a permit can expire before the next call.
+	for range 100 {
+		f.lastCheck.Store(nil)
+		expect(t, call(t.Context(), conn, unary), codes.OK)
+
+		caller, _ := quorate.CallerFrom(<-f.handled)
+		expect(t, caller.Subject, "ada")
+
+		if f.lastCheck.Load() == nil {
+			return
+		}
+	}
+	t.Fatal("no call has reused a permit")
+}
+
 func TestDenial(t *testing.T) {
 	f := start(t)
 	conn := f.connect(f.api("http"))

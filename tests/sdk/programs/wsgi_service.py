@@ -75,6 +75,6 @@ def echo(_path: str) -> Response:
     )
 
 
-options = ["--threads=8", "--no-control-socket", "--forwarded-allow-ips=*"]
+options = ["--threads=8", "--no-control-socket", "--forwarded-allow-ips=*", "--limit-request-field_size=16384"]
 sys.argv[1:] = [f"--bind=127.0.0.1:{settings['port']}", *options, "__main__:protected"]
 run()

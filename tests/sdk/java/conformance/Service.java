@@ -37,6 +37,7 @@ final class Service {
         Map<String, Object> properties = new HashMap<>();
         properties.put("server.address", "127.0.0.1");
         properties.put("server.port", options.port());
+        properties.put("server.max-http-request-header-size", "16KB");
         properties.put("spring.mvc.async.request-timeout", -1);
         properties.put("quorate.api", options.api());
         properties.put("quorate.nodes", options.nodes());

@@ -12,12 +12,14 @@ import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -69,6 +71,24 @@ class GrpcTest extends ServerTestBase {
         node.status = status;
 
         assertThat(failureOf(() -> call(authorized, READ))).isEqualTo(code);
+    }
+
+    @Test
+    void aCallReusesAnOfferedPermit() {
+        // No other test has this token, so none gets its permit.
+        var metadata = new Metadata();
+        metadata.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer reused");
+        Channel channel = ClientInterceptors.intercept(anonymous, MetadataUtils.newAttachHeadersInterceptor(metadata));
+        node.offersReuse = true;
+
+        // On a slow machine, a permit can expire before the next call.
+        int calls = 0;
+        while (calls < 100 && node.checks.size() == calls) {
+            assertThat(call(channel, READ)).isEqualTo("ada");
+            calls++;
+        }
+
+        assertThat(node.checks).hasSize(calls - 1);
     }
 
     @Test

@@ -16,6 +16,7 @@ final class MockNode implements AutoCloseable {
     final List<Headers> checks = new CopyOnWriteArrayList<>();
     final List<String> tokenRequests = new CopyOnWriteArrayList<>();
     volatile int status = 200;
+    volatile boolean offersReuse;
 
     private final HttpServer server;
 
@@ -53,6 +54,10 @@ final class MockNode implements AutoCloseable {
         if (exchange.getRequestHeaders().containsKey("Authorization")) {
             headers.set("X-Auth-Subject", "ada");
             headers.set("X-Auth-Scope", "read");
+        }
+
+        if (offersReuse) {
+            headers.set("X-Quorate-Reuse", "500");
         }
 
         respond(exchange, status, "{}");

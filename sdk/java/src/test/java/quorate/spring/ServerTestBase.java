@@ -40,6 +40,7 @@ abstract class ServerTestBase {
     @BeforeEach
     void resetNode() {
         node.status = 200;
+        node.offersReuse = false;
         node.checks.clear();
         node.tokenRequests.clear();
     }
