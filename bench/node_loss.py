@@ -2,7 +2,7 @@
 
 Usage: python3 -m bench.node_loss BINARY [GATEWAY...] [--rounds N]
 
-A GATEWAY is nginx, caddy, traefik, envoy or envoy-grpc, from the PATH, or NAME=PROGRAM. The default is all five.
+A GATEWAY is nginx, caddy, traefik, envoy, envoy-grpc or envoy-reuse, from the PATH, or NAME=PROGRAM. By default, all.
 
 Each round of a fault starts a new cluster, because a node whose lease was released takes none for a while. All gateways
 face the same fault at the same time, and each runs twice: in front of all three nodes, and in front of only the two

@@ -13,6 +13,9 @@ from .gateway import KINDS, installed_gateway
 from .sample_api import SampleApi
 from .scripted_nodes import Script, scripted_nodes
 
+# In the default run, test_envoy_reuse.py compares that file with envoy.yaml.
+GATEWAYS = [pytest.param(name, marks=pytest.mark.extended) if name == "envoy-reuse" else name for name in KINDS]
+
 
 @pytest.fixture
 def mock_nodes() -> Iterator[Script]:
@@ -21,7 +24,7 @@ def mock_nodes() -> Iterator[Script]:
         yield started
 
 
-@pytest.fixture(scope="module", params=KINDS)
+@pytest.fixture(scope="module", params=GATEWAYS)
 def installed(request: pytest.FixtureRequest) -> tuple[str, str]:
     """The name and the program of each gateway."""
     return installed_gateway(request.param)

@@ -27,6 +27,8 @@ class Kind:
     files: Sequence[str]
     arguments: Sequence[str]
     version_argument: str
+    # Files that `shared` has no copy of.
+    common_files: Sequence[str] = ()
 
 
 NGINX_GLOBALS = "daemon off;" + (" user root root;" if os.geteuid() == 0 else "")
@@ -44,6 +46,7 @@ KINDS = {
     "traefik": Kind(["traefik/traefik.yml", "traefik/routes.yml"], ["--configFile=traefik.yml"], "version"),
     "envoy": Kind(["envoy.yaml"], [*ENVOY, "envoy.yaml"], "--version"),
     "envoy-grpc": Kind(["envoy-grpc.yaml"], [*ENVOY, "envoy-grpc.yaml"], "--version"),
+    "envoy-reuse": Kind(["envoy-reuse.yaml"], [*ENVOY, "envoy-reuse.yaml"], "--version", ["envoy-reuse.lua"]),
 }
 
 
@@ -52,7 +55,7 @@ def installed_gateway(argument: str) -> tuple[str, str]:
     name, _, program = argument.partition("=")
     if name not in KINDS:
         raise argparse.ArgumentTypeError(f"{name} is not one of {', '.join(KINDS)}")
-    found = shutil.which(program or name.removesuffix("-grpc"))
+    found = shutil.which(program or name.partition("-")[0])
     if found is None:
         raise argparse.ArgumentTypeError(f"{program or name} is not installed")
     return name, str(Path(found).absolute())
@@ -98,10 +101,10 @@ class Gateway:
         shipped = (8000, 8001, *self.shipped_ports_behind)
         ports = dict(zip(shipped, (self.port, internal_port, *ports_behind), strict=True))
         directory.mkdir()
-        for file in kind.files:
-            text = change((self.source / file).read_text(encoding="utf-8"))
+        for file in [*(self.source / it for it in kind.files), *(SHIPPED / it for it in kind.common_files)]:
+            text = change(file.read_text(encoding="utf-8"))
             text = re.sub(r"\b[89]0\d\d\b", lambda found: str(ports[int(found[0])]), text)
-            (directory / Path(file).name).write_text(text, encoding="utf-8")
+            (directory / file.name).write_text(text, encoding="utf-8")
         self.start(name, program, kind.arguments, directory)
 
     def start(self, kind: str, program: str, arguments: Sequence[str], directory: Path) -> None:
