@@ -21,6 +21,16 @@ CERTIFICATE_HEADER = "X-Client-Crt"
 MOST_SCOPES = [f"{number:0128}" for number in range(200)]
 # As many as a challenge lists in their qualified form. For more, it names `.default`.
 MOST_LISTED_SCOPES = MOST_SCOPES[:196]
+PROVIDER = "realm-config/services/oauth-oidc"
+
+
+def provider(**advanced: object) -> object:
+    return {"advancedOAuth2Config": {"tlsClientCertificateTrustedHeader": CERTIFICATE_HEADER, **advanced}}
+
+
+def declaration(clients: Sequence[str] = CLIENTS, more: Mapping[str, object] | None = None) -> object:
+    access = [{"client": client, "scopes": ["read", "write"]} for client in clients]
+    return {"scopes": {"read": "", "write": ""}, "access": access, "routes": ROUTES, **(more or {})}
 
 
 class ApiCluster:
@@ -47,8 +57,7 @@ class ApiCluster:
     def start(self) -> None:
         self.start_missing_nodes()
         self.admin = self.any_node().log_in(self.password)
-        provider = {"advancedOAuth2Config": {"tlsClientCertificateTrustedHeader": CERTIFICATE_HEADER}}
-        self.put("realm-config/services/oauth-oidc", provider)
+        self.put(PROVIDER, provider())
         client = {
             "coreOAuth2ClientConfig": {"userpassword": self.password},
             "advancedOAuth2ClientConfig": {
@@ -83,6 +92,10 @@ class ApiCluster:
     def any_node(self) -> Node:
         return self.random.choice(list(self.nodes.values()))
 
+    def allowed_checks(self) -> float:
+        """Counts the permits of the running nodes."""
+        return sum(node.metric('quorate_gateway_checks_total{outcome="allowed"}') for node in self.nodes.values())
+
     def put(self, path: str, body: object) -> None:
         status, response = self.any_node().request("PUT", f"/am/json/{path}", self.admin, body)
         require(status in (200, 201), f"PUT {path}: {status} {response}")
@@ -96,10 +109,7 @@ class ApiCluster:
         return response
 
     def declare(self, api: str, clients: tuple[str, ...] = CLIENTS, more: Mapping[str, object] | None = None) -> None:
-        access = [{"client": client, "scopes": ["read", "write"]} for client in clients]
-        self.put(
-            f"apis/{api}", {"scopes": {"read": "", "write": ""}, "access": access, "routes": ROUTES, **(more or {})}
-        )
+        self.put(f"apis/{api}", declaration(clients, more))
 
     def declare_most_scopes(self) -> None:
         """Replaces `stock`: every route requires all scopes, `orders` has them, and `billing` has one."""
