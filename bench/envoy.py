@@ -3,6 +3,8 @@
 Needs envoy, nginx and wrk. Three nodes run behind the shipped Envoy files, and nginx is the API. As an authorizer that
 permits everything, nginx also shows what asking alone costs. The variants run in turn, and ratios are formed within
 each round. The status is 1 if a goal is missed.
+
+With --reuse, the variants are those for the reuse of permits, and the ids in the paths vary.
 """
 
 import argparse
@@ -15,18 +17,24 @@ import sys
 import tempfile
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack
-from dataclasses import astuple, dataclass
+from dataclasses import astuple, dataclass, replace
 from pathlib import Path
 
 import yaml
 
-from tests.gateways.cluster import ApiCluster
+from tests.gateways.cluster import PROVIDER, ApiCluster, provider
 from tests.gateways.gateway import Gateway
 from tests.harness.node import LOOPBACK, free_ports, require, run
 
 PATH = "/items/7"
 CONNECTIONS = 64
 TOKENS = 200
+FEW_TOKENS = 20
+# So many that each permit has expired when its token returns.
+MANY_TOKENS = 5000
+REUSE_MILLISECONDS = 250
+# The load repeats after this many requests.
+REQUESTS = 10_000
 
 JWT = "JWT filter"
 HTTP = "Quorate, HTTP"
@@ -35,6 +43,13 @@ EMPTY_HTTP = "empty authorizer, HTTP"
 EMPTY_GRPC = "empty authorizer, gRPC"
 # A variant, its baseline, and the least ratio of their rates.
 GOALS = [(HTTP, JWT, 1.15), (GRPC, JWT, 1.15), (HTTP, EMPTY_HTTP, 0.85), (GRPC, EMPTY_GRPC, 0.85)]
+
+REUSE_FEW = f"reuse, {FEW_TOKENS} tokens"
+REUSE = f"reuse, {TOKENS} tokens"
+NOT_OFFERED = "reuse, not offered"
+HTTP_MANY = f"{HTTP}, {MANY_TOKENS} tokens"
+EXPIRED = f"reuse, {MANY_TOKENS} tokens"
+REUSE_GOALS = [(REUSE_FEW, JWT, 1.6), (REUSE, JWT, 1.2), (NOT_OFFERED, HTTP, 0.9), (EXPIRED, HTTP_MANY, 0.9)]
 
 # Envoy does not retry at the API, so nginx must not close idle connections.
 # A gRPC message of length 0 is a CheckResponse with the status OK.
@@ -47,9 +62,13 @@ http {{
 }}"""
 
 LOAD_SCRIPT = f"""local requests, last = {{}}, 0
-function init()
+function init(arguments)
+  local count, path, tokens = tonumber(arguments[1]), arguments[2], {{}}
   for token in io.lines("tokens") do
-    table.insert(requests, wrk.format("GET", "{PATH}", {{Authorization = "Bearer " .. token}}))
+    table.insert(tokens, token)
+  end
+  for id = 1, {REQUESTS} do
+    requests[id] = wrk.format("GET", path:format(id), {{Authorization = "Bearer " .. tokens[id % count + 1]}})
   end
 end
 function request()
@@ -61,6 +80,18 @@ function done(summary, latency)
   local failed = errors.connect + errors.read + errors.write + errors.status + errors.timeout
   print("result", summary.requests, summary.duration, latency:percentile(50), failed)
 end"""
+
+
+@dataclass(frozen=True)
+class Traffic:
+    tokens: int = TOKENS
+    # `%d` stands for an id that differs from request to request.
+    path: str = PATH
+    # The realm's setting during the load.
+    reuse_milliseconds: int = 0
+
+
+SAME_PATH = Traffic()
 
 
 @dataclass(frozen=True)
@@ -78,6 +109,7 @@ class Sample:
     envoy_time: float
     node_time: float
     latency: float
+    checked_percent: float
 
 
 class Envoy(Gateway):
@@ -108,7 +140,7 @@ def replacing_check(filters: Sequence[object]) -> Callable[[str], str]:
 
 
 def jwt_filter(**more: object) -> object:
-    provider = {
+    issuer = {
         "audiences": ["stock"],
         "local_jwks": {"filename": "../keys.json"},
         "forward": True,
@@ -116,7 +148,7 @@ def jwt_filter(**more: object) -> object:
     }
     config = {
         "@type": "type.googleapis.com/envoy.extensions.filters.http.jwt_authn.v3.JwtAuthentication",
-        "providers": {"quorate": provider | more},
+        "providers": {"quorate": issuer | more},
         "rules": [{"match": {"prefix": "/"}, "requires": {"provider_name": "quorate"}}],
     }
     return {"name": "envoy.filters.http.jwt_authn", "typed_config": config}
@@ -125,17 +157,19 @@ def jwt_filter(**more: object) -> object:
 class Benchmark:
     """The nodes, the API, and an Envoy for each variant. `stack` ends them."""
 
-    def __init__(self, binary: Path, stack: ExitStack):
+    def __init__(self, binary: Path, stack: ExitStack, tokens: int):
         self.stack = stack
         self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="quorate-envoy-")))
         self.gateways: dict[str, Gateway] = {}
+        self.traffic: dict[Gateway, Traffic] = {}
+        self.reuse_milliseconds = 0
 
         self.cluster = ApiCluster(binary, self.directory)
         stack.callback(self.cluster.stop)
         self.cluster.start()
         self.cluster.declare("stock", more={"tokenLifetime": 3600})
 
-        self.tokens = [self.cluster.token("api://stock/read") for _ in range(TOKENS)]
+        self.tokens = [self.cluster.token("api://stock/read") for _ in range(tokens)]
         _, keys = self.cluster.any_node().request("GET", "/am/oauth2/connect/jwk_uri")
         (self.directory / "tokens").write_text("\n".join(self.tokens))
         (self.directory / "keys.json").write_text(json.dumps(keys))
@@ -155,9 +189,17 @@ class Benchmark:
         self.stack.enter_context(process)
         self.stack.callback(process.kill)
 
-    def add(self, name: str, kind: str, ports: Sequence[int], change: Callable[[str], str] = str) -> None:
+    def add(
+        self,
+        name: str,
+        kind: str,
+        ports: Sequence[int],
+        change: Callable[[str], str] = str,
+        traffic: Traffic = SAME_PATH,
+    ) -> None:
         gateway = Envoy(kind, "envoy", self.directory / f"envoy-{len(self.gateways)}", ports, change)
         self.gateways[name] = self.stack.enter_context(gateway)
+        self.traffic[gateway] = traffic
 
         self.cluster.any_node().wait_until(f"{name} responds", lambda: gateway.status_of(PATH) in (200, 401))
         self.load(gateway, CONNECTIONS, 1)
@@ -175,15 +217,40 @@ class Benchmark:
         for name in (JWT, HTTP, GRPC):
             require(self.gateways[name].status_of(PATH) == 401, f"{name} permits a request without a token")
 
+    def add_reuse_variants(self) -> None:
+        off = Traffic(path="/items/%d")
+        on = replace(off, reuse_milliseconds=REUSE_MILLISECONDS)
+
+        self.add(JWT, "envoy", self.node_ports, replacing_check([jwt_filter()]), off)
+        self.add(REUSE_FEW, "envoy-reuse", self.node_ports, traffic=replace(on, tokens=FEW_TOKENS))
+        self.add(REUSE, "envoy-reuse", self.node_ports, traffic=on)
+        self.add(EXPIRED, "envoy-reuse", self.node_ports, traffic=replace(on, tokens=MANY_TOKENS))
+        self.add(HTTP_MANY, "envoy", self.node_ports, traffic=replace(off, tokens=MANY_TOKENS))
+        self.add(NOT_OFFERED, "envoy-reuse", self.node_ports, traffic=off)
+        self.add(HTTP, "envoy", self.node_ports, traffic=off)
+
+        for name, gateway in self.gateways.items():
+            require(gateway.status_of(PATH) == 401, f"{name} permits a request without a token")
+
+    def set_reuse(self, milliseconds: int) -> None:
+        if milliseconds != self.reuse_milliseconds:
+            self.cluster.put(PROVIDER, provider(permitReuseMillis=milliseconds))
+            self.reuse_milliseconds = milliseconds
+
     def load(self, gateway: Gateway, connections: int, seconds: int) -> Load:
         options = ["-t1", f"-c{connections}", f"-d{seconds}s", "-s", "load.lua"]
-        output = run(["wrk", *options, f"http://{LOOPBACK}:{gateway.port}"], self.directory)
+        traffic = self.traffic[gateway]
+        url = f"http://{LOOPBACK}:{gateway.port}"
+        output = run(["wrk", *options, url, str(traffic.tokens), traffic.path], self.directory)
 
         *figures, failed = map(int, re.findall(r"\d+", output.rpartition("result")[2]))
         require(failed == 0, f"requests have failed: {output}")
         return Load(*figures)
 
     def measure(self, gateway: Gateway, seconds: int) -> Sample:
+        self.set_reuse(self.traffic[gateway].reuse_milliseconds)
+        checks_before = self.cluster.allowed_checks()
+
         envoy = [gateway.process.pid]
         nodes = [node.process.pid for node in self.cluster.nodes.values()]
         envoy_before = processor_microseconds(envoy)
@@ -195,6 +262,7 @@ class Benchmark:
             rate=load.requests / load.microseconds * 1e6,
             envoy_time=(processor_microseconds(envoy) - envoy_before) / load.requests,
             node_time=(processor_microseconds(nodes) - nodes_before) / load.requests,
+            checked_percent=(self.cluster.allowed_checks() - checks_before) / load.requests * 100,
             latency=self.load(gateway, 1, 1).median_latency,
         )
 
@@ -207,7 +275,8 @@ class Benchmark:
 
 
 def print_medians(samples: dict[str, list[Sample]]) -> None:
-    print("| variant | req/s | Envoy CPU µs | nodes' CPU µs | p50 µs, one connection |\n|---|--:|--:|--:|--:|")
+    print("| variant | req/s | Envoy CPU µs | nodes' CPU µs | p50 µs, one connection | % checked by nodes |")
+    print("|---|--:|--:|--:|--:|--:|")
     for name, rounds in samples.items():
         medians = [f"{statistics.median(column):.0f}" for column in zip(*map(astuple, rounds), strict=True)]
         print(f"| {name} | {' | '.join(medians)} |")
@@ -224,21 +293,28 @@ def main() -> int:
     parser.add_argument("binary", type=Path)
     parser.add_argument("--seconds", type=int, default=5)
     parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--reuse", action="store_true")
     options = parser.parse_args()
 
     with ExitStack() as stack:
-        benchmark = Benchmark(options.binary.resolve(), stack)
-        benchmark.add_variants()
+        benchmark = Benchmark(options.binary.resolve(), stack, MANY_TOKENS if options.reuse else TOKENS)
+        if options.reuse:
+            benchmark.add_reuse_variants()
+        else:
+            benchmark.add_variants()
+
         samples = benchmark.run(options.rounds, options.seconds)
     print_medians(samples)
 
     results = []
-    for name, baseline, least in GOALS:
+    for name, baseline, least in REUSE_GOALS if options.reuse else GOALS:
         ratios = [own.rate / other.rate for own, other in zip(samples[name], samples[baseline], strict=True)]
         results.append(meets(f"rate of {name} ÷ {baseline}", ratios, least))
 
-    ratios = [http.latency / grpc.latency for http, grpc in zip(samples[HTTP], samples[GRPC], strict=True)]
-    results.append(meets("latency of HTTP ÷ gRPC", ratios, 1))
+    if not options.reuse:
+        ratios = [http.latency / grpc.latency for http, grpc in zip(samples[HTTP], samples[GRPC], strict=True)]
+        results.append(meets("latency of HTTP ÷ gRPC", ratios, 1))
+
     return 0 if all(results) else 1
 
 
