@@ -34,6 +34,7 @@ use quorate_outbound::web_client::Options;
 use quorate_rest::{registration, stores};
 use quorate_rest_apis::access_requests;
 use quorate_scripts::http::HttpClient;
+use quorate_tokens::verified_cache;
 use std::{collections::BTreeSet, rc::Rc, time::Duration};
 use tokio::time::sleep;
 
@@ -130,6 +131,7 @@ async fn housekeeping(app: AppState, metrics: Metrics) {
             metrics.fold();
         }
         app.forget_secrets();
+        verified_cache::forget_expired(&app);
         forget_deleted_realms(&app);
         if let Err(error) = stores::advance(&app).await {
             tracing::debug!(error, "scheduled key rotation postponed");

@@ -52,6 +52,6 @@ pub mod standard_claims;
 pub mod stored_json;
 pub mod token_subject;
 pub mod trusted_attributes;
-mod verified_cache;
+pub mod verified_cache;
 
 pub use quorate_app::identity::bearer;

@@ -31,9 +31,16 @@ impl Weighter<CacheKey, (Claims, u64)> for StoredWeight {
     }
 }
 
+/// Removes the tokens that have expired. Otherwise every node would fill the cache with them in time.
+pub fn forget_expired(app: &AppState) {
+    let now = app.views().now();
+
+    CACHE.retain(|_, (claims, _)| claims.expires() > now);
+}
+
 /// A token under the current keys. After a change of any key, no earlier entry is found.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub struct CacheKey {
+pub(crate) struct CacheKey {
     keys_epoch: u64,
     digest: [u8; 32],
 }
