@@ -322,7 +322,7 @@ const fn config() -> Configuration<LittleEndian, Varint, Limit<MAX_FRAME>> {
 /// # Errors
 /// Fails for a message longer than [`MAX_FRAME`], which no receiver would accept.
 pub fn frame<T: Serialize>(id: u64, message: &T) -> Result<Bytes, WireError> {
-    let mut bytes = Vec::with_capacity(256);
+    let mut bytes = Vec::with_capacity(2048);
     bytes.put_u32(0);
     bytes.put_u8(VERSION);
     bytes.put_u64(id);

@@ -10,6 +10,9 @@ use serde::{Serialize, de::DeserializeOwned};
 /// Version that this build writes before every entry, snapshot part and message.
 pub const VERSION: u8 = 2;
 
+/// Room for most records, so that the buffer is seldom reallocated.
+const USUAL_BYTES: usize = 512;
+
 /// Error while encoding or decoding.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum CodecError {
@@ -42,7 +45,8 @@ const fn config() -> Configuration<LittleEndian, Varint, Limit<MAX_DECODE_BYTES>
 
 /// Encodes `value`, with the version first.
 pub fn encode<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, CodecError> {
-    let mut bytes = vec![VERSION];
+    let mut bytes = Vec::with_capacity(USUAL_BYTES);
+    bytes.push(VERSION);
     bincode::serde::encode_into_std_write(value, &mut bytes, config())
         .map_err(|e| CodecError::Encode(e.to_string()))?;
     Ok(bytes)

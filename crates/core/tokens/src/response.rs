@@ -35,7 +35,7 @@ pub fn builder(status: StatusCode) -> HttpResponseBuilder {
 /// Returns `body` as JSON; the response must not be cached.
 pub fn json(status: StatusCode, body: &impl Serialize) -> HttpResponse {
     // Large enough for most responses, which avoids reallocation.
-    let mut bytes = Vec::with_capacity(512);
+    let mut bytes = Vec::with_capacity(2048);
     match serde_json::to_writer(&mut bytes, body) {
         Ok(()) => builder(status).insert_header((header::CONTENT_TYPE, JSON)).body(bytes),
         Err(error) => {

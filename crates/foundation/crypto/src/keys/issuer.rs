@@ -49,7 +49,10 @@ pub enum SignError {
 /// # Errors
 /// [`SignError::Issuer`] unless every `iss` is a string that `policy` allows.
 pub fn payload(policy: &impl IssuerPolicy, claims: &(impl serde::Serialize + ?Sized)) -> Result<Vec<u8>, SignError> {
-    let payload = serde_json::to_vec(claims).map_err(|_| KeyError::Crypto)?;
+    // Large enough for most tokens, which avoids reallocation.
+    let mut payload = Vec::with_capacity(1024);
+    serde_json::to_writer(&mut payload, claims).map_err(|_| KeyError::Crypto)?;
+
     match serde_json::Deserializer::from_slice(&payload).deserialize_map(Check(policy)) {
         Ok(true) => Ok(payload),
         Ok(false) | Err(_) => Err(SignError::Issuer),
