@@ -5,31 +5,37 @@
 
 use crate::{Call, request::Verb};
 use quorate_app::{
-    app::settling::permit_reuse::{self, INTENT_HEADER, INTENT_TO_WRITE},
+    app::settling::permit_reuse::{self, INTENT_HEADER, INTENT_TO_WRITE, Realms},
     state::privileges::Right,
 };
-
-/// First path elements of the resources that write what such permits depend on.
-const ENDPOINTS: [&str; 10] = [
-    "access-requests",
-    "apis",
-    "applications",
-    "clients",
-    "global-config",
-    "policies",
-    "realm-config",
-    "realms",
-    "resourcetypes",
-    "restrictions",
-];
+use quorate_raft::RealmPath;
 
 /// Records a request to the endpoint at `path`.
 pub(crate) fn note(call: &Call<'_>, path: &str, verb: &Verb) {
     let is_write = matches!(call.required_right(verb), Some(Right::Modify) | None)
         || call.request.headers().get(INTENT_HEADER).is_some_and(|intent| intent == INTENT_TO_WRITE);
 
-    let first = path.split('/').next().unwrap_or_default();
-    if is_write && call.caller.is_some() && ENDPOINTS.iter().any(|endpoint| endpoint.eq_ignore_ascii_case(first)) {
-        permit_reuse::note_change(call.app.views());
+    if is_write
+        && call.caller.is_some()
+        && let Some(realms) = dependents(call.realm, path)
+    {
+        permit_reuse::note_change(call.app.views(), realms);
+    }
+}
+
+/// Returns the realms whose reusable permits may depend on what an endpoint writes.
+fn dependents(realm: &RealmPath, path: &str) -> Option<Realms> {
+    let path = path.to_ascii_lowercase();
+    let mut elements = path.split('/');
+
+    match (elements.next()?, elements.next()) {
+        (
+            "access-requests" | "apis" | "applications" | "clients" | "policies" | "resourcetypes" | "restrictions",
+            _,
+        )
+        | ("realm-config", Some("agents")) => Some(Realms::Only(realm.clone())),
+        ("realm-config" | "realms", _) => Some(Realms::Within(realm.clone())),
+        ("global-config", Some("realms" | "secrets" | "servers" | "services")) => Some(Realms::all()),
+        _ => None,
     }
 }

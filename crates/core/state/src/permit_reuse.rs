@@ -1,5 +1,9 @@
 //! For how long gateways may reuse permits, and which changes of documents may have ended one (G18, ADR 76).
 
+mod pending;
+
+pub use pending::{Pending, PendingChanges, Realms};
+
 use crate::{
     layers::PROVIDER,
     records::{
@@ -13,24 +17,28 @@ use crate::{
 };
 use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, RealmPath, documents::DocumentChange};
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
-use tokio::sync::watch;
 
 /// Name of the provider's attribute with the duration.
-pub const SETTING: &str = "permitReuseMillis";
+const SETTING: &str = "permitReuseMillis";
 
 /// Longest duration that a realm can have.
 pub const MAX_DURATION: Duration = Duration::from_millis(500);
 
 /// Returns the duration that is set for a realm. It is zero if reuse is off.
-pub fn duration(views: &Views, realm: &RealmPath) -> Duration {
+fn duration(views: &Views, realm: &RealmPath) -> Duration {
     provider(views, realm).map_or(Duration::ZERO, |provider| duration_in(&provider))
 }
 
-/// Returns the longest duration of a realm and those below it.
-pub fn longest_within(views: &Views, top: &RealmPath) -> Duration {
-    let realms = views.realms().into_iter().filter(|realm| realm.is_within(top));
+/// Returns the longest duration that is set for any of these realms.
+pub fn longest(views: &Views, realms: &Realms) -> Duration {
+    each_realm(views, realms).iter().map(|realm| duration(views, realm)).max().unwrap_or_default()
+}
 
-    realms.map(|realm| duration(views, &realm)).max().unwrap_or_default()
+fn each_realm(views: &Views, realms: &Realms) -> Vec<RealmPath> {
+    match realms {
+        Realms::Only(realm) => vec![realm.clone()],
+        Realms::Within(top) => views.realms().into_iter().filter(|realm| realm.is_within(top)).collect(),
+    }
 }
 
 /// Returns the duration that a check may offer, if it began to read the views when they had reached `applied`.
@@ -58,26 +66,22 @@ fn duration_in(provider: &Entry) -> Duration {
     Duration::from_millis(millis.unwrap_or_default()).min(MAX_DURATION)
 }
 
-/// The realms whose reusable permits may depend on a document.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Dependents {
-    OwnRealm,
-    OwnRealmAndBelow,
-}
-
-fn dependents(key: &DocumentKey) -> Option<Dependents> {
+/// Returns the realms whose reusable permits may depend on a document.
+pub fn dependents(key: &DocumentKey) -> Option<Realms> {
+    let own_realm = || Realms::Only(key.realm.clone());
+    let own_realm_and_below = || Realms::Within(key.realm.clone());
     let records_of_issuers: [fn(&DocumentKey) -> bool; 5] =
         [ClusterSettings::is_at, Closure::is_at, TopLevelRealm::is_at, RealmAlias::is_at, ProviderDeletion::is_at];
 
     match key.kind {
         Kind::Api | Kind::PolicySet | Kind::Policy | Kind::ResourceType | Kind::OAuth2Client | Kind::AgentGroup => {
-            Some(Dependents::OwnRealm)
+            Some(own_realm())
         }
         Kind::Realm | Kind::Service | Kind::GlobalService | Kind::Keys | Kind::SecretStore | Kind::SecretMapping => {
-            Some(Dependents::OwnRealmAndBelow)
+            Some(own_realm_and_below())
         }
-        Kind::Settings if StoredRestriction::is_at(key) => Some(Dependents::OwnRealm),
-        Kind::Settings => records_of_issuers.iter().any(|is_at| is_at(key)).then_some(Dependents::OwnRealmAndBelow),
+        Kind::Settings if StoredRestriction::is_at(key) => Some(own_realm()),
+        Kind::Settings => records_of_issuers.iter().any(|is_at| is_at(key)).then(own_realm_and_below),
         Kind::User
         | Kind::Group
         | Kind::IdentityGateway
@@ -95,90 +99,25 @@ fn dependents(key: &DocumentKey) -> Option<Dependents> {
     }
 }
 
-/// Whether a write of this document may end a reusable permit.
-pub fn may_end_permits(key: &DocumentKey) -> bool {
-    dependents(key).is_some()
-}
-
-/// Returns the longest duration of the permits that some changes may end. The views must not show them yet.
-pub(crate) fn ended_by(views: &Views, changes: &[DocumentChange]) -> Duration {
+/// Adds changes to the [`PendingChanges`], as far as they may end reusable permits. The views must not show them yet.
+///
+/// Other nodes may have applied these changes one by one, and have given permits in between.
+pub(crate) fn note_changes(views: &Views, changes: &[DocumentChange]) {
     let mut affected = BTreeSet::new();
-    let mut longest = Duration::ZERO;
+    let mut new_clients = BTreeSet::new();
 
     for (key, document) in changes {
-        affected.extend(dependents(key).map(|dependents| (&key.realm, dependents)));
+        let creates_client = key.kind == Kind::OAuth2Client && views.entry(key).is_none() && new_clients.insert(key);
+        let Some(realms) = dependents(key).filter(|_| !creates_client) else { continue };
 
-        // Other nodes may have applied these changes one by one, and have given permits in between.
         let is_provider = matches!(key.kind, Kind::Service | Kind::GlobalService) && *key.id == *PROVIDER;
         if is_provider && let Some(document) = document {
-            longest = longest.max(duration_in(&Entry::new(document.clone())));
+            views.pending_changes.add(realms.clone(), duration_in(&Entry::new(document.clone())));
         }
+        affected.insert(realms);
     }
 
-    let durations = affected.into_iter().map(|(realm, dependents)| match dependents {
-        Dependents::OwnRealm => duration(views, realm),
-        Dependents::OwnRealmAndBelow => longest_within(views, realm),
-    });
-    durations.fold(longest, Duration::max)
-}
-
-/// The changes that this node has applied, and in spite of which gateways may still reuse permits.
-#[derive(Default)]
-pub struct PendingChanges(watch::Sender<Pending>);
-
-/// The [`PendingChanges`] at one time.
-#[derive(Clone, Copy, Default)]
-pub struct Pending {
-    /// Sequence number of the last change.
-    last: u64,
-    /// Longest duration of those permits. It is zero if no change is pending.
-    pub duration: Duration,
-}
-
-impl PendingChanges {
-    /// Adds a change that may end permits of this duration. Call it before the views show the change.
-    pub(crate) fn add(&self, duration: Duration) {
-        if !duration.is_zero() {
-            self.0.send_modify(|it| *it = Pending { last: it.last + 1, duration: it.duration.max(duration) });
-        }
-    }
-
-    /// Returns what is pending now.
-    pub fn current(&self) -> Pending {
-        *self.0.borrow()
-    }
-
-    /// Waits until a change is pending.
-    pub async fn any(&self) {
-        // `self` keeps the channel open.
-        drop(self.0.subscribe().wait_for(|pending| !pending.duration.is_zero()).await);
-    }
-
-    /// Records that the permits from before `awaited` have expired. This has no effect if more has changed since.
-    pub fn complete(&self, awaited: Pending) {
-        self.0.send_modify(|pending| {
-            if pending.last == awaited.last {
-                pending.duration = Duration::ZERO;
-            }
-        });
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_change_during_a_wait_stays_pending() {
-        let changes = PendingChanges::default();
-        changes.add(MAX_DURATION);
-        let awaited = changes.current();
-
-        changes.add(MAX_DURATION);
-        changes.complete(awaited);
-        assert_eq!(changes.current().duration, MAX_DURATION);
-
-        changes.complete(changes.current());
-        assert_eq!(changes.current().duration, Duration::ZERO);
+    for realm in affected.iter().flat_map(|realms| each_realm(views, realms)) {
+        views.pending_changes.add(Realms::Only(realm.clone()), duration(views, &realm));
     }
 }

@@ -17,11 +17,13 @@ mod stored;
 use crate::users::outranked;
 use actix_web::{dev::Service, http::header::HeaderValue, web};
 use quorate_app::{
-    app::{AppState, settling::permit_reuse::note_revocation},
+    app::{
+        AppState,
+        settling::permit_reuse::{Realms, note_revocation},
+    },
     request::accepted_locales,
     state::{
         consensus::Unavailable,
-        permit_reuse,
         principal::{addressed_user, user_id},
         views::offload,
     },
@@ -132,7 +134,7 @@ async fn revocable(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
 
     // An administrator may repeat the revocation of a client's own token (G18).
     if found.is_err() && caller.administers(caller.realm()) {
-        note_revocation(permit_reuse::longest_within(call.app.views(), caller.realm()));
+        note_revocation(call.app.views(), Realms::Within(caller.realm().clone()));
     }
 
     let token = found?;
@@ -143,7 +145,7 @@ async fn revocable(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
 /// Delays the response until no gateway reuses a permit for a revoked token (G18).
 fn wait_for_reused_permits(app: &AppState, token: &StoredToken) {
     if token.user(app).is_none() {
-        note_revocation(permit_reuse::duration(app.views(), token.realm()));
+        note_revocation(app.views(), Realms::Only(token.realm().clone()));
     }
 }
 

@@ -38,7 +38,10 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use futures_util::future::LocalBoxFuture;
 use metadata::{ORIGIN, Profile};
 use quorate_app::{
-    app::{AttemptError, Payer, Purpose, settling::permit_reuse},
+    app::{
+        AttemptError, Payer, Purpose,
+        settling::permit_reuse::{self, Realms},
+    },
     audit::context,
     identity::origin,
     state::holders::{REGISTRAR, Registrar},
@@ -102,7 +105,7 @@ async fn dispatch(request: &Request<'_>, body: &[u8]) -> Result<HttpResponse> {
         Method::PUT => update(request, &object(body)?).await,
         Method::DELETE => {
             // A repeated deletion gets 401 (RFC 7592 §2.3).
-            permit_reuse::note_change(request.app.views());
+            permit_reuse::note_change(request.app.views(), Realms::Only(request.realm.clone()));
             delete(request).await
         }
         _ => read(request).await,

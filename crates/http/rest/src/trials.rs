@@ -32,7 +32,7 @@ use actix_web::{HttpRequest, HttpResponse, http::Method, web::Payload};
 use quorate_app::{
     app::{
         AppState, WriteError,
-        settling::permit_reuse,
+        settling::permit_reuse::{self, Realms},
         staged::MAX_STAGED_BYTES,
         staging_copy::{Authority, ENDED, NotBegun, PATH, Purpose, StagingState, queue::Party, writes::StagingWrites},
     },
@@ -135,7 +135,7 @@ pub async fn manage(
             permit(app, &caller, purpose)?;
             if purpose == Purpose::Apply {
                 // A repeated apply finds no difference, and commits nothing.
-                permit_reuse::note_change(app.views());
+                permit_reuse::note_change(app.views(), Realms::Within(caller.realm().clone()));
             }
 
             let session = (caller.kept == SessionStorage::ByCluster).then(|| caller.session.data.clone());

@@ -4,7 +4,8 @@ use super::{Freeze, Install, NextExpiration, Resume, policy_sets};
 use crate::{
     consents, credentials,
     groups::{GroupSummary, group_id},
-    holders, login_names, permit_reuse,
+    holders, login_names,
+    permit_reuse::{self, Realms},
     views::{Entry, Ordered, Views},
 };
 use actix::{Actor, AsyncContext, Context, Handler, Message, MessageResult};
@@ -233,7 +234,7 @@ impl Handler<ApplyDocuments> for DocumentsActor {
         let policy = changed.iter().filter(|(key, _)| policy_sets::concerns(key)).cloned().collect();
         let any = changed.iter().any(|(key, _)| !key.kind.is_bookkeeping());
         let may_need_index = changed.iter().any(|(key, _)| configures_index(key));
-        self.views.pending_changes.add(permit_reuse::ended_by(&self.views, &changed));
+        permit_reuse::note_changes(&self.views, &changed);
         self.publish(changed, true);
         // The index of a small realm is complete when its setting is acknowledged.
         if may_need_index {
@@ -274,7 +275,7 @@ impl Handler<Install<Documents>> for DocumentsActor {
         let fresh: Vec<DocumentChange> = lost.map(|(key, _)| (key, None)).chain(self.state.resident()).collect();
         // A snapshot does not say whether reuse has just been turned off.
         if FormatLevel::of(self.state.get(formats::key()).as_deref()) >= FormatLevel::L7 {
-            self.views.pending_changes.add(permit_reuse::MAX_DURATION);
+            self.views.pending_changes.add(Realms::all(), permit_reuse::MAX_DURATION);
         }
         self.publish(fresh, false);
         // Logins need the indexes when the node is ready.

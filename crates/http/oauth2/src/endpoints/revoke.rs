@@ -23,9 +23,9 @@ use crate::{
     },
 };
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_app::{
-    app::{AppState, Payer, Purpose, settling},
-    state::permit_reuse,
+use quorate_app::app::{
+    AppState, Payer, Purpose,
+    settling::permit_reuse::{self, Realms},
 };
 use quorate_crypto::{
     refresh::RefreshToken,
@@ -90,7 +90,7 @@ fn may_be_own_token(request: &Request<'_>, client: &AuthenticatedClient, token: 
 
 /// Delays the response until no gateway reuses a permit for the revoked token (G18).
 fn wait_for_reused_permits(request: &Request<'_>) {
-    settling::permit_reuse::note_revocation(permit_reuse::duration(request.app.views(), &request.realm));
+    permit_reuse::note_revocation(request.app.views(), Realms::Only(request.realm.clone()));
 }
 
 fn of_another_client() -> Error {
@@ -150,7 +150,7 @@ async fn jws(request: &Request<'_>, client: &AuthenticatedClient, token: &str) -
         Some(Read::Other(name)) => return Err(no_access_token(&name)),
         None => {
             // Its key may have just been removed.
-            settling::permit_reuse::note_change(request.app.views());
+            permit_reuse::note_change(request.app.views(), Realms::Only(request.realm.clone()));
             return Ok(());
         }
     };

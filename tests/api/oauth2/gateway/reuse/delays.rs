@@ -95,14 +95,14 @@ async fn no_other_response_waits() {
         let session = server.alpha_session("ada").await;
         let of_user = user_token(&server, &session).await;
 
-        let in_other_realm = server.admin_send("PUT", "/beta/apis/hr", json!({"scopes": ["read"]}));
-        assert_eq!(waited(in_other_realm).await, (201, false));
-
         lose(server.admin_send("PUT", "/alpha/restrictions/incident", json!({"clients": ["orders"]}))).await;
         assert_eq!(waited(check(&server, &token, "GET", "/items/7")).await, (401, false));
         assert_eq!(waited(server.admin("GET", "/alpha/apis/stock").send()).await, (200, false));
         assert_eq!(waited(revoke(&server, &of_user)).await, (200, false));
         assert_eq!(waited(revoke(&server, &of_user)).await, (200, false));
+
+        let in_other_realm = server.admin_send("PUT", "/beta/apis/hr", json!({"scopes": ["read"]}));
+        assert_eq!(waited(in_other_realm).await, (201, false));
 
         let logout = server.admin("POST", "/alpha/sessions?_action=logout").header("iPlanetDirectoryPro", &session);
         assert_eq!(waited(logout.send()).await, (200, false));

@@ -3,12 +3,17 @@
 //! Once a removal is settled, no node permits against it. A gateway counts from when it sent its check, so every earlier
 //! permit expires within one duration of that moment.
 
+pub use crate::state::permit_reuse::Realms;
+
 use crate::{
     app::AppState,
     state::{consensus::Unavailable, permit_reuse, views::Views},
 };
-use quorate_raft::{Command, Kind, Precondition, Write, documents::Change};
-use std::{cell::Cell, time::Duration};
+use quorate_raft::{
+    Command, Kind, Precondition, Write,
+    documents::{Change, RemoveRealm},
+};
+use std::{cell::RefCell, time::Duration};
 use tokio::time::sleep;
 
 /// Request header with which a command says that its reads decide whether it still has to write.
@@ -17,53 +22,66 @@ pub const INTENT_HEADER: &str = "x-quorate-intent";
 /// The value of [`INTENT_HEADER`].
 pub const INTENT_TO_WRITE: &str = "write";
 
-/// What a response waits for: the pending changes of documents, and the permits of tokens that it has revoked.
-#[derive(Clone, Copy, Default)]
+/// What a response waits for.
+#[derive(Default)]
 pub struct Delay {
+    /// The pending changes of these realms.
+    realms: Vec<Realms>,
+    /// The permits for the tokens that it has revoked.
     of_tokens: Duration,
 }
 
 tokio::task_local! {
-    static DELAY: Cell<Option<Delay>>;
+    static DELAY: RefCell<Option<Delay>>;
 }
 
 /// Runs the handler of a request. Also returns the delay of its response, if it has one.
 pub async fn observe<T>(handler: impl AsyncFnOnce() -> T) -> (T, Option<Delay>) {
-    DELAY.scope(Cell::default(), async { (handler().await, DELAY.with(Cell::get)) }).await
+    DELAY.scope(RefCell::default(), async { (handler().await, DELAY.with(RefCell::take)) }).await
 }
 
-/// Records that the current request has revoked a client's own token, or repeats that. Read `duration` after the write.
-pub fn note_revocation(duration: Duration) {
-    let extend = |delay: &Cell<Option<Delay>>| {
-        let of_tokens = delay.get().unwrap_or_default().of_tokens.max(duration);
-        delay.set(Some(Delay { of_tokens }));
+fn extend_delay(realms: Realms, of_tokens: Duration) {
+    let extend = |delay: &mut Delay| {
+        delay.of_tokens = delay.of_tokens.max(of_tokens);
+        if !delay.realms.contains(&realms) {
+            delay.realms.push(realms);
+        }
     };
 
     // Outside of a request, there is no response to delay.
-    DELAY.try_with(extend).unwrap_or_default();
+    DELAY.try_with(|delay| extend(delay.borrow_mut().get_or_insert_default())).unwrap_or_default();
+}
+
+/// Records that the current request has revoked a client's own token, or repeats that. Call it after the write.
+pub fn note_revocation(views: &Views, realms: Realms) {
+    let duration = permit_reuse::longest(views, &realms);
+
+    extend_delay(realms, duration);
 }
 
 /// Records that the current request changes the configuration, or may repeat such a change.
-pub fn note_change(views: &Views) {
+pub fn note_change(views: &Views, realms: Realms) {
     if !views.is_fork() {
-        note_revocation(Duration::ZERO);
+        extend_delay(realms, Duration::ZERO);
     }
 }
 
 /// Records a command before it is proposed.
 pub(super) fn note_proposal(views: &Views, command: &Command) {
     // A client that is created has no token yet, and logins can create one.
-    let is_new_client = |write: &Write| write.key.kind == Kind::OAuth2Client && write.when == Precondition::Absent;
-    let may_end_permits = |write: &Write| {
-        write.change != Change::Keep && !is_new_client(write) && permit_reuse::may_end_permits(&write.key)
-    };
+    let creates_client = |write: &Write| write.key.kind == Kind::OAuth2Client && write.when == Precondition::Absent;
 
-    let is_change = match command {
-        Command::WriteDocuments(writes) => writes.0.iter().any(may_end_permits),
-        other => matches!(other, Command::DeleteRealm(_) | Command::RemoveRealm(_)),
-    };
-    if is_change {
-        note_change(views);
+    match command {
+        Command::WriteDocuments(writes) => {
+            let changes = writes.0.iter().filter(|write| write.change != Change::Keep && !creates_client(write));
+            for realms in changes.filter_map(|write| permit_reuse::dependents(&write.key)) {
+                note_change(views, realms);
+            }
+        }
+        Command::DeleteRealm(realm) | Command::RemoveRealm(RemoveRealm { realm, .. }) => {
+            note_change(views, Realms::Only(realm.clone()));
+        }
+        _ => {}
     }
 }
 
@@ -73,7 +91,7 @@ pub(super) fn note_proposal(views: &Views, command: &Command) {
 /// As [`AppState::settled`].
 pub async fn wait(app: &AppState, delay: Delay) -> Result<(), Unavailable> {
     let changes = &app.views().pending_changes;
-    let pending = changes.current();
+    let pending = changes.in_realms(&delay.realms);
     let duration = delay.of_tokens.max(pending.duration);
     if duration.is_zero() {
         return Ok(());
@@ -92,7 +110,8 @@ pub async fn run(app: AppState) {
     loop {
         app.views().pending_changes.any().await;
 
-        if wait(&app, Delay::default()).await.is_err() {
+        let delay = Delay { realms: vec![Realms::all()], ..Delay::default() };
+        if wait(&app, delay).await.is_err() {
             sleep(permit_reuse::MAX_DURATION).await;
         }
     }

@@ -270,8 +270,8 @@ settings_group! {
         scope_implementation_class: Option<Box<str>>
             => "scopeImplementationClass", "Scope Implementation Class", no_effect(NO_CLASSES);
         /// Time for which gateways may reuse a permit for a client's own token. Revocations of such tokens, and changes
-        /// of the configuration, then take that much longer. Unset or 0 turns reuse off.
-        permit_reuse_millis: Option<u64>
+        /// of the configuration, then take that much longer. The value 0 turns reuse off.
+        permit_reuse_millis: u64 = 0
             => "permitReuseMillis", "Reuse of Permits (milliseconds)", form(PERMIT_REUSE_RANGE);
         /// FAPI profile to enforce. If provider and client both have one, the stricter applies. Each error names the
         /// violated rule.
