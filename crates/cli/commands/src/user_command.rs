@@ -27,7 +27,7 @@ pub enum UserCommand {
     SetManager(set_manager::SetManager),
     /// List the memberships that only an import has given, and convert, keep or end them
     ///
-    /// Release 0.5 recorded imported memberships as an administrator's, so no other system can end them.
+    /// No other system can end an imported membership that is recorded as an administrator's.
     ImportedMemberships(imported_memberships::ImportedMemberships),
 }
 

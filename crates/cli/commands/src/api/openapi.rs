@@ -104,8 +104,7 @@ fn print_subject_types(api: &Api) {
         if count > 0 {
             eprintln!(
                 "Routes with `subjectType: {}`, which reject {rejected}: {count}. \
-                 If the document's flows are incomplete, create the file again with --ignore-flows. \
-                 A cluster below format level 6 needs that too.",
+                 If the document's flows are incomplete, create the file again with --ignore-flows.",
                 subject_type.name()
             );
         }
