@@ -1,8 +1,8 @@
 //! For how long gateways may reuse permits, and which changes of documents may have ended one (G18, ADR 76).
 
-mod pending;
+pub mod pending;
 
-pub use pending::{Pending, PendingChanges, Realms};
+pub use pending::Realms;
 
 use crate::{
     layers::PROVIDER,
@@ -99,7 +99,7 @@ pub fn dependents(key: &DocumentKey) -> Option<Realms> {
     }
 }
 
-/// Adds changes to the [`PendingChanges`], as far as they may end reusable permits. The views must not show them yet.
+/// Adds changes to the [`pending`] ones, as far as they may end reusable permits. The views must not show them yet.
 ///
 /// Other nodes may have applied these changes one by one, and have given permits in between.
 pub(crate) fn note_changes(views: &Views, changes: &[DocumentChange]) {

@@ -25,7 +25,7 @@ mod stored_rows;
 use crate::{
     clock,
     groups::{summary::GroupSummary, unknown::UnknownGroups},
-    permit_reuse::PendingChanges,
+    permit_reuse::pending::PendingChanges,
     restrictions::RealmRestrictions,
 };
 pub use access_tokens::AccessTokens;
