@@ -19,7 +19,7 @@ use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, RealmPath, docum
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 /// Name of the provider's attribute with the duration.
-const SETTING: &str = "permitReuseMillis";
+pub const SETTING: &str = "permitReuseMillis";
 
 /// Longest duration that a realm can have.
 pub const MAX_DURATION: Duration = Duration::from_millis(500);

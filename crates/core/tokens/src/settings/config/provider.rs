@@ -272,7 +272,7 @@ settings_group! {
         /// Time for which gateways may reuse a permit for a client's own token. Revocations of such tokens, and changes
         /// of the configuration, then take that much longer. The value 0 turns reuse off.
         permit_reuse_millis: u64 = 0
-            => "permitReuseMillis", "Reuse of Permits (milliseconds)", form(PERMIT_REUSE_RANGE);
+            => permit_reuse::SETTING, "Reuse of Permits (milliseconds)", form(PERMIT_REUSE_RANGE);
         /// FAPI profile to enforce. If provider and client both have one, the stricter applies. Each error names the
         /// violated rule.
         security_profile: Option<Profile>

@@ -1,6 +1,7 @@
 use super::{client, global::GlobalConfig, provider};
 use quorate_app::state::{
     login_names::LOGIN_ATTRIBUTES,
+    permit_reuse,
     settings::{Attribute, Form, SettingsGroup},
 };
 use quorate_crest::schema::reference;
@@ -48,8 +49,9 @@ fn collect_uses(path: &Path, found: &mut BTreeSet<String>) {
 
 #[test]
 fn attributes_are_read_unless_they_are_declared_without_effect() {
-    let mut read =
-        BTreeSet::from([LOGIN_ATTRIBUTES.1, quorate_app::identity::keycloak_issuer::SETTING.1].map(normalized));
+    let mut read = BTreeSet::from(
+        [LOGIN_ATTRIBUTES.1, quorate_app::identity::keycloak_issuer::SETTING.1, permit_reuse::SETTING].map(normalized),
+    );
     for path in [
         "crates/core/tokens/src",
         "crates/http/gateway/src",
