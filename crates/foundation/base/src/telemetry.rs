@@ -359,7 +359,7 @@ pub const METRICS: &[Metric] = &[
         SIGNING_KEY_AGE,
         Kind::Gauge,
         Unit::Seconds,
-        "Age of the oldest active signing key, by algorithm; unknown for keys of release 0.1",
+        "Age of the oldest active signing key, by algorithm; unknown for keys without a creation time",
     ),
     metric(
         DECRYPTION_FAILURES,
