@@ -4,7 +4,7 @@
 
 It copies the workspace, adds all mutations to the copy behind a switch, and builds the tests once. `--list` only checks
 that each mutation still fits the source. Run it after a change of `cluster/src/leases` or of the model of access, and
-before a release.
+before a release. TEST_SEED selects other cases.
 """
 
 import json
@@ -19,6 +19,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from tests.harness.seed import SEED
 from tests.mutations import Mutations, access, leases, restrictions, teams
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -27,6 +28,10 @@ COPY = ROOT / "target/mutations"
 # Time in which the model must find a reversal, and for which it must find nothing without one.
 SEARCH_SECONDS = 600
 CONTROL_SECONDS = 60
+
+# Far above the seeds of an ordinary test run.
+FIRST_SEED = (SEED + 1) * 1_000_000
+
 ACCESS_TEST = "model::the_server_agrees_with_the_model"
 TEAMS_TEST = "model::teams::owners_have_only_the_rights_that_an_administrator_gives"
 RESTRICTIONS_TEST = "model::teams::restrictions::no_apply_and_no_owner_ends_a_restriction"
@@ -45,9 +50,9 @@ def simulate(program: str, mutation: str) -> list[str]:
 
 
 def search(test: str, program: str, mutation: str) -> list[str]:
-    """Returns the rule that the model finds broken. The test has only fresh seeds, and no saved failures."""
+    """Returns the rule that the model finds broken. The test runs neither its fixed seeds nor saved failures."""
     seconds = SEARCH_SECONDS if mutation else CONTROL_SECONDS
-    variables = {"MUTATION": mutation, "MODEL_SECONDS": str(seconds), "MODEL_SHRINK": "0"}
+    variables = {"MUTATION": mutation, "MODEL_SEED": str(FIRST_SEED), "MODEL_SECONDS": str(seconds), "MODEL_SHRINK": "0"}
     done = run(program, [test, "--nocapture"], variables)
 
     pattern = r"^Seed (\d+) fails.*?^(?:Expected|Forbidden, because): (.*?)\.$"
@@ -97,7 +102,8 @@ def mutated_files() -> dict[str, str]:
 def build(files: dict[str, str], targets: set[str]) -> dict[str, str]:
     """Returns the program of each target. The copy shares the dependencies that are built already."""
     shutil.rmtree(COPY, ignore_errors=True)
-    shutil.copytree(ROOT, COPY, ignore=shutil.ignore_patterns("target", ".git", "node_modules"))
+    # Cargo finds the original `.cargo` above the copy. A second one would repeat its flags, and rebuild every library.
+    shutil.copytree(ROOT, COPY, ignore=shutil.ignore_patterns("target", ".cargo", ".git", "node_modules"))
     for file, text in files.items():
         (COPY / file).write_text(text, encoding="utf-8")
 

@@ -1,4 +1,4 @@
-"""Reversals of security fixes, which the model of access must detect from fresh seeds (ADR 66).
+"""Reversals of security fixes, which the model of access must detect from random cases (ADR 66).
 
 Where a rule is enforced in several places, its reversal removes all of them.
 """
