@@ -32,8 +32,8 @@ def binary(pytestconfig: pytest.Config) -> Path:
 
 @pytest.fixture(scope="session")
 def namespaces() -> None:
-    """Skips a test that needs network namespaces where there are none. Anything else that a test lacks is a failure."""
+    """Fails a test that needs network namespaces where there are none."""
     probe = subprocess.run(["unshare", "--net", "true"], capture_output=True, check=False)
 
     if probe.returncode != 0 or not Path("/dev/net/tun").is_char_device():
-        pytest.skip("NOT RUN, because no network namespace with a TUN device can be created here")
+        pytest.fail("this test needs network namespaces and /dev/net/tun: run it as root", pytrace=False)

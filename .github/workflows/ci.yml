@@ -39,12 +39,6 @@ jobs:
           go-version: "1.26"
           cache: false
 
-      # Without these privileges, .ci/run would pass and leave tests out.
-      - name: Check that namespaces and mounts work
-        run: |
-          test -c /dev/net/tun
-          unshare --net --mount mount -t tmpfs tmpfs /mnt
-
       - run: .ci/run --all
         env:
           DEBIAN_FRONTEND: noninteractive
