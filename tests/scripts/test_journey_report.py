@@ -11,6 +11,7 @@ from tests.keycloak.realm import Realm
 from .exports import CUSTOM, FAILURE, decided_by, decision, journey, write
 
 LIBRARY = "5b1f0c52-0000-4000-8000-000000000002"
+ABSENT_NODE = {"_id": "5b1f0c52-0000-4000-8000-000000000003", "nodeType": "PasswordCollectorNode", "displayName": "a"}
 
 
 def notes(realm: Realm, *exports: Json) -> dict[str, str]:
@@ -40,6 +41,8 @@ def test_each_reference_of_a_node_is_resolved(realm: Realm) -> None:
         "that are missing": decided_by(CUSTOM),
         "do not run here: product-Saml2Node": ("product-Saml2Node", {}),
         "do not run here: CreateObjectNode": ("CreateObjectNode", {"identityResource": "managed/alpha_role"}),
+        "do not run here: ConfigProviderNode": ("ConfigProviderNode", {"nodeType": "product-Saml2Node"}),
+        f"nodes that are missing: {ABSENT_NODE['_id']}": ("PageNode", {"nodes": [ABSENT_NODE]}),
         "template farewell is missing": ("EmailSuspendNode", {"emailTemplateName": "farewell"}),
         "no SMTP server": ("EmailSuspendNode", {"emailTemplateName": "welcome"}),
         "termsVersion": ("AcceptTermsAndConditionsNode", {}),
