@@ -51,13 +51,14 @@ fn row(attribute: &Declaration) -> String {
     format!("| `{}` | {form} | {written_by} | {} |\n", attribute.name, attribute.help)
 }
 
-/// `QUORATE_WRITE_DOCS=1 cargo test user_reference` updates the page.
+/// `QUORATE_WRITE_DOCS=1 cargo test --workspace user_reference` updates the page.
 #[test]
 fn user_reference_is_generated_from_the_declaration() {
     let prefixes: Vec<_> = OPEN.iter().map(|prefix| format!("`{prefix}`")).collect();
     let page = format!(
         "# User attributes\n\n\
-         <!-- Generated from the code by `QUORATE_WRITE_DOCS=1 cargo test user_reference`. Do not edit. -->\n\n\
+         <!-- Generated from the code by `QUORATE_WRITE_DOCS=1 cargo test --workspace user_reference`. \
+         Do not edit. -->\n\n\
          These are the attributes of `/json/{{realm}}/users/{{id}}`. A list has at most {MAX_VALUES} values of at most\n\
          {MAX_VALUE_BYTES} bytes each. Administrators can also set custom attributes, whose names start with one of\n\
          {}.\n\n\

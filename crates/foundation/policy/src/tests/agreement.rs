@@ -1,7 +1,7 @@
 //! Compares the library with a simple evaluator on random policy sets and requests, and checks that irrelevant changes
 //! have no effect.
 //!
-//! `QUORATE_POLICY_CASES=100000 cargo test --lib policy::tests::agreement` runs that many cases; the default takes
+//! `QUORATE_POLICY_CASES=100000 cargo test --workspace --lib tests::agreement` runs that many cases; the default takes
 //! seconds.
 
 use super::*;

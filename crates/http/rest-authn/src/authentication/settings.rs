@@ -196,12 +196,13 @@ mod tests {
     use quorate_crest::schema::reference;
     use std::{fs, path::Path};
 
-    /// `QUORATE_WRITE_DOCS=1 cargo test authentication_reference` updates the page.
+    /// `QUORATE_WRITE_DOCS=1 cargo test --workspace authentication_reference` updates the page.
     #[test]
     fn authentication_reference_is_generated_from_the_declaration() {
         let page = format!(
             "# Authentication settings\n\n\
-             <!-- Generated from the code by `QUORATE_WRITE_DOCS=1 cargo test authentication_reference`. Do not edit. -->\n\n\
+             <!-- Generated from the code by `QUORATE_WRITE_DOCS=1 cargo test --workspace authentication_reference`. \
+             Do not edit. -->\n\n\
              These are the attributes of `/json/{{realm}}/realm-config/authentication`, by section. A PUT changes only the\n\
              attributes that it names. Those that a realm does not set come from `/json/global-config/authentication`.\n{}",
             reference::tables(SECTIONS, 2, |_| None)

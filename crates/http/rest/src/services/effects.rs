@@ -403,7 +403,7 @@ pub fn warn(call: &Call<'_>, service: &str, schema: &Schema, content: &Object, s
 pub fn document() -> String {
     let mut text = String::from(
         "# AM service attributes\n\n\
-         <!-- Generated from the code by `QUORATE_WRITE_DOCS=1 cargo test effects`. Do not edit. -->\n\n\
+         <!-- Generated from the code by `QUORATE_WRITE_DOCS=1 cargo test --workspace effects`. Do not edit. -->\n\n\
          Quorate validates, stores and returns every attribute of the services below, as AM's tools expect. An attribute takes\n\
          effect unless its row says why it does not.\n\n\
          A realm's value overrides the cluster's `defaults`, which override the built-in default. For `session`, a user's own\n\

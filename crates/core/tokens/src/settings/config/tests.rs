@@ -74,12 +74,13 @@ fn attributes_are_read_unless_they_are_declared_without_effect() {
     }
 }
 
-/// `QUORATE_WRITE_DOCS=1 cargo test client_reference` updates the page.
+/// `QUORATE_WRITE_DOCS=1 cargo test --workspace client_reference` updates the page.
 #[test]
 fn client_reference_is_generated_from_the_declaration() {
     let page = format!(
         "# OAuth 2.0 client attributes\n\n\
-         <!-- Generated from the code by `QUORATE_WRITE_DOCS=1 cargo test client_reference`. Do not edit. -->\n\n\
+         <!-- Generated from the code by `QUORATE_WRITE_DOCS=1 cargo test --workspace client_reference`. \
+         Do not edit. -->\n\n\
          These are the attributes of `/json/{{realm}}/realm-config/agents/OAuth2Client/{{id}}`, by section. Times are in\n\
          seconds unless stated otherwise. [AM services](am-services.md#oauth-oidc) has the attributes of the provider.\n{}",
         reference::tables(client::SCHEMA.sections, 2, |_| None)

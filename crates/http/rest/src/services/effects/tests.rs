@@ -152,7 +152,7 @@ fn the_table_says_what_the_sources_do() {
     }
 }
 
-/// The document matches the table. `QUORATE_WRITE_DOCS=1 cargo test effects` updates it.
+/// The document matches the table. `QUORATE_WRITE_DOCS=1 cargo test --workspace effects` updates it.
 #[test]
 fn the_document_is_written_from_the_table() {
     let path = root().join("docs/reference/am-services.md");
