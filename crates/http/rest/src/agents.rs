@@ -151,7 +151,7 @@ pub(crate) fn tag(body: &[u8], group: Option<&[u8]>) -> String {
     i64::from_be_bytes([a, b, c, d, e, f, g, h]).to_string()
 }
 
-/// Checks the caller's precondition against a [`tag`].
+/// Checks the caller's precondition against a `tag`.
 pub fn fits(when: &Match, id: &str, tag: &str) -> Result<(), Error> {
     match when {
         Match::Revision(wanted) if wanted != tag => Err(Error::stale(id)),

@@ -1,5 +1,5 @@
 //! Ends memberships that their source no longer gives, without waiting for a login (ADR 68). It never adds one.
-//! Those that have only expired, or were never readable, become [unknown](quorate_app::state::groups::unknown).
+//! Those that have only expired, or were never readable, become [unknown].
 //!
 //! The leader reads a realm's users when the realm's sources change, and when a membership is due to expire. It also
 //! removes the links to former providers, ends what deleted providers have verified, and completes the end of links whose
