@@ -52,7 +52,12 @@ def simulate(program: str, mutation: str) -> list[str]:
 def search(test: str, program: str, mutation: str) -> list[str]:
     """Returns the rule that the model finds broken. The test runs neither its fixed seeds nor saved failures."""
     seconds = SEARCH_SECONDS if mutation else CONTROL_SECONDS
-    variables = {"MUTATION": mutation, "MODEL_SEED": str(FIRST_SEED), "MODEL_SECONDS": str(seconds), "MODEL_SHRINK": "0"}
+    variables = {
+        "MUTATION": mutation,
+        "MODEL_SEED": str(FIRST_SEED),
+        "MODEL_SECONDS": str(seconds),
+        "MODEL_SHRINK": "0",
+    }
     done = run(program, [test, "--nocapture"], variables)
 
     pattern = r"^Seed (\d+) fails.*?^(?:Expected|Forbidden, because): (.*?)\.$"
