@@ -60,7 +60,8 @@ MUTATIONS: Mutations = {
         (
             f"{APP}/app/addresses.rs",
             "let changes = AddressChange::all(self.views(), &writes);",
-            "SAME let is_by_journey = writes.iter().any(|write| matches!(write.change, Change::Keep) "
+            "SAME use quorate_raft::documents::Change; "
+            "let is_by_journey = writes.iter().any(|write| matches!(write.change, Change::Keep) "
             '&& write.key.id.contains("address/")); '
             "let changes = if ON && is_by_journey { Vec::new() } else { changes };",
         ),
