@@ -51,9 +51,18 @@ pub struct OwnRealm {
 impl OwnRealm {
     pub async fn new() -> Self {
         static NODE: Shared = Shared::new();
+
+        Self::create(NODE.join(start_node()).await).await
+    }
+
+    /// Creates another realm on the same node. A second call of `new` may get another node.
+    pub async fn on_node_of(cluster: &Cluster) -> Self {
+        Self::create(Cluster { nodes: Vec::new(), outside: cluster.outside(), _shared: cluster._shared.clone() }).await
+    }
+
+    async fn create(cluster: Cluster) -> Self {
         static REALMS: AtomicUsize = AtomicUsize::new(0);
 
-        let cluster = NODE.join(start_node()).await;
         let admin = cluster.admin(0).await;
 
         let name = format!("test{}", REALMS.fetch_add(1, Ordering::Relaxed));

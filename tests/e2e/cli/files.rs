@@ -54,7 +54,15 @@ impl Described {
 
     /// For a test that needs only a realm. Commands, and the paths that the methods here take, refer to that realm.
     async fn in_realm() -> Self {
-        let OwnRealm { cluster, admin, name } = OwnRealm::new().await;
+        Self::of(OwnRealm::new().await)
+    }
+
+    /// Like [`Self::in_realm`], with another realm on the same node.
+    async fn sibling(&self) -> Self {
+        Self::of(OwnRealm::on_node_of(&self.cluster).await)
+    }
+
+    fn of(OwnRealm { cluster, admin, name }: OwnRealm) -> Self {
         let directory = tempfile::tempdir().expect("a directory");
 
         Self { cluster, directory, admin, realm: Some(name), secret: "client-secret" }

@@ -141,7 +141,7 @@ async fn mistakes_in_the_version_name_their_line() {
 #[actix_web::test]
 async fn only_version_2_rejects_another_realm_and_has_strict_paths() {
     let staging = Described::in_realm().await;
-    let production = Described::in_realm().await;
+    let production = staging.sibling().await;
     let api = "apis: {hr-staff: {scopes: [read]}}";
     let file = format!("realm: {}\n{api}", production.realm.as_ref().expect("a realm"));
 
