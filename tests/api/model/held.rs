@@ -150,6 +150,8 @@ pub struct Grant {
     /// The scopes, each with whether the credential has it.
     pub scopes: BTreeMap<Scope, Verdict>,
     pub has_openid: bool,
+    /// Whether its API did not exist when it was granted. A later API of that name adds nothing to it.
+    pub lacked_api: bool,
     /// What the user has consented to; `None` in grants without that step.
     pub consented: Option<Want>,
     /// The credential that was exchanged for this one.

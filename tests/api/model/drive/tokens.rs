@@ -52,11 +52,16 @@ impl Driver {
             client,
             audience,
             has_openid: evidence.is_some() && want != Want::Administration,
+            lacked_api: self.is_deleted_api(audience),
             consented: None,
             parent: None,
             parent_scopes: Vec::new(),
             script_version: None,
         }
+    }
+
+    fn is_deleted_api(&self, audience: Audience) -> bool {
+        matches!(audience, Audience::Api(api) if !self.world.apis.contains_key(&api))
     }
 
     /// Returns what a grant without an earlier authorization should yield.
@@ -81,7 +86,7 @@ impl Driver {
         let has_room = evidence.map_or(Must, |it| spec::has_room(&self.world, it.person, Some(grant.client)));
 
         // Without its API, a request can still yield a token with the scopes of OpenID Connect.
-        let lacks_api = matches!(grant.audience, Audience::Api(api) if !self.world.apis.contains_key(&api));
+        let lacks_api = grant.lacked_api || self.is_deleted_api(grant.audience);
         let has_any_scope =
             Verdict::any(grant.scopes.values().copied().chain((lacks_api && grant.has_openid).then_some(May)));
         let verdict = verdict.and(has_any_scope).and(has_room);
