@@ -51,7 +51,7 @@ async fn answers(client: &mut Client) -> Vec<u16> {
 
 #[tokio::test]
 async fn ambiguous_requests_are_refused_and_end_their_connection() {
-    let node = Node::with(&[("LIMITS_REQUEST_HEAD_MS", "1000"), ("LIMITS_STALL_MS", "1000")]).await;
+    let node = Node::with(&[]).await;
     let mut wrong = Vec::new();
     for (what, head, body) in AMBIGUOUS {
         let path = "/am/json/realms/root/authenticate";
