@@ -25,9 +25,9 @@ from tests.mutations import Mutations, access, leases, restrictions, teams
 ROOT = Path(__file__).resolve().parents[2]
 COPY = ROOT / "target/mutations"
 
-# Time in which the model must find a reversal, and for which it must find nothing without one.
-SEARCH_SECONDS = 600
-CONTROL_SECONDS = 60
+# Number of cases in which a model must detect a mutation, and in which it must find nothing without one.
+SEARCH_CASES = 500
+CONTROL_CASES = 20
 
 # Far above the seeds of an ordinary test run.
 FIRST_SEED = (SEED + 1) * 1_000_000
@@ -49,28 +49,36 @@ def simulate(program: str, mutation: str) -> list[str]:
     return re.findall(r"^test simulation::leases::(\S+) \.\.\. FAILED", done.stdout, re.MULTILINE)
 
 
-def search(test: str, program: str, mutation: str) -> list[str]:
-    """Returns the rule that the model finds broken. The test runs neither its fixed seeds nor saved failures."""
-    seconds = SEARCH_SECONDS if mutation else CONTROL_SECONDS
-    variables = {
-        "MUTATION": mutation,
-        "MODEL_SEED": str(FIRST_SEED),
-        "MODEL_SECONDS": str(seconds),
-        "MODEL_SHRINK": "0",
-    }
+def broken_rule(test: str, program: str, mutation: str, seed: int) -> str | None:
+    """Runs one case of a model, and returns the rule that the server breaks in it."""
+    variables = {"MUTATION": mutation, "MODEL_SEED": str(seed), "MODEL_SHRINK": "0"}
     done = run(program, [test, "--nocapture"], variables)
 
-    pattern = r"^Seed (\d+) fails.*?^(?:Expected|Forbidden, because): (.*?)\.$"
-    found = re.findall(pattern, done.stdout, re.MULTILINE | re.DOTALL)
-    if not found and "1 passed" not in done.stdout:
+    pattern = r"^Seed \d+ fails.*?^(?:Expected|Forbidden, because): (.*?)\.$"
+    if found := re.search(pattern, done.stdout, re.MULTILINE | re.DOTALL):
+        return found[1]
+
+    if "1 passed" not in done.stdout:
         sys.exit(f"the model did not run:\n{done.stdout}{done.stderr}")
+    return None
 
-    # Otherwise the seed has found another fault, and says nothing about the mutation.
-    for seed, rule in found:
-        if run(program, [test], {"MODEL_SEED": seed, "MODEL_SHRINK": "0"}).returncode != 0:
-            sys.exit(f"seed {seed} also fails without a mutation: {rule}")
 
-    return [f"{rule} (seed {seed})" for seed, rule in found]
+def search(test: str, program: str, mutation: str) -> list[str]:
+    """Returns the first rule that the model finds broken. The test runs neither its fixed seeds nor saved failures."""
+    cases = SEARCH_CASES if mutation else CONTROL_CASES
+
+    for seed in range(FIRST_SEED, FIRST_SEED + cases):
+        rule = broken_rule(test, program, mutation, seed)
+        if rule is None:
+            continue
+
+        # Such a seed has found another fault, and says nothing about the mutation.
+        if other := broken_rule(test, program, "", seed):
+            sys.exit(f"seed {seed} fails without a mutation: {other}")
+
+        return [f"{rule} (seed {seed})"]
+
+    return []
 
 
 @dataclass(frozen=True)
