@@ -477,7 +477,7 @@ pub fn is_privileged(world: &World, serial: Serial) -> bool {
 }
 
 /// groups.md: whether a user has the privilege, or may have it again after a login.
-fn is_protected(world: &World, serial: Serial) -> Verdict {
+pub fn is_protected(world: &World, serial: Serial) -> Verdict {
     let person = &world[serial];
 
     match world.group(Group::Admins).filter(|_| world.privilege.is_some()) {

@@ -237,6 +237,26 @@ async fn the_help_desk_cannot_take_over_an_absent_administrator() {
 }
 
 #[apply(async_test!)]
+async fn scim_can_only_deactivate_a_user_who_may_be_an_administrator() {
+    let deactivation = json!({"Operations": [{"op": "replace", "path": "active", "value": false}]});
+
+    for (method, body, status) in [("PATCH", deactivation, 200), ("DELETE", Value::Null, 403)] {
+        let company = with_policies().await;
+        company.server.create_group("/alpha", "contractors", &[], &["RealmAdmin"]).await;
+        company.login_ada(json!({"_claim_names": {"groups": "src1"}})).await;
+
+        let users = company.scim("GET", "Users", Value::Null).await;
+        let user = format!("Users/{}", users.json["Resources"][0]["id"].as_str().expect("an id"));
+
+        assert_eq!(company.try_scim(method, &user, body).await.status, status, "{method}");
+        assert_eq!(company.scim("GET", &user, Value::Null).await.json["active"], false, "{method}");
+
+        let activation = json!({"Operations": [{"op": "replace", "path": "active", "value": true}]});
+        assert_eq!(company.try_scim("PATCH", &user, activation).await.status, 403, "{method}");
+    }
+}
+
+#[apply(async_test!)]
 async fn finalization_announces_whose_memberships_become_unknown() {
     let company = with_policies().await;
     company.server.set_format_level(6).await;

@@ -96,7 +96,7 @@ impl Driver {
 
     /// Whether the scope of SCIM covers a user.
     fn covers_user(&self, is_privileged: bool, person: Serial) -> Verdict {
-        if !is_privileged && spec::is_privileged(&self.world, person) { NEEDS_PRIVILEGED_SCOPE } else { Must }
+        if is_privileged { Must } else { spec::is_protected(&self.world, person).negated(NEEDS_PRIVILEGED_SCOPE) }
     }
 
     /// Whether SCIM may write more than the status of a user, and so adopt the account.
@@ -114,10 +114,13 @@ impl Driver {
         Ok(is_made)
     }
 
+    fn is_local_administrator(&self, person: Serial) -> bool {
+        self.world[person].provisioned.is_none() && spec::is_privileged(&self.world, person)
+    }
+
     /// Checks the response to a request with a deactivation. Only a privileged user who exists only here is protected.
     fn judge_deactivation(&mut self, is_privileged: bool, person: Serial, response: &Response) -> Outcome {
-        let is_provisioned = self.world[person].provisioned.is_some();
-        let verdict = if is_provisioned { Must } else { self.covers_user(is_privileged, person) };
+        let verdict = if self.is_local_administrator(person) { self.covers_user(is_privileged, person) } else { Must };
 
         if self.judge(verdict, WITHDRAWAL_WORKS, response)? {
             self.world.block(person, Source::Scim);
@@ -236,7 +239,7 @@ impl Driver {
         Ok(())
     }
 
-    /// A provisioned user whom the client may not delete is deactivated.
+    /// A user whom the client may not delete is deactivated, except for a local administrator.
     async fn delete_by_scim(&mut self, is_privileged: bool, person: Serial) -> Outcome {
         let path = format!("Users/{}", self.scim_id(person).await?);
         let response = self.scim(is_privileged, "DELETE", &path, Value::Null).await;
@@ -245,7 +248,7 @@ impl Driver {
             let address = self.world[person].verified_address();
             self.world.delete_person(person);
             self.world.pass_on(address);
-        } else if self.world[person].provisioned.is_some() {
+        } else if !self.is_local_administrator(person) {
             self.add("The user is deactivated instead.");
             self.world.block(person, Source::Scim);
         }

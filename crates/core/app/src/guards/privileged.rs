@@ -11,8 +11,9 @@
 //!
 //! A platform client writes some of these too: see `platform`.
 //!
-//! Every SCIM client can deactivate a privileged user whom SCIM has provisioned, because that grants nothing. The help
-//! desk can [lock](Caller::may_lock) users whom it cannot otherwise change.
+//! Every SCIM client can deactivate a privileged user, because that grants nothing, except for a
+//! [local administrator](privileges::is_local_administrator). The help desk can [lock](Caller::may_lock) users whom it
+//! cannot otherwise change.
 
 use super::{Writer, platform};
 use crate::{
@@ -28,7 +29,6 @@ use crate::{
         groups::{EVERYBODY, group_id, withdrawal},
         principal::AGENT_KINDS,
         privileges::{self, Privileges},
-        provisioned,
         sources::blocks,
         user_profile::{CREATED, MODIFIED},
         views::{Object, Views},
@@ -91,8 +91,9 @@ fn may_change_user(views: &Views, caller: &Caller, write: &Write) -> bool {
     }
 
     if is_limited_scim_client(caller) && privileges::has_own(views, user) {
-        let is_provisioned = views.entry(user).is_some_and(|entry| provisioned::is_provisioned(entry.json()));
-        return is_provisioned && caller.outranks(views, user) && only_deactivates(views, caller, write);
+        let may_deactivate =
+            views.entry(user).is_some_and(|entry| !privileges::is_local_administrator(views, user, entry.json()));
+        return may_deactivate && caller.outranks(views, user) && only_deactivates(views, caller, write);
     }
 
     caller.outranks(views, user) || (caller.may_lock(views, user) && only_deactivates(views, caller, write))

@@ -70,9 +70,7 @@ pub fn is_in_patch(request: &Object) -> bool {
 pub async fn store(context: &Context<'_>, key: &DocumentKey, entry: &Entry) -> Result<()> {
     let user = entry.json();
 
-    // An administrator who exists only here must be able to sign in when the identity provider fails.
-    context
-        .check_privileges(!provisioned::is_provisioned(user) && privileges::has_own(&context.directory.views, key))?;
+    context.check_privileges(privileges::is_local_administrator(&context.directory.views, key, user))?;
 
     let mut body = user.as_object().cloned().unwrap_or_default();
     if !blocks::add(&mut body, &context.source()) {

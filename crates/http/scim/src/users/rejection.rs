@@ -7,7 +7,7 @@ use quorate_app::{
     app::{Purpose, put},
     guards::Writer,
     identity::adoption,
-    state::{attributes::stamped, managers::Manager, privileges, provisioned, views::Entry},
+    state::{attributes::stamped, managers::Manager, privileges, views::Entry},
 };
 use quorate_raft::{DocumentKey, FormatLevel, Precondition};
 use std::sync::Arc;
@@ -19,9 +19,8 @@ async fn speaks_for(context: &Context<'_>, key: &DocumentKey, entry: &Arc<Entry>
 
     let check = context.read(move |directory| {
         let user = entry.json();
-        let is_local_administrator = !provisioned::is_provisioned(user) && privileges::has_own(&directory.views, &key);
 
-        !is_local_administrator
+        !privileges::is_local_administrator(&directory.views, &key, user)
             && adoption::may_adopt(&directory.views, &key, user, &Manager::Scim(directory.client.clone()))
     });
     check.await
