@@ -26,6 +26,7 @@ pub mod holds;
 pub mod host_claims;
 pub mod inheritance;
 pub mod layers;
+pub mod leavers;
 pub mod links;
 pub mod login_names;
 pub mod managers;

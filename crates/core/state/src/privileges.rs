@@ -17,9 +17,8 @@
 //! privileges of a group are compiled once per revision. Removing a privilege takes effect on every node with that
 //! write; the session stays valid.
 
-use crate::{groups::ids::EVERYBODY, principal::syntax, provisioned, views::Views};
+use crate::{groups::ids::EVERYBODY, principal::syntax, views::Views};
 use quorate_raft::{DocumentKey, Kind, RealmPath, sessions::SessionData};
-use serde_json::Value;
 use std::sync::Arc;
 
 macro_rules! privileges {
@@ -335,13 +334,9 @@ pub fn has_own(views: &Views, user: &DocumentKey) -> bool {
     !possible(views, user).without(of_groups(views, &user.realm, &[])).is_empty()
 }
 
-/// Whether a user whom SCIM has not provisioned has privileges beyond those of all users. Such a user must be able to sign
-/// in when the identity provider fails. Unknown memberships do not count, because they grant nothing.
-pub fn is_local_administrator(views: &Views, user: &DocumentKey, body: &Value) -> bool {
-    let of_everybody = of_groups(views, &user.realm, &[]);
-    let own = of_user(views, &user.realm, &user.id).without(of_everybody);
-
-    !provisioned::is_provisioned(body) && !own.is_empty()
+/// Like [`has_own`], but without unknown memberships.
+pub fn has_own_now(views: &Views, user: &DocumentKey) -> bool {
+    !of_user(views, &user.realm, &user.id).without(of_groups(views, &user.realm, &[])).is_empty()
 }
 
 /// Whether `subject` may use the capacity that a full or overloaded node reserves. This is for those who can change users,

@@ -12,7 +12,7 @@
 //! A platform client writes some of these too: see `platform`.
 //!
 //! Every SCIM client can deactivate a privileged user, because that grants nothing, except for a
-//! [local administrator](privileges::is_local_administrator). The help desk can [lock](Caller::may_lock) users whom it
+//! [local administrator](leavers::is_local_administrator). The help desk can [lock](Caller::may_lock) users whom it
 //! cannot otherwise change.
 
 use super::{Writer, platform};
@@ -27,9 +27,9 @@ use crate::{
         administrative_clients::is_administrative,
         cli_client,
         groups::{EVERYBODY, group_id, withdrawal},
+        leavers,
         principal::AGENT_KINDS,
         privileges::{self, Privileges},
-        sources::blocks,
         user_profile::{CREATED, MODIFIED},
         views::{Object, Views},
     },
@@ -63,7 +63,7 @@ fn is_limited_scim_client(caller: &Caller) -> bool {
     caller.token == Some(TokenRights::Provision { is_privileged: false })
 }
 
-/// Whether a write adds the caller's block to a user, and changes nothing else.
+/// Whether a write deactivates a user on behalf of the caller, and changes nothing else.
 fn only_deactivates(views: &Views, caller: &Caller, write: &Write) -> bool {
     let Some(stored) = views.entry(&write.key) else { return false };
     let Change::Put { body, .. } = &write.change else { return false };
@@ -75,7 +75,7 @@ fn only_deactivates(views: &Views, caller: &Caller, write: &Write) -> bool {
 
     let mut proposed: Object = serde_json::from_slice(body).unwrap_or_default();
     let mut expected = stored.json().as_object().cloned().unwrap_or_default();
-    blocks::add(&mut expected, &caller.source());
+    leavers::deactivate(&mut expected, &caller.source());
     for timestamp in [CREATED.name, MODIFIED.name] {
         proposed.remove(timestamp);
         expected.remove(timestamp);
@@ -92,7 +92,7 @@ fn may_change_user(views: &Views, caller: &Caller, write: &Write) -> bool {
 
     if is_limited_scim_client(caller) && privileges::has_own(views, user) {
         let may_deactivate =
-            views.entry(user).is_some_and(|entry| !privileges::is_local_administrator(views, user, entry.json()));
+            views.entry(user).is_some_and(|entry| !leavers::is_local_administrator(views, user, entry.json()));
         return may_deactivate && caller.outranks(views, user) && only_deactivates(views, caller, write);
     }
 

@@ -11,9 +11,8 @@ use quorate_app::{
     app::{Purpose, put},
     state::{
         attributes::stamped,
-        privileges, provisioned,
-        sources::blocks,
-        user_profile::{SCIM_ADOPTION, STATUS, Status},
+        leavers,
+        user_profile::{STATUS, Status},
         views::Entry,
     },
 };
@@ -70,16 +69,11 @@ pub fn is_in_patch(request: &Object) -> bool {
 pub async fn store(context: &Context<'_>, key: &DocumentKey, entry: &Entry) -> Result<()> {
     let user = entry.json();
 
-    context.check_privileges(privileges::is_local_administrator(&context.directory.views, key, user))?;
+    context.check_privileges(leavers::is_local_administrator(&context.directory.views, key, user))?;
 
     let mut body = user.as_object().cloned().unwrap_or_default();
-    if !blocks::add(&mut body, &context.source()) {
+    if !leavers::deactivate(&mut body, &context.source()) {
         return Ok(());
-    }
-
-    // A permission that was not used must not give the account of this leaver to the next person.
-    if provisioned::is_provisioned(user) {
-        body.remove(SCIM_ADOPTION.name);
     }
     stamped(&mut body);
 

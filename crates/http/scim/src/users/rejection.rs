@@ -7,7 +7,7 @@ use quorate_app::{
     app::{Purpose, put},
     guards::Writer,
     identity::adoption,
-    state::{attributes::stamped, managers::Manager, privileges, views::Entry},
+    state::{attributes::stamped, leavers, managers::Manager, views::Entry},
 };
 use quorate_raft::{DocumentKey, FormatLevel, Precondition};
 use std::sync::Arc;
@@ -20,7 +20,7 @@ async fn speaks_for(context: &Context<'_>, key: &DocumentKey, entry: &Arc<Entry>
     let check = context.read(move |directory| {
         let user = entry.json();
 
-        !privileges::is_local_administrator(&directory.views, &key, user)
+        !leavers::is_local_administrator(&directory.views, &key, user)
             && adoption::may_adopt(&directory.views, &key, user, &Manager::Scim(directory.client.clone()))
     });
     check.await
