@@ -67,16 +67,12 @@ impl Company {
 
     /// Sends a request of the SCIM client, which must succeed.
     async fn scim(&self, method: &str, path: &str, body: Value) -> Response {
-        let response = self.try_scim(method, path, body).await;
-        assert!(response.status < 300, "{method} {path}: {}", response.text);
-        response
-    }
-
-    async fn try_scim(&self, method: &str, path: &str, body: Value) -> Response {
         let token = self.server.token("hr", "quorate:scim").await;
         let request = self.server.request(method, &format!("/am/scim/v2{REALM}/{path}")).bearer(&token);
 
-        request.header("Content-Type", "application/scim+json").body(body.to_string()).send().await
+        let response = request.header("Content-Type", "application/scim+json").body(body.to_string()).send().await;
+        assert!(response.status < 300, "{method} {path}: {}", response.text);
+        response
     }
 
     /// Creates a user by SCIM, and returns its path.

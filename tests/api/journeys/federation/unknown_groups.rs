@@ -248,11 +248,11 @@ async fn scim_can_only_deactivate_a_user_who_may_be_an_administrator() {
         let users = company.scim("GET", "Users", Value::Null).await;
         let user = format!("Users/{}", users.json["Resources"][0]["id"].as_str().expect("an id"));
 
-        assert_eq!(company.try_scim(method, &user, body).await.status, status, "{method}");
+        assert_eq!(company.scim_status(method, &user, body).await, status, "{method}");
         assert_eq!(company.scim("GET", &user, Value::Null).await.json["active"], false, "{method}");
 
         let activation = json!({"Operations": [{"op": "replace", "path": "active", "value": true}]});
-        assert_eq!(company.try_scim("PATCH", &user, activation).await.status, 403, "{method}");
+        assert_eq!(company.scim_status("PATCH", &user, activation).await, 403, "{method}");
     }
 }
 
