@@ -119,6 +119,20 @@ async fn the_ordinary_scope_only_deactivates_a_privileged_user_whom_scim_has_pro
 }
 
 #[apply(async_test!)]
+async fn the_ordinary_scope_deactivates_a_privileged_user_whose_adoption_is_allowed() {
+    let it = Provider::new().await;
+    let ann = it.create("Users", json!({"userName": "ann", "externalId": "1", "active": true})).await;
+    it.server.create_group("/alpha", "admins", &["ann"], &["RealmAdmin"]).await;
+    assert_eq!(it.server.admin_send("PUT", "/alpha/users/ann", json!({"scimAdoption": "allow"})).await.status, 200);
+
+    let response = it.patch(&ann, json!([set("active", false)])).await;
+
+    assert_eq!((response.status, &response.json["active"]), (200, &json!(false)), "{}", response.text);
+    assert_eq!(it.blocks("ann").await, json!(["scim:entra"]));
+    assert!(it.server.admin_get("/alpha/users/ann").await.json["scimAdoption"].is_null());
+}
+
+#[apply(async_test!)]
 async fn active_is_the_block_of_one_client() {
     let mut it = Provider::new().await;
     let ann = it.create("Users", json!({"userName": "ann", "externalId": "1"})).await;

@@ -1,7 +1,6 @@
 //! The deactivation of a user. SCIM makes this change, and the guard of privileged users must recognize it.
 
 use crate::{
-    managers::Manager,
     privileges, provisioned,
     sources::{Source, blocks},
     user_profile::SCIM_ADOPTION,
@@ -23,7 +22,7 @@ pub fn deactivate(user: &mut Object, source: &Source) -> bool {
     }
 
     // A permission that was not used must not give the account of this leaver to the next person.
-    if matches!((source, Manager::of(&*user)), (Source::Scim(_), Manager::Scim(_))) {
+    if matches!(source, Source::Scim(_)) && provisioned::is_provisioned(user) {
         user.remove(SCIM_ADOPTION.name);
     }
     true

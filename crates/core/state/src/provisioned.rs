@@ -9,6 +9,7 @@ use super::{
     layers::{AUTHENTICATION, Layers},
     managers::Manager,
     principal::PRESENT_NAME,
+    user_profile::Document,
     views::{Object, Views, offload},
 };
 use quorate_policy::api::{SCIM_PRIVILEGED_SCOPE, SCIM_SCOPE};
@@ -75,7 +76,7 @@ pub enum Provisioned {
 }
 
 /// Whether a SCIM client has created or adopted a user.
-pub fn is_provisioned(user: &Value) -> bool {
+pub fn is_provisioned(user: &impl Document) -> bool {
     matches!(Manager::of(user), Manager::Scim(_))
 }
 

@@ -41,18 +41,6 @@ async fn a_node_with_its_own_settings_follows_the_provider_of_its_name() {
 }
 
 #[apply(async_test!)]
-async fn scim_deactivates_an_administrator_whose_adoption_is_allowed() {
-    let company = Company::new(json!({})).await;
-    let user = company.provision("ada", "00u1").await;
-    company.server.create_group("/alpha", "admins", &["ada"], &["RealmAdmin"]).await;
-    company.admin("PUT", "users/ada", json!({"scimAdoption": "allow"})).await;
-
-    company.replace(&user, "active", json!(false)).await;
-
-    assert_eq!(company.scim("GET", &user, Value::Null).await.json["active"], false);
-}
-
-#[apply(async_test!)]
 async fn the_link_of_a_duplicate_moves_to_the_provisioned_user() {
     let company = Company::new(json!({})).await;
     assert_eq!(company.login(ada()).await.as_deref(), Some("ada"));

@@ -65,7 +65,7 @@ pub fn is_in_patch(request: &Object) -> bool {
     operations.iter().rev().filter_map(Value::as_object).find_map(in_operation) == Some(false)
 }
 
-/// Stores the client's block of a user, and changes nothing else. Fails with 412 if the user has changed since `entry`.
+/// Stores only the client's deactivation of a user. Fails with 412 if the user has changed since `entry`.
 pub async fn store(context: &Context<'_>, key: &DocumentKey, entry: &Entry) -> Result<()> {
     let user = entry.json();
 
