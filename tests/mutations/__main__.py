@@ -27,7 +27,7 @@ COPY = ROOT / "target/mutations"
 
 # Number of cases in which a model must detect a mutation, and in which it must find nothing without one.
 SEARCH_CASES = 500
-CONTROL_CASES = 20
+CONTROL_CASES = 50
 
 # Far above the seeds of an ordinary test run.
 FIRST_SEED = (SEED + 1) * 1_000_000
