@@ -14,7 +14,8 @@ key=mock-issuer.key
 
 case ${1-} in
 keys)
-    modulus=$(openssl rsa -in $key -noout -modulus | cut -d= -f2 | basenc --base16 -d | base64url)
+    escapes=$(openssl rsa -in $key -noout -modulus | cut -d= -f2 | sed 's/../\\x&/g')
+    modulus=$(printf %b "$escapes" | base64url)
     jq -nc --arg n "$modulus" '{keys: [{kty: "RSA", e: "AQAB", n: $n}]}'
     ;;
 token)

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Installs the shop in a temporary directory, and starts it with Quorate on free loopback ports. Ctrl-C stops it."""
 
+from __future__ import annotations
+
 import argparse
 import json
 import os
@@ -28,7 +30,8 @@ STOP_SECONDS = 20
 PORTS = range(20_000, 32_000)
 USERS = ("ada", "bob")
 
-Command = Sequence[str | Path]
+# Quoted, so that Python 3.9 of macOS gets as far as the check of its version.
+Command = Sequence["str | Path"]
 
 
 def find(programs: Sequence[str], advice: str) -> Path:
@@ -190,6 +193,9 @@ class Shop:
 
 
 def main() -> None:
+    if sys.version_info < (3, 11):  # noqa: UP036
+        sys.exit("The shop needs Python 3.11 or newer. Install it, and run: python3.11 examples/run.py")
+
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--quorate", metavar="BINARY", help="default: a build in target/, or quorate in the PATH")
     options = parser.parse_args()
