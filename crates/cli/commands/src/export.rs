@@ -3,6 +3,7 @@
 //! The files contain no passwords or secrets, because the service cannot return them. They do contain pairwise salts,
 //! so only their owner may read them. Kinds that the server does not support are left out.
 
+mod distinct_paths;
 mod output;
 
 use crate::{

@@ -1,6 +1,7 @@
 //! Output of an export: one file with everything, or one file per object in frodo's directory structure. Objects are
 //! written as they arrive, so that an export need not fit into memory. A file gets its final name when it is complete.
 
+use super::distinct_paths::DistinctPaths;
 use crate::transfer::{Kind, Realm, realm_key};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_base::text::percent;
@@ -35,7 +36,7 @@ enum Form {
     /// One JSON object with everything.
     Whole(Json<Target>),
     /// One file per object.
-    Separate { meta: Value, realm: PathBuf },
+    Separate { meta: Value, realm: PathBuf, paths: DistinctPaths },
 }
 
 enum Target {
@@ -120,10 +121,10 @@ impl Output {
     pub fn object(&mut self, kind: &Kind, id: &str, object: &Object) -> Result<(), Unwritable> {
         let done = match &mut self.form {
             Form::Whole(json) => json.within(3, kind.member).and_then(|()| json.put(id, object)),
-            Form::Separate { meta, realm } => {
-                let name = format!("{}.{}.json", file_name(id), kind.file);
+            Form::Separate { meta, realm, paths } => {
                 let file = json!({"meta": meta, kind.member: {id: object}});
-                write(&realm.join(kind.file).join(name), &file)
+                let path = paths.claim(&realm.join(kind.file), &file_name(id), kind.file, (kind.member, id));
+                path.and_then(|path| write(&path, &file))
             }
         };
         self.count += 1;
@@ -137,7 +138,7 @@ impl Output {
     pub fn only(&mut self, kind: &Kind, object: &Object) -> Result<(), Unwritable> {
         let done = match &mut self.form {
             Form::Whole(json) => json.up_to(3).and_then(|()| json.put(kind.member, object)),
-            Form::Separate { meta, realm } => {
+            Form::Separate { meta, realm, .. } => {
                 write(&realm.join(format!("{}.json", kind.file)), &json!({"meta": meta, kind.member: object}))
             }
         };
@@ -179,6 +180,7 @@ fn opened(target: Target, meta: &Value, global: &Object) -> io::Result<Form> {
 }
 
 fn separate(path: &Path, meta: &Value, global: &Object) -> io::Result<Form> {
+    let mut paths = DistinctPaths::default();
     for (member, objects) in global {
         for (id, object) in objects.as_object().into_iter().flatten() {
             let name = match object.get("name").and_then(Value::as_str).filter(|_| member == "realm") {
@@ -186,11 +188,11 @@ fn separate(path: &Path, meta: &Value, global: &Object) -> io::Result<Form> {
                 None => id.clone(),
             };
             let file = json!({"meta": meta, member: {id.clone(): object}});
-            let name = format!("{}.{member}.json", file_name(&name));
-            write(&path.join("global").join(member).join(name), &file)?;
+            let directory = path.join("global").join(member);
+            write(&paths.claim(&directory, &file_name(&name), member, (member, id))?, &file)?;
         }
     }
-    Ok(Form::Separate { meta: meta.clone(), realm: path.to_owned() })
+    Ok(Form::Separate { meta: meta.clone(), realm: path.to_owned(), paths })
 }
 
 /// Returns the directory of a file; creates it if necessary.
