@@ -30,13 +30,37 @@ fn pages(dir: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// Returns a command that runs `script` in `dir`, with only `quorate` and the system's programs in its environment.
-/// Background jobs of the script end with it.
+/// Returns a command that runs `script` in `dir`. Background jobs of the script end with it.
 fn bash(script: &str, dir: &Path) -> Command {
+    let mut bash = isolated(Path::new("bash"), dir);
+    bash.args(["-uc", &format!("trap 'kill -KILL $(jobs -p); wait' EXIT\n{script}")]);
+    bash
+}
+
+/// Like [`bash`], in the reader's shell. `MANUAL_SHELL=zsh` selects an interactive zsh.
+fn shell(script: &str, dir: &Path) -> Command {
+    match env::var("MANUAL_SHELL").as_deref().unwrap_or("bash") {
+        "bash" => bash(script, dir),
+        "zsh" => {
+            let mut zsh = isolated(&root().join("tests/harness/paste-into-zsh"), dir);
+            zsh.arg(script);
+            zsh
+        }
+        other => panic!("MANUAL_SHELL is {other}: set it to bash or zsh"),
+    }
+}
+
+/// Returns a command with only `quorate` and the system's programs in its environment.
+fn isolated(program: &Path, dir: &Path) -> Command {
     let binaries = Path::new(env!("CARGO_BIN_EXE_quorate")).parent().expect("a directory");
     let path = format!("{}:{}", binaries.display(), env::var("PATH").expect("a search path"));
-    let mut bash = Command::new("bash");
-    bash.args(["-uc", &format!("trap 'kill -KILL $(jobs -p); wait' EXIT\n{script}")]);
-    bash.env_clear().env("PATH", path).env("HOME", dir).current_dir(dir).stdin(Stdio::null());
-    bash
+
+    let mut command = Command::new(program);
+    command.env_clear().env("PATH", path).env("HOME", dir).current_dir(dir).stdin(Stdio::null());
+    command
+}
+
+/// Returns the command with which the text of a page stops its background jobs.
+fn stop_command(page: &str) -> &str {
+    page.split('`').find(|code| code.starts_with("kill ")).expect("a command that stops the jobs")
 }

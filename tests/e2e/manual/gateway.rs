@@ -2,7 +2,7 @@
 
 use crate::{
     harness::free_port,
-    manual::{guides::differences_in, root},
+    manual::{guides::differences_in, root, stop_command},
 };
 use regex::{Captures, Regex};
 use std::{collections::HashMap, fs};
@@ -29,7 +29,7 @@ pub fn check_page(markdown: &str, command: &str, replacement: &str) {
     }
 
     let page = dir.path().join("page.md");
-    fs::write(&page, markdown).expect("written");
+    fs::write(&page, format!("{markdown}\n```sh\n{}\n```\n", stop_command(markdown))).expect("written");
 
     let found = differences_in(dir.path(), &page, with_free_ports);
     let logs = ["api.log", "gateway.log"].map(|log| fs::read_to_string(dir.path().join(log)).unwrap_or_default());

@@ -5,7 +5,7 @@
 //! any text. Whitespace and numbers with four or more digits are ignored. Commands that cannot run here are in `console`
 //! blocks. `MANUAL_PAGE=mfa` checks only the pages whose path contains that text.
 
-use crate::manual::{bash, node::EmptyNode, pages, root};
+use crate::manual::{node::EmptyNode, pages, root, shell};
 use regex::Regex;
 use std::{env, fs, path::Path, sync::LazyLock, thread};
 
@@ -66,7 +66,7 @@ pub fn differences_in(dir: &Path, page: &Path, with_free_ports: impl Fn(&str) ->
     }
     let blocks = examples.iter().map(|(commands, _)| format!("echo '{SEPARATOR}'\n{commands}\n"));
     let script = format!("{START_NODE}{}", blocks.collect::<String>());
-    let run = bash(&with_free_ports(&script), dir).output().expect("bash");
+    let run = shell(&with_free_ports(&script), dir).output().expect("a shell");
     let output = String::from_utf8_lossy(&run.stdout);
     let mut found = Vec::new();
     for ((commands, shown), printed) in examples.iter().zip(output.split(SEPARATOR).skip(1)) {

@@ -1,6 +1,6 @@
 //! Five commands lead from an empty server to a request that passes a real gateway, in the quickstart and in the README.
 
-use crate::manual::{gateway, guides::examples, root};
+use crate::manual::{gateway, guides::examples, root, stop_command};
 use std::fs;
 
 const PAGE: &str = "docs/start/quickstart.md";
@@ -21,7 +21,11 @@ fn the_readme_has_the_five_commands_of_the_quickstart() {
     let (page, readme) = (read(PAGE), read("README.md").replace("target/debug/quorate", "quorate"));
     let (commands, _) = &examples(&page)[0];
     assert_eq!(commands.replace("\\\n", "").lines().count(), 5, "{commands}");
-    assert!(readme.contains(commands), "the README differs from:\n{commands}");
+
+    for (commands, _) in examples(&page) {
+        assert!(readme.contains(&commands), "the README differs from:\n{commands}");
+    }
+    assert_eq!(stop_command(&readme), stop_command(&page));
 }
 
 #[test]

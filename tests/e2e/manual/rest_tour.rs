@@ -2,7 +2,7 @@
 
 use crate::{
     harness::free_port,
-    manual::{bash, root},
+    manual::{root, shell, stop_command},
 };
 use serde_json::Value;
 use std::fs;
@@ -19,12 +19,12 @@ curl() {
 fn the_tour_works_as_it_is_written() {
     let page = fs::read_to_string(root().join("docs/start/rest-tour.md")).expect("the page");
     let blocks: Vec<&str> = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
-    let mut script = format!("{CURL}{}", blocks.join("\n"));
+    let mut script = format!("{CURL}{}{}\n", blocks.join("\n"), stop_command(&page));
     for port in [8080, 8082, 8083, 8091, 8092, 8093] {
         script = script.replace(&format!("127.0.0.1:{port}"), &format!("127.0.0.1:{}", free_port()));
     }
     let dir = TempDir::new().expect("a directory");
-    let run = bash(&script, dir.path()).output().expect("bash");
+    let run = shell(&script, dir.path()).output().expect("a shell");
     let failed = fs::read_to_string(dir.path().join("failed")).unwrap_or_default();
     let (answers, errors) = (String::from_utf8_lossy(&run.stdout), String::from_utf8_lossy(&run.stderr));
     assert!(run.status.success() && failed.is_empty(), "{failed}\n{errors}\n{answers}");
