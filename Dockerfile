@@ -1,4 +1,4 @@
-# Built on Debian, run on Debian slim. Needs BuildKit (the default since Docker 23).
+# Built on Debian, run on Debian slim. Needs BuildKit (the default since Docker 23), and Buildx for --build-context.
 #
 #   docker build .                                      compiles the program
 #   docker build --build-context program=DIRECTORY .    takes it from an unpacked archive of deploy/release

@@ -1,8 +1,9 @@
 # Three nodes with mutual TLS between them and a balancer in front.
 #
-#   cp .env.example .env      # and choose a password in it
 #   docker compose up --build --wait
-#   curl http://localhost:8080/am/json/health/ready
+#   docker compose logs | grep "amAdmin's password"
+#
+# .env.example has the optional settings. docs/operations/disaster-recovery.md describes backups.
 #
 # The balancer listens on this machine's port 8080; the nodes are reached through it alone. State
 # lies in the volumes: `docker compose down` keeps it, `docker compose down --volumes` ends it.
@@ -13,8 +14,8 @@
 name: quorate
 
 x-node: &node
-  # The service `certs` builds the image. Docker rejects concurrent builds of the same tag.
-  image: quorate:local
+  # The service `certs` builds or pulls the image. Docker rejects concurrent builds of the same tag.
+  image: ${QUORATE_IMAGE:-quorate:local}
   pull_policy: never
   restart: unless-stopped
   depends_on:
@@ -52,8 +53,9 @@ x-environment: &environment
 
 services:
   certs:
-    image: quorate:local
-    build: .
+    extends:
+      file: deploy/compose-image.yml
+      service: image${QUORATE_IMAGE:+-published}
     entrypoint: [quorate-make-certs]
     command: []
     restart: "no"
@@ -63,9 +65,6 @@ services:
     security_opt: ["no-new-privileges:true"]
     # The second one covers the image's volume, which would be left behind by every `down`.
     tmpfs: [/tmp, /var/lib/quorate]
-    environment:
-      # Checked before anything is made: a new cluster needs one.
-      QUORATE_ADMIN_PASSWORD: ${QUORATE_ADMIN_PASSWORD:-}
     healthcheck:
       disable: true
     volumes:
@@ -104,13 +103,8 @@ services:
   balancer:
     image: haproxy:3.0-alpine
     restart: unless-stopped
-    depends_on:
-      node1:
-        condition: service_healthy
-      node2:
-        condition: service_healthy
-      node3:
-        condition: service_healthy
+    # Waits for no node to be healthy: two of them can serve, and HAProxy checks each itself.
+    depends_on: [node1, node2, node3]
     ports:
       - "127.0.0.1:8080:8080"
     volumes:
@@ -123,6 +117,8 @@ services:
       interval: 2s
       timeout: 3s
       retries: 5
+      # Longer than a node may take to become healthy.
+      start_period: 60s
 
 networks:
   inside:

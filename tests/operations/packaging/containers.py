@@ -14,6 +14,7 @@ from tests.operations.network.wan import Wan, address
 ROOT = Path(__file__).resolve().parents[3]
 USER = 10001
 # What the Dockerfile sets.
+WORKING_DIRECTORY = "/var/lib/quorate"
 IMAGE_ENVIRONMENT = {
     "PATH": "/opt:/usr/bin:/usr/sbin",
     "QUORATE_DATA_DIR": "/var/lib/quorate/data",
@@ -51,7 +52,15 @@ class Containers:
         return path
 
     def start(
-        self, host: str, command: Sequence[str], variables: Mapping[str, str], mounts: Mapping[str, Path]
+        self,
+        host: str,
+        command: Sequence[str],
+        variables: Mapping[str, str],
+        mounts: Mapping[str, Path],
+        *,
+        stdin: Path = Path("/dev/null"),
+        log: Path | None = None,
+        working_directory: str = WORKING_DIRECTORY,
     ) -> "subprocess.Popen[bytes]":
         root = self.directory / "roots" / host
         (root / "etc").mkdir(parents=True, exist_ok=True)
@@ -61,6 +70,7 @@ class Containers:
             **{str(path): path for path in system if path.exists()},
             **{f"/opt/{name}": path for name, path in self.programs.items()},
             "/tmp": self.volume(f"{host}-tmp"),
+            WORKING_DIRECTORY: self.volume(f"{host}-anonymous"),
             **mounts,
         }
         steps = []
@@ -70,13 +80,19 @@ class Containers:
             if not inside.exists():
                 inside.touch()
             steps.append(shlex.join(["mount", "--rbind", str(source), str(inside)]))
-        steps.append("exec " + shlex.join(["chroot", f"--userspec={USER}:{USER}", str(root), *command]))
-        with enter(self.wan.namespaces[self.hosts[host]]), self.log(host).open("ab") as log:
+        as_user = ["chroot", f"--userspec={USER}:{USER}", str(root), "env", "--chdir", working_directory]
+        steps.append("exec " + shlex.join([*as_user, *command]))
+        with (
+            enter(self.wan.namespaces[self.hosts[host]]),
+            stdin.open("rb") as given,
+            (log or self.log(host)).open("ab") as output,
+        ):
             process = subprocess.Popen(
                 ["unshare", "--mount", "--propagation", "private", "sh", "-ec", "\n".join(steps)],
                 env={**IMAGE_ENVIRONMENT, **variables},
-                stdout=log,
-                stderr=log,
+                stdin=given,
+                stdout=output,
+                stderr=output,
             )
         self.processes.append(process)
         return process

@@ -20,3 +20,14 @@ def test_each_image_is_built_once() -> None:
             if service["image"] == image and name != builder:
                 require(service.get("pull_policy") == "never", f"{name} would look for {image} in a registry")
                 require(builder in service["depends_on"], f"{name} does not wait for {builder}")
+
+
+def test_a_published_image_is_never_built() -> None:
+    image = "registry.example.com/quorate:1.0.0"
+    services = json.loads(run(["docker-compose", "config", "--format", "json"], ROOT, {"QUORATE_IMAGE": image}))[
+        "services"
+    ]
+
+    assert [name for name, service in services.items() if service["image"] != image] == ["balancer"]
+    assert not any("build" in service for service in services.values())
+    assert services["certs"].get("pull_policy") != "never"

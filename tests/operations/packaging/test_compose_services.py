@@ -1,131 +1,215 @@
-"""Runs the services of docker-compose.yml as processes, and restarts each node behind HAProxy under load.
-
-Needs root, `ip`, /dev/net/tun, `haproxy` and `docker-compose`, but no container engine.
-"""
+"""docker-compose.yml and the manual's commands for containers, with processes in place of containers."""
 
 import json
+import re
 import secrets
-import socket
-import subprocess
+import shlex
+import shutil
 import tempfile
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
-from http.client import HTTPConnection
 from pathlib import Path
-from threading import Event, Thread
-from typing import Any
+from threading import Event
 
 import pytest
 
-from tests.harness.namespaces import enter
-from tests.harness.node import require, run
-from tests.operations.network.wan import address
+from tests.harness.node import TIMEOUT_SECONDS, CheckFailedError, require, run
 from tests.services.gateways.expectations import wait_until
 
+from .compose import HOSTS, Compose
 from .containers import ROOT, Containers
 
 pytestmark = [pytest.mark.extended, pytest.mark.timed, pytest.mark.usefixtures("namespaces")]
 
-HOSTS = {"node1": 1, "node2": 2, "node3": 3, "certs": 4, "balancer": 254}
 PASSWORD = secrets.token_hex(16)
+# A complete `.env` of release 0.6.
+SETTINGS = f"QUORATE_ADMIN_PASSWORD={PASSWORD}\nQUORATE_BASE_URL=http://localhost:8080\n"
+UP = "docker compose up --wait"
 
 
-def serve_names(server: socket.socket) -> None:
-    """Stands in for Docker's DNS server."""
-    while True:
-        query, client = server.recvfrom(512)
-        end = query.index(0, 12) + 5
-        host = HOSTS.get(query[13 : 13 + query[12]].decode()) if query[end - 4 : end - 2] == b"\0\1" else None
-        record = bytes.fromhex("c00c00010001000000050004") + socket.inet_aton(address(host)) if host else b""
-        server.sendto(query[:2] + bytes([0x81, 0x80, 0, 1, 0, bool(host), 0, 0, 0, 0]) + query[12:end] + record, client)
+@pytest.fixture
+def containers(binary: Path) -> Iterator[Containers]:
+    with (
+        tempfile.TemporaryDirectory(prefix="quorate-compose-") as name,
+        Containers(binary, Path(name), HOSTS) as containers,
+    ):
+        yield containers
 
 
-class Compose:
-    def __init__(self, containers: Containers):
-        self.containers = containers
-        resolved = run(["docker-compose", "config", "--format", "json"], ROOT, {"QUORATE_ADMIN_PASSWORD": PASSWORD})
-        self.services = json.loads(resolved.replace("172.31.255.254", address(HOSTS["balancer"])))["services"]
-
-    def start(self, name: str, *command: str) -> "subprocess.Popen[bytes]":
-        service = self.services[name]
-        mounts = {
-            it["target"]: Path(it["source"]) if it["type"] == "bind" else self.containers.volume(it["source"])
-            for it in service["volumes"]
-        }
-        # A file cannot be mounted below the read-only /usr.
-        mounts = {target.removeprefix("/usr/local"): source for target, source in mounts.items()}
-        words = command or service.get("entrypoint") or ["quorate", "serve"]
-        return self.containers.start(name, words, service.get("environment", {}), mounts)
-
-    def wait_until_healthy(self, name: str) -> None:
-        check = self.services[name]["healthcheck"]["test"][1:]
-        wait_until(f"{name} is healthy", lambda: self.start(name, *check).wait() == 0)
-
-    def request(self, method: str, path: str, headers: dict[str, str], body: str = "") -> tuple[int, Any]:
-        with (
-            enter(self.containers.wan.namespaces[HOSTS["certs"]]),
-            closing(HTTPConnection(address(HOSTS["balancer"]), 8080, timeout=30)) as connection,
-        ):
-            try:
-                connection.request(method, path, body, headers)
-            except ConnectionRefusedError:
-                return 0, ""
-            response = connection.getresponse()
-            return response.status, response.read().decode()
-
-    def register_client(self) -> None:
-        headers = {"Content-Type": "application/json", "X-Requested-With": "test"}
-        login = {"X-OpenAM-Username": "amAdmin", "X-OpenAM-Password": PASSWORD, **headers}
-        headers["iPlanetDirectoryPro"] = json.loads(self.request("POST", "/am/json/authenticate", login)[1])["tokenId"]
-        client = {
-            "coreOAuth2ClientConfig": {"userpassword": PASSWORD, "scopes": ["api"], "defaultScopes": ["api"]},
-            "advancedOAuth2ClientConfig": {
-                "grantTypes": ["client_credentials"],
-                "tokenEndpointAuthMethod": "client_secret_post",
-            },
-        }
-        response = self.request("PUT", "/am/json/realm-config/agents/OAuth2Client/app", headers, json.dumps(client))
-        require(response[0] == 201, f"cannot create a client: {response}")
-
-    def request_tokens(self, is_over: Event) -> list[int]:
-        form = f"grant_type=client_credentials&client_id=app&client_secret={PASSWORD}"
-        headers, statuses = {"Content-Type": "application/x-www-form-urlencoded"}, []
-        while not is_over.wait(0.02):
-            statuses.append(self.request("POST", "/am/oauth2/access_token", headers, form)[0])
-        return statuses
+def section(page: str, heading: str) -> str:
+    return (ROOT / "docs" / page).read_text().partition(f"# {heading}\n")[2].partition("\n#")[0]
 
 
-def check(containers: Containers) -> None:
-    compose = Compose(containers)
-    containers.require_success("certs", compose.start("certs"))
-    nodes = {name: compose.start(name) for name in ("node1", "node2", "node3")}
-    for name in nodes:
-        compose.wait_until_healthy(name)
-    with enter(containers.wan.namespaces[HOSTS["balancer"]]):
-        names = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        names.bind(("127.0.0.11", 53))
-    Thread(target=serve_names, args=[names], daemon=True).start()
-    compose.start("balancer", "haproxy", "-db", "-f", "/etc/haproxy/haproxy.cfg")
-    wait_until("HAProxy serves", lambda: compose.request("GET", "/am/json/health/ready", {})[0] == 200)
-    compose.register_client()
+def commands(page: str, heading: str) -> list[str]:
+    found = re.findall(r"^\$ (.+)$", section(page, heading).replace("\\\n", ""), re.MULTILINE)
+
+    assert found, f"{page} has no commands under {heading}"
+    return found
+
+
+def log_in(compose: Compose, password: str) -> dict[str, str]:
+    headers = {"Content-Type": "application/json", "X-Requested-With": "test"}
+    login = {"X-OpenAM-Username": "amAdmin", "X-OpenAM-Password": password, **headers}
+    status, body = compose.request("POST", "/am/json/authenticate", login)
+
+    assert status == 200, body
+    return {**headers, "iPlanetDirectoryPro": json.loads(body)["tokenId"]}
+
+
+def register_client(compose: Compose, password: str = PASSWORD) -> None:
+    client = {
+        "coreOAuth2ClientConfig": {"userpassword": PASSWORD, "scopes": ["api"], "defaultScopes": ["api"]},
+        "advancedOAuth2ClientConfig": {
+            "grantTypes": ["client_credentials"],
+            "tokenEndpointAuthMethod": "client_secret_post",
+        },
+    }
+    path = "/am/json/realm-config/agents/OAuth2Client/app"
+    response = compose.request("PUT", path, log_in(compose, password), json.dumps(client))
+    require(response[0] == 201, f"cannot create a client: {response}")
+
+
+def request_token(compose: Compose) -> int:
+    form = f"grant_type=client_credentials&client_id=app&client_secret={PASSWORD}"
+    headers = {"Content-Type": "application/x-www-form-urlencoded"}
+    return compose.request("POST", "/am/oauth2/access_token", headers, form)[0]
+
+
+def request_tokens(compose: Compose, is_over: Event) -> list[int]:
+    statuses = []
+    while not is_over.wait(0.02):
+        statuses.append(request_token(compose))
+    return statuses
+
+
+def test_no_request_fails_during_a_renewal_and_a_rolling_restart(containers: Containers) -> None:
+    compose = Compose(containers, SETTINGS)
+    compose.command(UP)
+    register_client(compose)
 
     is_over = Event()
     with ThreadPoolExecutor(1) as pool:
-        load = pool.submit(compose.request_tokens, is_over)
+        load = pool.submit(request_tokens, compose, is_over)
         try:
-            containers.require_success("certs", compose.start("certs", "quorate-make-certs", "renew"))
-            for name, process in nodes.items():
+            compose.command("docker compose run --rm -T certs renew")
+            for name in ("node1", "node2", "node3"):
+                process = compose.running.pop(name)
                 process.terminate()
                 containers.require_success(name, process)
-                compose.start(name)
-                compose.wait_until_healthy(name)
+                compose.command(f"{UP} {name}")
         finally:
             is_over.set()
-    require(set(load.result()) == {200}, f"requests have failed: {sorted(set(load.result()))}")
-    print(f"{len(load.result())} token requests through HAProxy succeeded during a renewal and a rolling restart")
+
+    assert set(load.result()) == {200}
+    assert PASSWORD not in compose.logs()
 
 
-def check_health_with_tls(containers: Containers) -> None:
+def test_the_balancer_starts_although_a_node_has_lost_its_volume(containers: Containers) -> None:
+    compose = Compose(containers, SETTINGS)
+    compose.command(UP)
+    register_client(compose)
+    compose.command("docker compose down")
+    shutil.rmtree(containers.volume("data3"))
+
+    compose.command("docker compose up --detach")
+
+    wait_until("tokens are issued", lambda: all(request_token(compose) == 200 for _ in range(6)))
+    assert compose.start("node3", "quorate-ready").wait() != 0
+
+
+def test_without_settings_the_password_is_generated_and_can_be_replaced(containers: Containers) -> None:
+    compose = Compose(containers)
+    up, show_password = commands("start/install.md", "Docker Compose")
+    [reset] = re.findall(r"`(docker compose exec .*?)`", section("start/install.md", "Docker Compose"))
+
+    compose.command(up)
+    [password] = re.findall(r"password is (\S+)", compose.command(show_password))
+    log_in(compose, password)
+
+    compose.command("docker compose down")
+    compose.command(up)
+    assert compose.command(show_password) == ""
+    log_in(compose, password)
+
+    [replaced] = re.findall(r"password is (\S+)", compose.command(reset))
+    log_in(compose, replaced)
+
+
+def test_a_backup_is_restored_on_a_new_machine(containers: Containers) -> None:
+    compose = Compose(containers, SETTINGS)
+    compose.command(UP)
+    register_client(compose)
+    # Twice, as on two days.
+    printed = [compose.command(line) for line in 2 * commands("operations/backup.md", "With Docker Compose")]
+    printed.append(compose.logs())
+    compose.command("docker compose down --volumes")
+
+    *restore, open_cluster = commands("operations/disaster-recovery.md", "With Docker Compose")
+    printed += [compose.command(line) for line in restore]
+    compose.command(UP)
+    assert request_token(compose) == 503
+    compose.command(open_cluster)
+
+    assert [request_token(compose) for _ in range(6)] == [200] * 6
+    assert (containers.directory / "master.key").read_text().strip() not in "".join([*printed, compose.logs()])
+
+
+def test_an_imported_key_replaces_no_other(containers: Containers) -> None:
+    compose = Compose(containers)
+    import_key = commands("operations/disaster-recovery.md", "With Docker Compose")[0]
+    given, stored = containers.directory / "master.key", containers.volume("tls1") / "master.key"
+
+    for text in ("", "not a key"):
+        given.write_text(text)
+        with pytest.raises(CheckFailedError, match="is not a master key"):
+            compose.command(import_key)
+    assert not stored.exists()
+
+    # With the line end of Windows, and twice.
+    key = run(["openssl", "rand", "-base64", "32"], ROOT)
+    given.write_text(key, newline="\r\n")
+    compose.command(import_key)
+    compose.command(import_key)
+
+    given.write_text(run(["openssl", "rand", "-base64", "32"], ROOT))
+    with pytest.raises(CheckFailedError, match="already have another master key"):
+        compose.command(import_key)
+    assert stored.read_text() == key
+
+
+def docker_run(containers: Containers, line: str, project: Path) -> int:
+    """Runs a command of the image beside node 1, with a password as its input, and returns its status."""
+    options, _, arguments = line.removeprefix("docker run --rm -it").partition(" IMAGE ")
+    words = shlex.split(options.replace("${PWD}", str(project)))
+    pairs = list(zip(words[::2], words[1::2], strict=True))
+    assert {flag for flag, _ in pairs} <= {"-v", "-e", "-w"}
+
+    variables = dict(value.split("=") for flag, value in pairs if flag == "-e")
+    volumes = [value.split(":") for flag, value in pairs if flag == "-v"]
+    mounts = {target: project if source == str(project) else containers.volume(source) for source, target in volumes}
+    password = containers.directory / "password"
+    password.write_text(PASSWORD)
+
+    command = ["quorate", *shlex.split(arguments)]
+    directory = dict(pairs).get("-w", "/")
+    process = containers.start("node1", command, variables, mounts, stdin=password, working_directory=directory)
+    return process.wait(TIMEOUT_SECONDS)
+
+
+def test_the_image_is_a_command_line_for_windows(containers: Containers, tmp_path: Path) -> None:
+    Compose(containers, SETTINGS).command(UP)
+    tmp_path.chmod(0o755)
+    (tmp_path / "stock.yaml").write_text("version: 2\napis:\n  stock:\n    scopes: {read: Read}\n", newline="\r\n")
+    login, plan = commands("start/install.md", "Windows")
+    login = login.replace(
+        "https://sso.example.com --user ada", "http://127.0.0.1:8080 --user amAdmin --password-file -"
+    )
+
+    assert docker_run(containers, login, tmp_path) == 0, containers.log("node1").read_text()[-1000:]
+    assert docker_run(containers, plan, tmp_path) == 3, containers.log("node1").read_text()[-1000:]
+
+
+def test_the_health_check_with_tls(containers: Containers) -> None:
     """The image's health check also works for a node whose only port has TLS."""
     script = (
         "cd /tmp; quorate certs init c; quorate certs node c n --host am.example.com; "
@@ -135,12 +219,3 @@ def check_health_with_tls(containers: Containers) -> None:
     require(containers.start("certs", ["quorate-ready"], {}, {}).wait() != 0, "healthy without a node")
     containers.start("certs", ["sh", "-ec", script], variables, {})
     wait_until("a node with TLS is healthy", lambda: containers.start("certs", ["quorate-ready"], {}, {}).wait() == 0)
-
-
-def test_a_rolling_restart_and_the_health_checks(binary: Path) -> None:
-    with (
-        tempfile.TemporaryDirectory(prefix="quorate-compose-") as name,
-        Containers(binary, Path(name), HOSTS) as containers,
-    ):
-        check(containers)
-        check_health_with_tls(containers)
