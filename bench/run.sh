@@ -69,6 +69,10 @@ elif [ ! -d "$peer/node_modules" ] || ! diff -q "$here/peer/server.mjs" "$peer/s
 fi
 
 # A path that the user names is relative to where the user is; the default is relative to the repository.
-defaults=(--quorate "$here/../target/release/quorate" --work "$here/target/work" --peer "$peer"
-          --out "$here/target/results/$(date -u +%Y%m%dT%H%M%SZ)")
+defaults=(--work "$here/target/work" --peer "$peer" --out "$here/target/results/$(date -u +%Y%m%dT%H%M%SZ)")
+# Without --quorate, it measures the binary that a release ships.
+if ! [[ " $* " =~ \ (--quorate[\ =]|--help\ |-h\ ) ]]; then
+  quorate=$("$here/../deploy/build")
+  defaults+=(--quorate "$quorate")
+fi
 exec "$here/target/release/quorate-bench" "${defaults[@]}" "$@"

@@ -14,6 +14,8 @@ RELEASED = Path(__file__).with_name("released")
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--binary", type=Path, help="the quorate binary to test, such as target/debug/quorate")
     parser.addoption("--binary-0-4", type=Path, help="the binary of release 0.4, for the upgrade in Kubernetes")
+    for architecture in ("x86-64", "arm64"):
+        parser.addoption(f"--binary-{architecture}", type=Path, help="a result of deploy/build, for test_platforms.py")
 
 
 def pytest_report_header() -> str:

@@ -17,7 +17,8 @@ jobs:
   run:
     name: .ci/run
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    # On two cores, it takes about three hours.
+    timeout-minutes: 360
     permissions:
       contents: read
     container:
@@ -64,10 +65,14 @@ jobs:
 
       - run: cargo run --locked --features testing -- demo --exit
 
-  compose:
-    name: Docker Compose
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
+  demo:
+    name: Demo on ${{ matrix.runner }}
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [macos-15, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
     permissions:
       contents: read
     steps:
@@ -75,13 +80,28 @@ jobs:
         with:
           persist-credentials: false
 
-      - name: Choose a password
-        run: sed "s/^QUORATE_ADMIN_PASSWORD=/&$(openssl rand -hex 16)/" .env.example > .env
+      - run: cargo run --locked --features testing -- demo --exit --scripts
+
+  compose:
+    name: Docker Compose
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
 
       - run: docker compose up --build --wait --wait-timeout 300
 
       - name: Send a request through the balancer
         run: curl --fail-with-body --max-time 30 http://localhost:8080/am/oauth2/.well-known/openid-configuration
+
+      - name: Sign in with the generated password
+        run: |
+          docker compose logs | sed -n "s/.*amAdmin's password is \([^ ]*\).*/\1/p" |
+            docker compose exec -T node1 quorate token --user amAdmin --password-file - > /dev/null
 
       - if: ${{ failure() }}
         run: docker compose logs

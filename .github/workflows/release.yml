@@ -56,10 +56,9 @@ jobs:
           - { architecture: amd64, runner: ubuntu-24.04, platform-only: false }
           - { architecture: arm64, runner: ubuntu-24.04-arm, platform-only: true }
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 150
+    timeout-minutes: 240
     permissions:
       contents: read
-    # The Debian release of the Dockerfile, whose C library the binary then needs.
     container: rust:1.95-bookworm
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -71,7 +70,7 @@ jobs:
       - name: Install the packages for Python
         run: |
           python3 -m venv target/python
-          target/python/bin/pip install --quiet --requirement deploy/requirements.txt
+          target/python/bin/pip install --quiet --requirement deploy/requirements.txt --requirement deploy/requirements-build.txt
           echo "$PWD/target/python/bin" >> "$GITHUB_PATH"
 
       - name: Install Helm and mdBook
@@ -90,6 +89,45 @@ jobs:
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: files-${{ matrix.architecture }}
+          path: target/artifacts
+          if-no-files-found: error
+
+  macos:
+    name: Archive for Apple silicon
+    runs-on: macos-15
+    timeout-minutes: 240
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+
+      - name: Install the tools
+        run: |
+          brew install bash coreutils gnu-sed gnu-tar
+          for formula in coreutils gnu-sed gnu-tar; do
+            echo "$(brew --prefix "$formula")/libexec/gnubin" >> "$GITHUB_PATH"
+          done
+          rustup toolchain install 1.95 --profile minimal --no-self-update
+          rustup override set 1.95
+          python3 -m venv target/python
+          target/python/bin/pip install --quiet --requirement deploy/requirements.txt
+          echo "$PWD/target/python/bin" >> "$GITHUB_PATH"
+
+      - name: Build the files
+        run: deploy/release ${TAG:+--tag "$TAG"} --platform-only
+        env:
+          TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}
+
+      - name: Run the demo with the released binary
+        run: |
+          tar --extract --file target/artifacts/quorate-*-macos-arm64.tar.gz --strip-components 1 --directory "$RUNNER_TEMP"
+          timeout 300 "$RUNNER_TEMP/quorate" demo --exit
+
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: files-macos
           path: target/artifacts
           if-no-files-found: error
 
@@ -124,7 +162,7 @@ jobs:
           mkdir "$RUNNER_TEMP/program"
           tar --extract --file target/artifacts/quorate-*-linux-*.tar.gz --strip-components 1 --directory "$RUNNER_TEMP/program"
 
-      # CI tests only a debug build, and only on x86-64.
+      # CI tests only debug builds.
       - name: Run the demo with the released binary
         run: timeout 300 "$RUNNER_TEMP/program/quorate" demo --exit
 
@@ -146,7 +184,7 @@ jobs:
 
   publish:
     name: Sign and publish
-    needs: [ci, advisories, names, files, image]
+    needs: [ci, advisories, names, files, macos, image]
     if: ${{ github.event_name == 'push' }}
     outputs:
       is-latest: ${{ steps.order.outputs.is-latest }}
@@ -166,7 +204,7 @@ jobs:
 
       - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
 
-      - name: Merge the files of both architectures
+      - name: Merge the files of all platforms
         run: |
           mkdir release
           mv files-*/quorate* release
@@ -200,7 +238,7 @@ jobs:
           digest=$(sed -n 's/^Digest: //p' push.log)
           cosign sign --yes "$IMAGE/charts/quorate@$digest"
 
-      # A pre-release, or a patch of an older release, must not replace the manual.
+      # A pre-release, or a patch of an older release, must replace neither the manual nor the image `latest`.
       - id: order
         name: Compare the version with the published ones
         run: |
@@ -212,6 +250,10 @@ jobs:
           echo "is-latest=$is_latest" >> "$GITHUB_OUTPUT"
         env:
           GH_TOKEN: ${{ github.token }}
+
+      - name: Tag the image as the latest
+        if: ${{ steps.order.outputs.is-latest == 'true' }}
+        run: docker buildx imagetools create --tag "$IMAGE:latest" "$IMAGE:$VERSION"
 
       - name: Create the release
         run: |

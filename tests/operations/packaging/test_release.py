@@ -5,6 +5,7 @@ Needs what the script needs, and `caddy`, `curl` and `jq`.
 
 import json
 import os
+import platform
 import re
 import shutil
 import subprocess
@@ -29,6 +30,9 @@ VERSION = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package
 PLATFORM_NAME = f"quorate-{VERSION}-linux-{os.uname().machine}"
 IMAGE = "registry.example.com:5000/platform/quorate"
 EPOCH = 1_700_000_000
+OLDEST_GLIBC = run([ROOT / "deploy/glibc"], ROOT).strip()
+# The binary under test is linked against this one.
+OWN_GLIBC = platform.libc_ver()[1]
 # The script uses the packages of the interpreter that runs the tests.
 VARIABLES = {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "SOURCE_DATE_EPOCH": str(EPOCH)}
 
@@ -42,7 +46,7 @@ def scratch() -> Iterator[Path]:
 
 @pytest.fixture(scope="module")
 def release(binary: Path, scratch: Path) -> Path:
-    run([SCRIPT, "--fast", "--image", IMAGE, "--output", "release", binary], scratch, VARIABLES)
+    run([SCRIPT, "--fast", "--glibc", OWN_GLIBC, "--image", IMAGE, "--output", "release", binary], scratch, VARIABLES)
     return scratch / "release"
 
 
@@ -103,14 +107,17 @@ def check_readme_commands(program: Path, shipped: Path, directory: Path) -> None
     assert printed[-1] == "401"
 
 
+@pytest.mark.extended
 def test_the_archive_runs_the_commands_of_the_readme(archive: Path, tmp_path: Path) -> None:
     check_readme_commands(archive / "quorate", archive, tmp_path)
 
 
+@pytest.mark.extended
 def test_the_package_runs_the_commands_of_the_readme(package: Path, tmp_path: Path) -> None:
     check_readme_commands(package / "usr/bin/quorate", package / "usr/share/quorate", tmp_path)
 
 
+@pytest.mark.extended
 def test_every_file_has_a_correct_checksum(release: Path) -> None:
     checked = run(["sha256sum", "--check", "--strict", "SHA256SUMS"], release, {"LC_ALL": "C"}).splitlines()
 
@@ -120,6 +127,7 @@ def test_every_file_has_a_correct_checksum(release: Path) -> None:
     assert len(checked) == 11
 
 
+@pytest.mark.extended
 def test_the_archive_has_licenses_man_pages_and_completions(archive: Path) -> None:
     debian.check_notices(archive)
     for name in (
@@ -131,6 +139,7 @@ def test_the_archive_has_licenses_man_pages_and_completions(archive: Path) -> No
         assert (archive / name).stat().st_size > 0
 
 
+@pytest.mark.extended
 def test_the_package_is_complete(release: Path, package: Path, binary: Path) -> None:
     debian.check_control(only(release, "quorate_*.deb"), binary)
     debian.check_notices(package / "usr/share/doc/quorate")
@@ -141,6 +150,7 @@ def test_a_later_package_is_an_upgrade() -> None:
     debian.check_versions_increase()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "name",
     [
@@ -161,6 +171,7 @@ def test_an_archive_does_not_depend_on_the_time_or_the_user(release: Path, name:
     assert {member.mode for member in members} <= {0o644, 0o755}
 
 
+@pytest.mark.extended
 def test_the_sbom_is_valid_and_lists_the_crates_of_the_notices(release: Path, archive: Path) -> None:
     text = (release / f"{PLATFORM_NAME}.cdx.json").read_text()
     sbom = json.loads(text)
@@ -172,6 +183,7 @@ def test_the_sbom_is_valid_and_lists_the_crates_of_the_notices(release: Path, ar
     assert crates == set(re.findall(r"^(\S+ \S+)\n    License: ", notices, re.MULTILINE))
 
 
+@pytest.mark.extended
 def test_the_application_depends_on_every_component_of_the_sbom(release: Path) -> None:
     sbom = json.loads((release / f"{PLATFORM_NAME}.cdx.json").read_text())
     graph = {entry["ref"]: entry.get("dependsOn", []) for entry in sbom["dependencies"]}
@@ -181,6 +193,7 @@ def test_the_application_depends_on_every_component_of_the_sbom(release: Path) -
     assert len(graph["quorate"]) < len(components) / 2, "most components are indirect dependencies"
 
 
+@pytest.mark.extended
 def test_the_chart_names_the_image_of_the_release(release: Path) -> None:
     chart = release / f"quorate-{VERSION}.tgz"
     rendered = run(["helm", "template", "sso", chart, "--set", "baseUrl=https://login.example.com"], release)
@@ -188,6 +201,7 @@ def test_the_chart_names_the_image_of_the_release(release: Path) -> None:
     assert set(re.findall(r"image: (.*)", rendered)) == {f'"{IMAGE}:{VERSION}"'}
 
 
+@pytest.mark.extended
 def test_the_sdk_packages_have_their_code(release: Path) -> None:
     sdist = only(release, "quorate_sdk-*.tar.gz")
 
@@ -200,6 +214,7 @@ def test_the_sdk_packages_have_their_code(release: Path) -> None:
         assert {"quorate/spring/Caller.class", "META-INF/LICENSE"} <= set(jar.namelist())
 
 
+@pytest.mark.extended
 def test_the_site_has_the_manual(release: Path) -> None:
     name = f"quorate-{VERSION}-manual"
 
@@ -239,7 +254,7 @@ def test_all_versions_must_agree(binary: Path, tmp_path: Path) -> None:
         "deploy/helm/quorate/Chart.yaml",
         "CHANGELOG.md",
     ]
-    run(["cp", "--parents", "deploy/release", *others, tmp_path], ROOT)
+    run(["cp", "--parents", "deploy/release", "deploy/glibc", *others, tmp_path], ROOT)
     (tmp_path / "Cargo.toml").write_text('version = "99.0.0"\n')
     git = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgSign=false"]
     run([*git, "init"], tmp_path)
@@ -258,6 +273,37 @@ def test_a_binary_of_another_commit_is_rejected(tmp_path: Path) -> None:
     other.chmod(0o755)
 
     assert "(0000000000), but this checkout is" in refusal(tmp_path, other)
+
+
+def test_a_binary_that_needs_a_newer_glibc_is_rejected(tmp_path: Path) -> None:
+    source = (
+        f'#include <stdio.h>\n#include <unistd.h>\nint main(void) {{ puts("quorate {VERSION}"); return gettid() < 0; }}'
+    )
+    (tmp_path / "main.c").write_text(source)
+    # glibc has gettid since 2.30.
+    run(["cc", "-D_GNU_SOURCE", "-o", "quorate", "main.c"], tmp_path)
+
+    assert f"but the release must run on {OLDEST_GLIBC}" in refusal(tmp_path, "quorate")
+    assert "but the release must run on 2.9" in refusal(tmp_path, "--glibc", "2.9", "quorate")
+    assert "leave out --glibc or --tag" in refusal(tmp_path, "--glibc", OWN_GLIBC, "--tag", f"v{VERSION}", "quorate")
+
+
+def test_the_manual_states_the_glibc_of_the_release() -> None:
+    assert f"needs glibc {OLDEST_GLIBC} or newer" in (ROOT / "docs/start/install.md").read_text()
+
+
+@pytest.mark.extended
+def test_on_macos_there_is_an_archive_and_no_package(binary: Path, archive: Path, scratch: Path) -> None:
+    """Takes the script's branches for macOS, with the binary for Linux."""
+    run(
+        [SCRIPT, "--fast", "--platform-only", "--output", "macos", binary], scratch, {**VARIABLES, "OSTYPE": "darwin24"}
+    )
+    name = PLATFORM_NAME.replace("linux", "macos")
+
+    assert {it.name for it in (scratch / "macos").iterdir()} == {f"{name}.tar.gz", f"{name}.cdx.json", "SHA256SUMS"}
+    assert {Path(it).relative_to(name) for it in names_in(scratch / "macos" / f"{name}.tar.gz")} == {
+        it.relative_to(archive) for it in [archive, *archive.rglob("*")]
+    }
 
 
 def test_an_image_with_a_tag_is_rejected(binary: Path, tmp_path: Path) -> None:
