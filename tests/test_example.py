@@ -12,6 +12,7 @@ import time
 from pathlib import Path
 
 import httpx2
+import pytest
 
 from tests.harness.accounts import VERSION
 from tests.harness.node import PORTS, TIMEOUT_SECONDS, CheckFailedError, require, run
@@ -99,6 +100,7 @@ def interrupt(example: subprocess.Popen[bytes]) -> None:
         raise CheckFailedError("the example did not stop after Ctrl-C") from None
 
 
+@pytest.mark.extended
 def test_the_example_follows_its_readme(binary: Path) -> None:
     command = [sys.executable, str(EXAMPLES / "run.py"), "--quorate", str(binary)]
     with subprocess.Popen(command, stdout=subprocess.PIPE) as example:

@@ -152,3 +152,17 @@ def test_a_signal_ends_all_lanes_and_prints_their_logs(cause: signal.Signals, tm
     assert not is_running(tmp_path / "aside")
     assert not is_running(tmp_path / "front")
     assert not (tmp_path / "later").exists()
+
+
+def test_a_failure_in_a_lane_within_a_lane_is_reported(tmp_path: Path) -> None:
+    script = """
+    fail() { await started; echo inner output; false; }
+    inner() { step nested fail; }
+    outer() { lane inner; step beside sh -c 'echo > started'; wait_for_lanes; }
+    lane outer
+    wait_for_lanes
+    """
+    status, output = finish(start(script, tmp_path))
+
+    assert (status, failures(output)) == (1, {"nested (exit status 1)"})
+    assert "inner output" in output

@@ -75,6 +75,7 @@ def test_the_unit_has_a_watchdog_that_leaves_no_core_dump() -> None:
     assert sandbox.directive(UNIT, "Restart") == ["on-failure"]
 
 
+@pytest.mark.extended
 @pytest.mark.timed
 def test_messages_are_sent_between_start_and_shutdown(binary: Path, tmp_path: Path, manager: ServiceManager) -> None:
     with_own_pid = ["sh", "-c", 'WATCHDOG_PID=$$ exec "$@"', "sh", str(binary)]
@@ -146,6 +147,7 @@ def test_a_frozen_thread_that_applies_or_accepts_restarts_the_node(
         assert_restart(manager, [management])
 
 
+@pytest.mark.extended
 @pytest.mark.timed
 def test_a_node_at_its_connection_limit_is_not_restarted(binary: Path, tmp_path: Path, manager: ServiceManager) -> None:
     limit = 40
@@ -159,6 +161,7 @@ def test_a_node_at_its_connection_limit_is_not_restarted(binary: Path, tmp_path:
         assert not manager.would_restart()
 
 
+@pytest.mark.extended
 @pytest.mark.timed
 def test_a_node_without_a_quorum_is_not_restarted(binary: Path, tmp_path: Path, manager: ServiceManager) -> None:
     with Cluster(binary, tmp_path) as cluster:
@@ -192,6 +195,7 @@ def start_restored_node(cluster: Cluster) -> None:
     cluster.wait_until_ready()
 
 
+@pytest.mark.extended
 @pytest.mark.timed
 def test_a_node_that_installs_a_snapshot_is_not_restarted(
     binary: Path, tmp_path: Path, manager: ServiceManager

@@ -15,6 +15,8 @@ from tests.harness.node import LOOPBACK, run
 from . import document
 from .server import REALM, Server
 
+pytestmark = pytest.mark.extended
+
 PACKAGE = "quorate_client"
 HOSTS = ["stock.example.com", "old.example.com"]
 SESSION_HEADER = "iPlanetDirectoryPro"

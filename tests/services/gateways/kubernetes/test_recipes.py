@@ -20,6 +20,8 @@ from tests.services.gateways.pool import PoolWatch
 from .proxy import RecipeGateway
 from .recipe import NAMES, Recipe
 
+pytestmark = pytest.mark.extended
+
 
 @pytest.fixture(scope="module")
 def cluster(binary: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ApiCluster]:
