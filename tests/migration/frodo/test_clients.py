@@ -9,6 +9,8 @@ import time
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.harness.node import Node, require, run
 from tests.harness.realm import Realm
 
@@ -78,6 +80,7 @@ def check(server: Server) -> None:
     require(server.send("GET", f"beta/scripts/{SCRIPT_ID}")["name"] == SCRIPT["name"], "the script was not imported")
 
 
+@pytest.mark.extended
 def test_export_and_import(binary: Path, tmp_path: Path) -> None:
     run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], HERE)
 
