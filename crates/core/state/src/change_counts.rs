@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// Member of a user's document. It is absent until the first change.
-pub const CHANGE_COUNTS: &str = "_changeCounts";
+pub const CHANGE_COUNTS: &str = crate::members::CHANGE_COUNTS.name;
 
 /// Numbers of the changes of one user.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +20,6 @@ pub struct ChangeCounts {
 impl ChangeCounts {
     /// Reads the counts in a user's document.
     pub fn of(user: &Value) -> Self {
-        Self::deserialize(&user[CHANGE_COUNTS]).unwrap_or_default()
+        crate::members::CHANGE_COUNTS.read_or_default(user)
     }
 }

@@ -14,7 +14,7 @@ use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
 /// Field of a user's document with the tags, by a digest of the client's id.
-const WITHDRAWN: &str = "_withdrawnConsents";
+const WITHDRAWN: &str = crate::members::WITHDRAWN_CONSENTS.name;
 /// Most tags of one user.
 const MAX_CLIENTS: usize = 500;
 

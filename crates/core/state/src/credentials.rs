@@ -1,28 +1,24 @@
 //! A user's password, second factors and linked provider accounts, as the user's document stores them.
 
-use super::user_profile::{ALIASES, Document, PASSWORD, PASSWORD_RESET};
+use super::{
+    members::{PROVIDER_MFA, SELF_LINKED},
+    user_profile::{ALIASES, Document, PASSWORD, PASSWORD_RESET},
+};
 use quorate_crypto::passwords;
 use quorate_raft::DocumentKey;
 use serde_json::{Map, Value, json};
 
 /// Registered devices for one-time passwords.
-pub const OATH_DEVICES: &str = "_oathDeviceProfiles";
+pub const OATH_DEVICES: &str = crate::members::OATH_DEVICES.name;
 /// Registered passkeys and security keys.
-pub const WEBAUTHN_DEVICES: &str = "_webauthnDeviceProfiles";
+pub const WEBAUTHN_DEVICES: &str = crate::members::WEBAUTHN_DEVICES.name;
 /// Apps on registered phones that sign with keys of their own.
-pub const BOUND_DEVICES: &str = "_boundDeviceProfiles";
+pub const BOUND_DEVICES: &str = crate::members::BOUND_DEVICES.name;
 /// All fields that hold second factors.
 pub const SECOND_FACTORS: [&str; 3] = [OATH_DEVICES, WEBAUTHN_DEVICES, BOUND_DEVICES];
 
 /// Member of a stored device with the hashes of its unused recovery codes.
 pub const RECOVERY_CODES: &str = "recovery";
-
-/// Provider accounts that the user has linked, each with the email address that proved the right to do so, or `null`.
-/// The account that created the user, and those that administrators have linked, are not listed.
-pub(crate) const SELF_LINKED: &str = "_selfLinkedAccounts";
-
-/// For each linked account at which a provider has reported trusted MFA: `true`. After a reset of the user's factors: `false`.
-pub(crate) const PROVIDER_MFA: &str = "_providerMfa";
 
 /// What is known about MFA for a user's account at a provider.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,7 +34,7 @@ pub enum LinkMfa {
 impl LinkMfa {
     /// Returns the state of one of the user's accounts.
     pub fn of(user: &impl Document, account: &str) -> Self {
-        match user.field(PROVIDER_MFA).and_then(|states| states.get(account)) {
+        match user.field(PROVIDER_MFA.name).and_then(|states| states.get(account)) {
             None => Self::Unknown,
             Some(Value::Bool(false)) => Self::Reset,
             Some(_) => Self::Verified,
@@ -48,11 +44,11 @@ impl LinkMfa {
 
 /// Records that a provider has reported trusted MFA for a linked account.
 pub fn record_provider_mfa(user: &mut Map<String, Value>, account: &str) {
-    let mut states = user.get(PROVIDER_MFA).and_then(Value::as_object).cloned().unwrap_or_default();
+    let mut states = user.get(PROVIDER_MFA.name).and_then(Value::as_object).cloned().unwrap_or_default();
     states.insert(account.to_owned(), true.into());
     states.retain(|account, _| ALIASES.all(user).any(|own| own == account));
 
-    user.insert(PROVIDER_MFA.into(), states.into());
+    user.insert(PROVIDER_MFA.name.into(), states.into());
 }
 
 /// Ends the role of the user's linked accounts as second factors. Those that the user has linked, and that have had this
@@ -66,7 +62,7 @@ pub fn reset_provider_mfa(user: &mut Map<String, Value>) {
 
     let states: Map<String, Value> = ALIASES.all(user).map(|account| (account.to_owned(), false.into())).collect();
     if !states.is_empty() {
-        user.insert(PROVIDER_MFA.into(), states.into());
+        user.insert(PROVIDER_MFA.name.into(), states.into());
     }
 }
 
@@ -91,7 +87,7 @@ pub fn has_required_factor(user: &impl Document) -> bool {
 
 /// Member that an import sets for a user whose former system required a second factor even if the user had none. Such
 /// a user enrolls one at the next login, whatever the realm's policy is. Nodes below format level 6 would ignore it.
-pub const ENROLLMENT_REQUIRED: &str = "_enrollmentRequired";
+pub const ENROLLMENT_REQUIRED: &str = crate::members::ENROLLMENT_REQUIRED.name;
 
 /// Member with the number of consecutive wrong codes of each kind.
 pub const WRONG_CODES: &str = "_wrongCodes";
@@ -132,21 +128,21 @@ pub fn remove_password(user: &mut Map<String, Value>) {
 
 /// Records that the user has linked `account`. `address` is the mailbox that identified the user, if no login did.
 pub fn record_link(user: &mut Map<String, Value>, account: &str, address: Option<&str>) {
-    if let Value::Object(links) = user.entry(SELF_LINKED).or_insert_with(|| json!({})) {
+    if let Value::Object(links) = user.entry(SELF_LINKED.name).or_insert_with(|| json!({})) {
         links.insert(account.to_owned(), address.into());
     }
 }
 
 /// Records that the realm vouches for an account that the user may have linked.
 pub fn confirm_link(user: &mut Map<String, Value>, account: &str) {
-    if let Some(Value::Object(links)) = user.get_mut(SELF_LINKED) {
+    if let Some(Value::Object(links)) = user.get_mut(SELF_LINKED.name) {
         links.remove(account);
     }
 }
 
 /// Removes the link to a provider account.
 pub fn unlink(user: &mut Map<String, Value>, account: &str) {
-    for member in [SELF_LINKED, PROVIDER_MFA] {
+    for member in [SELF_LINKED.name, PROVIDER_MFA.name] {
         if let Some(Value::Object(links)) = user.get_mut(member) {
             links.remove(account);
         }
@@ -161,7 +157,7 @@ pub fn unlink(user: &mut Map<String, Value>, account: &str) {
 
 /// Returns the accounts that the user has linked, each with the email address that proved the right to do so, or `null`.
 pub fn self_linked(user: &impl Document) -> Map<String, Value> {
-    user.field(SELF_LINKED).and_then(Value::as_object).cloned().unwrap_or_default()
+    user.field(SELF_LINKED.name).and_then(Value::as_object).cloned().unwrap_or_default()
 }
 
 /// Removes the user's own links for which `has_ended` holds. It gets the profile and the address behind the link. A

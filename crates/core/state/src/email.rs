@@ -6,13 +6,11 @@ pub(super) mod sources;
 pub use sources::{credit_provider, end_source, forget_sources, limit_directories_to, verifiers};
 
 use super::{
+    members::WITHHELD_ADDRESSES,
     sources::Source,
     user_profile::{Document, MAIL, UNVERIFIED_MAIL},
 };
 use serde_json::{Map, Value};
-
-/// Member with those unverified addresses that a write would have verified, had they not belonged to another user.
-pub(crate) const WITHHELD: &str = "_withheldMail";
 
 /// Writer of the attributes of a profile.
 #[derive(Clone, Copy, Debug)]
@@ -68,14 +66,14 @@ pub fn confirm(user: &mut Map<String, Value>, address: &str) -> bool {
 /// Whether `address` is unverified only because it belonged to another user when it was written. Unlike an address that
 /// the user has entered, it may be verified by a trusted writer that merely repeats it.
 pub fn is_withheld(user: &impl Document, address: &str) -> bool {
-    let listed = user.field(WITHHELD).and_then(Value::as_array).into_iter().flatten();
+    let listed = user.field(WITHHELD_ADDRESSES.name).and_then(Value::as_array).into_iter().flatten();
     listed.filter_map(Value::as_str).any(|listed| is_same(listed, address)) && is_unverified(user, address)
 }
 
 /// Marks the addresses that `is_meant` selects as unverified and [withheld](is_withheld).
 pub fn withhold(user: &mut Map<String, Value>, is_meant: impl Fn(&str) -> bool) {
     let withheld: Value = MAIL.all(user).filter(|address| is_withheld(user, address) || is_meant(address)).collect();
-    user.insert(WITHHELD.to_owned(), withheld);
+    user.insert(WITHHELD_ADDRESSES.name.to_owned(), withheld);
 
     set_unverified(user, |user, address| is_unverified(user, address) || is_meant(address));
 }
@@ -123,9 +121,9 @@ fn set_unverified(user: &mut Map<String, Value>, is_listed: impl Fn(&Map<String,
     let withheld: Vec<String> =
         MAIL.all(user).filter(|address| is_withheld(user, address)).map(str::to_owned).collect();
     if withheld.is_empty() {
-        user.remove(WITHHELD);
+        user.remove(WITHHELD_ADDRESSES.name);
     } else {
-        user.insert(WITHHELD.to_owned(), withheld.into());
+        user.insert(WITHHELD_ADDRESSES.name.to_owned(), withheld.into());
     }
 }
 

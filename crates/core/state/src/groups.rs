@@ -43,10 +43,10 @@ pub const PRIVILEGES: &str = "privileges";
 pub const SUBGROUPS: &str = "subgroups";
 
 /// Member of a stored user with the ids of the groups that each identity provider or directory has put it into.
-pub const UPSTREAM: &str = "_upstreamGroups";
+pub const UPSTREAM: &str = crate::members::UPSTREAM_GROUPS.name;
 
 /// Member of a stored user or group with the attributes that a SCIM client has sent.
-pub const SCIM: &str = "_scim";
+pub const SCIM: &str = crate::members::SCIM.name;
 
 /// Member of a stored group with the time of its creation (RFC 3339). Releases before 0.5 did not record it.
 pub const CREATED: &str = "_created";

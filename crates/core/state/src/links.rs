@@ -18,19 +18,19 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 
 /// Member of a user with the epoch of each link that was not made in the first.
-const EPOCHS: &str = "_linkEpochs";
+const EPOCHS: &str = crate::members::LINK_EPOCHS.name;
 
 /// Epoch of a name whose history is unreadable. No link counts in it.
 const UNKNOWN_EPOCH: u64 = u64::MAX;
 
 /// Member of a user with what each provider has said about groups at the last login.
-pub const PROVIDER_LOGINS: &str = "_providerLogins";
+pub const PROVIDER_LOGINS: &str = crate::members::PROVIDER_LOGINS.name;
 
 /// Member of a user with the last change of its password in a directory, in Unix seconds.
-pub const DIRECTORY_PASSWORD_TIME: &str = "_directoryPasswordTime";
+pub const DIRECTORY_PASSWORD_TIME: &str = crate::members::DIRECTORY_PASSWORD_TIME.name;
 
 /// Member of an imported user with the DN of its entry, until a directory has found that.
-pub const IMPORTED_ENTRY: &str = "_importedEntry";
+pub const IMPORTED_ENTRY: &str = crate::members::IMPORTED_ENTRY.name;
 
 /// Attributes with the identifier of a directory entry, in the order of preference. 389 Directory Server has `entryUUID`
 /// only for newer entries, so its own attribute comes before that.

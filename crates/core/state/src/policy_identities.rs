@@ -8,6 +8,7 @@
 //! A foreign id always gets a record, unless release 0.6 has stored it. Such an *unbound* id gets one after finalization.
 
 use super::{
+    members::POLICY_IDENTITIES,
     mentions::{FOREIGN_IDS, Meaning, Mention, Target},
     principal::{IdParts, user_id},
     views::Views,
@@ -20,7 +21,6 @@ use quorate_policy::{
     subject::{AliasKind, UniversalId, is_successor},
 };
 use quorate_raft::{DocumentKey, FormatLevel, RealmPath};
-use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,7 +34,7 @@ pub const UNMATCHED: &str = "unmatchedRestrictions";
 type Bindings = BTreeMap<String, Vec<String>>;
 
 fn bindings(stored: &Value) -> Bindings {
-    Bindings::deserialize(&stored[Policy::IDENTITIES]).unwrap_or_default()
+    POLICY_IDENTITIES.read_or_default(stored)
 }
 
 /// Returns a text that is equal for values that policies take for equal.

@@ -21,14 +21,14 @@ use std::sync::Arc;
 pub const SCIM_PATH: &str = "/scim/v2";
 
 /// Indexed member of a user with its `externalId`.
-pub const EXTERNAL_ID: &str = "_scimExternalId";
+pub const EXTERNAL_ID: &str = crate::members::EXTERNAL_ID.name;
 
 /// Member of a user with the only `externalId` that it can get, or `false` if it can get none.
-pub const FIXED_EXTERNAL_ID: &str = "_scimFixedExternalId";
+pub const FIXED_EXTERNAL_ID: &str = crate::members::FIXED_EXTERNAL_ID.name;
 
 /// Member of a user that is `true` if SCIM has adopted it by its name while it had a link. No login replaces that link,
 /// because the name may have passed to another person.
-pub const HAD_LINK: &str = "_scimHadLink";
+pub const HAD_LINK: &str = crate::members::HAD_LINK.name;
 
 /// Entry of `scimPasswordClients` that stands for all clients.
 const ALL_CLIENTS: &str = "*";

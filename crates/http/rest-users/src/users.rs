@@ -60,6 +60,7 @@ use quorate_app::{
         credentials,
         email::Writer,
         managers::logins,
+        members,
         principal::{CHECK_DELETED, is_administrator, is_deleted, user_id, user_name},
         privileges::{Endpoint, Right},
         provisioned,
@@ -297,6 +298,7 @@ impl Users {
         when: &Match,
         edit: Edit<'a>,
     ) -> Result<Item, Error> {
+        members::check(&stored.key, &stored.body)?;
         let when = unchanged(when, id, stored.revision)?;
         if content.is_empty() {
             return Err(Error::bad_request("Illegal arguments: One or more required arguments is null or empty"));

@@ -141,3 +141,33 @@ async fn an_export_opens_no_login_for_the_users_of_a_deleted_provider() {
     company.admin("PUT", "users/ada?asExport=true", user).await;
     assert!(company.signs_in_upstream("ada").await);
 }
+
+#[apply(async_test!)]
+async fn an_unreadable_member_never_counts_as_empty() {
+    let company = Company::new(json!({"managesUsers": true})).await;
+    let unknown = json!({"provider:employer": {"groups": "contractors"}});
+
+    let file = json!({"userpassword": null, "sources": {"unknownGroups": unknown}});
+    assert_eq!(company.server.admin_send("PUT", "/alpha/users/ada", file).await.status, 400);
+
+    // Release 0.6 has accepted that file.
+    let stored = json!({"username": "ada", (ALIASES.name): ["employer-00u1"], "_unknownGroups": unknown});
+    company.server.write("/alpha", Kind::User, "ada", stored).await;
+    assert_eq!(company.login(json!({"sub": "00u1"})).await, None);
+
+    let unlinking = json!({(ALIASES.name): []});
+    assert_eq!(company.server.admin_send("PUT", "/alpha/users/ada", unlinking).await.status, 503);
+    company.delete("users/ada").await;
+}
+
+#[apply(async_test!)]
+async fn no_write_replaces_unreadable_holds() {
+    let company = Company::new(json!({})).await;
+    let stored = json!({"scopes": ["read"], "_held": {"limits": {}, "removals": 7}});
+    company.server.write("/alpha", Kind::OAuth2Client, "shop", stored).await;
+
+    let settings = json!({"coreOAuth2ClientConfig": {"scopes": ["write"]}});
+    let path = "realm-config/agents/OAuth2Client/shop";
+    assert_eq!(company.server.admin_send("PUT", &format!("/alpha/{path}"), settings).await.status, 503);
+    company.delete(path).await;
+}

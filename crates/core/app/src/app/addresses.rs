@@ -22,7 +22,7 @@ use super::{
 };
 use crate::state::{
     consensus::Unavailable,
-    email,
+    email, members,
     principal::user_id,
     records::identities::AddressReservation,
     user_profile::MAIL,
@@ -404,6 +404,7 @@ impl AppState {
         payer: &Payer,
         purpose: Purpose,
     ) -> Result<Vec<LogPosition>, WriteError> {
+        writes.iter().try_for_each(|write| members::check_kept(self.views(), write))?;
         count_changes(self.views(), &mut writes);
 
         if !user_names::have_changed(self.views(), &writes) {

@@ -7,13 +7,13 @@ use super::{AppState, Payer, Purpose, WriteError, put};
 use crate::state::{
     groups::{self, EVERYBODY, UPSTREAM, edit::GroupEdit, sources::MemberSources, unknown::UnknownGroups},
     links,
+    members::{ENDED_SOURCES, UPSTREAM_GROUPS},
     principal::renumbered,
     sources::Source,
     user_profile::Document,
     views::{Object, Views, offload},
 };
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
-use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -22,9 +22,6 @@ use std::{
 
 /// Maximum number of groups that one log entry changes.
 const GROUPS_AT_ONCE: usize = 4;
-
-/// Member of a user with the sources whose link has ended, until their memberships have ended too.
-const ENDED: &str = "_endedSources";
 
 /// Ids of groups.
 pub type GroupIds = BTreeSet<String>;
@@ -70,19 +67,19 @@ pub fn present_ids(views: &Views, realm: &RealmPath, mapped: &GroupIds) -> Group
 
 /// Returns what each source has given to a user.
 pub fn record(user: &impl Document) -> BTreeMap<String, GroupIds> {
-    user.field(UPSTREAM).and_then(|record| BTreeMap::deserialize(record).ok()).unwrap_or_default()
+    UPSTREAM_GROUPS.read_or_default(user)
 }
 
 /// Returns the sources whose link has ended, but not all of their memberships.
 pub fn ended_sources(user: &impl Document) -> BTreeSet<Source> {
-    user.field(ENDED).and_then(|sources| BTreeSet::deserialize(sources).ok()).unwrap_or_default()
+    ENDED_SOURCES.read_or_default(user)
 }
 
 pub(super) fn set_ended_sources(user: &mut Object, sources: &BTreeSet<Source>) {
     if sources.is_empty() {
-        user.remove(ENDED);
+        user.remove(ENDED_SOURCES.name);
     } else {
-        user.insert(ENDED.to_owned(), json!(sources));
+        user.insert(ENDED_SOURCES.name.to_owned(), json!(sources));
     }
 }
 

@@ -24,7 +24,6 @@ use crate::{
         principal::{ADMINISTRATOR_ID, is_administrator},
         privileges::{self, Endpoint, Privileges, Right, possible},
         sources::Source,
-        user_profile::{self, Status},
         views::{Entry, Views},
     },
 };
@@ -265,7 +264,7 @@ pub fn is_active(kind: Kind, entry: &Entry) -> bool {
     if kind != Kind::User {
         return inheritance::account_state(entry, None).active;
     }
-    user_profile::STATUS.get(entry.json()) == Status::Active
+    entry.is_active_user()
 }
 
 /// Returns whether the user or agent at `key` is active, and its generation. Both combine its own document, its group

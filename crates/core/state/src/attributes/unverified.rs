@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 pub const UNVERIFIED_ATTRIBUTES: &str = "unverifiedAttributes";
 
 /// The same member in the stored document, where release 0.4 hides it.
-pub const STORED: &str = "_unverifiedAttributes";
+pub const STORED: &str = crate::members::UNVERIFIED_ATTRIBUTES.name;
 
 /// Declared attributes that place a user in an organization. The other ones that only administrators write are settings
 /// of the account, or start as the user name.

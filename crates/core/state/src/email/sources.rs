@@ -5,26 +5,22 @@
 
 use super::{is_same, is_unverified, set_unverified, verified};
 use crate::{
+    members::ADDRESS_SOURCES,
     sources::{Source, Sourced},
     user_profile::MAIL,
     views::Object,
 };
-use serde::Deserialize;
 use serde_json::json;
 
-/// Member of a user with the addresses that each source has verified, in lower case. Addresses from imports and from
-/// releases before 0.5 are not listed.
-pub(crate) const ADDRESS_SOURCES: &str = "_addressSources";
-
 fn stored(user: &Object) -> Sourced<String> {
-    user.get(ADDRESS_SOURCES).and_then(|record| Sourced::deserialize(record).ok()).unwrap_or_default()
+    ADDRESS_SOURCES.read_or_default(user)
 }
 
 fn store(user: &mut Object, record: &Sourced<String>) {
     if record.is_empty() {
-        user.remove(ADDRESS_SOURCES);
+        user.remove(ADDRESS_SOURCES.name);
     } else {
-        user.insert(ADDRESS_SOURCES.to_owned(), json!(record));
+        user.insert(ADDRESS_SOURCES.name.to_owned(), json!(record));
     }
 }
 
@@ -95,7 +91,7 @@ pub fn credit_provider(user: &mut Object, provider: Source, address: &str) {
 
 /// Removes the record, when an upstream system adopts the user with the present addresses.
 pub fn forget_sources(user: &mut Object) {
-    user.remove(ADDRESS_SOURCES);
+    user.remove(ADDRESS_SOURCES.name);
 }
 
 /// Removes what directories have stated beyond these addresses. Several nodes and modules may read one entry.

@@ -3,7 +3,7 @@
 //! From format level 7 on, a user's document has the facts from which they follow, until the source's next complete
 //! response. It also has the result for the present mappings, so that a decision reads no provider.
 
-use crate::{sources::Source, user_profile::Document};
+use crate::{members::UNKNOWN_GROUPS, sources::Source, user_profile::Document};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::{
@@ -12,7 +12,7 @@ use std::{
 };
 
 /// Member of a stored user with its [`UnknownGroups`].
-pub const MEMBER: &str = "_unknownGroups";
+pub const MEMBER: &str = UNKNOWN_GROUPS.name;
 
 /// The values of a provider's claim for groups. The default stands for a claim that could never be read.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,7 +51,7 @@ pub struct UnknownGroups(pub BTreeMap<Source, OfSource>);
 impl UnknownGroups {
     /// Reads those of a user.
     pub fn of(user: &impl Document) -> Self {
-        user.field(MEMBER).and_then(|record| Self::deserialize(record).ok()).unwrap_or_default()
+        UNKNOWN_GROUPS.read_or_default(user)
     }
 
     /// Changes those of a user, and returns whether they differ.

@@ -1,16 +1,10 @@
 //! What other systems have said about a user, in the form of an export. An import restores it in a new user, and never
 //! writes it to an existing one.
 
-use super::{
-    logins::FORMER_SCIM_CLIENT,
-    manager::{ATTRIBUTES, Manager, managed_attributes},
-};
+use super::manager::{Manager, managed_attributes};
 use crate::{
-    credentials::{self, ENROLLMENT_REQUIRED, PROVIDER_MFA, SELF_LINKED},
-    email::{WITHHELD, sources::ADDRESS_SOURCES},
-    groups::{SCIM, UPSTREAM, unknown},
-    links::{self, DIRECTORY_PASSWORD_TIME, IMPORTED_ENTRY, PROVIDER_LOGINS},
-    provisioned::{EXTERNAL_ID, FIXED_EXTERNAL_ID, HAD_LINK},
+    credentials, links,
+    members::{ADDRESS_SOURCES, Declaration, MANAGED_ATTRIBUTES, OF_USERS},
     sources::{Source, blocks},
     views::{Object, Views},
 };
@@ -35,28 +29,6 @@ const FORMER_CLIENT: &str = "formerScimClient";
 /// Maximum size of [`SOURCES`], in bytes.
 const MAX_BYTES: usize = 256 << 10;
 
-/// The name of a member of [`SOURCES`], its name in the stored document, and the test of its type.
-type Member = (&'static str, &'static str, fn(&Value) -> bool);
-
-const MEMBERS: [Member; 16] = [
-    ("attributes", ATTRIBUTES, Value::is_object),
-    ("addresses", ADDRESS_SOURCES, Value::is_object),
-    ("withheldAddresses", WITHHELD, Value::is_array),
-    ("groups", UPSTREAM, Value::is_object),
-    ("unknownGroups", unknown::MEMBER, Value::is_object),
-    ("providerLogins", PROVIDER_LOGINS, Value::is_object),
-    ("providerMfa", PROVIDER_MFA, Value::is_object),
-    ("selfLinked", SELF_LINKED, Value::is_object),
-    ("scim", SCIM, Value::is_object),
-    ("externalId", EXTERNAL_ID, Value::is_string),
-    ("fixedExternalId", FIXED_EXTERNAL_ID, |id| id.is_string() || id.is_boolean()),
-    ("hadLink", HAD_LINK, Value::is_boolean),
-    (FORMER_CLIENT, FORMER_SCIM_CLIENT, Value::is_string),
-    ("directoryPasswordTime", DIRECTORY_PASSWORD_TIME, Value::is_i64),
-    ("importedEntry", IMPORTED_ENTRY, Value::is_string),
-    ("enrollmentRequired", ENROLLMENT_REQUIRED, Value::is_boolean),
-];
-
 /// The value of [`SOURCES`] is not that of an export.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("Invalid sources: use the value that `quorate export --users` has written.")]
@@ -64,8 +36,11 @@ pub struct InvalidSources;
 
 /// Returns the value of [`SOURCES`] for a stored user.
 pub fn sources_of(views: &Views, realm: &RealmPath, user: &Object) -> Object {
-    let member = |(name, stored, _): &Member| Some(((*name).to_owned(), user.get(*stored)?.clone()));
-    let mut sources: Object = MEMBERS.iter().filter_map(member).filter(|(_, value)| !value.is_null()).collect();
+    let member = |declared: &Declaration| {
+        let (name, _) = declared.exported.filter(|(_, level)| *level <= views.format_level())?;
+        Some((name.to_owned(), user.get(declared.name)?.clone()))
+    };
+    let mut sources: Object = OF_USERS.iter().filter_map(member).filter(|(_, value)| !value.is_null()).collect();
 
     if credentials::has_device(user) {
         sources.insert(HAS_SECOND_FACTOR.to_owned(), true.into());
@@ -82,8 +57,8 @@ pub fn sources_of(views: &Views, realm: &RealmPath, user: &Object) -> Object {
 fn stored_members(sources: &Value) -> Result<Object, InvalidSources> {
     let sent = sources.as_object().filter(|_| sources.to_string().len() <= MAX_BYTES).ok_or(InvalidSources)?;
     let member = |(name, value): (&String, &Value)| {
-        let (_, stored, _) = MEMBERS.iter().find(|(known, _, has_type)| known == name && has_type(value))?;
-        Some(((*stored).to_owned(), value.clone()))
+        let declared = OF_USERS.iter().find(|declared| declared.exported.is_some_and(|(known, _)| known == name))?;
+        declared.accepts(value).then(|| (declared.name.to_owned(), value.clone()))
     };
 
     sent.iter().filter(|(name, _)| *name != HAS_SECOND_FACTOR).map(member).collect::<Option<_>>().ok_or(InvalidSources)
@@ -95,7 +70,7 @@ fn stored_members(sources: &Value) -> Result<Object, InvalidSources> {
 /// # Errors
 /// See [`InvalidSources`].
 pub fn restore(user: &mut Object, sources: &Value) -> Result<(), InvalidSources> {
-    user.remove(ADDRESS_SOURCES);
+    user.remove(ADDRESS_SOURCES.name);
     user.extend(stored_members(sources)?);
 
     if has_second_factor(sources) {
@@ -116,7 +91,7 @@ pub fn has_own_links(sources: &Value) -> bool {
 
 /// Returns the attributes that the manager has written, according to a value of [`SOURCES`]; `None` if that is unknown.
 pub fn attributes_of_manager(sources: &Value) -> Option<Vec<String>> {
-    let stored = stored_members(sources).ok().filter(|stored| stored.contains_key(ATTRIBUTES))?;
+    let stored = stored_members(sources).ok().filter(|stored| stored.contains_key(MANAGED_ATTRIBUTES.name))?;
 
     Some(managed_attributes(&stored).iter().flat_map(|(_, names)| names).cloned().collect())
 }

@@ -6,6 +6,7 @@ use crate::{
     credentials, directories,
     layers::{AUTHENTICATION, Layers},
     links,
+    members::FORMER_SCIM_CLIENT,
     providers::StoredProvider,
     provisioned::{self, Lookup},
     sources::{Source, blocks},
@@ -13,9 +14,6 @@ use crate::{
     views::Views,
 };
 use quorate_raft::{DocumentKey, FormatLevel, RealmPath};
-
-/// Member of an imported user with its SCIM client, if a provider of the exported realm had named that earlier.
-pub(super) const FORMER_SCIM_CLIENT: &str = "_formerScimClient";
 
 /// Whether a user has a password here.
 pub fn has_password(user: &impl Document) -> bool {
@@ -42,7 +40,7 @@ pub fn has_lost_scim_client(views: &Views, realm: &RealmPath, user: &impl Docume
 
     let was_named = || {
         links::is_former_scim_client(views, realm, &client)
-            || user.field(FORMER_SCIM_CLIENT).is_some_and(|named| *named == *client)
+            || user.field(FORMER_SCIM_CLIENT.name).is_some_and(|named| *named == *client)
     };
     let is_retired = !is_named_by_provider(views, realm, &client) && was_named();
 

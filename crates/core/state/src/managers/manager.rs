@@ -3,13 +3,13 @@
 use crate::{
     groups::{SCIM, UPSTREAM},
     links,
+    members::MANAGED_ATTRIBUTES,
     provisioned::{EXTERNAL_ID, FIXED_EXTERNAL_ID, HAD_LINK},
     sources::{Source, Sourced},
     user_profile::{ALIASES, Document, THING_TYPE},
     views::Object,
 };
 use quorate_raft::FormatLevel;
-use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{fmt, mem::discriminant, sync::Arc};
 
@@ -18,9 +18,6 @@ pub const MANAGED_BY: &str = "managedBy";
 
 /// The same member in the stored document.
 const STORED: &str = "_managedBy";
-
-/// Member of a user with the names of the attributes that each source of its manager has written.
-pub(super) const ATTRIBUTES: &str = "_managedAttributes";
 
 /// Below format level 7: member of a user with the id of the SCIM client that created or adopted it.
 const SCIM_CLIENT: &str = "_scimClient";
@@ -93,7 +90,7 @@ impl Manager {
         }
 
         if Self::of(&*user) != *self {
-            user.remove(ATTRIBUTES);
+            user.remove(MANAGED_ATTRIBUTES.name);
         }
         if !matches!(self, Self::Scim(_)) {
             user.retain(|member, _| ![SCIM, EXTERNAL_ID, FIXED_EXTERNAL_ID, HAD_LINK].contains(&member.as_str()));
@@ -136,7 +133,7 @@ pub(super) fn directories_with_record(user: &impl Document) -> impl Iterator<Ite
 
 /// Returns the names of the attributes that each source of a user's manager has written.
 pub fn managed_attributes(user: &impl Document) -> Sourced<String> {
-    user.field(ATTRIBUTES).and_then(|record| Sourced::deserialize(record).ok()).unwrap_or_default()
+    MANAGED_ATTRIBUTES.read_or_default(user)
 }
 
 /// Records the attributes that a source of the user's manager has written.
@@ -145,7 +142,7 @@ pub fn record_managed_attributes(user: &mut Object, source: &Source, names: impl
     record.retain(|other, _| discriminant(other) == discriminant(source));
     record.set(source.clone(), names);
 
-    user.insert(ATTRIBUTES.to_owned(), json!(record));
+    user.insert(MANAGED_ATTRIBUTES.name.to_owned(), json!(record));
 }
 
 #[cfg(test)]

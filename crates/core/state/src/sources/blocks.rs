@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use std::{collections::BTreeSet, mem::discriminant};
 
 /// Member of an inactive user with the sources of its blocks.
-const BLOCKED_BY: &str = "_blockedBy";
+const BLOCKED_BY: &str = crate::members::BLOCKED_BY.name;
 
 /// Member in which release 0.4 named the directory that had deactivated a user.
 const DEACTIVATED_BY: &str = "_deactivatedBy";

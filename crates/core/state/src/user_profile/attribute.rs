@@ -1,5 +1,6 @@
 //! Types of user attributes, and their accessors.
 
+use crate::members;
 use serde_json::{Map, Value, json};
 use std::marker::PhantomData;
 
@@ -152,8 +153,13 @@ impl Status {
 pub const CLOSED_BY_IMPORT: &str = "_closedInGeneration";
 
 impl Attribute<Status> {
-    /// Returns the status. Absent means active, and an unknown name means inactive.
+    /// Returns the status. Absent means active. An unknown name means inactive, and so does a [member](members) that
+    /// cannot be read, because it may restrict the user.
     pub fn get(&self, user: &impl Document) -> Status {
+        if !members::are_readable(user) {
+            return Status::Inactive;
+        }
+
         self.stored(user).and_then(first).map_or(Status::Active, |name| Status::parse(name).unwrap_or(Status::Inactive))
     }
 

@@ -20,17 +20,23 @@ pub struct Entry {
     pub document: Arc<Document>,
     json: OnceLock<Value>,
     typed: OnceLock<Arc<dyn Any + Send + Sync>>,
+    is_active_user: OnceLock<bool>,
 }
 
 impl Entry {
     /// Creates the entry of a document that was just written.
     pub fn new(document: Arc<Document>) -> Self {
-        Self { document, json: OnceLock::new(), typed: OnceLock::new() }
+        Self { document, json: OnceLock::new(), typed: OnceLock::new(), is_active_user: OnceLock::new() }
     }
 
     /// Returns the document's JSON, or `null` if the stored bytes are not JSON (never written).
     pub fn json(&self) -> &Value {
         self.json.get_or_init(|| self.parsed())
+    }
+
+    /// Whether the status of a user is active. It is read once per revision.
+    pub fn is_active_user(&self) -> bool {
+        *self.is_active_user.get_or_init(|| user_profile::STATUS.get(self.json()) == user_profile::Status::Active)
     }
 
     /// Returns the present name of a user, or the document's `id` if it has none.

@@ -2,10 +2,7 @@
 
 use crate::{
     journey::{node::NodeContext, state::ProviderState},
-    providers::{
-        Profile, RealmProvider, claims,
-        last_login::{LastLogin, ReceivedValues},
-    },
+    providers::{Profile, RealmProvider, claims, last_login},
     upstream_groups::{self, Mappings, Response, sweep},
 };
 use quorate_app::{
@@ -30,7 +27,7 @@ pub(super) async fn note(
     }
 
     let values = claims::groups(&profile.claims, &settings.groups_claim, profile.lacks_user_info);
-    let response = values.map(|values| ReceivedValues::new(settings, values));
+    let response = values.map(|values| last_login::received_values(settings, values));
     let state = &mut visit.journey.elsewhere;
     match &response {
         Ok(received) => {
@@ -47,9 +44,11 @@ pub(super) async fn note(
     }
 
     match owner {
-        Some(owner) => LastLogin::update(app, owner, &found.name, |last| last.receive(&response)).await,
+        Some(owner) => last_login::update(app, owner, &found.name, |last| last_login::receive(last, &response)).await,
         None => {
-            state.mapped_values.insert(account.to_owned(), response.clone().map(|all| all.only_mapped(settings)));
+            state
+                .mapped_values
+                .insert(account.to_owned(), response.clone().map(|all| last_login::only_mapped(settings, all)));
             state.unrecorded.insert(account.to_owned(), response);
             Ok(())
         }
@@ -65,13 +64,13 @@ pub async fn apply(app: &AppState, state: &ProviderState, key: &DocumentKey, use
 
     for login in state.logins.iter().filter(|login| is_linked(&login.account)) {
         if let Some(response) = state.unrecorded.get(&login.account).or(state.mapped_values.get(&login.account)) {
-            LastLogin::update(app, key, &login.provider, |last| last.receive(response)).await?;
+            last_login::update(app, key, &login.provider, |last| last_login::receive(last, response)).await?;
         }
     }
 
     for (_, (provider, groups)) in state.groups.iter().filter(|(account, _)| is_linked(account)) {
         let now = app.views().now();
-        LastLogin::update(app, key, provider, |last| last.time = Some(now)).await?;
+        last_login::update(app, key, provider, |last| last.time = Some(now)).await?;
 
         let covered = Mappings::of_provider(app.views(), &key.realm, provider).apply(|_| true);
         let response = Response { groups: groups.clone(), covered, ..Response::default() };
