@@ -89,8 +89,26 @@ async fn nothing_ends_before_the_request_is_known_good() {
         assert_eq!((reply.status, &reply.json()["error"]), (400, &json!(code)), "{pairs:?}");
         assert!(server.is_alive(&session));
         let page = end(&server, &pairs, &session).header("accept", "text/html").send().await;
-        assert!(page.status == 400 && page.header_text("content-type").starts_with("text/html"));
+        assert_eq!(page.status, if code == "bad_request" { 200 } else { 400 }, "{pairs:?}");
+        assert!(page.header_text("content-type").starts_with("text/html") && server.is_alive(&session));
     }
+}
+
+#[apply(async_test!)]
+async fn a_browser_with_an_invalid_hint_signs_out_after_a_confirmation_and_stays() {
+    let server = setup().await;
+    let session = server.alpha_session("demo").await;
+    let pairs = [("id_token_hint", "of.another.server"), ("client_id", "c"), ("post_logout_redirect_uri", HOME)];
+
+    let page = end(&server, &pairs, &session).header("accept", "text/html").send().await;
+    let fields = authorize::inputs(&page.text);
+    let fields: Vec<(&str, &str)> = fields.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    assert!(server.is_alive(&session));
+
+    let confirmation = server.form_request(&format!("{ALPHA}/{END}"), &fields).session_cookie(&session);
+    let reply = confirmation.header("accept", "text/html").send().await;
+    assert!(reply.status == 200 && !server.is_alive(&session), "{}", reply.text);
+    assert!(!reply.text.contains("rp.example.com"), "{}", reply.text);
 }
 
 /// `oidcc-rp-initiated-logout-no-id-token-hint`, `oidcc-rp-initiated-logout-no-params`,

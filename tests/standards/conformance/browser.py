@@ -55,6 +55,7 @@ SIGN_IN_AGAIN = visit(AUTHORIZE, step("Sign in", LOGIN, attach("h1", "Sign in"),
 SIGN_OUT = visit(END_SESSION, step("Return to the client", "*/test/a/*/post_logout_redirect*"))
 SIGNED_OUT = step("Signed out", END_SESSION, attach("h1", "signed out"))
 CONFIRM_SIGN_OUT = visit(END_SESSION, step("Confirm", END_SESSION, SUBMIT), SIGNED_OUT)
+ASKED_TO_SIGN_OUT = visit(END_SESSION, step("Confirmation", END_SESSION, attach("h1", "Sign out")))
 
 # The modules in which the browser does something else than ALLOW and SIGN_OUT. The first matching visit applies.
 SPECIAL_VISITS = {
@@ -73,8 +74,8 @@ SPECIAL_VISITS = {
         error_page(END_SESSION, "redirect_uri_mismatch")
     ],
     "oidcc-rp-initiated-logout-no-id-token-hint": [error_page(END_SESSION, "redirect_uri_mismatch")],
-    "oidcc-rp-initiated-logout-bad-id-token-hint": [error_page(END_SESSION, "invalid id_token_hint")],
-    "oidcc-rp-initiated-logout-modified-id-token-hint": [error_page(END_SESSION, "invalid id_token_hint")],
+    "oidcc-rp-initiated-logout-bad-id-token-hint": [ASKED_TO_SIGN_OUT],
+    "oidcc-rp-initiated-logout-modified-id-token-hint": [ASKED_TO_SIGN_OUT],
     "oidcc-rp-initiated-logout-no-post-logout-redirect-uri": [visit(END_SESSION, SIGNED_OUT)],
     "oidcc-rp-initiated-logout-no-params": [CONFIRM_SIGN_OUT],
     "oidcc-rp-initiated-logout-only-state": [CONFIRM_SIGN_OUT],

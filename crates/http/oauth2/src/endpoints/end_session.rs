@@ -6,6 +6,7 @@
 //! | RP-Initiated Logout §2 | `client_id` must fit the hint                                    | `client_of`    |
 //! | RP-Initiated Logout §3 | only registered URIs; checked before anything ends               | `destination`  |
 //! | RP-Initiated Logout §2 | the user confirms, unless the hint is from the browser's session | [`handle`]     |
+//! | RP-Initiated Logout §4 | an invalid hint leads to no redirect                             | [`handle`]     |
 //! | AM                     | a hint without a browser ends its session                        | [`handle`]     |
 //! | AM                     | 204 without a redirect; browsers get a page                      | [`handle`]     |
 
@@ -39,7 +40,7 @@ use quorate_tokens::{
 /// Handles a logout request.
 ///
 /// # Errors
-/// `bad_request` for a hint that is not from this realm, `redirect_uri_mismatch` for an unregistered URI. Nothing has
+/// `bad_request` for an invalid hint without a browser, `redirect_uri_mismatch` for an unregistered URI. Nothing has
 /// ended then.
 pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let Request { app, http, realm, params, .. } = request;
@@ -47,10 +48,16 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         return Box::pin(keycloak::logout::handle(request, token)).await;
     }
 
-    let invalid = || Error::new(Code::BadRequest, "invalid id_token_hint");
-    let hint = params.get("id_token_hint").map(|sent| Hint::read(app, realm, sent).ok_or_else(invalid));
-    let hint = hint.transpose()?;
-    let destination = destination(request, client_of(request, hint.as_ref())?)?;
+    let (hint, destination) = match params.get("id_token_hint").map(|sent| Hint::read(app, realm, sent)) {
+        // After a migration or a replacement of the keys, applications still have such ID tokens.
+        Some(None) if wants_page(http) => (None, None),
+        Some(None) => return Err(Error::new(Code::BadRequest, "invalid id_token_hint")),
+        hint => {
+            let hint = hint.flatten();
+            let destination = destination(request, client_of(request, hint.as_ref())?)?;
+            (hint, destination)
+        }
+    };
 
     if let Some(response) = consent::repeat_with_cookie(request, Endpoint::EndSession) {
         return Ok(response);
