@@ -64,6 +64,7 @@ async fn metadata(shared: Shared) -> HttpResponse {
     HttpResponse::Ok().json(json!({
         "issuer": url, "authorization_endpoint": format!("{url}/authorize"), "token_endpoint": format!("{url}/token"),
         "userinfo_endpoint": format!("{url}/userinfo"), "jwks_uri": format!("{url}/keys"), "introspection_endpoint": null,
+        "scopes_supported": ["openid", "email", "groups"],
     }))
 }
 

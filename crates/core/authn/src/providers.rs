@@ -250,6 +250,20 @@ impl Provider {
         }
     }
 
+    /// Returns the scopes to ask for. Okta sends the claim `groups` only for the scope with that name.
+    async fn scopes(&self, app: &AppState) -> Vec<String> {
+        const GROUPS: &str = "groups";
+        let mut scopes = self.settings.scopes.clone();
+
+        let is_missing = self.settings.groups_claim == GROUPS && !scopes.iter().any(|scope| scope == GROUPS);
+        if is_missing && !scopes.is_empty() && app.format_level() >= quorate_raft::FormatLevel::L8 {
+            let metadata = self.metadata(app).await;
+            let is_offered = metadata.scopes_supported.as_array().is_some_and(|all| all.iter().any(|it| it == GROUPS));
+            scopes.extend(is_offered.then(|| GROUPS.to_owned()));
+        }
+        scopes
+    }
+
     /// Whether the users of several tenants can sign in, each of which names its own users.
     async fn has_many_tenants(&self, app: &AppState) -> bool {
         self.settings.issuer_is_pattern || self.settings.vendor.admits_all_tenants(&self.issuer(app).await)
@@ -319,7 +333,8 @@ impl Provider {
             redirect_uri: if redirect_uri.is_empty() { default_redirect_uri } else { redirect_uri.clone() },
             new_login_after: (wanted.max_age == Some(0)).then(|| app.views().now()),
         };
-        let url = self.settings.address(endpoint, &request, !self.issuer(app).await.is_empty(), wanted);
+        let scopes = self.scopes(app).await;
+        let url = self.settings.address(endpoint, &request, !self.issuer(app).await.is_empty(), &scopes, wanted);
         Ok((request, url))
     }
 

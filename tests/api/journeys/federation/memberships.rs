@@ -224,3 +224,13 @@ async fn a_null_in_the_profile_does_not_override_the_groups_of_the_id_token() {
     assert_eq!(company.server.authenticate_in(REALM, &query).json(&step.json).send().await.status, 200);
     assert_eq!(company.groups("ada"), "staff");
 }
+
+#[apply(async_test!)]
+async fn the_claim_groups_is_requested_by_its_scope() {
+    for (claim, scope) in [("groups", "scope=openid+email+groups&"), ("roles", "scope=openid+email&")] {
+        let company = Company::new(json!({"groupsClaim": claim})).await;
+
+        let step = company.server.authenticate_in(REALM, &named("Social")).send().await;
+        assert!(step.text.contains(scope), "{}", step.text);
+    }
+}

@@ -1,7 +1,10 @@
 //! The accounts that a provider with `managesUsers` manages (ADR 84). Each login writes the attributes that it maps.
 
 use super::Profile;
-use crate::profile::{Amended, amend_as};
+use crate::{
+    journey::objects::USER_NAME,
+    profile::{Amended, amend_as},
+};
 use quorate_app::{
     app::{AppState, Purpose, WriteError},
     guards::Writer,
@@ -51,6 +54,9 @@ pub struct MappedAttributes {
     trusted_mail: Option<String>,
     /// Whether the profile is complete, so that an attribute which it lacks was removed.
     is_complete: bool,
+    /// The name of a new user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    user_name: Option<String>,
 }
 
 impl MappedAttributes {
@@ -63,7 +69,13 @@ impl MappedAttributes {
             values: mapped.iter().filter_map(attribute).collect(),
             trusted_mail: profile.trusted_mail(app, realm).map(str::to_owned),
             is_complete: !profile.lacks_user_info,
+            user_name: mapped.get(USER_NAME).and_then(Value::as_str).map(str::to_owned),
         })
+    }
+
+    /// Returns the name that the provider gives to a new user.
+    pub fn user_name(&self) -> Option<&str> {
+        self.user_name.as_deref()
     }
 
     async fn statement(&self, views: &Views, provider: &Arc<str>, key: &DocumentKey, user: &Object) -> Statement {

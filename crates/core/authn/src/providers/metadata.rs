@@ -19,6 +19,8 @@ pub struct Metadata {
     pub introspection_endpoint: String,
     /// Address of its public keys.
     pub jwks_uri: String,
+    /// Scopes that it offers. A value of another type lists none.
+    pub scopes_supported: serde_json::Value,
     /// Whether its responses have `iss` (RFC 9207).
     pub authorization_response_iss_parameter_supported: bool,
 }

@@ -244,6 +244,7 @@ impl ProviderSettings {
         mut endpoint: Url,
         request: &Request,
         has_issuer: bool,
+        scopes: &[String],
         wanted: LoginRequirement,
     ) -> String {
         let is_openid = has_issuer || self.is_openid();
@@ -260,8 +261,8 @@ impl ProviderSettings {
                 .append_pair("client_id", &self.client_id)
                 .append_pair("redirect_uri", &request.redirect_uri)
                 .append_pair("state", &request.state);
-            if !self.scopes.is_empty() {
-                query.append_pair("scope", &self.scopes.join(&self.scope_delimiter));
+            if !scopes.is_empty() {
+                query.append_pair("scope", &scopes.join(&self.scope_delimiter));
             }
             if is_openid {
                 query.append_pair("nonce", &request.nonce);

@@ -19,7 +19,7 @@ use crate::{
 };
 use quorate_app::identity::proof::Factor;
 use quorate_crypto::passwords::MIN_PASSWORD;
-use quorate_raft::Kind;
+use quorate_raft::{FormatLevel, Kind};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -119,13 +119,28 @@ impl Default for ValidatedUsername {
     }
 }
 
+impl ValidatedUsername {
+    /// Returns the name of a person who has no account yet, if a provider manages it. A name that the person chose would
+    /// become the `sub`, and could be that of a colleague.
+    fn name_from_manager(&self, visit: &NodeContext<'_, '_>) -> Option<String> {
+        let journey = &visit.journey;
+        let account = &journey.elsewhere.logins.last()?.account;
+        let name = journey.elsewhere.attributes.get(account)?.user_name().unwrap_or(account);
+
+        let applies = self.username_attribute == USER_NAME && visit.context.app.format_level() >= FormatLevel::L8;
+        (applies && journey.subject.is_none()).then(|| name.to_owned())
+    }
+}
+
 impl Node for ValidatedUsername {
     async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
-        match visit.answers.first().filter(|answer| !answer.text().is_empty() && !answer.flag(1)) {
-            Some(answer) => {
-                visit.journey.collect_username(visit.context.app.views(), visit.context.realm, answer.text()).await;
+        let answer = visit.answers.first().filter(|answer| !answer.text().is_empty() && !answer.flag(1));
+
+        match self.name_from_manager(visit).or_else(|| answer.map(|answer| answer.text().to_owned())) {
+            Some(given) => {
+                visit.journey.collect_username(visit.context.app.views(), visit.context.realm, &given).await;
                 let name = visit.journey.username().filter(|_| self.username_attribute == USER_NAME);
-                let value = name.unwrap_or(answer.text()).to_owned();
+                let value = name.unwrap_or(&given).to_owned();
                 visit.journey.state.put_member(false, COLLECTED, &self.username_attribute, value.as_str());
                 Step::done()
             }
