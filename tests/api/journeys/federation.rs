@@ -3,6 +3,7 @@
 mod exports;
 mod managers;
 mod memberships;
+mod migration;
 mod one_account;
 mod unknown_groups;
 

@@ -172,7 +172,7 @@ pub(super) fn unlink_if(user: &mut Map<String, Value>, has_ended: impl Fn(&Map<S
 }
 
 /// Member with the fingerprints of the attributes of the last import, separated by spaces.
-pub const IMPORTED: &str = "_imported";
+pub const IMPORTED: &str = crate::members::IMPORTED.name;
 
 /// Member that an import sets. It stays until the password is changed or rehashed here; see [`has_imported_password`].
 pub const IMPORTED_PASSWORD: &str = "_importedPassword";

@@ -17,6 +17,7 @@ pub(super) mod ids;
 pub mod import_record;
 pub mod naming;
 pub mod nesting;
+pub mod protection;
 pub mod reused_names;
 pub mod sources;
 pub(super) mod summary;

@@ -8,8 +8,10 @@
 //! | the manager writes the attributes that it maps    | `quorate_app::identity::managed_attributes` |
 //! | an account without a password signs in upstream   | [`logins`]                                  |
 //! | an export keeps managers, identifiers and sources | [`exported`]                                |
+//! | an import only seeds                              | [`imported`]                                |
 
 pub mod exported;
+pub mod imported;
 pub mod logins;
 mod manager;
 

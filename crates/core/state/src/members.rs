@@ -12,6 +12,7 @@ use crate::{
     change_counts::ChangeCounts,
     groups::unknown::UnknownGroups,
     holds,
+    managers::imported::Decisions,
     provider_logins::LastLogin,
     records::Unreadable,
     sources::{Source, Sourced},
@@ -144,6 +145,14 @@ members! {
         pub IMPORTED_ENTRY: String = "_importedEntry", exported as "importedEntry" from L7;
         /// Whether the former system required a second factor even if the user had none.
         pub ENROLLMENT_REQUIRED: bool = "_enrollmentRequired", exported as "enrollmentRequired" from L7;
+        /// The fingerprints of the attributes of the last import, separated by spaces.
+        pub IMPORTED: String = "_imported", exported as "imported" from L8;
+        /// What an administrator has decided about the facts from an import.
+        pub IMPORT_DECISIONS: Decisions = "_importDecisions", exported as "importDecisions" from L8;
+        /// The accounts at providers that imports have linked.
+        pub IMPORTED_LINKS: BTreeSet<String> = "_importedLinks", exported as "importedLinks" from L8;
+        /// The SCIM client from which an administrator has taken the account, until that client manages it again.
+        pub REPLACED_SCIM_CLIENT: String = "_replacedScimClient", exported as "replacedScimClient" from L8;
 
         /// The sources of the blocks. Only an administrator lifts one that this release does not know.
         pub BLOCKED_BY: Vec<IgnoredAny> = "_blockedBy";

@@ -203,6 +203,14 @@ impl<'m> Mention<'m> {
         (*holder.id == user_id(&named.name) || !named.is_existing_id(views)).then_some(holder)
     }
 
+    /// Returns the groups that have the value as their id, or as their present name.
+    pub(super) fn groups(self, views: &Views, realm: &RealmPath) -> Vec<DocumentKey> {
+        let Some(named) = self.parse(views, realm).filter(Named::is_group) else { return Vec::new() };
+        let with_id = DocumentKey::new(&named.realm, Kind::Group, &user_id(&named.name));
+
+        [with_id].into_iter().chain(holder(views, &named.realm, Kind::Group, &named.name)).collect()
+    }
+
     fn parse(self, views: &Views, realm: &RealmPath) -> Option<Named> {
         let (name, form) = self.split()?;
 

@@ -133,6 +133,22 @@ pub fn new_grantees(views: &Views, realm: &RealmPath, policy: &Policy, former: O
     grantees
 }
 
+/// Returns the groups whose members a stored policy restricts.
+pub fn restricted_groups(views: &Views, realm: &RealmPath, stored: &Value) -> Vec<DocumentKey> {
+    let bindings = bindings(stored);
+    let is_mixed = is_mixed(stored);
+
+    let mut groups = Vec::new();
+    replace_mentions(&mut stored.clone(), &mut |mention, restricts| {
+        if restricts || is_mixed {
+            let values = [meant(&bindings, mention), vec![mention.text().to_owned()]].concat();
+            groups.extend(values.iter().flat_map(|value| mention.with(value).groups(views, realm)));
+        }
+        None
+    });
+    groups
+}
+
 /// Returns the body that stores a policy in `realm`. `former` is the stored policy that it replaces or copies.
 ///
 /// # Errors

@@ -34,7 +34,8 @@ mod as_export;
 mod blocks;
 mod creation;
 pub mod devices;
-mod import;
+mod emergency_password;
+pub(crate) mod import;
 pub mod lockout;
 pub(crate) mod manager;
 mod mappings;
@@ -260,6 +261,9 @@ impl Users {
         manager::store_in_new(call, create.content, &mut user.body)?;
         as_export::restore(call, create.content, &mut user.body)?;
         edit(&mut user.body)?;
+        if logins::has_password(&user.body) {
+            emergency_password::note(call, &user.key, &mut user.body)?;
+        }
         weak_hashes::wrap_in(call.app, &mut user.body).await?;
         let revision = call.write_all(user.writes()).await.map_err(|error| match error {
             WriteError::Rejected(Rejection::Exists(rival)) if user.is_rival(&rival) => {
@@ -374,6 +378,7 @@ impl Users {
                 }
             } else if !passwords.is_unchanged(hash, password).await? {
                 credentials::replace_password(&mut body, verifier(call, password).await?);
+                emergency_password::note(call, &key, &mut body)?;
                 weak_hashes::wrap_in(call.app, &mut body).await?;
                 body.extend(temporary.map(|flag| (user_profile::PASSWORD_RESET.name.to_owned(), flag)));
                 new_generation = true;
@@ -552,6 +557,7 @@ impl Resource for Users {
                 Action::without_right("validateGoto", "Where a login may redirect to, for `goto`"),
                 Action::new("import", Right::Modify, "Creates or updates a batch of users from another system"),
                 Action::new("listImported", Right::Read, "A page of the users that imports have created"),
+                Action::new("reviewImported", Right::Modify, "Lists, keeps or ends what only an import vouches for"),
                 Action::new("tryMapping", Right::Modify, "The groups that a provider or directory gives to a user"),
                 Action::new(
                     "bindMapping",

@@ -4,6 +4,7 @@ mod client_urls;
 mod conditions;
 pub mod finalization;
 mod managers;
+mod migration;
 mod nesting;
 mod quotas;
 mod scim;

@@ -4,7 +4,7 @@ use super::*;
 
 impl Company {
     /// Returns an object in the form of an export, without the members that no file has.
-    async fn exported(&self, path: &str) -> Value {
+    pub(super) async fn exported(&self, path: &str) -> Value {
         let mut object = self.read(&format!("{path}?asExport=true")).await;
         let computed = ["_rev", "createTimestamp", "modifyTimestamp", "objectClass", "universalid", "dn", "realm"];
 
@@ -116,7 +116,7 @@ async fn an_administrator_decides_about_the_memberships_that_release_0_5_has_imp
     company.server.set_format_level(7).await;
     company.server.create_user("/alpha", "own").await;
     company.admin("POST", "users/own/groups?_action=editMemberships", json!({"add": ["end"]})).await;
-    assert!(company.risk("importedMemberships").await.contains("convert, end, keep."));
+    assert!(company.risk("unfinishedMigration").await.contains("convert, end, keep."));
 
     for (name, sources) in decisions {
         let report =
@@ -125,7 +125,7 @@ async fn an_administrator_decides_about_the_memberships_that_release_0_5_has_imp
         assert_eq!(company.sources(&format!("to-{name}")).await, sources, "{name}");
     }
     assert_eq!(company.groups("own"), "end");
-    assert_eq!(company.risk("importedMemberships").await, "");
+    assert!(company.risk("unfinishedMigration").await.contains("groups: convert."));
 }
 
 #[apply(async_test!)]

@@ -4,8 +4,8 @@ use super::*;
 use crate::support::browser::Browser;
 use quorate_rest::security_review::finalization;
 
-const PASSWORD: &str = "a long passphrase 7";
-const DEPARTMENT: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:department";
+pub(super) const PASSWORD: &str = "a long passphrase 7";
+pub(super) const DEPARTMENT: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:department";
 
 fn ada() -> Value {
     json!({"sub": "00u1", "preferred_username": "ada"})
@@ -13,14 +13,14 @@ fn ada() -> Value {
 
 impl Company {
     /// Returns a session of a new user with the privilege `HelpDesk`.
-    async fn help_desk(&self) -> String {
+    pub(super) async fn help_desk(&self) -> String {
         self.server.create_user("/alpha", "helper").await;
         self.server.create_group("/alpha", "helpers", &["helper"], &["HelpDesk"]).await;
 
         self.server.session(&self.realm, Kind::User, "helper").await
     }
 
-    async fn status_as(&self, session: &str, method: &str, path: &str, body: Value) -> u16 {
+    pub(super) async fn status_as(&self, session: &str, method: &str, path: &str, body: Value) -> u16 {
         self.server.rest(method, &format!("/alpha/{path}")).session(session).json(body).send().await.status
     }
 
@@ -35,7 +35,7 @@ impl Company {
         self.admin("POST", &format!("users/{name}?_action=lockout"), json!({})).await["signsInUpstream"] == true
     }
 
-    async fn has_password(&self, name: &str) -> bool {
+    pub(super) async fn has_password(&self, name: &str) -> bool {
         self.server.sign_in(REALM, "ldapService", name, PASSWORD).await.status == 200
     }
 }
@@ -412,11 +412,12 @@ async fn doctor_names_the_employees_whom_no_system_has_adopted() {
     assert_eq!(company.risk("unadoptedUsers").await, "");
 
     company.admin("PUT", PROVIDER, json!({"managesUsers": true})).await;
-    assert!(company.risk("unadoptedUsers").await.contains("ada, lee"));
+    assert!(company.risk("unadoptedUsers").await.contains("ada"));
+    assert!(company.risk("unfinishedMigration").await.contains("lee"));
 
     company.admin("PUT", "users/ada", json!({"managedBy": "provider:employer"})).await;
     company.admin("PUT", "users/lee", json!({"managedBy": "administrator"})).await;
-    assert_eq!(company.risk("unadoptedUsers").await, "");
+    assert_eq!([company.risk("unadoptedUsers").await, company.risk("unfinishedMigration").await], ["", ""]);
 }
 
 #[apply(async_test!)]

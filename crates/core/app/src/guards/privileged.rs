@@ -12,7 +12,8 @@
 //! A platform client writes some of these too: see `platform`.
 //!
 //! Every SCIM client can deactivate a privileged user, because that grants nothing, except for a
-//! [local administrator](leavers::is_local_administrator). The help desk can [lock](Caller::may_lock) users whom it
+//! [local administrator](leavers::is_local_administrator). The one that manages the user can make any change that
+//! [keeps its login](logins::keeps_login). The help desk can [lock](Caller::may_lock) users whom it
 //! cannot otherwise change.
 
 use super::{Writer, platform};
@@ -28,8 +29,10 @@ use crate::{
         cli_client,
         groups::{EVERYBODY, group_id, withdrawal},
         leavers,
+        managers::logins,
         principal::AGENT_KINDS,
         privileges::{self, Privileges},
+        sources::Source,
         user_profile::{CREATED, MODIFIED},
         views::{Object, Views},
     },
@@ -84,6 +87,16 @@ fn only_deactivates(views: &Views, caller: &Caller, write: &Write) -> bool {
     proposed == expected
 }
 
+/// Whether the caller is the SCIM client of a user who signs in upstream, and leaves the account to the same person.
+fn keeps_login(views: &Views, caller: &Caller, write: &Write) -> bool {
+    let Source::Scim(client) = caller.source() else { return false };
+    let Some(stored) = views.entry(&write.key) else { return false };
+    let Change::Put { body, .. } = &write.change else { return false };
+
+    let proposed: Object = serde_json::from_slice(body).unwrap_or_default();
+    logins::keeps_login(views, &write.key.realm, stored.json(), &proposed, &client)
+}
+
 fn may_change_user(views: &Views, caller: &Caller, write: &Write) -> bool {
     let user = &write.key;
     if caller.session.data.subject == *user {
@@ -93,7 +106,8 @@ fn may_change_user(views: &Views, caller: &Caller, write: &Write) -> bool {
     if is_limited_scim_client(caller) && privileges::has_own(views, user) {
         let may_deactivate =
             views.entry(user).is_some_and(|entry| !leavers::is_local_administrator(views, user, entry.json()));
-        return may_deactivate && caller.outranks(views, user) && only_deactivates(views, caller, write);
+        let is_allowed = keeps_login(views, caller, write) || only_deactivates(views, caller, write);
+        return may_deactivate && caller.outranks(views, user) && is_allowed;
     }
 
     caller.outranks(views, user) || (caller.may_lock(views, user) && only_deactivates(views, caller, write))

@@ -1,6 +1,13 @@
 //! The link to a provider whose MFA the realm trusts can be a second factor of its user.
 
-use crate::state::{credentials::LinkMfa, providers::StoredProvider, user_profile::ALIASES, views::Views};
+use super::mfa;
+use crate::state::{
+    authentication::MfaPolicy,
+    credentials::{self, LinkMfa},
+    providers::StoredProvider,
+    user_profile::ALIASES,
+    views::Views,
+};
 use quorate_raft::RealmPath;
 use serde_json::Value;
 
@@ -11,4 +18,13 @@ pub fn linked_providers(views: &Views, realm: &RealmPath, user: &Value, states: 
     let providers = accounts.filter_map(|account| StoredProvider::of_account(views, realm, account));
 
     providers.filter(StoredProvider::has_trusted_mfa).map(|provider| provider.name).collect()
+}
+
+/// Returns the providers of which one must respond before a password signs a user in.
+pub fn needed_after_password(views: &Views, realm: &RealmPath, user: &Value) -> Vec<String> {
+    let is_needed = !credentials::has_device(user)
+        && mfa::is_enrolled(views, realm, user)
+        && (mfa::policy(views, realm) != MfaPolicy::Off || user.get(credentials::ENROLLMENT_REQUIRED).is_some());
+
+    if is_needed { linked_providers(views, realm, user, &[LinkMfa::Verified, LinkMfa::Unknown]) } else { Vec::new() }
 }

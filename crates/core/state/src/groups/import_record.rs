@@ -4,7 +4,7 @@
 //! a later holder of that name does not get what was removed. It is a series of documents with short digests, of which only
 //! the last one grows, so a large group does not rewrite it with each batch.
 
-use super::sources::MemberSources;
+use super::sources::{self, MemberSources};
 use crate::{
     principal::{name_of, original_name, user_id},
     records::{Unreadable, imports::ImportedMembers},
@@ -13,7 +13,7 @@ use crate::{
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_crypto::secrets::sha256;
-use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write};
+use quorate_raft::{Document, DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write};
 use std::{collections::HashSet, sync::Arc};
 
 /// Length of a digest, in characters. Two of a group's 250 000 names have the same 54 bits once in 500 000 such groups,
@@ -50,22 +50,35 @@ fn digests_in((_, page): &Page) -> &[u8] {
     page.members.as_bytes()
 }
 
-/// Returns the groups of a realm that were ever imported, each with its present name and its record. Blocks on the disk.
+/// A group that an import has named, or that has imported members.
+pub struct ImportedGroup {
+    /// Its present name.
+    pub name: String,
+    /// Whether it may have a member or subgroup that only an import has given.
+    pub is_open: bool,
+}
+
+fn has_imported_member(document: &Document) -> bool {
+    let subgroups = super::subgroups_with_sources(&super::body(document));
+
+    sources::of_document(document).values().chain(subgroups.values()).any(|it| *it == MemberSources::IMPORT)
+}
+
+/// Returns those of a realm. After a rename or an export, such a group has no record. Blocks on the disk.
 ///
 /// # Errors
 /// If a record cannot be read.
-pub fn imported_groups(
-    views: &Views,
-    realm: &RealmPath,
-) -> Result<Vec<(DocumentKey, String, ImportRecord)>, Unreadable> {
+pub fn imported_groups(views: &Views, realm: &RealmPath) -> Result<Vec<ImportedGroup>, Unreadable> {
+    let rows = views.stored_rows(realm, Kind::Group);
     let mut imported = Vec::new();
 
-    for id in views.stored_rows(realm, Kind::Group).ids().filter(|id| super::group_id(id) == &**id) {
-        let key = DocumentKey::new(realm, Kind::Group, &id);
-        let name = name_of(views, &key);
+    for id in rows.ids().filter(|id| super::group_id(id) == &**id) {
+        let name = name_of(views, &DocumentKey::new(realm, Kind::Group, &id));
         let record = ImportRecord::of(views, realm, &name)?;
+        let is_open =
+            record.needs_review() || super::documents(&rows, &id).any(|row| has_imported_member(&row.entry.document));
 
-        imported.extend(record.exists().then_some((key, name, record)));
+        imported.extend((is_open || record.exists()).then_some(ImportedGroup { name, is_open }));
     }
     Ok(imported)
 }

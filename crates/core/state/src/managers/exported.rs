@@ -1,7 +1,10 @@
 //! What other systems have said about a user, in the form of an export. An import restores it in a new user, and never
 //! writes it to an existing one.
 
-use super::manager::{Manager, managed_attributes};
+use super::{
+    imported::Decisions,
+    manager::{Manager, managed_attributes},
+};
 use crate::{
     credentials, links,
     members::{ADDRESS_SOURCES, Declaration, MANAGED_ATTRIBUTES, OF_USERS},
@@ -9,7 +12,7 @@ use crate::{
     views::{Object, Views},
 };
 use quorate_raft::RealmPath;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// Parameter with which users and groups are read and written in this form.
 pub const AS_EXPORT: &str = "asExport";
@@ -25,6 +28,10 @@ const HAS_SECOND_FACTOR: &str = "hasSecondFactor";
 
 /// Member of [`SOURCES`] with the user's SCIM client, if a provider had named it earlier. No export has that history.
 const FORMER_CLIENT: &str = "formerScimClient";
+
+/// Members of [`SOURCES`] for a user whom an import has created.
+const IMPORTED: &str = "imported";
+const IMPORT_DECISIONS: &str = "importDecisions";
 
 /// Maximum size of [`SOURCES`], in bytes.
 const MAX_BYTES: usize = 256 << 10;
@@ -42,6 +49,10 @@ pub fn sources_of(views: &Views, realm: &RealmPath, user: &Object) -> Object {
     };
     let mut sources: Object = OF_USERS.iter().filter_map(member).filter(|(_, value)| !value.is_null()).collect();
 
+    // A new user has a stored manager, which must not count as an administrator's decision.
+    if sources.contains_key(IMPORTED) {
+        sources.insert(IMPORT_DECISIONS.to_owned(), json!(Decisions::of(user)));
+    }
     if credentials::has_device(user) {
         sources.insert(HAS_SECOND_FACTOR.to_owned(), true.into());
     }

@@ -7,13 +7,15 @@ use crate::{
     layers::{AUTHENTICATION, Layers},
     links,
     members::FORMER_SCIM_CLIENT,
+    principal::user_name,
     providers::StoredProvider,
-    provisioned::{self, Lookup},
+    provisioned::{self, EXTERNAL_ID, Identifier, Lookup},
     sources::{Source, blocks},
     user_profile::{ALIASES, Document, PASSWORD},
-    views::Views,
+    views::{Object, Views},
 };
 use quorate_raft::{DocumentKey, FormatLevel, RealmPath};
+use serde_json::Value;
 
 /// Whether a user has a password here.
 pub fn has_password(user: &impl Document) -> bool {
@@ -103,6 +105,26 @@ pub fn relies_on_upstream(views: &Views, realm: &RealmPath, user: &impl Document
 /// Whether a login needs a directory's password, or an [account](is_account_of_manager) at a provider.
 pub fn signs_in_upstream(views: &Views, realm: &RealmPath, user: &impl Document) -> bool {
     !has_password(user) && views.format_level() >= FormatLevel::L7 && relies_on_upstream(views, realm, user)
+}
+
+/// Whether a SCIM client manages a user who signs in upstream.
+pub fn signs_in_through(views: &Views, realm: &RealmPath, user: &impl Document, client: &str) -> bool {
+    Manager::of(user) == Manager::Scim(client.into()) && signs_in_upstream(views, realm, user)
+}
+
+/// Whether a SCIM client's write leaves an account to the same person: it [signs in through](signs_in_through) that
+/// client's provider before and after, and keeps each value by which a login finds it.
+pub fn keeps_login(views: &Views, realm: &RealmPath, before: &Value, after: &Object, client: &str) -> bool {
+    let finds_by_name =
+        |provider: &StoredProvider| Lookup::of(provider.settings()).is_some_and(|it| it.by == Identifier::UserName);
+    let is_found_by_name =
+        || StoredProvider::all(views, realm).iter().any(finds_by_name) || !directories::bases(views, realm).is_empty();
+
+    signs_in_through(views, realm, before, client)
+        && signs_in_through(views, realm, after, client)
+        && before[EXTERNAL_ID].as_str() == after.get(EXTERNAL_ID).and_then(Value::as_str)
+        && ALIASES.all(before).eq(ALIASES.all(after))
+        && (user_name(before) == user_name(after) || !is_found_by_name())
 }
 
 /// Returns for how many seconds after a login a user's grants can be refreshed; `None` if the manager sets no limit.

@@ -3,7 +3,7 @@
 use crate::{
     groups::{SCIM, UPSTREAM},
     links,
-    members::MANAGED_ATTRIBUTES,
+    members::{MANAGED_ATTRIBUTES, REPLACED_SCIM_CLIENT},
     provisioned::{EXTERNAL_ID, FIXED_EXTERNAL_ID, HAD_LINK},
     sources::{Source, Sourced},
     user_profile::{ALIASES, Document, THING_TYPE},
@@ -91,6 +91,9 @@ impl Manager {
 
         if Self::of(&*user) != *self {
             user.remove(MANAGED_ATTRIBUTES.name);
+        }
+        if matches!(self, Self::Scim(client) if **client == REPLACED_SCIM_CLIENT.read_or_default(&*user)) {
+            user.remove(REPLACED_SCIM_CLIENT.name);
         }
         if !matches!(self, Self::Scim(_)) {
             user.retain(|member, _| ![SCIM, EXTERNAL_ID, FIXED_EXTERNAL_ID, HAD_LINK].contains(&member.as_str()));

@@ -60,6 +60,7 @@ pub(super) async fn run(call: &Call<'_>, id: Option<&str>, name: &str, content: 
         (Some(id), "invite") => Box::pin(invite(call, id)).await,
         (None, "import") => Box::pin(super::import::run(call, content)).await,
         (None, "listImported") => super::import::listing::run(call, content).await,
+        (None, "reviewImported") => Box::pin(super::import::review::run(call, content)).await,
         (None, "tryMapping") => Box::pin(super::mappings::run(call, content)).await,
         (None, "bindMapping") => Box::pin(super::mappings::bind(call, content)).await,
         (None, "idFromSession") => id_from_session(call),

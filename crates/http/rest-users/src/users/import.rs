@@ -8,9 +8,11 @@ mod closures;
 mod factors;
 mod fingerprints;
 mod inactive_reasons;
+mod links;
 pub(super) mod listing;
 mod login_rules;
 mod passwords;
+pub(crate) mod review;
 
 use super::{
     Stored,
@@ -22,6 +24,7 @@ use closures::{Closures, is_closed_by_import};
 use factors::Factors;
 use fingerprints::Fingerprints;
 use inactive_reasons::InactiveReasons;
+use links::Links;
 use passwords::WithdrawnPasswords;
 use quorate_app::{
     app::{addresses, put},
@@ -30,7 +33,7 @@ use quorate_app::{
         attributes::{self, unverified::UNVERIFIED_ATTRIBUTES},
         credentials::{self, IMPORTED_PASSWORD},
         email::{self, Writer},
-        managers::{self, Manager},
+        managers::{self, Manager, imported::Decisions},
         principal::{original_name, renumbered, user_id, user_key, user_name, user_named},
         sources::{Source, blocks},
         user_profile::{MAIL, STATUS, SUBJECT, Status, UNVERIFIED_MAIL, USERNAME},
@@ -65,6 +68,7 @@ struct Request<'r> {
     only_closes: bool,
     withdrawn_passwords: WithdrawnPasswords,
     closures: Closures,
+    links: Links,
     /// The directory entries of the items, by their names.
     entries: BTreeMap<String, ImportedEntry>,
 }
@@ -85,6 +89,7 @@ pub(super) async fn run(call: &Call<'_>, content: &Object) -> Result<Value, Erro
         only_closes: batch::flag(content, "closeOnly")?,
         withdrawn_passwords: WithdrawnPasswords::of(content)?,
         closures: Closures::default(),
+        links: Links::of(content)?,
         entries: content
             .get(imported::MEMBER)
             .map_or(Ok(BTreeMap::new()), BTreeMap::deserialize)
@@ -234,13 +239,15 @@ impl Request<'_> {
         Fingerprints::of(&item.attributes, &item.reasons).store_in(&mut user.body);
         item.factors.apply(call, &user.key, &mut user.body)?;
         let untied = self.tie(&item, &mut user.body);
+        let unlinked = self.links.apply(call, item.name(), &user.key, &mut user.body).await;
         if !options.dry_run {
             self.closures.note(&mut user.body);
         }
 
         let mut writes = user.writes();
         writes.extend((!options.restore_deleted).then(|| names::absent(&tombstone)));
-        Ok(Planned::create(writes).with_message(needs_rules.then_some(NEEDS_RULES).or(untied).map(str::to_owned)))
+        Ok(Planned::create(writes)
+            .with_message(needs_rules.then_some(NEEDS_RULES).or(untied).or(unlinked).map(str::to_owned)))
     }
 
     async fn update(&self, stored: Stored, mut item: Item, options: Options) -> Result<Planned, Error> {
@@ -271,6 +278,7 @@ impl Request<'_> {
 
         self.update_attributes(&item, &known, former, &mut body)?;
         messages.extend(self.tie(&item, &mut body));
+        messages.extend(self.links.apply(call, item.name(), &stored.key, &mut body).await);
         messages.extend(self.verify_withheld(&stored.key, &item, &mut body).await);
         if is_deactivated_here && STATUS.get(&body) == Status::Active {
             blocks::add(&mut body, &Source::Unknown);
@@ -340,6 +348,10 @@ impl Request<'_> {
     /// Verifies those addresses of the item that belonged to other users at an earlier write, and are free now. Returns
     /// a message if one is not.
     async fn verify_withheld(&self, user: &DocumentKey, item: &Item, body: &mut Object) -> Option<&'static str> {
+        if Decisions::of(body).attributes.contains(MAIL.name) {
+            return None;
+        }
+
         let mut message = None;
         for address in email::verified(&item.attributes) {
             if !email::is_withheld(body, address) {

@@ -2,9 +2,11 @@
 
 use quorate_app::state::{
     credentials, email, links,
-    managers::{MANAGED_BY, Manager},
+    managers::{MANAGED_BY, Manager, imported::Decisions},
+    members::REPLACED_SCIM_CLIENT,
     principal::is_administrator,
     provisioned,
+    sources::{Source, blocks},
     user_profile::SCIM_ADOPTION,
 };
 use quorate_crest::{Call, Error, Object, warnings};
@@ -56,7 +58,7 @@ pub(super) fn change(call: &Call<'_>, key: &DocumentKey, content: &Object, user:
     if manager == Manager::of(&*user) {
         // An import stores no manager, and `doctor` names its users until somebody has chosen one.
         if sent_alone(content, MANAGED_BY).is_some() && call.signed_in()?.administers(call.realm) {
-            manager.store_in(user, call.app.format_level());
+            hand_over(user, &manager, call.app.format_level());
         }
         return Ok(());
     }
@@ -88,6 +90,33 @@ pub(super) fn change(call: &Call<'_>, key: &DocumentKey, content: &Object, user:
 
     user.remove(SCIM_ADOPTION.name);
     email::forget_sources(user);
-    manager.store_in(user, FormatLevel::L7);
+    hand_over(user, &manager, FormatLevel::L7);
     Ok(())
+}
+
+/// Stores the manager that an administrator has chosen. The former SCIM client no longer speaks for the account, so its
+/// block becomes the administrator's.
+fn hand_over(user: &mut Object, manager: &Manager, level: FormatLevel) {
+    let former = match Manager::of(&*user) {
+        Manager::Scim(client) if *manager != Manager::Scim(client.clone()) => Some(client),
+        _ => None,
+    };
+
+    let is_outdated = |source: &Source| match source {
+        Source::Scim(client) => !manager.is_upstream() || former.as_ref() == Some(client),
+        _ => false,
+    };
+    let present = blocks::of(&*user);
+    if present.iter().any(is_outdated) {
+        let next = present.into_iter().map(|source| if is_outdated(&source) { Source::Administrator } else { source });
+        blocks::store(user, &next.collect());
+    }
+
+    manager.store_in(user, level);
+    if *manager == Manager::Administrator {
+        Decisions::edit(user, |decided| decided.account = true);
+    }
+    if let Some(client) = former {
+        user.insert(REPLACED_SCIM_CLIENT.name.to_owned(), client.to_string().into());
+    }
 }

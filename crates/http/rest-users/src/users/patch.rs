@@ -93,6 +93,7 @@ pub async fn apply(call: &Call<'_>, id: &str, replacements: &[Replacement<'_>], 
             Replacement::Password(password) => {
                 check_password(call, &key, password, ChosenBy::Administrator)?;
                 credentials::replace_password(&mut body, super::verifier(call, password).await?);
+                super::emergency_password::note(call, &key, &mut body)?;
                 new_generation = true;
             }
             Replacement::Questions(given) => {

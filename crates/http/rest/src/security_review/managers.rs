@@ -1,19 +1,18 @@
 //! Findings about the managers of accounts (ADR 84), and what their rules change when format level 7 begins.
 
-use super::{MAX_LISTED, MAX_NAMES, finalization::of_users, naming};
+use super::{MAX_LISTED, MAX_NAMES, finalization::of_users, migration, naming};
 use quorate_app::{
     app::{AppState, site::Finding},
     maintenance::users::Search,
     state::{
-        credentials::{self, BOUND_DEVICES, IMPORTED, WEBAUTHN_DEVICES},
+        credentials::{self, BOUND_DEVICES, WEBAUTHN_DEVICES},
         directories,
-        groups::{SCIM, UPSTREAM, import_record::imported_groups},
+        groups::{SCIM, UPSTREAM},
         links,
-        managers::{Manager, logins},
+        managers::{Manager, imported::ImportedFacts, logins},
         providers::StoredProvider,
         provisioned::profile::has_local_edit,
         user_profile::{ALIASES, STATUS, Status},
-        views::offload_administrative,
     },
 };
 use quorate_authn::{directory::groups::bindings, journey::nodes, settings::AuthenticationSettings};
@@ -44,7 +43,7 @@ async fn users(app: &AppState, realm: &RealmPath, most: usize, selects: impl Fn(
     Search::in_realm(realm, may_be_managed).first(app, most + 1, |_, user| is_listed(user)).await
 }
 
-/// Returns some of the active users who may be employees, and whose leaving no system would notice.
+/// Returns some of the self-registered users who may be employees, and whose leaving no system would notice.
 async fn unadopted_users(app: &AppState, realm: &RealmPath, providers: &[StoredProvider]) -> Vec<String> {
     let views = app.views();
     let employers: Vec<_> = providers.iter().filter(|it| it.manages_users() || it.has_scim_client()).collect();
@@ -56,16 +55,10 @@ async fn unadopted_users(app: &AppState, realm: &RealmPath, providers: &[StoredP
         let mut accounts = employers.iter().flat_map(|provider| links::accounts_at(views, realm, user, &provider.name));
         accounts.any(|account| logins::is_upstream_account(views, realm, user, &account))
     };
-    let is_unadopted = |user: &Value| match Manager::of(user) {
-        Manager::Administrator => user.get(IMPORTED).is_some() && !Manager::is_stored_in(user),
-        Manager::User => has_employer(user),
-        _ => false,
-    };
+    let is_listed =
+        |user: &Value| STATUS.get(user) == Status::Active && Manager::of(user) == Manager::User && has_employer(user);
 
-    let may_match =
-        |user: &Document| may_be_managed(user) || str::from_utf8(&user.body).is_ok_and(|body| body.contains(IMPORTED));
-    let is_listed = |user: &Value| STATUS.get(user) == Status::Active && is_unadopted(user);
-    Search::in_realm(realm, may_match).first(app, MAX_NAMES + 1, |_, user| is_listed(user)).await
+    Search::in_realm(realm, may_be_managed).first(app, MAX_NAMES + 1, |_, user| is_listed(user)).await
 }
 
 /// Whether a journey of the realm may sign in a user who has no credential here.
@@ -128,17 +121,6 @@ pub(super) async fn changes(app: &AppState, realm: &RealmPath) -> Vec<Finding> {
     [logins, of_scim, of_directories, by_name].into_iter().flatten().collect()
 }
 
-/// Returns the groups with memberships that release 0.5 has imported.
-async fn unreviewed_groups(app: &AppState, realm: &RealmPath) -> Vec<String> {
-    let views = app.views().clone();
-    let realm = realm.clone();
-
-    match offload_administrative(move || imported_groups(&views, &realm)).await {
-        Ok(all) => all.into_iter().filter(|(.., record)| record.needs_review()).map(|(_, name, _)| name).collect(),
-        Err(error) => vec![format!("unknown ({error})")],
-    }
-}
-
 /// Returns the findings of a realm, from format level 7 on. It can read all users.
 pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> {
     if app.format_level() < FormatLevel::L7 {
@@ -146,7 +128,10 @@ pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> 
     }
 
     let views = app.views();
-    let bypasses_manager = |user: &Value| logins::has_password(user) && logins::relies_on_upstream(views, realm, user);
+    let bypasses_manager = |user: &Value| {
+        let is_imported = user.as_object().is_some_and(|user| ImportedFacts::of(user, &[]).password);
+        logins::has_password(user) && !is_imported && logins::relies_on_upstream(views, realm, user)
+    };
     let providers = StoredProvider::all(views, realm);
     let undecided = providers.iter().filter(|provider| !provider.manages_users() && !provider.has_scim_client());
 
@@ -166,9 +151,9 @@ pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> 
         ),
         (
             "userPassword",
-            "Another system manages these users, and their password here signs them in without it",
+            "Another system manages these users, and they also have a password here",
             users(app, realm, MAX_NAMES, bypasses_manager).await,
-            "Unless it is meant for emergencies, remove it with `quorate user remove-password`.",
+            "Remove it with `quorate user remove-password`. For emergencies, use a separate account with a second factor here.",
         ),
         (
             "managedBy",
@@ -178,7 +163,7 @@ pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> 
         ),
         (
             "unadoptedUsers",
-            "No SCIM client or provider has adopted these imported or linked users, so they keep their access when they leave",
+            "No SCIM client or provider has adopted these linked users, so they keep their access when they leave",
             unadopted_users(app, realm, &providers).await,
             "After the first synchronization, delete the leavers among them. Choose the manager of the others with \
              `quorate user set-manager`.",
@@ -202,16 +187,10 @@ pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> 
             "Remove the mapping, let the service account read the members, or tie the mapping to the group that has its DN \
              now with `quorate mapping bind`.",
         ),
-        (
-            "importedMemberships",
-            "Release 0.5 has imported members of these groups, whom SCIM, providers and directories cannot remove",
-            unreviewed_groups(app, realm).await,
-            "Review them with `quorate user imported-memberships`.",
-        ),
     ];
 
     let finding = |(setting, text, names, fix): (_, &str, Vec<String>, _)| {
         Some(Finding { setting, realm: Some(realm.to_string()), risk: naming(text, names.iter())?, fix })
     };
-    checks.into_iter().filter_map(finding).collect()
+    checks.into_iter().filter_map(finding).chain(migration::finding(app, realm).await).collect()
 }

@@ -10,10 +10,8 @@ use quorate_app::{
     identity::managed_attributes::Statement,
     state::{
         email, managers,
-        provisioned::{
-            self,
-            profile::{MAPPED, values},
-        },
+        members::{MANAGED_ATTRIBUTES, SCIM},
+        provisioned::profile::{MAPPED, values},
         sources::Source,
         user_profile::MAIL,
     },
@@ -47,7 +45,7 @@ impl Transition<'_> {
     /// Returns what the client says about the profile of `user`. Below format level 7, that is only what it has changed.
     pub fn statement(&self, source: Source, user: &Value, level: FormatLevel) -> Statement {
         let record = managers::managed_attributes(user);
-        let is_unrecorded = record.iter().next().is_none() && provisioned::is_provisioned(user);
+        let is_unrecorded = user.get(MANAGED_ATTRIBUTES.name).is_none() && user[SCIM.name].is_object();
         let has_withheld_address = MAIL.all(user).any(|address| email::is_withheld(user, address));
         let mut statement = Statement::new(source.clone());
 
@@ -95,6 +93,10 @@ pub fn to_attributes(user: &Value) -> Object {
     for (path, name) in MAPPED {
         let (Some(path), values) = (USER.resolve(path), elements(&user[name])) else { continue };
         let (path, value) = match path[..] {
+            // Entra ID matches users by `emails[type eq "work"].value`.
+            [list, _] if list.name == EMAILS => {
+                (vec![list], values.iter().map(|address| json!({"value": address, "type": "work"})).collect())
+            }
             [list, inner] if inner.name == "value" => (vec![list], json!(values)),
             _ => (path, values.first().cloned().unwrap_or_default()),
         };

@@ -8,7 +8,7 @@ use super::{
     writable,
 };
 use crate::{
-    context::{Context, id_of},
+    context::{Context, Directory, id_of},
     error::{Error, Result},
     schema::USER,
     values,
@@ -16,6 +16,8 @@ use crate::{
 use quorate_app::{
     identity::adoption,
     state::{
+        managers::logins,
+        members::REPLACED_SCIM_CLIENT,
         principal::{PRESENT_NAME, holder, is_administrator, name_of, resolve_user, user_name},
         privileges, provisioned,
         scim_problems::Problem,
@@ -124,6 +126,21 @@ async fn load(context: &Context<'_>, key: &DocumentKey) -> Result<Arc<Entry>> {
     Ok(entry)
 }
 
+/// Fails if an administrator has taken the account from this client. A client takes 404 as the end of its leaver.
+async fn check_not_taken_over(context: &Context<'_>, key: &DocumentKey) -> Result<()> {
+    let Directory { views, client, .. } = &context.directory;
+    views.stored.load(key).await;
+
+    let is_taken = |user: &Value| REPLACED_SCIM_CLIENT.read_or_default(user) == **client && !adoption::is_allowed(user);
+    if views.entry(key).is_some_and(|entry| is_taken(entry.json())) {
+        return Err(Error::new(
+            404,
+            "An administrator has given this account to another manager, so it stays as it is.",
+        ));
+    }
+    Ok(())
+}
+
 /// Repeats a write of a user while other writes come first.
 async fn retrying<F>(context: &Context<'_>, key: &DocumentKey, write: impl Fn(Arc<Entry>) -> F) -> Result<()>
 where
@@ -165,7 +182,9 @@ async fn store(
     if deactivates && is_only_status && !update.removes_password() {
         return deactivation::store(context, key, &entry).await;
     }
-    context.check_privileges(privileges::has_own(&context.directory.views, key))?;
+    let Directory { views, realm, client, .. } = &context.directory;
+    let has_privileges = privileges::has_own(views, key);
+    context.check_privileges(has_privileges && !logins::signs_in_through(views, realm, user, client))?;
 
     // Only an explicit value activates a user.
     let is_active = |attributes: &Object| attributes.get(ACTIVE) == Some(&Value::Bool(true));
@@ -198,6 +217,14 @@ async fn store(
         return Ok(());
     }
 
+    if has_privileges {
+        let mut written = user.as_object().cloned().unwrap_or_default();
+        change.write(&mut written, level)?;
+
+        let sets_password = change.content.contains_key(user_profile::PASSWORD.name);
+        context.check_privileges(sets_password || !logins::keeps_login(views, realm, user, &written, client))?;
+    }
+
     // The REST API rejects empty content.
     change.content.insert("_id".into(), user_name(user).into());
     let when = Match::Revision(entry.document.revision.0.to_string());
@@ -223,6 +250,9 @@ async fn report_kept_name(context: &Context<'_>, key: &DocumentKey, former: &str
 /// Applies an update, and returns the id. If it fails, what it withdraws still takes effect.
 async fn apply(context: &Context<'_>, id: &str, update: &Update<'_>, deactivates: bool) -> Result<String> {
     let key = &context.directory.key_of(Kind::User, id)?;
+    if deactivates {
+        check_not_taken_over(context, key).await?;
+    }
 
     let stored = retrying(context, key, |entry| store(context, key, entry, update, deactivates)).await;
     let Err(rejection) = stored else { return Ok(id.to_owned()) };
@@ -266,6 +296,8 @@ async fn remove(context: &Context<'_>, key: &DocumentKey) -> Result<()> {
 /// Deletes a user. One that cannot be deleted is deactivated.
 pub async fn delete(context: &Context<'_>, id: &str) -> Result<()> {
     let key = context.directory.key_of(Kind::User, id)?;
+    check_not_taken_over(context, &key).await?;
+
     let Err(rejection) = remove(context, &key).await else { return Ok(()) };
 
     deactivate(context, &key).await?;

@@ -4,20 +4,15 @@ use super::inactive_reasons::{self, InactiveReasons};
 use quorate_app::state::{
     attributes,
     credentials::IMPORTED,
+    managers::imported::{fingerprint, fingerprints_of},
     principal::user_name,
     user_profile::{COMMON_NAME, MAIL, PASSWORD_RESET, STATUS, SURNAME, Status, UID, UNVERIFIED_MAIL},
 };
-use quorate_base::text::hex;
 use quorate_crest::Object;
-use quorate_crypto::secrets::sha256;
 use serde_json::{Value, json};
 
 /// Fingerprints of a user's attributes, and of the reasons for which the user is inactive.
 pub(super) struct Fingerprints(Vec<String>);
-
-fn fingerprint(source: &Value) -> String {
-    hex::encode(&sha256(source.to_string().as_bytes())[..6])
-}
 
 /// Returns the attributes of an item with their fingerprints.
 fn of_attributes(item: &Object) -> impl Iterator<Item = (&String, &Value, String)> {
@@ -72,13 +67,7 @@ impl Fingerprints {
     }
 
     fn has_value(&self, name: &str, value: &Value) -> bool {
-        let has = |source: Value| self.0.contains(&fingerprint(&source));
-        // An address may have been verified here.
-        if name == MAIL.name {
-            has(json!([value, null])) || has(json!([value, value]))
-        } else {
-            has(json!([name, value]))
-        }
+        fingerprints_of(name, value).iter().any(|own| self.0.contains(own))
     }
 
     /// Whether one of these reasons is new.

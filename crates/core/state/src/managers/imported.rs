@@ -1,0 +1,163 @@
+//! The facts about a user for which only an import vouches. They stay until another system replaces them, or until an
+//! administrator keeps or ends them. No login reads this.
+
+use super::manager::{Manager, directories_with_record, managed_attributes};
+use crate::{
+    attributes::unverified,
+    credentials, email,
+    members::{DIRECTORY_PASSWORD_TIME, IMPORT_DECISIONS, IMPORTED, IMPORTED_ENTRY, SCIM},
+    sources::{Source, blocks},
+    user_profile::MAIL,
+    views::{DeclaredApi, Object},
+};
+use quorate_base::text::hex;
+use quorate_crypto::secrets::sha256;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::{collections::BTreeSet, sync::Arc};
+
+/// Returns the fingerprint by which a later import recognizes a value.
+pub fn fingerprint(source: &Value) -> String {
+    hex::encode(&sha256(source.to_string().as_bytes())[..6])
+}
+
+/// Returns the fingerprints of which the last import has left one, if it has written this value of an attribute.
+pub fn fingerprints_of(name: &str, value: &Value) -> Vec<String> {
+    // An address may have been verified here.
+    match name == MAIL.name {
+        true => vec![fingerprint(&json!([value, null])), fingerprint(&json!([value, value]))],
+        false => vec![fingerprint(&json!([name, value]))],
+    }
+}
+
+/// What an administrator has decided about an imported user.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Decisions {
+    /// Whether the account is kept.
+    pub account: bool,
+    /// Whether the password is kept, or was replaced by an administrator.
+    pub password: bool,
+    /// The attributes that are kept. It also has `mail` once that is ended, so that no import verifies it again.
+    pub attributes: BTreeSet<String>,
+}
+
+impl Decisions {
+    /// Reads those of a user. In release 0.6, an administrator kept an account by storing its manager.
+    pub fn of(user: &Object) -> Self {
+        if user.contains_key(IMPORT_DECISIONS.name) {
+            return IMPORT_DECISIONS.read_or_default(user);
+        }
+
+        let is_chosen = Manager::is_stored_in(user) && !user.contains_key(IMPORTED_ENTRY.name);
+        Self { account: is_chosen && Manager::of(user) == Manager::Administrator, ..Self::default() }
+    }
+
+    /// Changes those of a user, if an import has created it.
+    pub fn edit(user: &mut Object, change: impl FnOnce(&mut Self)) {
+        if !user.contains_key(IMPORTED.name) {
+            return;
+        }
+
+        let mut decisions = Self::of(user);
+        change(&mut decisions);
+        user.insert(IMPORT_DECISIONS.name.to_owned(), json!(decisions));
+    }
+}
+
+/// The facts about one user for which only an import vouches.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImportedFacts {
+    /// Whether the account is open, and no other system has confirmed it.
+    pub account: bool,
+    /// Whether it has a password. One that the user or the help desk has set still rests on the import.
+    pub password: bool,
+    /// The attributes that routes compare, and that no manager writes.
+    pub attributes: Vec<String>,
+}
+
+/// Whether the manager of an account has spoken about it. An administrator's choice of SCIM or a directory is not enough,
+/// because that system may never mention the user.
+fn is_confirmed(user: &Object) -> bool {
+    match Manager::of(user) {
+        Manager::Administrator => false,
+        Manager::Scim(_) => user.contains_key(SCIM.name),
+        Manager::Directory => {
+            user.contains_key(DIRECTORY_PASSWORD_TIME.name) || directories_with_record(user).next().is_some()
+        }
+        Manager::Provider(_) | Manager::User => true,
+    }
+}
+
+/// Whether the value of an attribute can meet a condition.
+fn meets_conditions(user: &Object, name: &str) -> bool {
+    match name == MAIL.name {
+        true => email::verified(user).next().is_some(),
+        false => unverified::is_assigned(name) && !unverified::is_listed(user, name),
+    }
+}
+
+impl ImportedFacts {
+    /// Returns those of a user. `apis` are the APIs of its realm.
+    pub fn of(user: &Object, apis: &[Arc<DeclaredApi>]) -> Self {
+        let Some(fingerprints) = user.get(IMPORTED.name).and_then(Value::as_str) else { return Self::default() };
+        let decided = Decisions::of(user);
+        let managed = managed_attributes(user);
+
+        let is_managed =
+            |name: &str| managed.iter().flat_map(|(_, names)| names).any(|it| it.eq_ignore_ascii_case(name));
+        let is_open = |(name, value): &(&String, &Value)| {
+            apis.iter().any(|api| api.compares(name))
+                && meets_conditions(user, name)
+                && !is_managed(name)
+                && !decided.attributes.contains(*name)
+                && fingerprints_of(name, value).iter().any(|own| fingerprints.contains(own))
+        };
+
+        // Any caller can cause a lockout, and it ends by itself.
+        let is_blocked = blocks::of(user).iter().any(|source| *source != Source::Lockout);
+
+        Self {
+            account: !decided.account && !is_blocked && !is_confirmed(user),
+            password: !decided.password && super::logins::has_password(user),
+            attributes: user.iter().filter(is_open).map(|(name, _)| name.clone()).collect(),
+        }
+    }
+
+    /// Whether there are none.
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Records that an administrator vouches for them.
+    pub fn keep(&self, user: &mut Object) {
+        Decisions::edit(user, |decided| {
+            decided.account |= self.account;
+            decided.password |= self.password;
+            decided.attributes.extend(self.attributes.iter().cloned());
+        });
+    }
+
+    /// Blocks the account, removes the password, and lets the attributes meet no condition. Returns whether the write
+    /// must start a new generation.
+    #[must_use]
+    pub fn end(&self, user: &mut Object) -> bool {
+        if self.account {
+            blocks::add(user, &Source::Administrator);
+        }
+        if self.password {
+            credentials::remove_password(user);
+        }
+
+        // The values stay, because a denial may depend on them.
+        for name in &self.attributes {
+            if name == MAIL.name {
+                email::withhold(user, |_| true);
+                Decisions::edit(user, |decided| decided.attributes.extend([name.clone()]));
+            } else {
+                unverified::list_those_with_values(user, std::slice::from_ref(name));
+            }
+        }
+        self.account || self.password
+    }
+}
