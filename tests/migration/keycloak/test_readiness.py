@@ -148,7 +148,7 @@ LOSSES: dict[str, Callable[[Export], None]] = {
     "scopes email phone": lambda it: it.realm.update(clientScopes=[], attributes={}),
     "identity providers corp": lambda it: it.realm.update(identityProviders=[{"alias": "corp"}]),
     "user ann": lambda it: it.ann.update(requiredActions=["TERMS_AND_CONDITIONS"]),
-    "Admin REST API": lambda it: it.service.update(clientRoles={"realm-management": ["view-users"]}),
+    "`roles` without mappers": lambda it: it.realm.update(clientScopes=[{"name": "roles"}]),
 }
 
 
@@ -159,6 +159,14 @@ def test_an_application_that_has_lost_anything_is_not_ready(realm: Realm, words:
 
     wiki = applications(realm, export)["wiki"]
     assert wiki["state"] == "review" and words in json.dumps(wiki["steps"]), wiki
+
+
+def test_an_application_that_manages_keycloak_does_not_work(realm: Realm) -> None:
+    export = Export()
+    export.service.update(clientRoles={"realm-management": ["view-users"]})
+
+    wiki = applications(realm, export)["wiki"]
+    assert wiki["state"] == "notReady" and "Admin REST API" in json.dumps(wiki["steps"]), wiki
 
 
 def test_a_client_that_has_less_than_the_export_is_not_ready(realm: Realm) -> None:

@@ -359,12 +359,3 @@ def test_without_the_token_profile_the_scope_groups_ends_with_its_mapper(realm: 
     export.wiki["protocolMappers"].pop()
     report = realm.run_import(export)
     assert not realm.tokens("openid groups") and "groups" not in realm.claims(), report.text
-
-
-def test_links_to_identity_providers_are_never_imported(realm: Realm) -> None:
-    export = Export()
-    export.ann["federatedIdentities"] = [{"identityProvider": "corp", "userId": "a-17"}]
-
-    report = realm.run_import(export)
-    assert report.status == 1 and "not imported: federatedIdentities" in report.text, report.text
-    assert "a-17" not in str(realm.admin("GET", "users/ann"))

@@ -19,6 +19,7 @@ use quorate_commands::{
     transfer::{
         Item,
         report::{Entry, Report, Unfinished, printable},
+        script_conversion::SHIPPED,
     },
 };
 use std::{
@@ -48,7 +49,7 @@ pub struct Import {
     /// Report what would be done, and write nothing
     #[arg(long)]
     pub dry_run: bool,
-    /// Exit with status 1 unless everything is exactly as in the files
+    /// Exit with status 1 unless every object is exact. Notes that begin with "at run time:" do not count
     #[arg(long)]
     pub strict: bool,
     /// Change this object although that undoes a manual edit, weakens a restriction or breaks dependents; may be repeated
@@ -65,9 +66,12 @@ pub fn run(import: &Import) -> Exit {
     let say = |line: &dyn std::fmt::Display| drop(writeln!(io::stdout(), "{line}"));
     // Entries are printed as they come, also in JSON, because there may be millions.
     let mut start = Some(format!(r#"{{"dryRun":{},"objects":["#, import.dry_run));
+    let mut shipped_scripts = 0;
     let mut tell = |entry: &Entry, is_listed: bool| {
         if import.json {
             drop(write!(io::stdout(), "{}{}", start.take().as_deref().unwrap_or(","), entry.to_json()));
+        } else if entry.notes == [SHIPPED] {
+            shipped_scripts += 1;
         } else if is_listed {
             say(entry);
         }
@@ -81,6 +85,11 @@ pub fn run(import: &Import) -> Exit {
                 let rest = String::from_iter(members.iter().map(|(name, value)| format!(r#","{name}":{value}"#)));
                 say(&format!("{}]{rest}}}", start.unwrap_or_default()));
             } else {
+                if shipped_scripts > 0 {
+                    say(&format!(
+                        "unsupported {shipped_scripts} unchanged scripts that AM ships: this server keeps its own"
+                    ));
+                }
                 say(&format!("{applications}{}", report.summary()));
             }
 
@@ -104,6 +113,11 @@ fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<(Repor
     let mut session = Session::start_for(&import.admin, Access::Write)?;
     let realm = import.options.realm.or_of_login(&session);
     import.keycloak.apply_to(keycloak.as_mut(), &realm).map_err(|error| Stopped::Unreadable(vec![error]))?;
+
+    // The conversion of users and clients reads the realm's settings.
+    if !user_files.is_empty() && found.take_realm_to_create(&realm) {
+        target(&mut session, &realm, import).create_realm()?;
+    }
 
     let mut clients = Clients::default();
     if let Some(export) = &mut keycloak {

@@ -39,7 +39,7 @@ pub struct FileOptions {
     /// Realm for files that do not specify one
     #[command(flatten)]
     pub realm: RealmOption,
-    /// Create this realm of the API files or of fr-config-manager if it does not exist; may be repeated
+    /// Create this realm of API files, fr-config-manager or imported users if it does not exist; may be repeated
     #[arg(long, value_name = "REALM")]
     pub create_realm: Vec<String>,
     /// Value for the placeholder &{NAME} in the files; may be repeated
@@ -225,6 +225,11 @@ impl Sources {
         let object = Object::from_iter([("application".to_owned(), json!({ id: body }))]);
 
         self.files.push(Source { path: path.to_owned(), named: true, object, format: Format::Export, notes, expected });
+    }
+
+    /// Returns whether `--create-realm` names a realm, and leaves its creation to the caller.
+    pub fn take_realm_to_create(&mut self, realm: &str) -> bool {
+        self.options.create_realm.extract_if(.., |name| realm_named(name) == realm).count() > 0
     }
 
     /// Reads texts by file name. Those that end with `.js` or `.groovy` are scripts that the others refer to.

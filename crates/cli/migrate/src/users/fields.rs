@@ -17,6 +17,7 @@ use quorate_commands::transfer::variables;
 use quorate_crest::Object;
 use quorate_crypto::{password_schemes, passwords};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 /// Start of each note that calls a user inactive.
 const INACTIVE: &str = "it is inactive";
@@ -130,6 +131,8 @@ pub(super) struct Fields {
     pub member_of: Vec<String>,
     /// Its entry in a directory.
     pub entry: Option<ImportedEntry>,
+    /// The ID of its account at each identity provider.
+    pub links: BTreeMap<String, String>,
     pub values: Vec<(String, String)>,
     /// The record of Auth0, which may have to be merged with one in another file.
     pub auth0_record: Option<Value>,
@@ -181,6 +184,8 @@ pub(super) struct User {
     pub member_of: Vec<String>,
     /// Its entry in a directory.
     pub entry: Option<ImportedEntry>,
+    /// The ID of its account at each identity provider.
+    pub links: BTreeMap<String, String>,
     pub body: Object,
     pub groups: Vec<String>,
     pub notes: Vec<String>,
@@ -251,6 +256,7 @@ impl Fields {
             dn,
             member_of,
             entry,
+            links,
             values,
             factors,
             closures,
@@ -260,7 +266,18 @@ impl Fields {
             ..
         } = self;
         let (mut user, mut dropped) = (
-            User { position, dn, member_of, entry, notes, problem, is_password_withdrawn, factors, ..User::default() },
+            User {
+                position,
+                dn,
+                member_of,
+                entry,
+                links,
+                notes,
+                problem,
+                is_password_withdrawn,
+                factors,
+                ..User::default()
+            },
             std::collections::BTreeSet::new(),
         );
         closures.into_iter().for_each(|reason| user.close_because(reason));

@@ -10,6 +10,7 @@
 //! | the JSON types of flags and numbers                    | `types`                                  |
 //! | what the import does not know, and therefore reports   | `unknown`                                |
 //! | users, and what the realm requires of each             | `user`, `otp`, `login_rules`             |
+//! | the identity providers to which users are linked       | `providers`                              |
 //! | what an authentication flow requires                   | `flows`                                  |
 //! | clients, their URIs and the lifetimes of their tokens  | `client`, `uris`, `lifetimes`            |
 //! | their scopes and mappers in the export                 | `client_scopes`, `mapping`               |
@@ -42,6 +43,7 @@ mod mapping;
 mod options;
 mod otp;
 mod profile;
+mod providers;
 mod readiness;
 mod roles;
 mod service_account;
@@ -60,6 +62,7 @@ pub(crate) use export::Export;
 pub(super) use export::Part;
 pub(super) use login_rules::LoginRules;
 pub use options::KeycloakOptions;
+pub(super) use providers::LinkedProviders;
 pub(crate) use readiness::Applications;
 pub(crate) use target::Target;
 pub(super) use withdrawals::{GroupsInFiles, UsersInFiles, Withdrawals};

@@ -9,7 +9,7 @@ use super::{
     Format, KeycloakExport, Member, Record, Target, UserFile, UserOptions,
     fields::User,
     index::Index,
-    keycloak::{LoginRules, UsersInFiles, Withdrawals},
+    keycloak::{LinkedProviders, LoginRules, UsersInFiles, Withdrawals},
     report_texts::PLAIN_PASSWORDS,
 };
 use groups::Groups;
@@ -151,6 +151,7 @@ struct Upload<'u> {
     lacks_login_rules: bool,
     /// Whether the rules in that file can restrict a user. The server remembers it for imports without the file.
     restricts_logins: Option<bool>,
+    providers: LinkedProviders,
     batch: Vec<User>,
     bytes: usize,
     progress: ProgressBar,
@@ -179,6 +180,7 @@ pub(crate) fn upload(
         is_complete: false,
         lacks_login_rules: keycloak.is_some_and(|export| export.has_only_users),
         restricts_logins: None,
+        providers: LinkedProviders::default(),
         batch: Vec::new(),
         bytes: 0,
         progress: ProgressBar::new(total).with_style(style).with_finish(ProgressFinish::AndClear),
@@ -188,7 +190,7 @@ pub(crate) fn upload(
 
     // The restrictions of the realm are in force before its first user exists.
     let mut to_do = Vec::new();
-    let login_rules = keycloak.map(|export| upload.prepare_realm(export, &mut to_do)).transpose()?;
+    let login_rules = keycloak.map(|export| upload.prepare_realm(export, options, &mut to_do)).transpose()?;
     upload.restricts_logins = login_rules.as_ref().and_then(LoginRules::can_restrict);
 
     let each_group = |action: &mut dyn FnMut(super::Group) -> io::Result<()>| {
@@ -225,6 +227,7 @@ pub(crate) fn upload(
                 if let Some(rules) = &login_rules {
                     rules.apply(&mut fields);
                 }
+                upload.providers.apply(&mut fields);
                 if is_guessed && fields.values.iter().any(|(_, value)| !value.is_ascii()) {
                     fields.notes.push(
                         "the file is not UTF-8 and was read as windows-1252: confirm or correct this with --encoding"
@@ -272,7 +275,12 @@ pub(crate) fn upload(
 impl Upload<'_> {
     /// Carries the settings of a Keycloak realm over, reports what is left of them and of its clients, and returns the
     /// rules for its users.
-    fn prepare_realm<'e>(&mut self, export: &'e KeycloakExport, to_do: &mut Vec<String>) -> io::Result<LoginRules<'e>> {
+    fn prepare_realm<'e>(
+        &mut self,
+        export: &'e KeycloakExport,
+        options: &UserOptions,
+        to_do: &mut Vec<String>,
+    ) -> io::Result<LoginRules<'e>> {
         let findings = export.findings();
         for (object, why) in findings.kept_out {
             self.report(&[self.server.entry(object, Verdict::Unsupported, vec![why])]);
@@ -284,6 +292,11 @@ impl Upload<'_> {
             self.progress.suspend(|| (self.tell)(entry, true));
         }
         to_do.extend(tightened.tasks);
+
+        let prepared = LinkedProviders::prepare(export, &mut self.server.target(), options);
+        let (providers, entries) = prepared.map_err(io::Error::other)?;
+        self.providers = providers;
+        self.report(&entries);
 
         Ok(LoginRules::new(export, tightened.is_mfa_required))
     }
@@ -329,10 +342,16 @@ impl Upload<'_> {
         let valid = Vec::from_iter(batch.iter().filter(|user| user.problem.is_none()));
         let items = Vec::from_iter(valid.iter().map(|user| Value::from(user.body.clone())));
         let withdrawn = valid.iter().filter(|user| user.is_password_withdrawn).map(|user| user.name());
+        let ids_at = |provider: &String| {
+            Value::from_iter(valid.iter().filter_map(|user| Some((user.name(), user.links.get(provider)?.as_str()))))
+        };
+        let providers = self.providers.names.iter().filter(|_| self.is_complete);
+
         // These are not in the items, because release 0.4 rejects an item with an unknown member.
         let request = json!({
             "inactiveReasons": inactive_reasons(valid.iter().copied()),
             (imported::MEMBER): Value::from_iter(valid.iter().filter_map(|user| Some((user.name(), json!(user.entry.as_ref()?))))),
+            "providerLinks": Value::from_iter(providers.map(|provider| (provider.as_str(), ids_at(provider)))),
             "withoutPassword": Vec::from_iter(withdrawn),
             "completeItems": self.is_complete,
             "withoutLoginRules": self.is_complete && self.lacks_login_rules,

@@ -380,8 +380,7 @@ impl<'c> Client<'c> {
         };
 
         if self.export.hierarchy.roles_of(account).iter().any(Role::is_administrative) {
-            self.limits
-                .push("its service account has roles for Keycloak's Admin REST API, which is missing".to_owned());
+            self.limits.push(crate::users::report_texts::USES_ADMIN_API.to_owned());
         }
     }
 

@@ -3,6 +3,7 @@
 use super::{
     history::{History, Reading},
     options::KeycloakOptions,
+    providers,
     roles::{self, Hierarchy, Role},
     service_account,
 };
@@ -27,6 +28,7 @@ pub struct Part {
     pub(super) clients: Vec<Value>,
     pub(super) has_federated_users: bool,
     has_unverified_addresses: bool,
+    linked_providers: BTreeSet<String>,
     assigned_roles: BTreeSet<Role>,
     /// Roles that the record of each user names; `None` if there are no users.
     common_roles: Option<BTreeSet<Role>>,
@@ -42,6 +44,7 @@ impl Part {
     /// Keeps what the conversion of clients must know about a user.
     pub(super) fn note_user(&mut self, user: &Value) {
         self.assigned_roles.extend(Role::assigned_to(user));
+        self.linked_providers.extend(providers::links_of(user).into_keys());
         let Some(client) = user["serviceAccountClientId"].as_str() else {
             self.has_unverified_addresses |= !text(&user["email"]).is_empty() && user["emailVerified"] != true;
             self.users_roles.extend(Role::assigned_to(user));
@@ -80,6 +83,7 @@ impl Part {
         self.has_unverified_addresses |= other.has_unverified_addresses;
         self.assigned_roles.extend(other.assigned_roles);
         self.users_roles.extend(other.users_roles);
+        self.linked_providers.extend(other.linked_providers);
         self.disabled_services.extend(other.disabled_services);
         self.service_accounts.extend(other.service_accounts);
         Ok(())
@@ -109,6 +113,8 @@ pub(crate) struct Export {
     pub(super) service_accounts: BTreeMap<String, Value>,
     pub(super) has_federated_users: bool,
     pub(super) has_unverified_addresses: bool,
+    /// Aliases of the identity providers to which some user is linked.
+    pub(super) linked_providers: BTreeSet<String>,
     /// Whether the cluster accepts the settings of clients that need this level.
     pub(super) has_format_level_7: bool,
     /// Whether the realm's own file is missing, so that its settings are unknown.
@@ -148,6 +154,7 @@ impl Export {
             service_accounts: whole.service_accounts,
             has_federated_users: whole.has_federated_users,
             has_unverified_addresses: whole.has_unverified_addresses,
+            linked_providers: whole.linked_providers,
             has_format_level_7: true,
             has_only_users,
         }

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::users::{
     json::{list, text},
-    report_texts::{ADMINISTERS, PLAIN_PASSWORDS},
+    report_texts::{ADMINISTERS, PLAIN_PASSWORDS, USES_ADMIN_API},
 };
 use quorate_app::identity::keycloak_issuer;
 use quorate_commands::{
@@ -495,8 +495,16 @@ impl<'a> Assessment<'a> {
             differences.extend(settings::tasks_for_users(export).iter().map(|task| format!("for its users, {task}")));
         }
 
+        let roles = export.find("clientScopes", "name", "roles");
+        if !roles.is_null() && list(&roles["protocolMappers"]).is_empty() {
+            let text = "the files declare the scope `roles` without mappers, so it adds no realm_access or \
+                        resource_access to tokens: remove that declaration, and repeat the import";
+            differences.push(text.to_owned());
+        }
+
         for difference in differences {
-            self.add(State::Review, sentence(&difference), []);
+            let state = if difference.contains(USES_ADMIN_API) { State::NotReady } else { State::Review };
+            self.add(state, sentence(&difference), []);
         }
     }
 }

@@ -3,7 +3,7 @@
 use quorate_commands::{
     admin::{Expected, Reply, RetryTimer, Session, Unreachable},
     transfer::{
-        realm_path,
+        realm_named, realm_path,
         report::{Entry, Verdict},
     },
 };
@@ -115,6 +115,27 @@ impl Target<'_> {
         }
     }
 
+    /// Creates the realm, unless it exists.
+    pub fn create_realm(&mut self) -> Result<(), Unreachable> {
+        const PATH: &str = "/global-config/realms?_action=create";
+        if !self.settings(Resource::Authentication)?.is_realm_missing() {
+            return Ok(());
+        }
+        if self.dry_run {
+            let cause = format!("a dry run of users needs the realm {}: create it first", self.realm);
+            return Err(io::Error::other(cause).into());
+        }
+
+        let (parent, name) = self.realm.rsplit_once('/').unwrap_or_default();
+        let realm = json!({"name": name, "parentPath": realm_named(parent), "active": true, "aliases": []});
+        let reply = self.session.send("POST", PATH, "protocol=2.1,resource=1.0", Some(&realm))?;
+
+        match reply.is_ok() {
+            true => Ok(()),
+            false => Err(Unreachable::Rejected { path: PATH.to_owned(), message: reply.message() }),
+        }
+    }
+
     /// Returns a resource of the realm; null if it does not exist.
     pub(super) fn read(&mut self, path: &str) -> Result<Value, Unreachable> {
         let reply = self.send("GET", path, None)?;
@@ -158,12 +179,17 @@ impl Target<'_> {
         Ok(Settings { resource, current, is_inherited, changes: Vec::new() })
     }
 
-    /// Returns the names of the realm's identity providers that are enabled.
-    pub(super) fn identity_providers(&mut self) -> Result<Vec<String>, Unreachable> {
+    /// Returns the settings of the realm's identity providers.
+    pub(super) fn all_identity_providers(&mut self) -> Result<Vec<Value>, Unreachable> {
         let path = "realm-config/services/SocialIdentityProviders?_action=nextdescendents";
         let response = existing(path, self.send("POST", path, Some(&json!({})))?)?;
-        let providers = response["result"].as_array().into_iter().flatten();
-        let enabled = providers.filter(|provider| provider["enabled"] != false);
+        Ok(response["result"].as_array().cloned().unwrap_or_default())
+    }
+
+    /// Returns the names of those that are enabled.
+    pub(super) fn identity_providers(&mut self) -> Result<Vec<String>, Unreachable> {
+        let providers = self.all_identity_providers()?;
+        let enabled = providers.iter().filter(|provider| provider["enabled"] != false);
         Ok(enabled.filter_map(|provider| provider["_id"].as_str().map(str::to_owned)).collect())
     }
 

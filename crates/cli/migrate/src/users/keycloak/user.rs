@@ -1,7 +1,7 @@
 //! A user of Keycloak, with its credentials.
 
 use super::{
-    otp,
+    otp, providers,
     roles::{self, Role},
 };
 use crate::users::{
@@ -48,6 +48,7 @@ pub(super) fn convert(number: u64, user: Value, problem: Option<String>) -> Opti
             }
             // These depend on the realm; see `login_rules`.
             "requiredActions" => {}
+            providers::LINKS => fields.links = providers::links_of(&user),
             "federationLink"
             | "totp"
             | "notBefore"

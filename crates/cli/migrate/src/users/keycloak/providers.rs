@@ -1,0 +1,160 @@
+//! The identity providers to which Keycloak's users are linked.
+//!
+//! The ID of an account is unique only at its issuer. So a link is imported only if the realm's provider with that name has
+//! the export's issuer. A missing provider is created without its secret, and disabled: the server then guards the issuer.
+
+use super::{export::Export, target::Target};
+use crate::users::{
+    UserOptions,
+    fields::{self, Fields},
+    json::{list, text},
+};
+use quorate_app::state::providers::issuer;
+use quorate_base::text::percent;
+use quorate_commands::{
+    admin::{Expected, Unreachable},
+    transfer::report::{Entry, Verdict},
+};
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Member of a user with its links.
+pub(super) const LINKS: &str = "federatedIdentities";
+
+/// Settings of a provider here, each with its name in Keycloak.
+const SETTINGS: [(&str, &str); 6] = [
+    ("clientId", "clientId"),
+    ("issuer", "issuer"),
+    ("authorizationEndpoint", "authorizationUrl"),
+    ("tokenEndpoint", "tokenUrl"),
+    ("userInfoEndpoint", "userInfoUrl"),
+    ("jwksUriEndpoint", "jwksUrl"),
+];
+
+/// A provider of the export, in the form that it has here.
+struct Provider {
+    type_id: &'static str,
+    issuer: String,
+    settings: Value,
+}
+
+impl Provider {
+    /// Converts a provider. An error says why its links are left out.
+    fn of(source: &Value) -> Result<Self, String> {
+        let config = &source["config"];
+        let given = SETTINGS.into_iter().filter(|(_, own)| !text(&config[*own]).is_empty());
+        let mut settings = Value::from_iter(given.map(|(name, own)| (name, config[own].clone())));
+        settings["enabled"] = false.into();
+
+        let (type_id, issuer) = match text(&source["providerId"]) {
+            "oidc" | "keycloak-oidc" => {
+                settings["scopes"] = json!(["openid", "profile", "email"]);
+                if config["clientAuthMethod"] == "client_secret_basic" {
+                    settings["clientAuthenticationMethod"] = "CLIENT_SECRET_BASIC".into();
+                }
+                ("oidcConfig", issuer(&settings))
+            }
+            "google" => ("googleConfig", "https://accounts.google.com".to_owned()),
+            "github" if text(&config["baseUrl"]).is_empty() => {
+                ("githubConfig", "https://github.com/login/oauth/access_token".to_owned())
+            }
+            other => return Err(format!("the IDs of its type `{other}` are not known to be the same here")),
+        };
+
+        if issuer.is_empty() {
+            return Err("the export has no issuer for it".to_owned());
+        }
+        Ok(Self { type_id, issuer, settings })
+    }
+
+    /// Whether a provider of the realm is the same.
+    fn is(&self, existing: &Value) -> bool {
+        issuer(existing) == self.issuer
+            || (self.settings["issuer"].is_null() && existing["tokenEndpoint"] == self.issuer)
+    }
+}
+
+/// The providers whose links are imported.
+#[derive(Default)]
+pub(in crate::users) struct LinkedProviders {
+    /// Those that the realm has with the export's issuer.
+    pub names: BTreeSet<String>,
+    /// Those at which nobody signs in to Keycloak. Their links of earlier imports end.
+    unused: BTreeSet<String>,
+    /// Whether the options leave all links out.
+    is_ignored: bool,
+}
+
+impl LinkedProviders {
+    /// Creates the providers that are missing, and returns the entries for the report.
+    pub fn prepare(
+        export: &Export,
+        target: &mut Target<'_>,
+        options: &UserOptions,
+    ) -> Result<(Self, Vec<Entry>), Unreachable> {
+        let is_ignored = fields::Target::of(LINKS, options) == fields::Target::Ignored;
+        let mut linked = Self { is_ignored, ..Self::default() };
+        let mut entries = Vec::new();
+
+        let sources = list(&export.settings["identityProviders"]);
+        let existing = if sources.is_empty() { Vec::new() } else { target.all_identity_providers()? };
+
+        for source in sources {
+            let alias = text(&source["alias"]);
+            if source["enabled"] == false || source["linkOnly"] == true {
+                linked.unused.insert(alias.to_owned());
+            }
+            let has_links = export.linked_providers.contains(alias) && !is_ignored && !linked.unused.contains(alias);
+
+            let (verdict, note) = match (Provider::of(source), existing.iter().find(|it| it["_id"] == alias)) {
+                (Ok(provider), Some(existing)) if provider.is(existing) => {
+                    linked.names.insert(alias.to_owned());
+                    continue;
+                }
+                _ if !has_links => continue,
+                (Ok(provider), None) => create(target, alias, &provider)?,
+                (Ok(Provider { issuer, .. }), Some(_)) => (
+                    Verdict::Unsupported,
+                    format!("its links are left out, because they are of {issuer}, and it has another issuer here"),
+                ),
+                (Err(cause), _) => (Verdict::Unsupported, format!("its links are left out, because {cause}")),
+            };
+
+            linked.names.extend((verdict == Verdict::Created).then(|| alias.to_owned()));
+            let object = format!("identity provider {alias}");
+            entries.push(Entry { realm: target.realm.to_owned(), object, verdict, notes: vec![note] });
+        }
+        Ok((linked, entries))
+    }
+
+    /// Removes the links of a user that are not imported.
+    pub fn apply(&self, fields: &mut Fields) {
+        fields.links.retain(|provider, _| !self.is_ignored && !self.unused.contains(provider));
+
+        for provider in fields.links.keys().filter(|provider| !self.names.contains(*provider)) {
+            fields.notes.push(format!("its link to the identity provider {provider} is left out"));
+        }
+    }
+}
+
+fn create(target: &mut Target<'_>, alias: &str, provider: &Provider) -> Result<(Verdict, String), Unreachable> {
+    if !target.dry_run {
+        let path =
+            format!("realm-config/services/SocialIdentityProviders/{}/{}", provider.type_id, percent::encode(alias));
+        let reply = target.send_if("PUT", &path, Some(&provider.settings), &Expected::Absent)?;
+
+        if !reply.is_ok() {
+            return Ok((Verdict::Failed, reply.message()));
+        }
+    }
+
+    let note = "it is disabled, and keeps the links of its users: set its clientSecret and loginJourney, and enable it";
+    Ok((Verdict::Created, note.to_owned()))
+}
+
+/// Returns the ID of a user's account at each provider.
+pub(super) fn links_of(user: &Value) -> BTreeMap<String, String> {
+    let link = |link: &Value| (text(&link["identityProvider"]).to_owned(), text(&link["userId"]).to_owned());
+
+    list(&user[LINKS]).iter().map(link).collect()
+}
