@@ -1,7 +1,7 @@
 //! What the commands that send single requests to a realm have in common.
 
 use crate::{
-    admin::{Access, Admin, Expected, Session},
+    admin::{Access, Admin, Expected, RetryTimer, Session},
     output::{self, Output},
     transfer::{Realm, realm_named, realm_path},
 };
@@ -58,6 +58,22 @@ impl RealmClient {
     pub fn send(&mut self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Box<dyn Error>> {
         let reply = self.session.send(method, &format!("{}/{path}", self.root), "protocol=2.1", body)?;
         if reply.is_ok() { Ok(reply.json) } else { Err(reply.message().into()) }
+    }
+
+    /// Like [`send`](Self::send), for a POST that can be repeated. It waits for a server that is busy or unavailable.
+    ///
+    /// # Errors
+    /// As [`send`](Self::send).
+    pub fn post_with_retries(&mut self, path: &str, body: &Value) -> Result<Value, Box<dyn Error>> {
+        let mut timer = RetryTimer::default();
+
+        loop {
+            match self.session.send("POST", &format!("{}/{path}", self.root), "protocol=2.1", Some(body)) {
+                Ok(reply) if reply.is_ok() => return Ok(reply.json),
+                Ok(reply) => return Err(reply.message().into()),
+                Err(error) => timer.wait_after(error)?,
+            }
+        }
     }
 
     /// Reads an object; `None` if it does not exist.

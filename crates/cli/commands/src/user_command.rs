@@ -1,5 +1,6 @@
 //! `quorate user`: everyday changes of accounts.
 
+mod finish_migration;
 mod imported_memberships;
 mod set_manager;
 
@@ -25,6 +26,10 @@ pub enum UserCommand {
     RemovePassword(Account),
     /// Choose who manages the accounts of some users
     SetManager(set_manager::SetManager),
+    /// List all that only an import vouches for, and keep or end it
+    ///
+    /// Without --keep or --end, it shows the plan, and changes nothing. It can be repeated after an interruption.
+    FinishMigration(finish_migration::FinishMigration),
     /// List the memberships that only an import has given, and convert, keep or end them
     ///
     /// No other system can end an imported membership that is recorded as an administrator's.
@@ -50,6 +55,7 @@ impl UserCommand {
             Self::Unlock(account) => account.options.run(Access::Write, |realm| account.set(realm, Status::Active)),
             Self::RemovePassword(account) => account.options.run(Access::Write, |realm| account.remove_password(realm)),
             Self::SetManager(command) => command.options.run(Access::Write, |realm| command.send(realm)),
+            Self::FinishMigration(command) => command.options.run(Access::Write, |realm| command.send(realm)),
             Self::ImportedMemberships(command) => command.options.run(Access::Write, |realm| command.send(realm)),
         }
     }
