@@ -1,9 +1,11 @@
-"""Random years of a company that has migrated its users, and three properties that need no copy of the server's rules.
+"""Random years of a company that has migrated its users, and four properties that need no copy of the server's rules.
 
 1. After complete statements, access equals that in a new realm with the same people and administrators' facts.
    So a leaver has no login, unless an administrator has given one.
 2. An export and import, or a rename, adds no access. The first property shows that it prevents no withdrawal.
 3. Waiting, a user's unlinking, an incomplete response, or a new group with the DN of a deleted one adds no access.
+4. An imported employee reaches the imported account. After the migration is finished, no other account has access, and
+   no imported password works.
 
 Usage: python3 -m tests.identity.managers.model BINARY [--seed N] [--seconds N]
 """
@@ -27,7 +29,7 @@ from . import browser
 from .passkey import Passkey
 from .people import DEPARTMENTS, GROUPS, People, Person
 from .realm import PATHS, Realm, Servers, running
-from .upstreams import Directory, PartnerProvider, Provider, Scim, ScimWithClaims, Upstream
+from .upstreams import Directory, PartnerProvider, Provider, Scim, ScimWithClaims, Upstream, former_password
 
 UPSTREAMS: list[type[Upstream]] = [Scim, Directory, Provider, PartnerProvider, ScimWithClaims]
 EMERGENCY_PASSWORD = "only-for-emergencies-7"
@@ -63,8 +65,13 @@ class Case:
             self.random.choice(steps)()
 
         self.bind_mappings()
-        self.compare_with_new_realm()
+        expected = self.compare_with_new_realm()
         self.try_passkeys_of_leavers()
+
+        # Unless it is named, the command leaves a group that a policy denies.
+        self.finish("--end", "--group", "contractors")
+        self.finish("--end")
+        self.require_access(expected)
 
     def possible_steps(self) -> list[Callable[[], None]]:
         steps: list[Callable[[], None]] = [
@@ -82,7 +89,10 @@ class Case:
 
     def migrate(self) -> None:
         for _ in range(FIRST_PEOPLE):
-            self.people.hire().is_auditor = self.random.random() < 0.5
+            person = self.people.hire()
+            person.had_link = self.upstream.reports_leavers or self.random.random() < 0.8
+            person.is_auditor = person.had_link and self.random.random() < 0.5
+            person.had_role = not person.is_auditor and self.random.random() < 0.5
 
         # Without imported memberships, each one depends on the provider alone.
         later_groups = {}
@@ -96,21 +106,50 @@ class Case:
         self.realm.declare()
 
         by_name = {name: account for account, name in self.realm.names().items()}
-        self.accounts = {person: by_name[person.name] for person in self.people.all}
+        imported = {person: by_name[self.upstream.former_name(person)] for person in self.people.all}
+        self.accounts = {person: account for person, account in imported.items() if person.had_link}
         self.write_administrators_facts(self.realm, self.accounts)
         self.story.append(f"These are imported: {self.people.all}")
 
         for person, groups in later_groups.items():
             self.set_groups(person, groups)
 
-        # SCIM knows nothing of people who left before its first request.
-        if isinstance(self.upstream, Directory) and self.random.random() < 0.5:
+        # SCIM and providers say nothing about people who have left before.
+        if self.random.random() < 0.7:
             self.leave()
+        if isinstance(self.upstream, Directory):
             self.hire()
 
         self.upstream.connect(self.realm)
         self.upstream.synchronize(self.realm)
+        self.end_what_nobody_confirms(imported)
         self.save_export()
+
+    def finish(self, *arguments: str) -> None:
+        if self.realm.servers.can_finish_migrations():
+            self.story.append(f"An administrator runs finish-migration {' '.join(arguments)}.")
+            self.realm.require_command("user", "finish-migration", "--realm", self.realm.name, *arguments)
+
+    def end_what_nobody_confirms(self, imported: dict[Person, str]) -> None:
+        """Leaves the memberships that the upstream system can end by itself."""
+        staying = [person for person in self.people.employed() if person in self.accounts]
+        if staying and not self.upstream.reports_leavers:
+            self.finish("--keep", "--only", "accounts", *map(self.name_of, staying))
+
+        self.finish("--end", "--only", "accounts,passwords,attributes")
+        self.finish("--end", "--group", "auditors")
+
+        if self.upstream.reports_leavers:
+            for person in staying:
+                self.sign_in(person)
+
+        names = self.realm.names()
+        for person, account in imported.items():
+            login = browser.Login(name=names[account], password=former_password(person))
+            require(not login.session(self.realm), f"Property 4: {person.id} signs in with the imported password.")
+
+            access = set() if person in staying else self.realm.access(names[account])
+            require(not access, f"Property 4: the former account of {person.id} reaches {sorted(access)}.")
 
     def write_administrators_facts(self, realm: Realm, accounts: dict[Person, str]) -> None:
         names = realm.names()
@@ -184,7 +223,9 @@ class Case:
             account = self.realm.account_of(session)
             others = [other.id for other, own in self.accounts.items() if own == account and other is not person]
             require(not others, f"Property 1: {person.id} has the account of {others}.")
-            self.accounts[person] = account
+
+            own = self.accounts.setdefault(person, account)
+            require(own == account, f"Property 4: {person.id} has the account {own}, and signs in to {account}.")
 
         return session
 
@@ -350,10 +391,15 @@ class Case:
         realm.delete()
         return access
 
-    def compare_with_new_realm(self) -> None:
+    def compare_with_new_realm(self) -> Access:
         self.synchronize()
-        present = self.access()
         expected = self.access_in_new_realm()
+
+        self.require_access(expected)
+        return expected
+
+    def require_access(self, expected: Access) -> None:
+        present = self.access()
 
         for person in self.people.all if self.upstream.reports_leavers else self.people.employed():
             own = present.get(person.id, set())

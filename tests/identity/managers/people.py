@@ -21,6 +21,10 @@ class Person:
     is_employed: bool = True
     passkey: Passkey | None = field(default=None, repr=False)
 
+    # What the former system has.
+    had_link: bool = True
+    had_role: bool = False
+
     # What administrators have decided.
     is_auditor: bool = False
     is_locked: bool = field(default=False, repr=False)
@@ -36,6 +40,10 @@ class People:
 
     def employed(self) -> list[Person]:
         return [person for person in self.all if person.is_employed]
+
+    def imported_groups(self, person: Person) -> list[str]:
+        """No other system knows of `auditors`."""
+        return sorted(person.groups | ({"auditors"} if person.had_role else set()))
 
     def members(self, group: str) -> list[Person]:
         return [person for person in self.employed() if group in person.groups]

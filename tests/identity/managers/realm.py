@@ -74,6 +74,10 @@ class Servers:
         """Release 0.5 has none, and rejects their settings and commands."""
         return self.node.metric("quorate_format_level") >= FORMAT_LEVEL_OF_MANAGERS
 
+    def can_finish_migrations(self) -> bool:
+        """Release 0.6 cannot, so the properties show what that leaves."""
+        return command(self.binary, self.node, "user", "finish-migration", "--help").returncode == 0
+
 
 @contextmanager
 def running(binary: Path, directory: Path) -> Iterator[Servers]:

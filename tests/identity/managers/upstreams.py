@@ -18,6 +18,7 @@ from .realm import SUCCESS, Journey, Realm, Servers
 
 ENTERPRISE = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 PROBE = "probe"
+FORMER_PASSWORD = "of-the-former-system-7"
 GROUP_CLAIMS: dict[str, object] = {"groupsClaim": "groups", "groupMappings": [f"{it}={it}" for it in GROUPS]}
 
 PROVIDER_JOURNEY: Journey = {
@@ -25,6 +26,15 @@ PROVIDER_JOURNEY: Journey = {
     "provider": ("SocialProviderHandlerNode", {}, {"ACCOUNT_EXISTS": SUCCESS, "NO_ACCOUNT": "create"}),
     "create": ("ProvisionDynamicAccountNode", {}, {"outcome": SUCCESS}),
 }
+
+
+def former_password(person: Person) -> str:
+    """An import leaves out a password that several users have."""
+    return f"{FORMER_PASSWORD}-{person.id}"
+
+
+def address(person: Person) -> str:
+    return f"{person.name}@example.test"
 
 
 class Upstream(ABC):
@@ -42,6 +52,17 @@ class Upstream(ABC):
     @abstractmethod
     def former_system(self) -> Path:
         """Returns a file with the present people, as the former system exports them."""
+
+    def keycloak_export(self, users: list[dict[str, object]], **settings: object) -> Path:
+        groups = [{"name": group, "path": f"/{group}"} for group in [*GROUPS, "auditors"]]
+        export = {"realm": self.name, "enabled": True, "groups": groups, "users": users, **settings}
+
+        file = self.servers.directory / f"{self.name}-realm.json"
+        file.write_text(json.dumps(export))
+        return file
+
+    def former_name(self, person: Person) -> str:
+        return person.name
 
     def import_people(self, realm: Realm) -> None:
         realm.require_command("import", self.former_system(), "--realm", realm.name, *self.import_options)
@@ -62,17 +83,28 @@ class Upstream(ABC):
 class Provider(Upstream):
     reports_leavers = False
     provider = "employer"
+    import_options: tuple[str, ...] = ("--map", "custom-department=departmentNumber", "--plain-passwords")
 
     def link(self, person: Person) -> str:
         return f"{self.provider}-{person.id}"
 
     def former_system(self) -> Path:
-        header = "username,groups,iplanet-am-user-alias-list\n"
-        rows = [f'{it.name},"{",".join(sorted(it.groups))}",{self.link(it)}\n' for it in self.people.employed()]
+        """Keycloak, which has brokered the logins of most people."""
 
-        file = self.servers.directory / f"{self.name}.csv"
-        file.write_text(header + "".join(rows))
-        return file
+        def user(person: Person) -> dict[str, object]:
+            return {
+                "username": person.name,
+                "enabled": True,
+                "credentials": [{"type": "password", "value": former_password(person)}],
+                "federatedIdentities": [{"identityProvider": self.provider, "userId": person.id}] * person.had_link,
+                "attributes": {"department": [person.department]},
+                "groups": [f"/{group}" for group in self.people.imported_groups(person)],
+            }
+
+        config = {"clientId": "us", "tokenUrl": f"{self.servers.provider_url}/t"}
+        providers = [{"alias": self.provider, "providerId": "oidc", "config": config}]
+
+        return self.keycloak_export(list(map(user, self.people.employed())), identityProviders=providers)
 
     def settings(self) -> dict[str, object]:
         return GROUP_CLAIMS | ({"managesUsers": self.manages_users} if self.servers.has_managers() else {})
@@ -82,7 +114,7 @@ class Provider(Upstream):
         url = self.servers.provider_url
         endpoints = {"authorizationEndpoint": f"{url}/a", "tokenEndpoint": f"{url}/t", "userInfoEndpoint": f"{url}/u"}
 
-        return "oauth2Config", {"clientId": "us", "clientSecret": PASSWORD, "authenticationIdKey": "sub", **endpoints}
+        return "oidcConfig", {"enabled": True, "clientId": "us", "clientSecret": PASSWORD, "scopes": [], **endpoints}
 
     def connect(self, realm: Realm) -> None:
         provider_type, registration = self.registration()
@@ -117,16 +149,24 @@ class Scim(Provider):
     """A client that sends whole users and groups, as Okta does. Its users sign in at the provider."""
 
     reports_leavers = True
+    # If so, the former system has other names, and the client finds users by their address, as Entra ID can.
+    matches_by_address = True
 
     def __init__(self, servers: Servers, people: People, name: str):
         super().__init__(servers, people, name)
         self.ids: dict[tuple[str, str], str] = {}
 
+    def former_name(self, person: Person) -> str:
+        return f"{person.name}.old" if self.matches_by_address else person.name
+
     def former_system(self) -> Path:
-        rows = [f'{it.name},"{",".join(sorted(it.groups))}",{it.department}\n' for it in self.people.employed()]
+        def row(person: Person) -> str:
+            groups = "|".join(self.people.imported_groups(person))
+            fields = [self.former_name(person), address(person), groups, person.department, former_password(person)]
+            return ",".join(fields) + "\n"
 
         file = self.servers.directory / f"{self.name}.csv"
-        file.write_text("username,groups,departmentNumber\n" + "".join(rows))
+        file.write_text("username,mail,groups,departmentNumber,password\n" + "".join(map(row, self.people.employed())))
         return file
 
     def settings(self) -> dict[str, object]:
@@ -149,16 +189,29 @@ class Scim(Provider):
         }
         token = realm.node.request("POST", f"/am/oauth2/{realm.path}/access_token", form=form)[1]["access_token"]
 
-        def send(method: str, path: str, body: object = None) -> Any:
+        def request(method: str, path: str, body: object = None) -> tuple[int, Any]:
             headers = {"Authorization": f"Bearer {token}"}
-            status, response = realm.node.request(method, f"/am/scim/v2/{realm.path}/{path}", headers, body)
+            return realm.node.request(method, f"/am/scim/v2/{realm.path}/{path}", headers, body)
+
+        def send(method: str, path: str, body: object = None) -> Any:
+            status, response = request(method, path, body)
             require(status < 300, f"SCIM: {method} {path}: {status} {response}")
             return response
 
-        def write(endpoint: str, own_id: str, attribute: str, body: dict[str, object]) -> None:
+        def find_or_create(endpoint: str, match: str, body: dict[str, object]) -> str:
+            for found in send("GET", f"{endpoint}?filter={quote(match)}")["Resources"]:
+                if request("PUT", f"{endpoint}/{found['id']}", body)[0] != 409:
+                    return str(found["id"])
+
+                # As the guides say, an administrator deletes the blocked account of an earlier namesake.
+                require(realm.send("GET", f"users/{found['userName']}").get("blockedBy"), f"SCIM: 409 for {found}")
+                realm.send("DELETE", f"users/{found['userName']}")
+
+            return str(send("POST", endpoint, body)["id"])
+
+        def write(endpoint: str, own_id: str, match: str, body: dict[str, object]) -> None:
             if (realm.name, own_id) not in self.ids:
-                found = send("GET", f"{endpoint}?filter=" + quote(f'{attribute} eq "{body[attribute]}"'))["Resources"]
-                self.ids[realm.name, own_id] = (found[0] if found else send("POST", endpoint, body))["id"]
+                self.ids[realm.name, own_id] = find_or_create(endpoint, match, body)
 
             send("PUT", f"{endpoint}/{self.ids[realm.name, own_id]}", body)
 
@@ -167,16 +220,22 @@ class Scim(Provider):
                 send("DELETE", f"Users/{self.ids.pop((realm.name, person.id))}")
 
         for person in self.people.employed():
-            attributes = {"userName": person.name, "externalId": person.id, "active": True}
-            write("Users", person.id, "userName", attributes | {ENTERPRISE: {"department": person.department}})
+            by_address = f'emails[type eq "work"].value eq "{address(person)}"'
+            match = by_address if self.matches_by_address else f'userName eq "{person.name}"'
+
+            emails = [{"type": "work", "value": address(person)}]
+            attributes = {"userName": person.name, "externalId": person.id, "active": True, "emails": emails}
+            write("Users", person.id, match, attributes | {ENTERPRISE: {"department": person.department}})
 
         for group in GROUPS:
             members = [{"value": self.ids[realm.name, person.id]} for person in self.people.members(group)]
-            write("Groups", group, "displayName", {"displayName": group, "members": members})
+            write("Groups", group, f'displayName eq "{group}"', {"displayName": group, "members": members})
 
 
 class ScimWithClaims(Scim):
     """The provider also reports the groups at each login."""
+
+    matches_by_address = False
 
     def settings(self) -> dict[str, object]:
         return super().settings() | GROUP_CLAIMS
@@ -239,7 +298,7 @@ class Directory(Upstream):
             dn = self.entries[person]
             entry = self.servers.ldap.tool("ldapsearch", "-LLL", "-b", dn, "-s", "base", "entryUUID")
             attributes = {"LDAP_ID": [entry.split("entryUUID: ")[1].strip()], "LDAP_ENTRY_DN": [dn]}
-            groups = [f"/{group}" for group in sorted(person.groups)]
+            groups = [f"/{group}" for group in self.people.imported_groups(person)]
 
             return {
                 "username": person.name,
@@ -249,17 +308,7 @@ class Directory(Upstream):
                 "groups": groups,
             }
 
-        groups = [{"name": group, "path": f"/{group}"} for group in GROUPS]
-        export = {
-            "realm": self.name,
-            "enabled": True,
-            "groups": groups,
-            "users": list(map(user, self.people.employed())),
-        }
-
-        file = self.servers.directory / f"{self.name}-realm.json"
-        file.write_text(json.dumps(export))
-        return file
+        return self.keycloak_export(list(map(user, self.people.employed())))
 
     def connect(self, realm: Realm) -> None:
         self.update_entries()
