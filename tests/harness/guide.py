@@ -26,7 +26,7 @@ class Guide:
     def commands(self, heading: str) -> list[str]:
         """Returns the commands in the console blocks of a section."""
         section = self.text.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
-        found = re.findall(r"^\$ (.+)$", section, re.MULTILINE)
+        found = re.findall(r"^ *\$ (.+)$", section, re.MULTILINE)
         if not found:
             raise CheckFailedError(f"the guide has no commands under the heading {heading}")
 
