@@ -9,7 +9,7 @@ mod settings;
 pub use removals::{ListChange, RESTRICTED_REQUESTS, RESTRICTED_RULES, Removal, Removals, Restored};
 pub use settings::{FORMER_SECRET_LIFETIME, OF_APIS, OF_CLIENTS, Setting};
 
-use super::{inheritance, members, owners::OWNERS};
+use super::{inheritance, members::owned, owners::OWNERS};
 use quorate_raft::FormatLevel;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -17,10 +17,10 @@ use settings::{AUTH_METHOD, CLIENT_TYPE, STATUS};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Member of a stored API or client with the record of its holds. It needs format level 6.
-pub const HELD: &str = members::HELD.name;
+pub const HELD: &str = owned::HELD.name;
 
 /// Member of a stored client with the hashes of the secrets that administrators have replaced, oldest first.
-pub const REPLACED_VERIFIERS: &str = members::REPLACED_VERIFIERS.name;
+pub const REPLACED_VERIFIERS: &str = owned::REPLACED_VERIFIERS.name;
 
 /// The name by which those secrets are listed among the holds.
 pub const REPLACED_SECRETS: &str = "replacedSecrets";
@@ -71,7 +71,7 @@ pub fn predates_record(document: &Value) -> bool {
 /// their members until then, and still can.
 pub fn disclosed_groups(api: &Value) -> BTreeSet<String> {
     if !predates_record(api) {
-        return members::HELD.read_or_default(api).disclosed_groups;
+        return owned::HELD.read_or_default(api).disclosed_groups;
     }
 
     let rules = api["access"].as_array().into_iter().flatten();
@@ -93,7 +93,7 @@ pub fn replaced_verifiers(client: &Value) -> impl Iterator<Item = &str> {
 
 /// Returns the removals that `next` holds and `former` does not.
 pub fn new_removals(former: &Value, next: &Value) -> Vec<Removal> {
-    let removals = |document: &Value| members::HELD.read_or_default(document).removals.0;
+    let removals = |document: &Value| owned::HELD.read_or_default(document).removals.0;
     let known = removals(former);
 
     removals(next).into_iter().filter(|removal| !known.contains(removal)).collect()

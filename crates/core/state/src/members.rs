@@ -6,21 +6,19 @@
 //! | rule                                       | implemented in                            |
 //! |--------------------------------------------|-------------------------------------------|
 //! | a user with such a member is inactive      | [`STATUS`](crate::user_profile::STATUS)   |
-//! | no write replaces or removes such a member | [`check_kept`]                            |
+//! | no write replaces or removes such a member | [`writes::check_kept`]                    |
 
 use crate::{
     change_counts::ChangeCounts,
     groups::unknown::UnknownGroups,
-    holds,
-    managers::imported::Decisions,
+    import_decisions::Decisions,
     provider_logins::LastLogin,
-    records::Unreadable,
     sources::{Source, Sourced},
+    unreadable::Unreadable,
     user_profile::Document,
-    views::{Object, Views},
 };
 use quorate_policy::model::Policy;
-use quorate_raft::{DocumentKey, FormatLevel, Kind, Write, documents::Change};
+use quorate_raft::{DocumentKey, FormatLevel};
 use serde::{
     Deserialize,
     de::{DeserializeOwned, IgnoredAny},
@@ -96,6 +94,9 @@ macro_rules! members {
         }),+];
     };
 }
+
+pub mod owned;
+pub mod writes;
 
 /// The only `externalId` that a user can get.
 #[derive(Deserialize)]
@@ -176,12 +177,8 @@ members! {
 }
 
 members! {
-    /// The members of APIs, clients and policies.
-    OF_CONFIGURATION {
-        /// The holds of an API or a client.
-        pub(crate) HELD: holds::Record = "_held";
-        /// The hashes of a client's secrets that administrators have replaced, oldest first.
-        pub REPLACED_VERIFIERS: Vec<String> = "_replacedVerifiers";
+    /// The members of policies.
+    OF_POLICIES {
         /// The identities to which a policy is bound.
         pub POLICY_IDENTITIES: BTreeMap<String, Vec<String>> = Policy::IDENTITIES;
     }
@@ -198,31 +195,6 @@ pub fn are_readable(user: &impl Document) -> bool {
 /// If one cannot be read.
 pub fn check(key: &DocumentKey, user: &impl Document) -> Result<(), Unreadable> {
     if are_readable(user) { Ok(()) } else { Err(Unreadable::logged(key)) }
-}
-
-/// Checks that a write leaves each unreadable member as it is. Its writer has taken it for empty.
-///
-/// # Errors
-/// If it does not. The document can still be deleted.
-pub fn check_kept(views: &Views, write: &Write) -> Result<(), Unreadable> {
-    let declared = match write.key.kind {
-        Kind::User => OF_USERS,
-        Kind::Api | Kind::OAuth2Client | Kind::Policy => OF_CONFIGURATION,
-        _ => return Ok(()),
-    };
-    let Change::Put { body, .. } = &write.change else { return Ok(()) };
-    let Some(stored) = views.entry(&write.key) else { return Ok(()) };
-
-    stored.glance(|stored| {
-        for member in declared.iter().filter(|member| !member.is_readable_in(stored)) {
-            let next: Object = serde_json::from_slice(body).unwrap_or_default();
-
-            if next.get(member.name) != stored.get(member.name) {
-                return Err(Unreadable::logged(&write.key));
-            }
-        }
-        Ok(())
-    })
 }
 
 #[cfg(test)]

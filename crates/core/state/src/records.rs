@@ -25,7 +25,8 @@ pub mod scripts;
 mod tests;
 pub mod uma;
 
-pub use key::{Key, Record, Unreadable};
+pub use crate::unreadable::Unreadable;
+pub use key::{Key, Record};
 
 use quorate_raft::{Kind, documents};
 

@@ -10,7 +10,7 @@
 //! | the JSON types of flags and numbers                    | `types`                                  |
 //! | what the import does not know, and therefore reports   | `unknown`                                |
 //! | users, and what the realm requires of each             | `user`, `otp`, `login_rules`             |
-//! | the identity providers to which users are linked       | `providers`                              |
+//! | the identity providers to which users are linked       | `providers`, `links`                     |
 //! | what an authentication flow requires                   | `flows`                                  |
 //! | clients, their URIs and the lifetimes of their tokens  | `client`, `uris`, `lifetimes`            |
 //! | their scopes and mappers in the export                 | `client_scopes`, `mapping`               |
@@ -37,6 +37,7 @@ mod flows;
 mod history;
 mod lifetimes;
 mod limits;
+mod links;
 mod login_rules;
 mod mapper_differences;
 mod mapping;
@@ -60,6 +61,7 @@ pub(crate) use client::ImportedClient;
 pub(crate) use existing_clients::Clients;
 pub(crate) use export::Export;
 pub(super) use export::Part;
+pub(super) use links::LINKS;
 pub(super) use login_rules::LoginRules;
 pub use options::KeycloakOptions;
 pub(super) use providers::LinkedProviders;

@@ -7,9 +7,9 @@ mod shared_passwords;
 
 use super::{
     Format, KeycloakExport, Member, Record, Target, UserFile, UserOptions,
-    fields::User,
+    fields::{self, User},
     index::Index,
-    keycloak::{LinkedProviders, LoginRules, UsersInFiles, Withdrawals},
+    keycloak::{LINKS, LinkedProviders, LoginRules, UsersInFiles, Withdrawals},
     report_texts::PLAIN_PASSWORDS,
 };
 use groups::Groups;
@@ -227,7 +227,7 @@ pub(crate) fn upload(
                 if let Some(rules) = &login_rules {
                     rules.apply(&mut fields);
                 }
-                upload.providers.apply(&mut fields);
+                fields.notes.extend(upload.providers.apply(&mut fields.links));
                 if is_guessed && fields.values.iter().any(|(_, value)| !value.is_ascii()) {
                     fields.notes.push(
                         "the file is not UTF-8 and was read as windows-1252: confirm or correct this with --encoding"
@@ -293,7 +293,8 @@ impl Upload<'_> {
         }
         to_do.extend(tightened.tasks);
 
-        let prepared = LinkedProviders::prepare(export, &mut self.server.target(), options);
+        let ignores_links = fields::Target::of(LINKS, options) == fields::Target::Ignored;
+        let prepared = LinkedProviders::prepare(export, &mut self.server.target(), ignores_links);
         let (providers, entries) = prepared.map_err(io::Error::other)?;
         self.providers = providers;
         self.report(&entries);

@@ -404,7 +404,7 @@ impl AppState {
         payer: &Payer,
         purpose: Purpose,
     ) -> Result<Vec<LogPosition>, WriteError> {
-        writes.iter().try_for_each(|write| members::check_kept(self.views(), write))?;
+        writes.iter().try_for_each(|write| members::writes::check_kept(self.views(), write))?;
         count_changes(self.views(), &mut writes);
 
         if !user_names::have_changed(self.views(), &writes) {

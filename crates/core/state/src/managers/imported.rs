@@ -2,6 +2,7 @@
 //! administrator keeps or ends them. No login reads this.
 
 use super::manager::{Manager, directories_with_record, managed_attributes};
+pub use crate::import_decisions::Decisions;
 use crate::{
     attributes::unverified,
     credentials, email,
@@ -14,7 +15,7 @@ use quorate_base::text::hex;
 use quorate_crypto::secrets::sha256;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 /// Returns the fingerprint by which a later import recognizes a value.
 pub fn fingerprint(source: &Value) -> String {
@@ -28,18 +29,6 @@ pub fn fingerprints_of(name: &str, value: &Value) -> Vec<String> {
         true => vec![fingerprint(&json!([value, null])), fingerprint(&json!([value, value]))],
         false => vec![fingerprint(&json!([name, value]))],
     }
-}
-
-/// What an administrator has decided about an imported user.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Decisions {
-    /// Whether the account is kept.
-    pub account: bool,
-    /// Whether the password is kept, or was replaced by an administrator.
-    pub password: bool,
-    /// The attributes that are kept. It also has `mail` once that is ended, so that no import verifies it again.
-    pub attributes: BTreeSet<String>,
 }
 
 impl Decisions {

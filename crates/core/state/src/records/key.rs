@@ -1,6 +1,6 @@
 //! The key of a record, which also determines its type.
 
-use crate::writes;
+use crate::{unreadable::Unreadable, writes};
 use quorate_raft::{Document, DocumentKey, Kind, Precondition, RealmPath, Write, documents::Change};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::json;
@@ -31,19 +31,6 @@ fn name_after<'k>(ids: &[&str], key: &'k DocumentKey) -> Option<&'k str> {
     }
 
     ids.iter().find_map(|id| key.id.strip_prefix(*id).filter(|name| name.is_empty() || id.ends_with('/')))
-}
-
-/// A stored record does not have the form of its type. Its key has been logged.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a stored record cannot be read: find its id in the server's log, and restore a backup")]
-pub struct Unreadable;
-
-impl Unreadable {
-    /// Logs the key. The parser's message is left out, because it could quote a secret.
-    pub(crate) fn logged(key: &DocumentKey) -> Self {
-        tracing::error!(realm = %key.realm, id = &*key.id, "a stored record cannot be read: restore a backup");
-        Self
-    }
 }
 
 /// Key of a record of the type `R`.

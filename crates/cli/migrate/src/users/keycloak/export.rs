@@ -2,8 +2,8 @@
 
 use super::{
     history::{History, Reading},
+    links,
     options::KeycloakOptions,
-    providers,
     roles::{self, Hierarchy, Role},
     service_account,
 };
@@ -44,7 +44,7 @@ impl Part {
     /// Keeps what the conversion of clients must know about a user.
     pub(super) fn note_user(&mut self, user: &Value) {
         self.assigned_roles.extend(Role::assigned_to(user));
-        self.linked_providers.extend(providers::links_of(user).into_keys());
+        self.linked_providers.extend(links::of(user).into_keys());
         let Some(client) = user["serviceAccountClientId"].as_str() else {
             self.has_unverified_addresses |= !text(&user["email"]).is_empty() && user["emailVerified"] != true;
             self.users_roles.extend(Role::assigned_to(user));

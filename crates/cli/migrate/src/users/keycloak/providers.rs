@@ -4,11 +4,7 @@
 //! the export's issuer. A missing provider is created without its secret, and disabled: the server then guards the issuer.
 
 use super::{export::Export, target::Target};
-use crate::users::{
-    UserOptions,
-    fields::{self, Fields},
-    json::{list, text},
-};
+use crate::users::json::{list, text};
 use quorate_app::state::providers::issuer;
 use quorate_base::text::percent;
 use quorate_commands::{
@@ -17,9 +13,6 @@ use quorate_commands::{
 };
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Member of a user with its links.
-pub(super) const LINKS: &str = "federatedIdentities";
 
 /// Settings of a provider here, each with its name in Keycloak.
 const SETTINGS: [(&str, &str); 6] = [
@@ -90,9 +83,8 @@ impl LinkedProviders {
     pub fn prepare(
         export: &Export,
         target: &mut Target<'_>,
-        options: &UserOptions,
+        is_ignored: bool,
     ) -> Result<(Self, Vec<Entry>), Unreachable> {
-        let is_ignored = fields::Target::of(LINKS, options) == fields::Target::Ignored;
         let mut linked = Self { is_ignored, ..Self::default() };
         let mut entries = Vec::new();
 
@@ -127,13 +119,12 @@ impl LinkedProviders {
         Ok((linked, entries))
     }
 
-    /// Removes the links of a user that are not imported.
-    pub fn apply(&self, fields: &mut Fields) {
-        fields.links.retain(|provider, _| !self.is_ignored && !self.unused.contains(provider));
+    /// Removes the links of a user that are not meant to be imported. Returns a note for each other one that is left out.
+    pub fn apply(&self, links: &mut BTreeMap<String, String>) -> Vec<String> {
+        links.retain(|provider, _| !self.is_ignored && !self.unused.contains(provider));
 
-        for provider in fields.links.keys().filter(|provider| !self.names.contains(*provider)) {
-            fields.notes.push(format!("its link to the identity provider {provider} is left out"));
-        }
+        let left_out = links.keys().filter(|provider| !self.names.contains(*provider));
+        left_out.map(|provider| format!("its link to the identity provider {provider} is left out")).collect()
     }
 }
 
@@ -150,11 +141,4 @@ fn create(target: &mut Target<'_>, alias: &str, provider: &Provider) -> Result<(
 
     let note = "it is disabled, and keeps the links of its users: set its clientSecret and loginJourney, and enable it";
     Ok((Verdict::Created, note.to_owned()))
-}
-
-/// Returns the ID of a user's account at each provider.
-pub(super) fn links_of(user: &Value) -> BTreeMap<String, String> {
-    let link = |link: &Value| (text(&link["identityProvider"]).to_owned(), text(&link["userId"]).to_owned());
-
-    list(&user[LINKS]).iter().map(link).collect()
 }

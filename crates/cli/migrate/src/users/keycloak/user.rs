@@ -1,7 +1,7 @@
 //! A user of Keycloak, with its credentials.
 
 use super::{
-    otp, providers,
+    links, otp,
     roles::{self, Role},
 };
 use crate::users::{
@@ -48,7 +48,7 @@ pub(super) fn convert(number: u64, user: Value, problem: Option<String>) -> Opti
             }
             // These depend on the realm; see `login_rules`.
             "requiredActions" => {}
-            providers::LINKS => fields.links = providers::links_of(&user),
+            links::LINKS => fields.links = links::of(&user),
             "federationLink"
             | "totp"
             | "notBefore"

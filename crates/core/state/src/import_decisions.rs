@@ -1,0 +1,16 @@
+//! The stored form of the decisions that finish a migration.
+
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// What an administrator has decided about an imported user.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Decisions {
+    /// Whether the account is kept.
+    pub account: bool,
+    /// Whether the password is kept, or was replaced by an administrator.
+    pub password: bool,
+    /// The attributes that are kept. It also has `mail` once that is ended, so that no import verifies it again.
+    pub attributes: BTreeSet<String>,
+}

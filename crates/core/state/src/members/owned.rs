@@ -1,0 +1,16 @@
+//! The members of the objects that can have owners.
+
+use super::{Declaration, Member};
+use crate::holds;
+use serde::Deserialize;
+use std::marker::PhantomData;
+
+members! {
+    /// The members of APIs and clients.
+    OF_OWNED {
+        /// The holds of an API or a client.
+        pub(crate) HELD: holds::Record = "_held";
+        /// The hashes of a client's secrets that administrators have replaced, oldest first.
+        pub REPLACED_VERIFIERS: Vec<String> = "_replacedVerifiers";
+    }
+}
