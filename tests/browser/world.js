@@ -142,7 +142,7 @@ export async function trustProvider(am, employer) {
     advancedOAuth2ClientConfig: { name: ['Our shop'], grantTypes: ['authorization_code'], tokenEndpointAuthMethod: 'client_secret_basic' },
   });
   await am.put('/realm-config/services/SocialIdentityProviders/oidcConfig/employer', {
-    clientId: 'am', clientSecret: 'secret', clientAuthenticationMethod: 'CLIENT_SECRET_BASIC', scopes: ['openid', 'profile'],
+    clientId: 'am', clientSecret: 'secret', clientAuthenticationMethod: 'CLIENT_SECRET_BASIC', scopes: ['openid', 'profile'], managesUsers: false,
     wellKnownEndpoint: `${employer.base}/am/oauth2/.well-known/openid-configuration`, uiConfig: { buttonDisplayName: 'Example Ltd' },
   });
 }
