@@ -72,7 +72,7 @@ def test_a_realm_from_an_export_has_the_same_facts(realm: Realm) -> None:
 
     file = str(realm.server.directory / "realm.json")
     assert realm.run("export", "--users", "--realm", realm.name, "--out", file).status == 0
-    assert realm.run("delete", "realm", realm.name).status == 0
+    assert realm.run("delete", "realm", realm.name, "--confirm", realm.name).status == 0
     assert realm.run("import", file).status == 0
 
     assert listed(realm) == plan and plan["groups"][0]["members"] == ["ann"]
