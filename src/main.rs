@@ -77,7 +77,7 @@ fn run(command: Command) -> Exit {
         Command::Apply(plan) => quorate_commands::plan::apply(&plan, format_of_file),
         Command::Drift(directory) => quorate_commands::plan::drift(&directory, format_of_file),
         Command::Validate(validate) => validate.run(|files| serve::temporary::run(|session| files.check(session))),
-        Command::Schema => quorate_commands::schema::print(),
+        Command::Schema => quorate_commands::validate::print_schema(),
         Command::Get(get) => get.run(),
         Command::Create(create) => create.run(),
         Command::Delete(delete) => delete.run(),

@@ -16,7 +16,7 @@
 //! | `quorate apply`          | [`Apply`]         | `plan::apply`           |
 //! | `quorate drift`          | [`Directory`]     | `plan::drift`           |
 //! | `quorate validate`       | [`Validate`]      | [`Validate::run`]       |
-//! | `quorate schema`         |                   | `schema::print`         |
+//! | `quorate schema`         |                   | `validate::print_schema`|
 //! | `quorate get`            | [`Get`]           | [`Get::run`]            |
 //! | `quorate create`         | [`Create`]        | [`Create::run`]         |
 //! | `quorate delete`         | [`Delete`]        | [`Delete::run`]         |

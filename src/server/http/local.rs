@@ -32,7 +32,7 @@ pub fn message(request: &LocalRequest, peer: Option<SocketAddr>) -> Option<Reque
 
 /// Returns the response to a request, or 400 for a malformed one.
 pub async fn respond(application: &Application, message: Option<Request>) -> Response {
-    let rejected = Response { status: 400, body: Vec::new(), warnings: Vec::new() };
+    let rejected = Response { status: 400, body: Vec::new(), warnings: Vec::new(), fault: remote::Fault::default() };
     let Some(message) = message else { return rejected };
 
     let response = application.call(message).await.unwrap_or_else(|response| response);
@@ -41,6 +41,12 @@ pub async fn respond(application: &Application, message: Option<Request>) -> Res
     let warnings = response.headers().get_all(WARNING);
     let warnings = warnings.filter_map(|value| remote::warning(str::from_utf8(value.as_bytes()).ok()?));
     let warnings = warnings.map(str::to_owned).collect();
+    let fault = remote::Fault::in_headers(|name| Some(response.headers().get(name)?.as_bytes()));
 
-    to_bytes(response.into_body()).await.map_or(rejected, |body| Response { status, body: body.to_vec(), warnings })
+    to_bytes(response.into_body()).await.map_or(rejected, |body| Response {
+        status,
+        body: body.to_vec(),
+        warnings,
+        fault,
+    })
 }

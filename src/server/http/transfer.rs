@@ -65,7 +65,7 @@ fn imported(session: Session, order: Order) -> Result<Value, String> {
         }
         let before = work.stored(item)?;
         let mut entry = work.persist(item)?;
-        entry.notes.extend_from_slice(work.omissions());
+        entry.notes.extend_from_slice(&work.details().omissions);
         details.push(if entry.verdict == Verdict::Updated {
             let after = work.stored(item)?;
             json!({"path": path, "before": before, "after": after})

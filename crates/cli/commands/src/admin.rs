@@ -7,10 +7,12 @@
 pub mod contexts;
 pub mod expected;
 mod oauth2;
+mod older_servers;
 pub mod options;
 pub mod pages;
 pub mod remote;
 pub mod transport;
+mod warnings;
 pub mod workload;
 
 use crate::transfer::realm_path;
@@ -23,11 +25,12 @@ use quorate_app::{
         settling::permit_reuse::{INTENT_HEADER, INTENT_TO_WRITE},
         staging_copy::{ENDED as TRIAL_ENDED, FULL as TRIALS_FULL, PATH as TRIALS, Purpose},
     },
-    state::{consensus::Unavailable, principal::ADMINISTRATOR},
+    state::principal::ADMINISTRATOR,
 };
 use quorate_authn::{journey::required::CHOOSE_FACTOR, settings::ADMIN_SERVICE};
 use quorate_base::secret::Secret;
-use remote::Remote;
+use quorate_crest::Cause;
+use remote::{Fault, Remote};
 use serde_json::{Value, json};
 use std::{
     collections::HashSet,
@@ -170,9 +173,21 @@ pub struct Reply {
     pub status: u16,
     /// JSON body, or null.
     pub json: Value,
+    /// What the headers say about an error.
+    pub fault: Fault,
 }
 
 impl Reply {
+    /// Returns the cause of an error, if it is one that commands tell apart.
+    pub fn cause(&self) -> Option<Cause> {
+        self.fault.cause.or_else(|| older_servers::cause(self.status, &self.message()))
+    }
+
+    /// Returns the path of the field that an error is about.
+    pub fn field(&self) -> Option<String> {
+        self.fault.field.clone().or_else(|| older_servers::field(&self.message()))
+    }
+
     /// Whether the request succeeded.
     pub fn is_ok(&self) -> bool {
         (200..300).contains(&self.status)
@@ -197,9 +212,7 @@ impl Reply {
 
     /// Whether the endpoint does not exist, as opposed to the object.
     pub fn has_no_endpoint(&self) -> bool {
-        let message = self.json.get("message").and_then(Value::as_str).unwrap_or_default();
-        self.status == 501
-            || (self.status == 404 && message.starts_with("Resource '") && message.ends_with("not found"))
+        self.status == 501 || self.cause() == Some(Cause::NoEndpoint)
     }
 }
 
@@ -222,8 +235,8 @@ pub struct Session {
     trial: String,
     /// Use of the trial, if there is one.
     purpose: Purpose,
-    /// Warnings that were printed. Trials repeat their writes.
-    warnings: HashSet<String>,
+    /// Warnings that were printed, each with its object. Trials repeat their writes.
+    warnings: HashSet<(String, String)>,
 }
 
 impl Session {
@@ -314,8 +327,7 @@ impl Session {
 
     /// Returns the server's warnings since the last call, sorted. Those of a node in this process are not printed.
     pub fn take_warnings(&mut self) -> Vec<String> {
-        let lines = self.warnings.drain();
-        let mut texts: Vec<String> = lines.filter_map(|line| Some(line.split_once(": ")?.1.to_owned())).collect();
+        let mut texts: Vec<String> = self.warnings.drain().map(|(_, text)| text).collect();
 
         texts.sort();
         texts
@@ -557,7 +569,7 @@ impl Session {
     /// Returns a reply, unless it says that no node can decide now.
     fn unless_busy(&self, reply: Reply) -> Result<Reply, Unreachable> {
         // Waiting does not raise the format level.
-        let is_temporary = reply.status == 503 && !reply.message().contains(&Unavailable::FormatLevel.to_string());
+        let is_temporary = reply.status == 503 && reply.cause() != Some(Cause::FormatLevel);
 
         if is_temporary || reply.is_from_balancer() { Err(self.busy(&reply)) } else { Ok(reply) }
     }
@@ -595,12 +607,13 @@ impl Session {
         let response = response.map_err(|source| Unreachable::NoResponse { url: self.base.clone(), source })?;
         for warning in &response.warnings {
             // The trial is not part of the object's path.
-            let line = format!("{}: {warning}", path.replacen(&self.trial, "", 1));
-            if self.warnings.insert(line.clone()) && !self.http.is_local() {
-                eprintln!("{line}");
+            let object = warnings::object_at(&path.replacen(&self.trial, "", 1));
+            if self.warnings.insert((object.clone(), warning.clone())) && !self.http.is_local() {
+                eprintln!("quorate: warning: {object}: {warning}");
             }
         }
-        Ok(Reply { status: response.status, json: serde_json::from_slice(&response.body).unwrap_or_default() })
+        let json = serde_json::from_slice(&response.body).unwrap_or_default();
+        Ok(Reply { status: response.status, json, fault: response.fault })
     }
 
     /// Sends a request as the administrator; `path` is relative to `/json`. Logs in again if the session has ended.

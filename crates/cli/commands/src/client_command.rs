@@ -62,10 +62,10 @@ pub struct Update {
     /// Whether it must use PKCE
     #[arg(long, value_name = "RULE", group = "change", value_parser = ["required", "optional"])]
     pub pkce: Option<String>,
-    /// Its status; Inactive ends its tokens permanently
+    /// Its status; Inactive ends its tokens and its former secret permanently
     #[arg(long, value_name = "STATUS", group = "change", value_parser = ["Active", "Inactive"])]
     pub status: Option<String>,
-    /// File with its new secret, - for standard input; its tokens end
+    /// File with its new secret, - for standard input; its tokens end, unless it has a formerSecretLifetime
     #[arg(long, value_name = "FILE", group = "change")]
     pub secret_file: Option<PathBuf>,
     /// Realm, output and connection.

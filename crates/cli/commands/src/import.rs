@@ -24,6 +24,7 @@ mod omitted_fields;
 mod only_stored;
 pub mod order;
 mod policies;
+pub mod rejection;
 pub mod restrictions;
 pub mod sources;
 pub mod work;
@@ -39,8 +40,8 @@ use crate::{
 };
 use identities::Identities;
 use quorate_app::app::staging_copy::Purpose;
+use quorate_files::clients::table::REMOVE_SECRET;
 use quorate_raft::FormatLevel;
-use quorate_tokens::settings::short_client::REMOVE_SECRET;
 use restrictions::Restrictions;
 use serde_json::Value;
 use sources::Sources;
@@ -64,8 +65,8 @@ pub enum Stopped {
     )]
     Incomplete(Vec<String>),
     /// The files have something that older nodes would misread.
-    #[error("nothing was changed: `{0}` needs format level 7. Upgrade all nodes, and run `quorate cluster upgrade`")]
-    FormatLevel(&'static str),
+    #[error("nothing was changed: `{1}` needs format level {0}. Upgrade all nodes, and run `quorate cluster upgrade`")]
+    FormatLevel(u64, &'static str),
 }
 
 /// Imports files that were read. `step` imports one object, or leaves it out.
@@ -141,16 +142,15 @@ pub fn prepare(mut session: Session, found: Sources, realm: &str) -> Result<(Wor
 }
 
 fn check_format_level(session: &mut Session, contents: &Contents) -> Result<(), Stopped> {
-    let feature = if !contents.realms_of_version_2.is_empty() {
-        "version: 2"
-    } else if contents.items.iter().any(|item| item.body.contains_key(REMOVE_SECRET)) {
-        "secret: null"
-    } else {
-        return Ok(());
-    };
+    let of_objects = contents.items.iter().filter_map(|item| item.origin.as_ref()?.needs);
+    let has_removal = contents.items.iter().any(|item| item.body.contains_key(REMOVE_SECRET));
+    let of_files = [(has_removal, "secret: null"), (!contents.realms_of_version_2.is_empty(), "version: 2")];
+    let of_files = of_files.into_iter().filter(|(is_used, _)| *is_used).map(|(_, feature)| (FormatLevel::L7, feature));
 
-    let is_supported = session.format_level()?.is_some_and(|level| level >= FormatLevel::L7 as u64);
-    if is_supported { Ok(()) } else { Err(Stopped::FormatLevel(feature)) }
+    let Some((needed, feature)) = of_objects.chain(of_files).max_by_key(|(level, _)| *level) else { return Ok(()) };
+    let is_supported = session.format_level()?.is_some_and(|level| level >= needed as u64);
+
+    if is_supported { Ok(()) } else { Err(Stopped::FormatLevel(needed as u64, feature)) }
 }
 
 fn realms(session: &mut Session) -> Result<Vec<Realm>, Stopped> {

@@ -103,3 +103,9 @@ impl Validate {
         Files { contents, report }
     }
 }
+
+/// Runs `quorate schema`.
+pub fn print_schema() -> Exit {
+    println!("{:#}", quorate_files::schema::document());
+    Exit::Done
+}

@@ -147,7 +147,7 @@ fn perform(import: &Import, tell: &mut dyn FnMut(&Entry, bool)) -> Result<(Repor
     let mut step = |work: &mut Work, item: &Item| {
         let entry = work.persist(item)?;
         // As notes, they would fail `--strict`.
-        work.omissions().iter().for_each(|text| eprintln!("quorate: warning: {}", printable(text)));
+        work.details().omissions.iter().for_each(|text| eprintln!("quorate: warning: {}", printable(text)));
         Ok(Some(entry))
     };
     let mut report = import_all(&mut work, contents, import.dry_run, &mut step, &mut |entry| tell(entry, true));

@@ -20,6 +20,50 @@ pub struct Error {
     message: String,
     detail: Option<Value>,
     retry_after: Option<u32>,
+    cause: Option<Cause>,
+    field: Option<Box<str>>,
+}
+
+/// Response header with the [`Cause`] of an error. AM's bodies have no member for it.
+pub const CAUSE_HEADER: &str = "X-Quorate-Error-Cause";
+
+/// Response header with the percent-encoded path of the field that an error is about.
+pub const FIELD_HEADER: &str = "X-Quorate-Error-Field";
+
+/// Cause of an error, for callers that treat it differently from others with its status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cause {
+    /// The path has no endpoint, as opposed to no object.
+    NoEndpoint,
+    /// The request needs a higher format level, so waiting does not help.
+    FormatLevel,
+    /// The schema does not allow the value of an attribute.
+    InvalidValue,
+    /// The user's current password is missing or wrong.
+    WrongPassword,
+    /// The new password is too common.
+    CommonPassword,
+}
+
+impl Cause {
+    const ALL: [Self; 5] =
+        [Self::NoEndpoint, Self::FormatLevel, Self::InvalidValue, Self::WrongPassword, Self::CommonPassword];
+
+    /// Returns the value of [`CAUSE_HEADER`].
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::NoEndpoint => "no-endpoint",
+            Self::FormatLevel => "format-level",
+            Self::InvalidValue => "invalid-value",
+            Self::WrongPassword => "wrong-password",
+            Self::CommonPassword => "common-password",
+        }
+    }
+
+    /// Parses a [`name`](Self::name).
+    pub fn parse(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|cause| cause.name() == name)
+    }
 }
 
 /// Returns the reason phrase of a status code; `Resource Exception` for unknown codes.
@@ -59,7 +103,7 @@ pub const fn reason(code: u16) -> &'static str {
 impl Error {
     /// Creates an error with any code and message. Prefer the specific constructors.
     pub fn new(code: u16, message: impl Into<String>) -> Self {
-        Self { code, message: message.into(), detail: None, retry_after: None }
+        Self { code, message: message.into(), detail: None, retry_after: None, cause: None, field: None }
     }
 
     /// Creates an error whose message is the reason phrase.
@@ -84,7 +128,7 @@ impl Error {
 
     /// 404 for a path without a route; `remainder` is the part that the router did not match.
     pub fn no_route(remainder: &str) -> Self {
-        Self::new(404, format!("Resource '{}' not found", remainder.trim_matches('/')))
+        Self::new(404, format!("Resource '{}' not found", remainder.trim_matches('/'))).because(Cause::NoEndpoint)
     }
 
     /// 404 for a realm in the path.
@@ -139,7 +183,7 @@ impl Error {
 
     /// 400 for a value that the schema does not allow; `label` is the name of the attribute in the console.
     pub fn invalid_value(label: &str) -> Self {
-        Self::bad_request(format!("Data validation failed for the attribute, {label}"))
+        Self::bad_request(format!("Data validation failed for the attribute, {label}")).because(Cause::InvalidValue)
     }
 
     /// Checks the size of an attribute's value, counted in `unit`.
@@ -148,6 +192,39 @@ impl Error {
     /// [`invalid_value`](Self::invalid_value), with the limit.
     pub fn at_most(label: &str, size: usize, most: usize, unit: &str) -> Result<(), Self> {
         if size <= most { Ok(()) } else { Err(Self::invalid_value(&format!("{label}: at most {most} {unit}"))) }
+    }
+
+    /// Adds the cause.
+    #[must_use]
+    pub const fn because(mut self, cause: Cause) -> Self {
+        self.cause = Some(cause);
+        self
+    }
+
+    /// Adds the path of the field that it is about, such as `access[2].scopes`.
+    #[must_use]
+    pub fn at(mut self, field: &str) -> Self {
+        self.field = Some(field.into());
+        self
+    }
+
+    /// Gives the field another path, also in the message.
+    #[must_use]
+    pub fn moved_to(mut self, field: &str) -> Self {
+        if let Some(former) = &self.field {
+            self.message = self.message.replacen(&**former, field, 1);
+        }
+        self.at(field)
+    }
+
+    /// Returns the cause, if it is one that callers tell apart.
+    pub const fn cause(&self) -> Option<Cause> {
+        self.cause
+    }
+
+    /// Returns the path of the field that it is about.
+    pub fn field(&self) -> Option<&str> {
+        self.field.as_deref()
     }
 
     /// Adds machine-readable details.
@@ -226,7 +303,9 @@ impl From<Unavailable> for Error {
                 Self::new(503, "The disk is nearly full: nothing can be added until there is room")
             }
             Unavailable::Closed | Unavailable::Unreadable(_) => Self::new(503, unavailable.to_string()),
-            Unavailable::FormatLevel => Self::new(503, format!("The server is being upgraded: {unavailable}")),
+            Unavailable::FormatLevel => {
+                Self::new(503, format!("The server is being upgraded: {unavailable}")).because(Cause::FormatLevel)
+            }
             Unavailable::Memory(limit) => {
                 Self::new(if limit.is_caused_by_caller() { 429 } else { 503 }, limit.to_string())
             }
@@ -303,6 +382,12 @@ impl From<NoRealm> for Error {
             NoRealm::Host(host) => Self::bad_request(format!("FQDN \"{host}\" is not valid.")),
             NoRealm::Unavailable(unavailable) => unavailable.into(),
         }
+    }
+}
+
+impl From<policy::api::InvalidApi> for Error {
+    fn from(invalid: policy::api::InvalidApi) -> Self {
+        Self::bad_request(invalid.to_string()).at(&invalid.field)
     }
 }
 

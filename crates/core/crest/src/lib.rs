@@ -130,7 +130,7 @@ pub mod warnings;
 
 pub use action::Action;
 pub use describe::{Description, Operation};
-pub use error::Error;
+pub use error::{Cause, Error};
 pub use history::keep_version;
 pub use item::{Fields, Item};
 pub use items::Items;

@@ -2,7 +2,7 @@
 
 use crate::{
     REVISION_HEADER,
-    error::Error,
+    error::{CAUSE_HEADER, Error, FIELD_HEADER},
     item::{Fields, Item, MediaType, Shown},
     items::{self, Items},
     pretty,
@@ -198,12 +198,21 @@ pub fn write(answer: ResourceResponse, manner: ResponseFormat) -> HttpResponse {
     }
 }
 
+/// Maximum length of a field's path in a header. Callers choose the names of unknown fields, and proxies limit headers.
+const MAX_FIELD_BYTES: usize = 256;
+
 /// Writes an error response.
 pub fn fail(error: &Error, manner: ResponseFormat) -> HttpResponse {
     let status = StatusCode::from_u16(error.code()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let mut response = respond(status, manner);
     if let Some(seconds) = error.retry_after() {
         response.insert_header(("Retry-After", seconds.to_string()));
+    }
+    if let Some(cause) = error.cause() {
+        response.insert_header((CAUSE_HEADER, cause.name()));
+    }
+    if let Some(field) = error.field().filter(|field| field.len() <= MAX_FIELD_BYTES) {
+        response.insert_header((FIELD_HEADER, quorate_base::text::percent::encode(field)));
     }
     json(response, error, manner)
 }

@@ -86,6 +86,14 @@ impl Memberships {
         Self::with_groups(views, subject, || views.possible_direct_groups_of(&subject.realm, &subject.id))
     }
 
+    /// Returns those of a subject that would be in every team of a realm.
+    pub fn of_all_teams(views: &Views, realm: &RealmPath) -> Self {
+        let teams = teams(views, realm);
+        let keys = teams.iter().map(|team| DocumentKey::new(realm, Kind::Team, &team.name)).collect();
+
+        Self { keys, teams, is_platform: false }
+    }
+
     fn with_groups(views: &Views, subject: &DocumentKey, groups: impl FnOnce() -> Vec<Arc<str>>) -> Self {
         let realm = &subject.realm;
         let mut keys: Vec<DocumentKey> = match subject.kind {

@@ -11,6 +11,7 @@
 pub mod audience;
 pub mod narrowing;
 pub mod scope_policy;
+pub mod spelling;
 
 use crate::{
     apis::target::{self, Targets},

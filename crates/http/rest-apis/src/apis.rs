@@ -4,7 +4,7 @@
 //! |--------------------------------------------------------------|-------------------------------------|
 //! | syntax and limits of a declaration                           | [`quorate_policy::api`]             |
 //! | clients, users and groups exist; scopes are not reserved     | `validation`                        |
-//! | which absent names a file of version 2 leaves out            | `absent`                            |
+//! | which absent names a file of version 2 leaves out            | `quorate_files::absent`, `absent`   |
 //! | each route can decide; the last one is not removed           | `validation`                        |
 //! | conditions name what exists, and what users cannot choose    | `conditions`                        |
 //! | which clients may implement it                               | `implementers`                      |
@@ -45,7 +45,6 @@ mod test_run;
 mod validation;
 
 use crate::holds::deleted;
-use absent::Omissions;
 use quorate_app::{
     app::{Purpose, WriteError, delete, put},
     state::{
@@ -59,7 +58,7 @@ use quorate_app::{
 };
 use quorate_crest::{
     Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource,
-    Returned, Shape, Totals, Verb, files, named_schema, patch, pointer::Names, reused_names, scan::aside, unchanged,
+    Returned, Shape, Totals, Verb, named_schema, patch, pointer::Names, reused_names, scan::aside, unchanged,
 };
 use quorate_policy::{
     api::{AccessRule, Api, comparison::ObjectKind, wire},
@@ -67,14 +66,15 @@ use quorate_policy::{
 };
 use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write, documents::Change};
 use quorate_rest::{
+    absent_names,
     authorization::{api_sets, object, policy_sets},
     deletions::UnfinishedDeletions,
     dependents::Dependents,
-    ownership::{Manager, Ownable},
+    ownership::{Manager, Ownable, handover},
     plan,
 };
 use removals::{ApiChange, Cause};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::sync::Arc;
 use validation::{invalid, too_large};
 
@@ -213,22 +213,24 @@ async fn store_declaration(
     let mut binder = binder(call, former);
     binder.bind(&mut api);
 
-    let omissions = Omissions::take(call, &mut api);
+    let mut declaration = api.to_json();
+    let omissions = absent_names::omit(call, ObjectKind::Api, &mut declaration);
+    if !omissions.is_empty() {
+        api = parse(name, &declaration)?;
+    }
+
     let prepared =
         prepare(call, api, binder, former, Cause::Declaration).map_err(|error| omissions.renumbered(error))?;
-    if omissions.0.is_empty() {
+    if omissions.is_empty() {
         return prepared.store(call, Vec::new()).await;
     }
 
     // A document keeps the entries that a deletion has ended, so writing it without them would count as a change.
-    let mut stored = match former.filter(|former| former.api.to_json() == prepared.api.to_json()) {
+    let stored = match former.filter(|former| former.api.to_json() == prepared.api.to_json()) {
         Some(former) => Some(former.item(call.app.views(), call.realm)),
         None => prepared.store(call, Vec::new()).await?,
     };
-    if let Some(item) = &mut stored {
-        item.content.insert(files::OMITTED.to_owned(), json!(omissions.0));
-    }
-    Ok(stored)
+    Ok(stored.map(|item| omissions.listed_in(item)))
 }
 
 /// A checked declaration, with the writes of its document, its policy set and its reservations.
@@ -424,7 +426,7 @@ impl Resource for Apis {
             let former = Current::named(call, id).ok()?;
             Some(object(binder(call, Some(&former)).normalized(api).to_json()))
         };
-        patch::by_update(self, call, id, patch, when, normalize).await
+        handover::during(call, Ownable::Api, id, patch, patch::by_update(self, call, id, patch, when, normalize)).await
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
@@ -478,7 +480,9 @@ impl Resource for Apis {
         let api = |id: &str| call.app.views().apis.named(call.realm, id).ok_or_else(|| unknown(id));
         let result = match (id, name) {
             (Some(id), "explain") => explain::explain(call, &*api(id)?, content).await,
-            (Some(id), "plan") => return Box::pin(plan::run(self, ObjectKind::Api, call, id, content)).await,
+            (Some(id), "plan") => {
+                return Box::pin(plan::run(self, ObjectKind::Api, call, id, content)).await.map(Into::into);
+            }
             (Some(id), "test") => test_run::run(call, &*api(id)?).await,
             (Some(id), "proposeRules") => proposal::propose(call, &api(id)?.without_restrictions()).await,
             (None, "inspectToken") => inspection::inspect(call, content).await,

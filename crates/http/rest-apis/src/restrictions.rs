@@ -2,6 +2,7 @@
 //!
 //! It needs the privilege for all APIs. Owning an API gives no right here.
 
+mod affected_rules;
 mod gaps;
 
 use quorate_app::{
@@ -15,15 +16,16 @@ use quorate_app::{
     },
 };
 use quorate_crest::{
-    Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource, Shape, Totals,
-    named_schema, patch, pointer::Names, unchanged,
+    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource,
+    Returned, Shape, Totals, named_schema, patch, pointer::Names, unchanged,
 };
+use quorate_files::ObjectKind;
 use quorate_policy::{
     api::restriction::{Restriction, wire},
     error::excerpt,
 };
 use quorate_raft::{FormatLevel, LogPosition, Precondition, Write};
-use quorate_rest::{authorization::object, ownership::invalid};
+use quorate_rest::{authorization::object, ownership::invalid, plan};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -124,6 +126,10 @@ impl Resource for Restrictions {
         Endpoint::Apis
     }
 
+    fn actions(&self) -> &'static [Action] {
+        &[plan::ACTION]
+    }
+
     fn describe(&self) -> Description {
         Description::of(Shape::Collection)
             .titled("Restrictions", "Clients and routes that administrators deny at declared APIs")
@@ -177,6 +183,15 @@ impl Resource for Restrictions {
 
         call.write(StoredRestriction::key(call.realm, id).delete(when.precondition())).await?;
         Ok(item(call, &former.stored, former.revision))
+    }
+
+    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
+        let Some(id) = id.filter(|_| name == plan::ACTION.name) else { return Err(Error::no_action(name)) };
+        let mut plan = Box::pin(plan::run(self, ObjectKind::Restriction, call, id, content)).await?;
+
+        let next = content.get("object").and_then(|object| Restriction::parse(id, object).ok());
+        plan.add_effects(affected_rules::of_write(call, id, next.as_ref()));
+        Ok(plan.into())
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {

@@ -23,9 +23,11 @@ use quorate_crest::{
     reused_names::{self, in_new_entries},
     unchanged,
 };
+use quorate_files::absent::Omissions;
 use quorate_policy::api::{AllowedGroup, InvalidApi, Team, TeamHost, comparison::ObjectKind, wire};
 use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write};
 use quorate_rest::{
+    absent_names,
     authorization::object,
     dependents::Dependents,
     ownership::{self, invalid, remaining::RemainingRights},
@@ -121,8 +123,15 @@ fn check_allowed_names(team: &Team) -> Result<(), Error> {
     Ok(())
 }
 
-/// Checks a declaration. Returns the team, and the writes that store it.
-fn prepare(call: &Call<'_>, name: &str, content: &Object, when: Precondition) -> Result<(Team, Vec<Write>), Error> {
+/// A checked declaration.
+struct Prepared {
+    team: Team,
+    writes: Vec<Write>,
+    omissions: Omissions,
+}
+
+/// Makes all checks of a declaration.
+fn prepare(call: &Call<'_>, name: &str, content: &Object, when: Precondition) -> Result<Prepared, Error> {
     let mut team = Team::parse(name, &Value::Object(content.clone())).map_err(invalid)?;
     let needed = if team.is_readable_by_release_0_4() { FormatLevel::L5 } else { FormatLevel::L6 };
     if call.app.format_level() < needed {
@@ -136,6 +145,12 @@ fn prepare(call: &Call<'_>, name: &str, content: &Object, when: Precondition) ->
     binder.bind(&mut team);
     check_allowed_names(&team)?;
 
+    let mut declaration = team.to_json();
+    let omissions = absent_names::omit(call, ObjectKind::Team, &mut declaration);
+    if !omissions.is_empty() {
+        team = Team::parse(name, &declaration)?;
+    }
+
     // Every write of a team changes this document, so the log rejects one that did not see all other teams.
     let guard = TeamsGuard::key(call.realm);
     let seen = call.app.views().entry(&guard).map(|entry| entry.document.revision);
@@ -146,7 +161,7 @@ fn prepare(call: &Call<'_>, name: &str, content: &Object, when: Precondition) ->
     let has_new_workloads = workloads::check(call, &team)?;
 
     // A reference of a team makes its target a member, so the allowed groups have none.
-    let references = ownership::references(call, "members", &team.members)?;
+    let references = ownership::references(call, "members", &team.members).map_err(|it| omissions.renumbered(it))?;
     let mut body = team.to_json();
     binder.record(&mut body);
     allowed_workloads::record(call.app.views(), call.realm, &team, &mut body)?;
@@ -156,7 +171,7 @@ fn prepare(call: &Call<'_>, name: &str, content: &Object, when: Precondition) ->
         let changed = TeamsGuard { after: seen.map(|revision| revision.0) };
         writes.push(guard.put(seen.map_or(Precondition::Absent, Precondition::Revision), &changed));
     }
-    Ok((team, writes))
+    Ok(Prepared { team, writes, omissions })
 }
 
 impl Resource for Teams {
@@ -200,11 +215,15 @@ impl Resource for Teams {
             if call.app.views().entry(&key(call.realm, name)).is_some() {
                 return Err(create.taken(call, format!("The team `{name}` already exists.")));
             }
-            let (team, writes) = prepare(call, name, create.content, Precondition::Absent)?;
-            match call.write_all(writes).await.map_err(Error::from) {
-                Err(error) if error.is_conflict() || error.code() == 409 => {}
-                written => return Ok(shown(call, &team, written?)),
-            }
+            let Prepared { team, writes, omissions } = prepare(call, name, create.content, Precondition::Absent)?;
+            let dependents = Dependents::of_update(call.app.views(), &key(call.realm, name));
+
+            let revision = match call.write_all(writes).await.map_err(Error::from) {
+                Err(error) if error.is_conflict() || error.code() == 409 => continue,
+                written => written?,
+            };
+            dependents.warn(call);
+            return Ok(omissions.listed_in(shown(call, &team, revision)));
         }
     }
 
@@ -214,14 +233,22 @@ impl Resource for Teams {
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
         let former = call.app.views().entry(&key(call.realm, id)).ok_or_else(Error::not_found)?;
-        let (team, writes) = prepare(call, id, content, unchanged(when, id, former.document.revision)?)?;
+        let when = unchanged(when, id, former.document.revision)?;
+        let Prepared { team, writes, omissions } = prepare(call, id, content, when)?;
+
+        // A document keeps the members that a deletion has ended, so writing it without them would count as a change.
+        let written = shown(call, &team, former.document.revision);
+        if !omissions.is_empty() && item(call, &former).is_some_and(|stored| stored.content == written.content) {
+            return Ok(omissions.listed_in(written));
+        }
+
         let remaining = RemainingRights::of(call, &former, &team.members);
         let dependents = Dependents::of_update(call.app.views(), &key(call.realm, id));
 
         let revision = call.write_all(writes).await?;
         remaining.warn(call);
         dependents.warn(call);
-        Ok(shown(call, &team, revision))
+        Ok(omissions.listed_in(shown(call, &team, revision)))
     }
 
     async fn patch(&self, call: &Call<'_>, id: &str, patch: &Patch, when: &Match) -> Result<Item, Error> {
@@ -246,7 +273,7 @@ impl Resource for Teams {
 
     async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
         match (id, name) {
-            (Some(id), "plan") => Box::pin(plan::run(self, ObjectKind::Team, call, id, content)).await,
+            (Some(id), "plan") => Box::pin(plan::run(self, ObjectKind::Team, call, id, content)).await.map(Into::into),
             _ => Err(Error::no_action(name)),
         }
     }

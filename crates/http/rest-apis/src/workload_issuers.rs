@@ -23,8 +23,10 @@ use quorate_crest::{
     named_schema, pointer::Names, unchanged, warnings,
 };
 use quorate_crypto::encrypted_attribute::{EncryptedAttribute, encrypted_name};
+use quorate_files::ObjectKind;
 use quorate_policy::error::excerpt;
 use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Write};
+use quorate_rest::{absent_names, authorization::object, dependents::Dependents};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -52,7 +54,7 @@ fn shown(mut fields: Object, stored: &Value) -> Object {
 }
 
 fn invalid(error: InvalidField) -> Error {
-    Error::bad_request(error.to_string()).with_detail(json!({"field": error.field}))
+    Error::bad_request(error.to_string()).with_detail(json!({"field": error.field})).at(&error.field)
 }
 
 /// Checks what depends on this server's configuration.
@@ -164,7 +166,16 @@ fn prepare(
     }
     let mut fields = content.clone();
     fields.retain(|name, _| !["_id", "_rev", HAS_BEARER_TOKEN].contains(&name.as_str()));
-    let config = IssuerConfig::parse(&fields).map_err(invalid)?;
+    let mut config = IssuerConfig::parse(&fields).map_err(invalid)?;
+
+    let mut declaration = Value::Object(fields);
+    let omissions = absent_names::omit(call, ObjectKind::WorkloadIssuer, &mut declaration);
+    let mut fields = object(declaration);
+    if !omissions.is_empty() {
+        config = IssuerConfig::parse(&fields).map_err(invalid)?;
+    }
+
+    let invalid = |error| omissions.renumbered(invalid(error));
     check_issuer(call, &config).map_err(invalid)?;
     // A stored binding or conflict may stay, so that bindings can always be removed.
     let before = former.and_then(|former| IssuerConfig::parse(&workloads::fields_in_force(&former.document)).ok());
@@ -187,7 +198,8 @@ fn prepare(
     let mut stored = fields.clone();
     stored.extend(token.map(|token| (encrypted_name(BEARER_TOKEN), token)));
     let stored = Value::Object(stored);
-    Ok((put(key, when, &stored, references, false), shown(fields, &stored)))
+    let response = omissions.listed_in(Item::new(id, None, shown(fields, &stored)));
+    Ok((put(key, when, &stored, references, false), response.content))
 }
 
 impl Resource for WorkloadIssuers {
@@ -256,8 +268,10 @@ impl Resource for WorkloadIssuers {
         let former = find(call, id)?;
         let mut writes = vec![delete(key(call.realm, id), when.precondition())];
         writes.extend(allowed_workloads::end(call.app.views(), call.realm, id));
+        let dependents = Dependents::of_deletion(call.app.views(), &key(call.realm, id));
 
         call.write_all(writes).await?;
+        dependents.warn(call);
         Ok(item(id, &former))
     }
 

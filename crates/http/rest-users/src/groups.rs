@@ -51,6 +51,7 @@ use quorate_crest::{
     unchanged,
 };
 use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
+use quorate_rest::dependents::Dependents;
 use roster::Roster;
 use serde_json::json;
 use std::sync::Arc;
@@ -398,6 +399,7 @@ impl Resource for Groups {
             return Err(Error::bad_request("id in path does not match id in request body"));
         }
         let name = quorate_rest::identity::new_name(name, "username")?;
+        let (content, omissions) = as_file::without_deleted(call, create.content).await;
 
         let mut retries = call.app.retries(&(call.realm, Kind::Group));
         loop {
@@ -413,10 +415,10 @@ impl Resource for Groups {
                 body,
             };
 
-            let changes = changes(call, create.content, &blank).await?;
+            let changes = changes(call, &content, &blank).await?;
             beyond(call, changes.privileges)?;
             match store(call, blank, Precondition::Absent, changes, &conditions).await? {
-                Ok(stored) => return Ok(shown_after_write(call, &stored).await),
+                Ok(stored) => return Ok(omissions.listed_in(shown_after_write(call, &stored).await)),
                 Err(error) if has_failed(&conditions, &error) => {}
                 Err(error) => return Err(refused(error).unwrap_or_else(|error| create.refused(call, error, TAKEN))),
             }
@@ -448,7 +450,8 @@ impl Resource for Groups {
         if content.is_empty() {
             return Err(Error::bad_request("Illegal arguments: One or more required arguments is null or empty"));
         }
-        let changes = changes(call, content, &stored).await?;
+        let (content, omissions) = as_file::without_deleted(call, content).await;
+        let changes = changes(call, &content, &stored).await?;
         drop(turn);
 
         if changes.username.as_deref().is_some_and(|name| user_id(name) != user_id(id)) {
@@ -458,7 +461,7 @@ impl Resource for Groups {
         beyond(call, stored.privileges.and(changes.privileges))?;
         let written = store(call, stored, when, changes, &[]).await?;
         let stored = written.map_err(|error| refused(error).unwrap_or_else(Error::from))?;
-        Ok(shown_after_write(call, &stored).await)
+        Ok(omissions.listed_in(shown_after_write(call, &stored).await))
     }
 
     /// Groups can only be replaced as a whole.
@@ -472,7 +475,12 @@ impl Resource for Groups {
 
     async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
         let key = addressed(call, id).ok_or_else(not_found)?;
+        let views = call.app.views().clone();
+        let deleted = key.clone();
+        let dependents = offload_administrative(move || Dependents::of_deletion(&views, &deleted)).await;
+
         let stored = remove(call, &key, when).await?;
+        dependents.warn(call);
 
         let item = shown_after_write(call, &stored).await;
         Ok(if call.version < Version(4, 0) { success(item) } else { item })

@@ -73,11 +73,11 @@ use quorate_app::{
 use quorate_authn::{
     attempts::{self, Attempt},
     email,
-    password_policy::{self, ChosenBy},
+    password_policy::{self, ChosenBy, Violation},
 };
 use quorate_base::boxed;
 use quorate_crest::{
-    Action, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource,
+    Action, Call, Cause, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query, Resource,
     Returned, Shape, Totals, Verb, Version, action,
     filter::{Assertion, Filter, Operator},
     query::Select,
@@ -104,8 +104,14 @@ pub struct Users;
 
 /// Checks a new password of the user at `key` against the realm's policy.
 fn check_password(call: &Call<'_>, key: &DocumentKey, password: &str, by: ChosenBy) -> Result<(), Error> {
-    password_policy::check_for(call.app, key, password, by)
-        .map_err(|violation| Error::bad_request(violation.to_string()))
+    password_policy::check_for(call.app, key, password, by).map_err(|violation| match violation {
+        Violation::Common => Error::bad_request(violation.to_string()).because(Cause::CommonPassword),
+        Violation::Length => Error::bad_request(violation.to_string()),
+    })
+}
+
+fn wrong_password() -> Error {
+    Error::bad_request("Old password is incorrect.").because(Cause::WrongPassword)
 }
 
 /// Returns the hash to store for a password that somebody sets for a user. Only administrators can send a hash in its
@@ -480,6 +486,7 @@ impl Users {
                 "Must provide a valid confirmation password to change protected attribute ({name}) from '{former}' to \
                  '{new}'"
             ))
+            .because(Cause::WrongPassword)
         };
         check_recent_factor(call)?;
         let given = current_password(call).ok_or_else(wrong)?;
@@ -527,7 +534,7 @@ pub async fn confirm(call: &Call<'_>) -> Result<(), Error> {
             .await?
             {
                 true => Ok(()),
-                false => Err(Error::bad_request("Old password is incorrect.")),
+                false => Err(wrong_password()),
             }
         }
         None if caller.has_recent_factor(call.app.views()) => Ok(()),

@@ -20,6 +20,7 @@
 
 pub mod client;
 pub mod flat;
+mod former_secret;
 mod groups;
 mod imports;
 mod inherited_scripts;
@@ -36,6 +37,7 @@ mod secret;
 mod short_form;
 mod streams;
 mod tokens;
+mod typed;
 
 pub use client::OAUTH2_CLIENT;
 pub use flat::IDENTITY_GATEWAY;
@@ -199,6 +201,7 @@ impl AgentType {
         {
             return Err(Error::new(409, format!("{setting} needs format level 7: finish the upgrade first")));
         }
+        typed::check_level(call, stored)?;
         redirects::check_redirects(stored, call.app.site().compat)?;
         if redirects::has_ignored_prefixes(call, stored) {
             let text = "prefixes of URIs have no effect with FAPI or for a self-registered client: register exact URIs";

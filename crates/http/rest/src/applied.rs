@@ -8,14 +8,18 @@ use quorate_app::state::{
         record::{self, NewApply, SourcesByObject},
     },
     owners::Memberships,
+    principal::name_of_user,
     privileges::{Endpoint, Right},
-    records::changes::{EditedDocument, LastApply, ObjectIds, Sources},
+    records::changes::{EditedDocument, LastApply, ObjectIds, RemovedEntry, Sources},
 };
 use quorate_crest::{Call, Description, Error, Item, Match, Object, Operation, Resource, Shape, Verb};
 use quorate_raft::{Kind, Write, documents::Change};
 use serde::Deserialize;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+/// The kind under which clients are recorded.
+pub(crate) const CLIENTS: &str = "application/OAuth2Client";
 
 /// Size to which a log entry is filled, in bytes.
 const ENTRY_BYTES: usize = 64 << 10;
@@ -44,7 +48,7 @@ const MAX_OWNER_BYTES: usize = 256 << 10;
 fn ownable(kind: &str) -> Option<Ownable> {
     match kind {
         "apis" | "Api" => Some(Ownable::Api),
-        "application/OAuth2Client" | "OAuth2Client" => Some(Ownable::Client),
+        CLIENTS | "OAuth2Client" => Some(Ownable::Client),
         _ => None,
     }
 }
@@ -123,8 +127,15 @@ impl<'c> Share<'c> {
         let views = call.app.views();
         let last = record::last(views, call.realm, |kind, id| self.has(kind, id))?;
         let edited = applied::edited(views, call.realm, |kind, id| self.has(kind, id))?;
-        let (earlier, edited): (Vec<EditedDocument>, Vec<EditedDocument>) =
+        let (earlier, mut edited): (Vec<EditedDocument>, Vec<EditedDocument>) =
             edited.into_iter().map(|(_, edits)| edits).partition(|it| it.edits.is_empty());
+
+        // Files have the present names of users.
+        for entry in edited.iter_mut().flat_map(|it| &mut it.edits).flat_map(|it| it.removed.iter_mut().flatten()) {
+            if let RemovedEntry::Member(user) = entry {
+                *user = name_of_user(views, call.realm, user);
+            }
+        }
 
         let mut content = vec![("last".to_owned(), json!(last)), ("edited".to_owned(), json!(edited))];
         if !earlier.is_empty() {

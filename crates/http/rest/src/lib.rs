@@ -49,6 +49,7 @@
 //! ```
 
 pub mod absent;
+pub mod absent_names;
 pub mod agents;
 pub mod applied;
 pub mod audit;
@@ -63,6 +64,7 @@ pub mod deletions;
 pub mod dependents;
 pub mod descriptors;
 pub mod environment;
+mod files;
 pub mod identity;
 mod issuer_changes;
 pub mod macaroons;
@@ -108,6 +110,7 @@ pub fn routes() -> Routes {
         .resource(Scope::Global, "global-config/cluster", cluster::ClusterState)
         .resource(Scope::Global, "global-config/security-review", security_review::SecurityReview)
         .resource(Scope::Realm, quorate_app::state::applied::PATH, applied::Applied)
+        .resource(Scope::Realm, "realm-config/files", files::Files)
         .below(Scope::Realm, "applications/{set}/questions", |ids| authorization::SavedQuestions(ids.concat()))
         .resource(Scope::Realm, "dashboard", dashboard::Dashboard)
         .resource(Scope::Realm, "token/macaroon", macaroons::Macaroons)

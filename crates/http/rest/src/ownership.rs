@@ -18,6 +18,7 @@
 //! | a team that an administrator has removed is not added again   | `removed_teams`              |
 //! | a client gets only the workloads that its team may bind       | `workloads`                  |
 //! | a platform client writes the clients of pipelines             | `pipelines`                  |
+//! | a platform client changes the owners of a team's object       | `handover`                   |
 //! | reverting removes the owners and workloads that came later    | `versions`                   |
 
 pub mod addresses;
@@ -27,6 +28,7 @@ mod client_attributes;
 mod client_limits;
 pub(crate) mod client_lists;
 pub mod disclosure;
+pub mod handover;
 mod holds;
 pub mod inherited;
 pub mod limits;
@@ -101,11 +103,13 @@ impl Ownable {
 
 /// Returns the 403 for a field that only an administrator can set to this value.
 fn forbidden(field: impl Into<String>, problem: impl Into<String>) -> Error {
-    Error::new(403, format!("Not allowed {}: {}.", field.into(), problem.into()))
+    let field = field.into();
+
+    Error::new(403, format!("Not allowed {field}: {}.", problem.into())).at(&field)
 }
 
 pub fn invalid(error: InvalidApi) -> Error {
-    Error::bad_request(error.to_string())
+    error.into()
 }
 
 /// The caller of a request, as one who manages objects of a kind.
@@ -118,7 +122,11 @@ pub struct Manager<'c> {
 
 impl<'c> Manager<'c> {
     pub fn of(call: &'c Call<'c>, kind: Ownable, right: Right) -> Self {
-        let own = || call.caller.map(|caller| caller.memberships(call.app.views(), call.realm)).unwrap_or_default();
+        let own = || match call.caller {
+            _ if handover::is_underway(call) => Memberships::of_all_teams(call.app.views(), call.realm),
+            Some(caller) => caller.memberships(call.app.views(), call.realm),
+            None => Memberships::default(),
+        };
         Self { call, kind, memberships: (!call.may(kind.endpoint(), right)).then(own) }
     }
 
@@ -146,6 +154,9 @@ impl<'c> Manager<'c> {
         }
         let (manager, Some(id)) = (Manager { call, kind, memberships: Some(memberships) }, id) else { return Ok(()) };
         match views.entry(&kind.key(call.realm, id)) {
+            Some(_) if matches!(verb, Verb::Patch(Ok(patch), _) if handover::is_requested(call, kind, id, patch)) => {
+                Ok(())
+            }
             Some(entry) => manager.check_owner(id, &entry),
             None if manager.is_platform() => Ok(()),
             None => manager.team_for(id).map(drop),

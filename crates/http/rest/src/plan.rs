@@ -1,4 +1,4 @@
-//! `_action=plan` of an API, a client or a team: what a write would do.
+//! `_action=plan` of an API, a client, a team or a restriction: what a write would do.
 //!
 //! The resource makes the write on a temporary copy, so the plan has the same checks and errors as the write.
 
@@ -9,9 +9,9 @@ use crate::{
 };
 use quorate_app::{app::difference::DocumentDifference, audit::change::changed, state::privileges::Right};
 use quorate_crest::{Action, Call, Create, Error, Match, Object, Returned, Served, Verb, named_schema, warnings};
-use quorate_policy::api::comparison::{self, Comparison, Dependent, ObjectKind, PlannedEffect};
-use quorate_raft::DocumentKey;
-use quorate_tokens::settings::client_comparison::{self, field_in_file};
+use quorate_files::{Change, SecretChange, clients::table::field_in_file};
+use quorate_policy::api::comparison::{Comparison, Dependent, ObjectKind, PlannedEffect};
+use quorate_raft::{Document, DocumentKey};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -39,7 +39,7 @@ struct PlannedWrite {
 /// What a write would do.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-struct WritePlan {
+pub struct WritePlan {
     /// `create`, `update` or `delete`.
     operation: &'static str,
     /// The changes of access. Those that widen it come first.
@@ -54,6 +54,19 @@ struct WritePlan {
     restrictions: Vec<PlannedRestriction>,
     /// The warnings of the write.
     warnings: Vec<String>,
+}
+
+impl WritePlan {
+    /// Adds the effects that the write has on other objects.
+    pub fn add_effects(&mut self, effects: Vec<PlannedEffect>) {
+        self.effects.extend(limited(effects, "effects", &mut self.not_analyzed));
+    }
+}
+
+impl From<WritePlan> for Returned {
+    fn from(plan: WritePlan) -> Self {
+        json!(plan).into()
+    }
 }
 
 /// A test of an API that would fail.
@@ -75,7 +88,7 @@ pub async fn run(
     call: &Call<'_>,
     id: &str,
     request: &Object,
-) -> Result<Returned, Error> {
+) -> Result<WritePlan, Error> {
     let content = content(request)?;
 
     let party = trials::authority(call.app, call.signed_in()?).party;
@@ -89,9 +102,8 @@ pub async fn run(
         ..*call
     };
 
-    let target = Target { resource, kind, call: &on_copy, id, key: dependents::key(call.realm, kind, id) };
-    let plan = target.plan(content.as_ref()).await?;
-    Ok(json!(plan).into())
+    let key = dependents::key(call.app.views(), call.realm, kind, id);
+    Target { resource, kind, call: &on_copy, id, key }.plan(content.as_ref()).await
 }
 
 /// Returns the body of the write; `None` for a deletion.
@@ -128,10 +140,10 @@ impl Target<'_> {
         let operation = self.write(content, before.is_null()).await?;
         let after = self.read().await?;
 
-        let comparison = self.compare(&before, &after, stored.as_ref().map(|entry| &*entry.document.body));
+        let comparison = self.compare(&before, &after, stored.as_ref().map(|entry| &*entry.document));
         let is_update = before.is_object() && after.is_object();
         let places = if is_update { changed(Some(&before), Some(&after)) } else { Vec::new() };
-        let mut not_analyzed = comparison.not_analyzed(places.iter().map(|it| field_in_file(it).unwrap_or(it)));
+        let mut not_analyzed = comparison.not_analyzed(places.iter().map(|it| self.field(it)));
 
         Ok(WritePlan {
             operation,
@@ -166,24 +178,23 @@ impl Target<'_> {
         }
     }
 
-    /// `stored` is the body of the document before the write.
-    fn compare(&self, before: &Value, after: &Value, stored: Option<&[u8]>) -> Comparison {
+    /// `stored` is the document before the write.
+    fn compare(&self, before: &Value, after: &Value, stored: Option<&Document>) -> Comparison {
         let app = self.call.app;
+        let written = app.views().entry(&self.key);
+        let written = written.as_ref().map(|entry| &*entry.document);
 
-        match self.kind {
-            ObjectKind::Api => {
-                comparison::api_declarations(self.id, before, after, app.views().now().unix_millis().cast_signed())
-            }
-            ObjectKind::Client => {
-                let written = app.views().entry(&self.key);
-                let written = written.as_ref().map(|entry| &*entry.document.body);
-                let secrets = DocumentDifference::between(app, &self.key, stored, written).secrets;
+        let difference =
+            DocumentDifference::between(app, &self.key, stored.map(|it| &*it.body), written.map(|it| &*it.body));
+        let secret = SecretChange::between(self.key.kind, stored, written, &difference);
 
-                client_comparison::between(self.id, before, after, !secrets.is_empty())
-            }
-            ObjectKind::Team => comparison::teams(self.id, before, after),
-            ObjectKind::WorkloadIssuer => Comparison::default(),
-        }
+        let now = app.views().now().unix_millis().cast_signed();
+        quorate_files::section(self.kind).effects(&Change { name: self.id, before, after, secret, now })
+    }
+
+    /// Returns the field of a file for a changed member.
+    fn field<'p>(&self, place: &'p str) -> &'p str {
+        field_in_file(place).filter(|_| self.kind == ObjectKind::Client).unwrap_or(place)
     }
 
     async fn failing_tests(&self, written: &Value) -> Result<Vec<FailingTest>, Error> {

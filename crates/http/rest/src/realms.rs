@@ -15,6 +15,7 @@
 //! document ([`TopLevelRealm`]).
 
 mod legacy;
+pub(crate) mod recommended;
 
 pub use legacy::LegacyRealms;
 
@@ -38,7 +39,7 @@ use quorate_app::{
 };
 use quorate_crest::{
     Action, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
-    Verb, action, describe::Ids, unchanged,
+    Verb, action, describe::Ids, files::RECOMMENDED_SETTINGS, unchanged,
 };
 use quorate_raft::{
     Command, DocumentKey, Kind, LogPosition, Outcome, Precondition, RealmPath, Rejection, Write, documents::RemoveRealm,
@@ -290,10 +291,9 @@ impl Fields {
 /// Refuses unknown members.
 fn known(content: &Object) -> Result<(), Error> {
     let valid = ["name", "parentPath", "active", "aliases"];
-    match content
-        .keys()
-        .find(|name| !valid.contains(&name.as_str()) && !["_id", "_rev", OWN_KEYS].contains(&name.as_str()))
-    {
+    match content.keys().find(|name| {
+        !valid.contains(&name.as_str()) && !["_id", "_rev", OWN_KEYS, RECOMMENDED_SETTINGS].contains(&name.as_str())
+    }) {
         Some(_) => Err(Error::invalid_attribute(valid)),
         None => Ok(()),
     }
@@ -438,7 +438,11 @@ impl Resource for Realms {
         if create.id.is_some() {
             return Err(Error::new(501, "Cannot provide ID for Realm resource"));
         }
-        let mut fields = Fields::of(create.content)?;
+        let is_recommended = recommended::are_requested(call);
+        let mut content = if is_recommended { recommended::fields() } else { Object::new() };
+        content.extend(create.content.clone());
+
+        let mut fields = Fields::of(&content)?;
         // Only for new realms: an existing one may have a name that a later release has reserved.
         if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(&fields.name)) {
             return Err(invalid_name(&fields.name));
@@ -460,13 +464,17 @@ impl Resource for Realms {
         check_aliases_free(call, &path, &fields.aliases)?;
         let inherits_choice = !create.content.contains_key(OWN_KEYS) && call.app.has_own_keys(&fields.parent);
         let fields = Fields { own_keys: fields.own_keys || inherits_choice, ..fields };
-        let body = fields.body();
+        let mut body = fields.body();
         let write = put(key(&path), Precondition::Absent, &Value::Object(body.clone()), fields.references(), false);
         // The realm and its built-in objects are created in one log entry.
         let keys = stores::own_keys(call.app, &path, fields.own_keys).await?;
         let writes = std::iter::once(write).chain((self.built_in)(&path)).chain(keys).collect();
-        let writes =
+        let mut writes =
             [writes, vec![realm_creation::record(&path)], alias_writes(call, &path, &[], &fields.aliases)?].concat();
+        if is_recommended {
+            let settings = recommended::add(call, &path, fields.own_keys, &mut writes)?;
+            body.insert(RECOMMENDED_SETTINGS.to_owned(), settings.into());
+        }
         match call.write_all(writes).await {
             Ok(revision) => Ok(Item::new(id_of(path.as_str()), Some(revision), body)),
             Err(WriteError::Rejected(Rejection::Exists(key))) if !is_record(key.kind) => Err(taken()),

@@ -26,6 +26,8 @@ mod secret;
 pub mod table;
 mod test_mail;
 
+pub(crate) use realm::new_provider;
+
 pub use global::GlobalService;
 pub use instances::{INSTANCES, Instances};
 pub use lists::{AllGlobalServices, AllServices};

@@ -51,6 +51,7 @@ use quorate_app::{
 };
 use quorate_base::text::file::Size;
 use quorate_crest::{Error, Params};
+use quorate_files::SecretChange;
 use quorate_raft::{DocumentKey, Kind, RealmPath, Rejection};
 use serde_json::{Value, json};
 
@@ -150,8 +151,14 @@ pub async fn manage(
             match (action.get("_action"), &trial.writes) {
                 (Some("changes"), Some(writes)) => {
                     let changed = writes.of_latest(&trial.app).into_iter();
-                    let documents =
-                        changed.map(|(key, it)| json!({"name": applied::name(&key), "secrets": it.secrets}));
+                    let documents = changed.map(|(key, difference)| {
+                        let before = writes.original(&key);
+                        let after = trial.app.views().entry(&key);
+                        let after = after.as_ref().map(|entry| &*entry.document);
+                        let secret = SecretChange::between(key.kind, before.as_deref(), after, &difference);
+
+                        json!({"name": applied::name(&key), "secrets": difference.secrets, "secretChange": secret})
+                    });
                     Ok(HttpResponse::Ok().json(json!({"documents": Value::from_iter(documents)})))
                 }
                 (Some("plan"), Some(_)) => consequences::respond(app, &trial.app, &caller, request, payload).await,

@@ -36,11 +36,10 @@ use quorate_app::{
 use quorate_authn::{
     email,
     journey::nodes::recovery,
-    password_policy,
     profile::{OATH_DEVICES, WEBAUTHN_DEVICES},
 };
 use quorate_crest::{
-    self as crest, Call, Error, Item, Match, Object, Params, Protocol, Query, Resource, Verb, Version,
+    self as crest, Call, Cause, Error, Item, Match, Object, Params, Protocol, Query, Resource, Verb, Version,
 };
 use quorate_crypto::secrets;
 use quorate_oauth2::{apis, authorization::saved_consent};
@@ -333,10 +332,8 @@ impl<'a> AccountVisit<'a> {
         match (error.code(), error.retry_after()) {
             (429, Some(pause)) => frame.speech.tell(Text::Paused, &[("minutes", pause.div_ceil(60).into())]),
             (503, _) => frame.say(Text::UnavailableAdvice),
-            _ if error.message().starts_with("Old password") || error.message().starts_with("Must provide a valid") => {
-                frame.say(Text::WrongCurrentPassword)
-            }
-            _ if error.message() == password_policy::TOO_COMMON => frame.say(Text::CommonPassword),
+            _ if error.cause() == Some(Cause::WrongPassword) => frame.say(Text::WrongCurrentPassword),
+            _ if error.cause() == Some(Cause::CommonPassword) => frame.say(Text::CommonPassword),
             _ => format!("{} {}", frame.say(Text::NotSaved), error.message()),
         }
     }

@@ -1,7 +1,7 @@
 //! The reference of API files, from their JSON Schema.
 
 use super::{check, row, table_header};
-use quorate_commands::schema::{self, alternatives};
+use quorate_files::schema::{self, alternatives};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -75,12 +75,13 @@ fn nested(path: &str, schema: &Value) -> String {
 
 #[test]
 fn api_files_are_up_to_date() {
-    let (document, sections) = (schema::document(), schema::sections());
-    let keys: Vec<&str> = ["version", "realm", "$schema"].into_iter().chain(sections.iter().map(|it| it.key)).collect();
+    let (document, sections) = (schema::document(), quorate_files::KINDS.map(quorate_files::section));
+    let keys: Vec<&str> =
+        ["version", "realm", "$schema"].into_iter().chain(sections.iter().map(|it| it.outline().key)).collect();
     let mut body = format!("{INTRODUCTION}{}", table(&document, &keys));
 
     for section in sections {
-        let (key, fields) = (section.key, section.fields);
+        let (key, fields) = (section.outline().key, section.fields());
         let object = &document["properties"][key]["additionalProperties"];
         let parsed = BTreeSet::from_iter(fields.iter().copied());
         assert_eq!(BTreeSet::from_iter(fields_of(object)), parsed, "the schema and the parser of {key} differ");

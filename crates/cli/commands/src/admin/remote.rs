@@ -2,6 +2,8 @@
 
 use super::options::variable;
 use hyper::{Request, body::Bytes, header::CONTENT_LENGTH};
+use quorate_base::text::percent;
+use quorate_crest::error::{CAUSE_HEADER, Cause, FIELD_HEADER};
 use quorate_outbound::{
     tls::{certificates, private_key, roots},
     web_client::{
@@ -41,6 +43,26 @@ pub struct Response {
     pub body: Vec<u8>,
     /// Warnings of the server about a successful request.
     pub warnings: Vec<String>,
+    /// What the headers say about an error.
+    pub fault: Fault,
+}
+
+/// The cause of an error, and the field that it is about.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Fault {
+    /// The cause.
+    pub cause: Option<Cause>,
+    /// The path of the field.
+    pub field: Option<String>,
+}
+
+impl Fault {
+    /// Reads them from a response. `header` returns the value for a name.
+    pub fn in_headers<'h>(header: impl Fn(&'static str) -> Option<&'h [u8]>) -> Self {
+        let cause = header(CAUSE_HEADER).and_then(|name| Cause::parse(str::from_utf8(name).ok()?));
+
+        Self { cause, field: header(FIELD_HEADER).and_then(percent::decode) }
+    }
 }
 
 /// Client for one server.
@@ -89,6 +111,7 @@ impl Remote {
             status: head.status.as_u16(),
             body: body.into(),
             warnings: warnings.map(str::to_owned).collect(),
+            fault: Fault::in_headers(|name| Some(head.headers.get(name)?.as_bytes())),
         })
     }
 }

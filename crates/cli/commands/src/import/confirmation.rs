@@ -1,19 +1,20 @@
 //! The changes that need `--confirm NAME`. No file weakens a restriction without it. Nor does a file of version 2 undo an
-//! edit that has ended access, or break what depends on a team or client.
+//! edit that has ended access, or break other objects.
 //!
 //! An apply finds them in its finished trial. An import has none, so it asks before each write.
 
 use super::{edited_fields::EditedFields, notices::Notices};
 use crate::{
     admin::{Reply, Session, Unreachable},
-    effects,
     transfer::{Item, Kind, Realm, compare, declarations::Version, realm_path},
 };
+use jiff::Timestamp;
 use quorate_app::{
     identity::workloads::config::{BEARER_TOKEN, HAS_BEARER_TOKEN},
-    state::{applied, owners::OWNERS, records::changes::EditedDocument},
+    state::{applied, records::changes::EditedDocument},
 };
-use quorate_policy::api::comparison::{Dependent, Loss, ObjectKind};
+use quorate_files::{Confirmed, ObjectKind, SecretChange};
+use quorate_policy::api::comparison::{Comparison, Dependent};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeSet, HashMap};
@@ -35,10 +36,21 @@ pub struct Change<'c> {
     pub sets_secret: bool,
 }
 
-impl Change<'_> {
+impl<'c> Change<'c> {
+    fn for_section(&self, secret: Option<SecretChange>) -> quorate_files::Change<'c> {
+        let Self { id, before, after, .. } = *self;
+
+        quorate_files::Change { name: id, before, after, secret, now: Timestamp::now().as_millisecond() }
+    }
+
+    /// Says what it means for access, as the server's `_action=plan` does.
+    pub fn effects(&self, secret: Option<SecretChange>) -> Comparison {
+        self.kind.section().map(|section| section.effects(&self.for_section(secret))).unwrap_or_default()
+    }
+
     /// Returns the `edited` fields in which it sets a secret or may widen access.
     pub fn undone_fields(&self, edited: &EditedFields) -> BTreeSet<&str> {
-        let comparison = effects::between(self.kind, self.id, self.before, self.after, false);
+        let comparison = self.effects(None);
         let mut fields: BTreeSet<&str> = comparison.widened_fields();
 
         // Such as the keys of an issuer, which may have been replaced after a leak.
@@ -47,7 +59,12 @@ impl Change<'_> {
             fields.insert(if self.kind.exact { BEARER_TOKEN } else { "secret" });
         }
 
-        fields.retain(|field| edited.contains(field));
+        let may_restore = |field: &str| {
+            let known = self.kind.section().zip(edited.removed());
+            known.is_none_or(|(section, removed)| section.may_restore(&self.for_section(None), field, removed))
+        };
+
+        fields.retain(|field| edited.contains(field) && may_restore(field));
         fields
     }
 
@@ -65,19 +82,12 @@ impl Change<'_> {
 
     /// Whether it deletes, narrows or shortens a restriction in force.
     fn weakens_restriction(&self) -> bool {
-        self.kind.is_restriction()
-            && !effects::between(self.kind, self.id, self.before, self.after, false).widened_fields().is_empty()
+        self.kind.is(ObjectKind::Restriction) && !self.effects(None).widened_fields().is_empty()
     }
 
-    /// Whether it deletes a team or client, or takes a client from an owner.
-    pub fn is_deletion_or_handover(&self) -> bool {
-        let stays = |owner: &Value| self.after[OWNERS].as_array().is_some_and(|next| next.contains(owner));
-
-        match self.kind.member {
-            "teams" => self.after.is_null(),
-            "application" => self.after.is_null() || !self.before[OWNERS].as_array().into_iter().flatten().all(stays),
-            _ => false,
-        }
+    /// Returns the dependents for whose loss it needs confirmation.
+    pub fn confirmed_dependents(&self) -> Confirmed {
+        self.kind.section().map_or(Confirmed::Nobody, |section| section.confirmed_dependents(&self.for_section(None)))
     }
 }
 
@@ -85,7 +95,7 @@ impl Change<'_> {
 pub fn for_edits(change: &Change<'_>, edited: &EditedFields, undone: BTreeSet<&str>) -> Option<String> {
     // Whatever its fields are, the rules and bindings that name it return with it. A restriction only denies.
     let was_deleted = change.before.is_null() && matches!(edited, EditedFields::All);
-    if was_deleted && !change.kind.is_restriction() {
+    if was_deleted && !change.kind.is(ObjectKind::Restriction) {
         return Some("it was deleted since the last apply, and the file would create it again".to_owned());
     }
 
@@ -93,12 +103,10 @@ pub fn for_edits(change: &Change<'_>, edited: &EditedFields, undone: BTreeSet<&s
     (!fields.is_empty()).then(|| format!("the file may restore access that an edit has ended, in {fields}"))
 }
 
-/// Returns the reason for a confirmation, if a deletion or handover disables workloads, or removes rules or an owner.
-pub fn for_dependents(dependents: &[Dependent]) -> Option<String> {
-    let is_broken = |it: &&Dependent| {
-        matches!(it.loses, Loss::Rules | Loss::Owner) || (it.loses == Loss::Workloads && it.kind == ObjectKind::Client)
-    };
-    let mut broken: Vec<String> = dependents.iter().filter(is_broken).map(|it| it.text.clone()).collect();
+/// Returns the reason for a confirmation, if some of the `dependents` of a change are `confirmed` ones.
+pub fn for_dependents(confirmed: Confirmed, dependents: &[Dependent]) -> Option<String> {
+    let mut broken: Vec<String> =
+        dependents.iter().filter(|it| confirmed.includes(it)).map(|it| it.text.clone()).collect();
 
     if broken.len() > MAX_NAMED {
         let others = broken.split_off(MAX_NAMED);
@@ -184,7 +192,7 @@ pub(super) fn before_write(
     let mut undone = edited.map(|edited| change.undone_fields(edited)).unwrap_or_default();
 
     // Only the server knows which rules it leaves out.
-    if item.kind.member == "apis"
+    if item.kind.is(ObjectKind::Api)
         && !undone.is_empty()
         && let Some(effects) = plan(session, item)?.json["effects"].as_array()
     {
@@ -193,10 +201,13 @@ pub(super) fn before_write(
 
     let mut reasons = Vec::from_iter(edited.and_then(|edited| for_edits(change, edited, undone)));
 
-    if change.is_deletion_or_handover() {
+    let confirmed = change.confirmed_dependents();
+    if confirmed != Confirmed::Nobody {
         let reply = plan(session, item)?;
         reasons.extend(match Vec::<Dependent>::deserialize(&reply.json["dependents"]) {
-            Ok(dependents) => for_dependents(&dependents),
+            Ok(dependents) => for_dependents(confirmed, &dependents),
+            // The write itself is rejected, and says why.
+            Err(_) if confirmed == Confirmed::HandedOver && reply.status == 400 => None,
             Err(_) => Some(format!("its handover cannot be planned ({})", reply.message())),
         });
     }

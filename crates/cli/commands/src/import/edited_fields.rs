@@ -1,17 +1,15 @@
 //! The fields of a declared object that somebody has edited since an apply last set them.
 
 use crate::transfer::Item;
+use quorate_app::identity::agent_secret::SECOND_SECRET;
 use quorate_app::state::{
     applied::{self, ALL_FIELDS, MAX_EDITED_MEMBERS, MAX_EDITS},
     groups::MEMBERS,
     principal::original_name,
-    records::{
-        changes::{Edit, EditedDocument, Operation},
-        restrictions::StoredRestriction,
-    },
+    records::changes::{Edit, EditedDocument, Operation, RemovedEntry},
 };
-use quorate_raft::{DocumentKey, RealmPath};
-use quorate_tokens::settings::client_comparison::field_in_file;
+use quorate_files::clients::table::field_in_file;
+use quorate_raft::RealmPath;
 use std::collections::BTreeSet;
 
 /// Edited fields, by their names in files.
@@ -20,8 +18,8 @@ pub enum EditedFields {
     All,
     /// The caller cannot read the record, so every field counts.
     Unknown,
-    /// Only these.
-    Listed(BTreeSet<String>),
+    /// Only these. The second member has what the edits have removed from `access` or `members`, if all of it is known.
+    Listed(BTreeSet<String>, Option<Vec<RemovedEntry>>),
 }
 
 impl EditedFields {
@@ -47,23 +45,39 @@ impl EditedFields {
             return Some(Self::All);
         }
 
+        // An apply that leaves a field keeps only its name.
+        let changes = edits.iter().filter(|edit| edit.operation == Operation::Changed);
+        let removed: Option<Vec<_>> = changes.map(|edit| edit.removed.clone()).collect();
+        let removed = removed.filter(|_| fields.is_empty()).map(|lists| lists.concat());
+
         let members = edits.iter().flat_map(|edit| &edit.members);
         fields.extend(members.map(|member| field_of(member).to_owned()));
-        (!fields.is_empty()).then_some(Self::Listed(fields))
+        (!fields.is_empty()).then_some(Self::Listed(fields, removed))
     }
 
     /// Whether a field is among them.
     pub fn contains(&self, field: &str) -> bool {
         match self {
             Self::All | Self::Unknown => true,
-            Self::Listed(fields) => fields.contains(field),
+            Self::Listed(fields, _) => fields.contains(field),
+        }
+    }
+
+    /// Returns what the edits have removed, if that is known.
+    pub fn removed(&self) -> Option<&[RemovedEntry]> {
+        match self {
+            Self::All | Self::Unknown => None,
+            Self::Listed(_, removed) => removed.as_deref(),
         }
     }
 }
 
 /// Returns the field that sets a member of a stored document.
 pub fn field_of(member: &str) -> &str {
-    if member == MEMBERS { "members" } else { field_in_file(member).unwrap_or(member) }
+    // Other kinds have members with the names of a client's attributes, but none in a section.
+    let is_of_client = member.contains(['/', '.']) || ["userpassword", SECOND_SECRET].contains(&member);
+
+    if member == MEMBERS { "members" } else { field_in_file(member).filter(|_| is_of_client).unwrap_or(member) }
 }
 
 /// Returns the name of a document in lower case, and as files have it: they call the group `staff~~2` by its name.
@@ -73,17 +87,7 @@ pub fn without_number(document: &str) -> String {
 
 /// Returns the name of the document of an object that can be declared, as edits have it, in lower case.
 pub fn document(item: &Item) -> Option<String> {
-    let kind = match item.kind.member {
-        "apis" => quorate_raft::Kind::Api,
-        "workloadIssuers" => quorate_raft::Kind::WorkloadIssuer,
-        "userGroup" => quorate_raft::Kind::Group,
-        "teams" => quorate_raft::Kind::Team,
-        "application" => quorate_raft::Kind::OAuth2Client,
-        "restrictions" => {
-            let key = StoredRestriction::key(&RealmPath::from(item.realm.as_str()), &item.id);
-            return Some(applied::name(&key).to_lowercase());
-        }
-        _ => return None,
-    };
-    Some(applied::name(&DocumentKey::new(&RealmPath::from(item.realm.as_str()), kind, &item.id)).to_lowercase())
+    let key = item.kind.section()?.document(&RealmPath::from(item.realm.as_str()), &item.id);
+
+    Some(applied::name(&key).to_lowercase())
 }

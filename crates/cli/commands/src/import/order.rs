@@ -9,6 +9,7 @@ use quorate_app::{
         principal::user_id,
     },
 };
+use quorate_files::ObjectKind;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,19 +19,19 @@ pub fn ordered(mut items: Vec<Item>) -> Vec<Item> {
     let heights = heights(&items);
     items.sort_by_cached_key(|item| {
         // Owners are teams, groups, and clients that have no owners themselves.
-        if item.kind.member == "application" && item.body.contains_key("owners") {
-            let teams = Kind::of_member("teams").map_or(0, Kind::order);
+        if item.kind.is(ObjectKind::Client) && item.body.contains_key("owners") {
+            let teams = Kind::declared(ObjectKind::Team).map_or(0, Kind::order);
             return (teams, 1, item.realm.clone(), item.subtype.clone(), item.id.clone());
         }
-        if item.kind.member == "workloadIssuers" && item.body.contains_key(APIS) {
-            let apis = Kind::of_member("apis").map_or(0, Kind::order);
+        if item.kind.is(ObjectKind::WorkloadIssuer) && item.body.contains_key(APIS) {
+            let apis = Kind::declared(ObjectKind::Api).map_or(0, Kind::order);
             return (apis, 1, item.realm.clone(), None, item.id.clone());
         }
         let rank = match item.kind.shape {
             Shape::Realm => {
                 path_of_realm(&Value::Object(item.body.clone())).map_or(0, |path| path.matches('/').count())
             }
-            _ if item.kind.member == "userGroup" => heights.get(&group(item, &item.id)).copied().unwrap_or(0),
+            _ if item.kind.is(ObjectKind::Group) => heights.get(&group(item, &item.id)).copied().unwrap_or(0),
             _ if item.kind.member == "policy" => usize::from(!is_denial(item)),
             _ => usize::from(item.subtype.as_deref() == Some("PageNode")),
         };
@@ -69,7 +70,7 @@ fn group(item: &Item, name: &str) -> (Realm, String) {
 fn heights(items: &[Item]) -> BTreeMap<(Realm, String), usize> {
     let mut heights = BTreeMap::new();
     for _ in 0..MAX_DEPTH {
-        for item in items.iter().filter(|item| item.kind.member == "userGroup") {
+        for item in items.iter().filter(|item| item.kind.is(ObjectKind::Group)) {
             let names =
                 item.body.get(SUBGROUPS).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
             if let Some(below) = names.map(|name| heights.get(&group(item, name)).copied().unwrap_or(0)).max() {

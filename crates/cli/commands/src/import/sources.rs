@@ -359,7 +359,12 @@ impl Sources {
                     for own in contents.declared_realms.iter().chain(location.and_then(Location::realm)) {
                         let exists = own == "/" || known.iter().any(|other| other.eq_ignore_ascii_case(own));
                         if to_create.remove(own) && !exists {
-                            items.extend(declarations::new_realm(&path, own).map(|item| (item, path.clone())));
+                            let version = if contents.realms_of_version_2.contains(own) {
+                                Version::Two
+                            } else {
+                                Version::Unversioned
+                            };
+                            items.extend(declarations::new_realm(&path, own, version).map(|item| (item, path.clone())));
                         }
                     }
                     global_scripts.extend(contents.global_scripts);
@@ -375,7 +380,7 @@ impl Sources {
                         item.body.values_mut().for_each(|value| placeholders::fill(value, &values));
                         item.id = placeholders::filled(&item.id, &values);
                         item.notes.extend(only_stored::note(&item));
-                        bad.extend(declarations::clients::mistake_in_secret(&item));
+                        bad.extend(declarations::clients::mistakes_in_secrets(&item));
                         bad.extend(declarations::issuers::ambiguous_claims(&item));
                         placeholder_scripts.extend(Placeholder::of(&item));
                         let item = match self.uploaded {
@@ -569,10 +574,10 @@ fn with_secrets(mut item: Item, directory: Option<&Path>, is_skipped: bool) -> R
         Ok(Secret::new(placeholders::escaped(secret.expose())))
     };
 
-    match references::resolve(item.kind, &mut item.body, &lookup) {
+    match references::resolve_fields(item.kind, &mut item.body, &lookup) {
         Ok(()) => Ok(item),
-        Err(why) => {
-            let why = item.origin.as_ref().map(|origin| origin.locate(&why)).unwrap_or(why);
+        Err((field, why)) => {
+            let why = item.origin.as_ref().map(|origin| format!("{}: {why}", origin.of(&field))).unwrap_or(why);
             Err(broken(item, why))
         }
     }

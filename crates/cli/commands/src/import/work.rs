@@ -13,6 +13,7 @@ use super::{
     journeys::Journeys,
     notices::Notices,
     omitted_fields, policies,
+    rejection::Rejection,
     restrictions::{Obstacle, Restrictions, needs_placeholder},
 };
 use crate::{
@@ -20,7 +21,7 @@ use crate::{
     transfer::{
         Item, Kind, Realm, Shape,
         compare::{self, Described, Difference},
-        declarations::{Version, groups, issuers},
+        declarations::{Version, issuers},
         frodo::path_of_realm,
         placeholder_script::{Placeholder, is_placeholder},
         references,
@@ -28,7 +29,10 @@ use crate::{
     },
 };
 use quorate_app::{
-    identity::workloads::config::{BEARER_TOKEN, HAS_BEARER_TOKEN},
+    identity::{
+        agent_secret::SECOND_SECRET,
+        workloads::config::{BEARER_TOKEN, HAS_BEARER_TOKEN},
+    },
     state::{
         groups::declared::PRUNABLE,
         owners::OWNERS,
@@ -38,11 +42,11 @@ use quorate_app::{
 use quorate_authn::journey::unsupported::note_on_node;
 use quorate_crest::{
     Object,
-    files::{OMITTED, OmittedEntry},
+    files::{OMITTED, OmittedEntry, RECOMMENDED, RECOMMENDED_SETTINGS},
     reused_names,
 };
 use quorate_crypto::password_schemes;
-use quorate_tokens::settings::short_client::REMOVE_SECRET;
+use quorate_files::{ObjectKind, clients::table::REMOVE_SECRET, groups};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{
@@ -71,10 +75,22 @@ pub struct Work {
     underway: Option<Verdict>,
     /// Server's version of the current object before it was written; empty if there was none.
     former: Object,
-    /// Describes the entries that the server has left out of the current object.
-    omissions: Vec<String>,
+    details: Details,
     notices: Notices,
     confirmations: Confirmations,
+}
+
+/// What is known about the current object besides its entry in the report.
+#[derive(Default)]
+pub struct Details {
+    /// Describes the entries that the server has left out, because they name something that does not exist.
+    pub omissions: Vec<String>,
+    /// Describes the settings that a new realm has got.
+    pub realm_settings: Vec<String>,
+    /// Whether other sources may declare it too.
+    pub can_be_shared: bool,
+    /// Why its write has failed.
+    pub rejection: Option<Rejection>,
 }
 
 /// Action for an object.
@@ -98,7 +114,7 @@ impl Work {
             wrong_secrets: 0,
             underway: None,
             former: Object::new(),
-            omissions: Vec::new(),
+            details: Details::default(),
             notices: Notices::default(),
             confirmations: Confirmations::default(),
         }
@@ -111,7 +127,7 @@ impl Work {
     /// If the server does not respond for too long.
     pub fn persist(&mut self, item: &Item) -> Result<Entry, Unreachable> {
         (self.underway, self.former) = (None, Object::new());
-        self.omissions.clear();
+        self.details = Details::default();
         let obstacle = match self.restrictions.obstacle(item) {
             Some(Obstacle { why, prevents_write: true }) => return Ok(Entry::new(item, Verdict::Failed, [why])),
             other => other,
@@ -181,9 +197,9 @@ impl Work {
         &self.former
     }
 
-    /// Describes the entries of the last object that were left out, because their callers do not exist.
-    pub fn omissions(&self) -> &[String] {
-        &self.omissions
+    /// Returns what else is known about the last object.
+    pub const fn details(&self) -> &Details {
+        &self.details
     }
 
     /// Sets the values of `--confirm`.
@@ -235,9 +251,9 @@ impl Work {
             let note = format!("it was deleted here, and stays deleted; {remedy}");
             return Ok(Entry::new(&item, Verdict::Unchanged, [note]));
         }
-        let errors = omitted_fields::complete(&mut self.session, &mut item, &mut self.notices)?;
-        if !errors.is_empty() {
-            return Ok(Entry::new(&item, Verdict::Failed, errors));
+        match omitted_fields::complete(&mut self.session, &mut item, &mut self.notices)? {
+            Ok(can_be_shared) => self.details.can_be_shared = can_be_shared,
+            Err(errors) => return Ok(Entry::new(&item, Verdict::Failed, errors)),
         }
         let (mut plan, mut notes) = self.plan(&mut item)?;
         // An apply also records an unchanged object, and the next one trusts that record.
@@ -246,7 +262,7 @@ impl Work {
             plan = failed(why);
         }
         if matches!(plan, Plan::Create | Plan::Update)
-            && (item.version() == Version::Two || item.kind.is_restriction())
+            && (item.version() == Version::Two || item.kind.is(ObjectKind::Restriction))
             && !self.session.compares_secrets()
         {
             let errors = self.unconfirmed_import(&item)?;
@@ -272,8 +288,9 @@ impl Work {
                 match self.write(&item, create, &mut notes)? {
                     Ok(()) if !create && self.is_as_before(&item)? => Verdict::Unchanged,
                     Ok(()) => done,
-                    Err(why) => {
-                        notes.push(located(&item, why));
+                    Err(rejection) => {
+                        notes.push(rejection.note(&item));
+                        self.details.rejection = Some(rejection);
                         Verdict::Failed
                     }
                 }
@@ -284,7 +301,7 @@ impl Work {
 
         let mut found = Vec::new();
         match item.kind.member {
-            "workloadIssuers" if is_there && issuers::lacks_token(&item.body) => {
+            _ if is_there && item.kind.is(ObjectKind::WorkloadIssuer) && issuers::lacks_token(&item.body) => {
                 let has_token = self.stored(&item)?[HAS_BEARER_TOKEN] == true;
                 found.extend((!has_token).then(|| NO_BEARER_TOKEN.to_owned()));
             }
@@ -322,8 +339,9 @@ impl Work {
 
     /// Whether a write has changed nothing, because the file only spells its values differently than the server.
     fn is_as_before(&mut self, item: &Item) -> Result<bool, Unreachable> {
-        // A user keeps its revision if it already has the hash.
-        if item.kind.member == "user" && secret(&item.body).and_then(password_schemes::of).is_some() {
+        // A user keeps its revision if it already has the hash, and a client if it already has its secrets.
+        let has_hash = item.kind.member == "user" && secret(&item.body).and_then(password_schemes::of).is_some();
+        if has_hash || item.body.contains_key(SECOND_SECRET) {
             return Ok(self.stored(item)?.get("_rev") == self.former.get("_rev"));
         }
         if exported::absent_members(item, &self.former).is_some() {
@@ -344,7 +362,7 @@ impl Work {
     fn plan(&mut self, item: &mut Item) -> Result<(Plan, Vec<String>), Unreachable> {
         let reply = self.session.send("GET", &item.file_path(), item.kind.version, None)?;
         if reply.status == 403 {
-            return Ok((failed(located(item, reply.message())), Vec::new()));
+            return Ok((failed(Rejection::of(item, &reply).note(item)), Vec::new()));
         }
         if reply.has_no_endpoint() && item.kind.exact && item.origin.is_some() {
             let why = format!("this server's release has no {}: upgrade it", item.kind.path);
@@ -380,7 +398,7 @@ impl Work {
         let compared = comparable(item, current.clone(), &item.body);
         let found = Difference::of(item.kind, &item.body, &compared, &described);
         let is_there = found.is_none()
-            && !item.body.contains_key(REMOVE_SECRET)
+            && ![REMOVE_SECRET, SECOND_SECRET].iter().any(|member| item.body.contains_key(*member))
             && exported::absent_members(item, &current).is_none();
         // A trial of files tells whether a write has changed anything, so doubts are settled by writing.
         let is_doubtful = secret(&item.body).is_some() || (found.is_open && !merges(item.kind));
@@ -466,7 +484,12 @@ impl Work {
     }
 
     /// Writes an object. `Err` contains the reason why the server rejected it.
-    fn write(&mut self, item: &Item, create: bool, notes: &mut Vec<String>) -> Result<Result<(), String>, Unreachable> {
+    fn write(
+        &mut self,
+        item: &Item,
+        create: bool,
+        notes: &mut Vec<String>,
+    ) -> Result<Result<(), Rejection>, Unreachable> {
         let mut body = item.body.clone();
         if create && needs_password(item) {
             body.insert("userpassword".into(), Value::Null);
@@ -492,16 +515,15 @@ impl Work {
                 _ => self.session.send_if("PUT", &path, version, Some(&content), &item.expected)?,
             };
             if item.expected != Expected::Any && [404, 412].contains(&reply.status) {
-                return Ok(Err(format!(
-                    "it is not as it was read at the start ({}): repeat the import",
-                    reply.message()
-                )));
+                let why = format!("it is not as it was read at the start ({}): repeat the import", reply.message());
+                return Ok(Err(why.into()));
             }
             if reply.is_ok() {
                 let omitted = Vec::<OmittedEntry>::deserialize(&reply.json[OMITTED]).unwrap_or_default();
-                self.omissions = omitted.iter().map(|entry| omission(item, entry)).collect();
+                self.details.omissions = omitted.iter().map(|entry| omission(item, entry)).collect();
 
-                let kept = reply.json.as_object().cloned().unwrap_or_default();
+                let mut kept = reply.json.as_object().cloned().unwrap_or_default();
+                kept.remove(OMITTED);
                 if create && identities::is_principal(item) {
                     self.identities.note_created(item, &kept);
                 }
@@ -511,7 +533,7 @@ impl Work {
                 notes.extend(found.differs.iter().filter_map(|name| match references::is_secret(item.kind, name) {
                     true if self.session.compares_secrets() => None,
                     true => Some(format!("{name} is a secret that cannot be compared: each import writes it")),
-                    false if item.kind.exact || item.is_short_group() => None,
+                    false if item.kind.exact || item.is_short_group() || !omitted.is_empty() => None,
                     false => Some(format!("{name} is kept in another form")),
                 }));
                 notes.extend(found.notes());
@@ -519,13 +541,13 @@ impl Work {
             }
             if let Ok(holders) = Vec::deserialize(&reply.json["detail"][reused_names::PARAMETER]) {
                 if !holders.iter().all(|holder| self.identities.is_certain(&item.realm, holder)) {
-                    return Ok(Err(reply.message()));
+                    return Ok(Err(Rejection::of(item, &reply)));
                 }
                 path = item.write_path(reused_names::ACCEPT);
                 continue;
             }
             if item.kind.exact {
-                return Ok(Err(reply.message()));
+                return Ok(Err(Rejection::of(item, &reply)));
             }
             if reply.status == 400 && body.remove(UNIVERSAL_ID).is_some() {
                 notes.extend(identities::has_other_id(item).then(|| NEW_IDENTITY.to_owned()));
@@ -541,10 +563,10 @@ impl Work {
                 Some(names) => {
                     notes.extend(names.into_iter().map(|name| format!("{name} is not known here and left out")))
                 }
-                None => return Ok(Err(reply.message())),
+                None => return Ok(Err(Rejection::of(item, &reply))),
             }
         }
-        Ok(Err("there is too much in it that is not known here".to_owned()))
+        Ok(Err("there is too much in it that is not known here".to_owned().into()))
     }
 
     fn realm(&mut self, item: &Item) -> Result<Entry, Unreachable> {
@@ -585,9 +607,14 @@ impl Work {
         let reply = match exists {
             true => self.session.send("PUT", &item.path(), item.kind.version, body.as_ref())?,
             false => {
-                self.session.send("POST", "/global-config/realms?_action=create", item.kind.version, body.as_ref())?
+                let defaults =
+                    if item.version() == Version::Two { format!("&{RECOMMENDED}=true") } else { String::new() };
+                let path = format!("/global-config/realms?_action=create{defaults}");
+                self.session.send("POST", &path, item.kind.version, body.as_ref())?
             }
         };
+
+        self.details.realm_settings = Vec::deserialize(&reply.json[RECOMMENDED_SETTINGS]).unwrap_or_default();
         Ok((!reply.is_ok()).then(|| reply.message()))
     }
 }
@@ -624,17 +651,14 @@ fn without_value(secret: &Item) -> String {
     format!("its value is in no export: set it with `quorate esv set-secret {}{realm}`", secret.id)
 }
 
-/// Adds file and line to a message of the server, if they are known.
-fn located(item: &Item, message: String) -> String {
-    item.origin.as_ref().map(|origin| origin.locate(&message)).unwrap_or(message)
-}
-
 fn omission(item: &Item, OmittedEntry { list, index, absent }: &OmittedEntry) -> String {
-    located(
-        item,
-        format!(
-            "{list}[{index}]: is left out, because the realm has no {absent}; remove it, or apply again when that exists"
-        ),
+    // A group sends its lists in another order than its file has.
+    let field = if item.is_short_group() { list.clone() } else { format!("{list}[{index}]") };
+    let place = item.origin.as_ref().map(|origin| format!("{}: ", origin.of(&field))).unwrap_or_default();
+    let subject = if item.is_short_group() { "an entry is" } else { "is" };
+
+    format!(
+        "{place}{field}: {subject} left out, because the realm has no {absent}; remove it, or apply again when that exists"
     )
 }
 
@@ -742,6 +766,7 @@ mod tests {
         let refused = |valid: &[&str]| Reply {
             status: 400,
             json: json!({"code": 400, "message": "Invalid attribute specified.", "detail": {"validAttributes": valid}}),
+            fault: Default::default(),
         };
         let body = || {
             json!({"_id": "x", "core": {"a": 1, "odd": 2}, "other": {"b": 1}, "new": {"z": 1}})
@@ -754,7 +779,7 @@ mod tests {
         assert_eq!(without(&mut one, &refused(&["core", "other"]), &nothing), Some(vec!["new".to_owned()]));
         assert_eq!(without(&mut one, &refused(&["a", "c"]), &nothing), Some(vec!["core/odd".to_owned()]));
         assert_eq!(without(&mut one, &refused(&["core", "other"]), &nothing), None, "nothing is left to take out");
-        assert_eq!(without(&mut one, &Reply { status: 400, json: json!({"message": "no"}) }, &nothing), None);
+        assert_eq!(without(&mut one, &Reply { json: json!({"message": "no"}), ..refused(&[]) }, &nothing), None);
         let mut flat = json!({"a": 1, "odd": 2}).as_object().cloned().expect("an object");
         assert_eq!(without(&mut flat, &refused(&["a"]), &nothing), Some(vec!["odd".to_owned()]));
         // A section with only unknown members is found by means of the server's schema.

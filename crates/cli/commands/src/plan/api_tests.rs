@@ -5,6 +5,7 @@ use crate::{
     admin::{Session, Unreachable},
     transfer::Item,
 };
+use quorate_files::ObjectKind;
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::json;
 
@@ -42,7 +43,7 @@ pub(super) fn run(session: &mut Session, items: &[Item], reports: &mut [ObjectRe
     if reports.iter().any(|report| report.action == Action::Failed) {
         return Ok(passed);
     }
-    let has_tests = |item: &Item| item.kind.member == "apis" && item.body.contains_key("tests");
+    let has_tests = |item: &Item| item.kind.is(ObjectKind::Api) && item.body.contains_key("tests");
     for (item, report) in items.iter().zip(reports).filter(|(item, _)| has_tests(item)) {
         let path = item.version().added_to(format!("{}?_action=test", item.path()));
         let reply = session.send("POST", &path, item.kind.version, Some(&json!({})))?;

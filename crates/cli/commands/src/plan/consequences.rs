@@ -30,13 +30,8 @@ struct Consequences {
 }
 
 fn object_name(kind: &Kind, id: &str) -> Option<ObjectName> {
-    let kind = match kind.member {
-        "apis" => ObjectKind::Api,
-        "application" => ObjectKind::Client,
-        "teams" => ObjectKind::Team,
-        "workloadIssuers" => ObjectKind::WorkloadIssuer,
-        _ => return None,
-    };
+    let kind = kind.declared_as.filter(|kind| *kind != ObjectKind::Restriction)?;
+
     Some(ObjectName { kind, name: id.to_owned() })
 }
 
@@ -65,11 +60,15 @@ pub(super) fn add(
     };
 
     let name = |(index, report): (usize, &ObjectReport)| match (items.get(index), &report.versions) {
+        // Only its deletion takes something from those who name a group.
+        (Some(item), _) if item.kind.is(ObjectKind::Group) => None,
         (Some(item), _) => Some((index, object_name(item.kind, &item.id)?)),
         (None, Some(gone)) if report.action == Action::Delete => Some((index, object_name(gone.kind, &gone.id)?)),
         (None, _) => None,
     };
-    let (indexes, names): (Vec<usize>, Vec<ObjectName>) = reports.iter().enumerate().filter_map(name).unzip();
+    let mut asked: Vec<(usize, ObjectName)> = reports.iter().enumerate().filter_map(name).collect();
+    asked.sort_by_key(|(_, object)| object.kind == ObjectKind::Group);
+    let (indexes, names): (Vec<usize>, Vec<ObjectName>) = asked.into_iter().unzip();
 
     let mut context = Context { server: session.url(), user: session.user().to_owned(), ..Context::default() };
     // The first request also tells who the caller is, so it is sent even without objects.
@@ -90,9 +89,10 @@ pub(super) fn add(
     Ok(context)
 }
 
-/// Returns `None` for a server of release 0.5 or earlier.
+/// Returns `None` for a server of release 0.5 or earlier. Groups come last in `objects`: release 0.6 has no results for them.
 fn ask(session: &mut Session, realm: &str, objects: &[ObjectName]) -> Result<Option<Response>, Unreachable> {
-    let question = json!({"realm": realm, "objects": objects});
+    let (objects, groups) = objects.split_at(objects.partition_point(|object| object.kind != ObjectKind::Group));
+    let question = json!({"realm": realm, "objects": objects, "others": groups});
     let reply = session.send("POST", "?_action=plan", "protocol=2.1,resource=1.0", Some(&question))?;
     if reply.has_no_endpoint() {
         return Ok(None);

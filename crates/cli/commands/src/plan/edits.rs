@@ -14,6 +14,7 @@ use quorate_app::{
         records::changes::{Edit, EditedDocument, Operation},
     },
 };
+use quorate_files::ObjectKind;
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 /// The objects of an apply, by their [`document`].
@@ -43,7 +44,7 @@ impl<'f> Reconciliation<'f> {
         }
         match fields {
             EditedFields::All | EditedFields::Unknown => BTreeSet::from([ALL_FIELDS.to_owned()]),
-            EditedFields::Listed(fields) => fields,
+            EditedFields::Listed(fields, _) => fields,
         }
     }
 
@@ -64,9 +65,9 @@ impl<'f> Reconciliation<'f> {
 
 /// Returns the fields that a file leaves as the server has them.
 fn unset_fields(item: &Item) -> Vec<&'static str> {
-    match (item.kind.member, &item.origin) {
-        ("workloadIssuers", _) if !item.body.contains_key(BEARER_TOKEN) => vec![BEARER_TOKEN],
-        ("application", None) if !work::has_secret(item) => vec!["secret"],
+    match (item.kind.declared_as, &item.origin) {
+        (Some(ObjectKind::WorkloadIssuer), _) if !item.body.contains_key(BEARER_TOKEN) => vec![BEARER_TOKEN],
+        (Some(ObjectKind::Client), None) if !work::has_secret(item) => vec!["secret"],
         (_, Some(origin)) if origin.version == Version::Two => origin.kept.clone(),
         (_, Some(origin)) => origin.omitted.clone(),
         (_, None) => Vec::new(),

@@ -1,7 +1,8 @@
 //! Names the attributes of declared clients and groups as their files do. JSON reports keep the names of the REST API.
 
 use super::diff::Line;
-use quorate_tokens::settings::client_comparison::field_in_file;
+use crate::import::edited_fields::field_of;
+use quorate_app::identity::{agent_secret::SECOND_SECRET, mfa};
 
 /// Returns the name of an object, which begins with its kind.
 pub fn title(name: &str) -> String {
@@ -10,10 +11,10 @@ pub fn title(name: &str) -> String {
 
 /// Returns the field for an attribute. One that follows from other fields is named without its section.
 pub fn field(place: &str) -> &str {
-    match (field_in_file(place), place.split_once('/')) {
-        (Some(field), _) => field,
-        (None, Some((section, attribute))) if section.ends_with("ClientConfig") => attribute,
-        (None, Some(("members", "uniqueMember"))) => "members",
+    match (field_of(place), place.split_once('/')) {
+        (field, _) if field != place => field,
+        (_, Some((section, attribute))) if section.ends_with("ClientConfig") => attribute,
+        (_, Some(("members", "uniqueMember"))) => "members",
         _ => place,
     }
 }
@@ -23,6 +24,9 @@ pub fn line(line: &Line) -> (&str, &str) {
     match field(&line.place) {
         "public" if line.value == r#""Public""# => ("public", "true"),
         "public" => ("public", "false"),
+        "consent" => ("consent", if line.value == "true" { r#""skip""# } else { r#""ask""# }),
+        "mfa" if line.value.trim_matches('"') == mfa::CLASS => ("mfa", "true"),
+        "secret" if line.place == SECOND_SECRET => ("secrets[1]", &line.value),
         field => (field, &line.value),
     }
 }

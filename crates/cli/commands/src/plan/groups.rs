@@ -6,6 +6,7 @@ use crate::{
     transfer::Item,
 };
 use quorate_app::state::{groups::declared::PRUNABLE, policy_identities::AS_FILE};
+use quorate_files::ObjectKind;
 
 const STAYS: &str = "it stays with its members, because no file has created it, or it has privileges or members from \
                      another system: delete it in the console if it is no longer needed";
@@ -15,7 +16,7 @@ const STAYS: &str = "it stays with its members, because no file has created it, 
 /// # Errors
 /// If the server does not respond.
 pub(super) fn spared(session: &mut Session, item: &Item, name: &Item) -> Result<Option<ObjectReport>, Unreachable> {
-    if item.kind.member != "userGroup" {
+    if !item.kind.is(ObjectKind::Group) {
         return Ok(None);
     }
 

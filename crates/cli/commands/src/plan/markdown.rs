@@ -5,7 +5,7 @@ use super::{
     report::{Action, Context, ObjectReport, RealmReport, RealmResult},
 };
 use quorate_policy::api::comparison::{
-    Effect, Finding,
+    Effect, Finding, ObjectKind,
     text::{code, codes},
 };
 use std::collections::BTreeMap;
@@ -95,6 +95,8 @@ impl Comment {
         if object.action == Action::Failed {
             self.errors.push(format!("- {name}"));
             self.errors.extend(nested(object.notes.iter().cloned()));
+        } else if object.action == Action::Keep {
+            unanalyzed.push("it is no longer in the files, but still in force".to_owned());
         } else if !object.notes.is_empty() {
             unanalyzed.push(codes(&object.notes));
         }
@@ -132,7 +134,7 @@ fn not_analyzed(object: &ObjectReport) -> Vec<String> {
         return Vec::from_iter(matches!(object.action, Action::Create | Action::Update | Action::Delete).then(whole));
     };
 
-    let is_client = object.versions.as_ref().is_some_and(|versions| versions.kind.member == "application");
+    let is_client = object.versions.as_ref().is_some_and(|versions| versions.kind.is(ObjectKind::Client));
     let places = object.lines.iter().filter_map(|line| line.place.split(['[', ':']).next());
     let mut found = comparison.not_analyzed(places.map(|it| if is_client { file_words::field(it) } else { it }));
 

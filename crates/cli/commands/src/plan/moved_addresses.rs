@@ -6,6 +6,7 @@ use crate::{
     transfer::{Item, declarations::Version},
 };
 use quorate_crest::Object;
+use quorate_files::ObjectKind;
 use quorate_policy::api::{Api, Enforcement};
 use serde_json::Value;
 
@@ -44,7 +45,7 @@ pub(super) fn release(
 
 /// Returns the API that an item declares with this body, if it is one that enforces its rules.
 fn enforcing(item: &Item, body: &Object) -> Option<Api> {
-    if item.kind.member != "apis" {
+    if !item.kind.is(ObjectKind::Api) {
         return None;
     }
 

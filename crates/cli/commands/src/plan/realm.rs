@@ -34,6 +34,7 @@ use quorate_app::{
 };
 use quorate_base::host;
 use quorate_crest::Object;
+use quorate_files::{ObjectKind, SecretChange};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{
@@ -55,7 +56,7 @@ const VERSION: &str = "protocol=2.1,resource=1.0";
 /// Whether a file has an API as it is on the server, apart from access rules that it lacks. Such a file is an edited copy
 /// of the API's own file, and not that of another team.
 fn only_withdraws(item: &Item, report: &ObjectReport) -> bool {
-    item.kind.name == "api" && report.lines.iter().all(is_removed_rule)
+    item.kind.is(ObjectKind::Api) && report.lines.iter().all(is_removed_rule)
 }
 
 fn is_removed_rule(line: &Line) -> bool {
@@ -115,9 +116,11 @@ struct Changes {
 }
 
 #[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct ChangedDocument {
     name: String,
     secrets: Vec<String>,
+    secret_change: Option<SecretChange>,
 }
 
 /// State of a command.
@@ -272,15 +275,17 @@ impl Run {
             let Some(other) = other.filter(|_| !is_repeated && report.action != Action::Failed) else { continue };
 
             // A new object replaces nothing, and sources share a client on which they agree.
-            let is_shared = item.kind.member == "application" && report.action == Action::Nothing;
+            let is_shared = report.can_be_shared && report.action == Action::Nothing;
             if self.choices.take_over {
                 self.recorded(item).iter().for_each(|entry| record.take_over(entry, &self.scope, is_whole));
                 if mode != Mode::Drift {
                     report.notes.push(format!("it is taken over from {}", record::describe(&other)));
                     report.advisory_notes += 1;
                 }
-            } else if is_shared || report.action == Action::Create {
+            } else if is_shared || (report.can_be_shared && report.action == Action::Create) {
                 continue;
+            } else if report.action == Action::Create {
+                self.recorded(item).iter().for_each(|entry| record.take_over(entry, &self.scope, is_whole));
             } else if !is_whole && self.scope.is_unnamed_like(&other) && only_withdraws(item, report) {
                 record.assign(item, other);
             } else {
@@ -418,8 +423,10 @@ impl Run {
         let verdict = entry.verdict;
         let mut report = ObjectReport { name: title(files, item, &item.body), ..entry.into() };
         report.is_declared = item.origin.is_some();
-        report.omissions = self.work.omissions().to_vec();
-        if verdict == Verdict::Failed && item.kind.member == "apis" && !self.work.former().is_empty() {
+        report.omissions.clone_from(&self.work.details().omissions);
+        report.can_be_shared = self.work.details().can_be_shared;
+        report.settings.clone_from(&self.work.details().realm_settings);
+        if verdict == Verdict::Failed && item.kind.is(ObjectKind::Api) && !self.work.former().is_empty() {
             // A rejection must not hide who has access that the file does not give.
             report.lines = diff::between(item.kind, self.work.former(), &item.body);
             report.lines.retain(|line| line.place.starts_with("access["));
@@ -447,7 +454,8 @@ impl Run {
             report.lines = diff::between(item.kind, before, after.as_object().unwrap_or(&item.body));
             report.versions = after.is_object().then(|| Versions::of(item, before.clone().into(), after));
         }
-        for ChangedDocument { name, secrets } in documents {
+        for ChangedDocument { name, secrets, secret_change } in documents {
+            report.secret = report.secret.or(secret_change);
             report.lines.extend(secrets.into_iter().map(Line::secret));
             report.documents.push(name);
         }
@@ -486,7 +494,7 @@ impl Run {
             } else if has_deleted && (item.kind.exact || item.kind.member == "policyset" || item.is_short_group()) {
                 // A deletion also removes the rules that name a client, and the policy set of an API.
                 let entry = self.work.persist(item)?;
-                report.omissions = self.work.omissions().to_vec();
+                report.omissions.clone_from(&self.work.details().omissions);
                 if entry.verdict == Verdict::Failed {
                     (report.action, report.notes) = (Action::Failed, entry.notes);
                     report
@@ -501,7 +509,7 @@ impl Run {
     /// Whether an object, which the server has as `stored`, is the policy set of an API that stays.
     fn is_set_of_api(&mut self, item: &Item, stored: &Object, gone: &[Removed]) -> Result<bool, Unreachable> {
         let name = stored.get("name").and_then(Value::as_str).filter(|_| item.kind.member == "policyset");
-        let Some((kind, name)) = Kind::of_member("apis").zip(name) else { return Ok(false) };
+        let Some((kind, name)) = Kind::declared(ObjectKind::Api).zip(name) else { return Ok(false) };
         let is_gone = gone.iter().any(|removed| removed.item.kind == kind && removed.item.id == name);
         Ok(!is_gone && !self.work.stored(&Item { kind, id: name.to_owned(), ..item.clone() })?.is_null())
     }

@@ -2,7 +2,7 @@
 //!
 //! Exports describe a whole realm. Declarations describe only their own objects, so that teams can share a realm: they
 //! are recorded under their *source*, and a run considers only its own sources. An object belongs to one source until
-//! another one takes it over. Several sources may declare a client, as long as they agree on it.
+//! another one takes it over. Several sources may declare a client without a type, as long as they agree on it.
 
 use crate::transfer::{Item, Kind, Realm, Shape};
 use quorate_app::state::{
@@ -23,6 +23,10 @@ pub type Owner = Option<String>;
 /// Returns the words for a source in a report.
 pub fn describe(owner: &Owner) -> String {
     owner.as_ref().map_or("the files of the whole realm".to_owned(), |name| format!("the source {name}"))
+}
+
+fn can_be_shared(kind: &Kind) -> bool {
+    kind.section().is_some_and(|section| section.outline().can_be_shared)
 }
 
 /// Whether a source is named by its path, as it is without `--source`.
@@ -78,7 +82,7 @@ impl Removed {
 
     /// Returns a note if it is a client that stays because other sources have it.
     pub fn sharing_note(&self) -> Option<String> {
-        if self.shared_with.is_empty() || self.item.kind.member != "application" {
+        if self.shared_with.is_empty() || !can_be_shared(self.item.kind) {
             return None;
         }
 
@@ -126,7 +130,7 @@ impl Record {
         for item in items {
             let Some(entry) = entry(item) else { continue };
             let was_own = former.remove(&entry).is_some();
-            let can_be_shared = item.kind.member == "application";
+            let can_be_shared = can_be_shared(item.kind);
 
             // An export contains the objects of all sources, and leaves them there.
             if is_whole && !(can_be_shared && was_own) && self.other_source(item, scope, is_whole).is_some() {

@@ -5,7 +5,7 @@ use super::{
     diff::{Line, Sign},
     file_words,
 };
-use crate::effects;
+use crate::import::confirmation::Change;
 use crate::transfer::{
     Item, Kind, Realm,
     report::{Entry, Verdict, printable},
@@ -16,6 +16,7 @@ use quorate_app::state::{
     records::changes::{Edit, EditedDocument, LastApply, Operation},
     restrictions::RestrictionSummary,
 };
+use quorate_files::SecretChange;
 use quorate_policy::api::comparison::{Comparison, Dependent};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -27,7 +28,7 @@ use std::{
 /// Maximum number of new objects that are shown with their values.
 const MAX_DETAILED: usize = 100;
 
-/// Number of new objects that a summary names.
+/// Number of objects that a summary names.
 const MAX_NAMED: usize = 20;
 
 /// Step that makes an object match the files.
@@ -127,6 +128,12 @@ pub struct ObjectReport {
     pub dependents: Vec<Dependent>,
     /// Whether it comes from an API file, and not from an export.
     pub is_declared: bool,
+    /// Whether other sources may declare it too.
+    pub can_be_shared: bool,
+    /// What happens to the secrets of a client, as far as the server has said so.
+    pub secret: Option<SecretChange>,
+    /// The settings that a new realm has got.
+    pub settings: Vec<String>,
 }
 
 impl ObjectReport {
@@ -143,6 +150,9 @@ impl ObjectReport {
             versions: None,
             dependents: Vec::new(),
             is_declared: false,
+            can_be_shared: false,
+            secret: None,
+            settings: Vec::new(),
         }
     }
 
@@ -155,9 +165,16 @@ impl ObjectReport {
     pub fn comparison(&self) -> Option<&Comparison> {
         let is_written = matches!(self.action, Action::Create | Action::Update | Action::Delete | Action::Failed);
         let Versions { kind, id, before, after, comparison } = self.versions.as_ref().filter(|_| is_written)?;
-        let changes_secret = self.lines.iter().any(|line| line.sign == Sign::Differs);
+        let change = Change { kind, id, before, after, sets_secret: false };
 
-        Some(comparison.get_or_init(|| effects::between(kind, id, before, after, changes_secret)))
+        Some(comparison.get_or_init(|| change.effects(self.secret_change())))
+    }
+
+    /// Returns what happens to its secrets. Of other objects than clients, only a line tells that one differs.
+    pub fn secret_change(&self) -> Option<SecretChange> {
+        let has_line = self.lines.iter().any(|line| line.sign == Sign::Differs);
+
+        self.secret.or(has_line.then_some(SecretChange::Replaced))
     }
 
     /// Returns the lines about access and dependents.
@@ -207,7 +224,12 @@ impl ObjectReport {
             .into_iter()
             .chain(self.edits.iter().map(|edit| edit_text(edit, self.is_declared)))
             .chain(unexplained);
-        lines.chain(edits).chain(self.notes.iter().cloned()).chain(self.action.advice().map(str::to_owned))
+        let settings = self.settings.iter().map(|setting| format!("+ {setting}"));
+        lines
+            .chain(settings)
+            .chain(edits)
+            .chain(self.notes.iter().cloned())
+            .chain(self.action.advice().map(str::to_owned))
     }
 
     fn to_json(&self) -> Value {
@@ -216,7 +238,7 @@ impl ObjectReport {
             Sign::Comes => json!({"place": place, "files": value}),
             Sign::Differs => json!({"place": place, "secret": true}),
         });
-        let edits = self.edits.iter().map(|Edit { at, by, operation, members }| {
+        let edits = self.edits.iter().map(|Edit { at, by, operation, members, .. }| {
             json!({"at": time(*at), "by": by, "operation": operation, "members": members})
         });
         let mut json = json!({
@@ -293,7 +315,7 @@ pub(super) fn author(universal_id: &str) -> String {
     IdParts::parse(universal_id).map_or_else(|| universal_id.to_owned(), |id| original_name(&id.name).to_owned())
 }
 
-fn edit_text(Edit { at, by, operation, members }: &Edit, is_declared: bool) -> String {
+fn edit_text(Edit { at, by, operation, members, .. }: &Edit, is_declared: bool) -> String {
     let done = match operation {
         Operation::Created => "created",
         Operation::Changed => "changed",
@@ -373,9 +395,24 @@ impl RealmReport {
             counts.iter().map(|(action, count)| format!("{} {count}", action.word(mode))).collect();
         let counts = if counts.is_empty() { "no objects".to_owned() } else { counts.join(", ") };
         lines.push(format!("realm {} {result}: {counts}", self.realm));
+        lines.extend(self.left_in_force().filter(|_| mode != Mode::Drift));
         lines.extend((self.passed_tests > 0).then(|| format!("  tests passed: {}", self.passed_tests)));
         lines.extend(self.why.iter().chain(&self.remark).map(|why| format!("  {why}")));
         lines.iter().map(|line| printable(line) + "\n").collect()
+    }
+
+    /// Names the objects that have left the files, and that the command does not delete.
+    fn left_in_force(&self) -> Option<String> {
+        let mut names: Vec<String> =
+            self.objects.iter().filter(|it| it.action == Action::Keep).map(ObjectReport::title).collect();
+
+        if names.len() > MAX_NAMED {
+            let others = names.split_off(MAX_NAMED);
+            names.push(format!("and {} more", others.len()));
+        }
+        (!names.is_empty()).then(|| {
+            format!("  no longer in the files, but still in force: {}; add --prune to delete", names.join(", "))
+        })
     }
 
     /// Returns the report for programs. Objects that match the files exactly are only counted.

@@ -2,7 +2,6 @@
 
 use super::{
     Mode,
-    diff::Sign,
     report::{ObjectReport, Versions},
 };
 use crate::{
@@ -14,6 +13,7 @@ use crate::{
     transfer::{Item, declarations::Version},
 };
 use quorate_app::state::records::changes::EditedDocument;
+use quorate_files::{ObjectKind, SecretChange};
 
 /// Adds a note to the report of each such change, and returns whether there is one. `reports` begins with those of `items`,
 /// and `of_deletions` is the version for the others.
@@ -29,21 +29,21 @@ pub(super) fn note(
 
     for (index, report) in reports.iter_mut().enumerate() {
         let Some(Versions { kind, id, before, after, .. }) = &report.versions else { continue };
-        if !report.is_declared && !kind.is_restriction() {
+        if !report.is_declared && !kind.is(ObjectKind::Restriction) {
             continue;
         }
         let item = items.get(index);
 
-        let sets_secret =
-            item.is_some_and(work::has_secret) && report.lines.iter().any(|line| line.sign == Sign::Differs);
+        let is_replaced = matches!(report.secret_change(), Some(SecretChange::Replaced | SecretChange::Rotated));
+        let sets_secret = is_replaced && item.is_some_and(work::has_secret);
         let change = Change { kind, id, before, after, sets_secret };
 
         let mut reasons = Vec::new();
         if let Some(edited) = item.and_then(|item| EditedFields::of(item, edited)) {
             reasons.extend(confirmation::for_edits(&change, &edited, change.undone_fields(&edited)));
         }
-        if change.is_deletion_or_handover() {
-            reasons.extend(confirmation::for_dependents(&report.dependents));
+        if !report.dependents.is_empty() {
+            reasons.extend(confirmation::for_dependents(change.confirmed_dependents(), &report.dependents));
         }
 
         let errors = work.unconfirmed(&change, item.map_or(of_deletions, Item::version), reasons);

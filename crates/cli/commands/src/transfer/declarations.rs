@@ -1,48 +1,28 @@
 //! Declarations: short hand-written files in YAML or JSON.
 //!
-//! | top-level key                         | content                                                 |
-//! |---------------------------------------|---------------------------------------------------------|
-//! | `apis`                                | APIs by name, as in the REST API                        |
-//! | `workloadIssuers`, `workload-issuers` | workload issuers by name, as in REST ([`issuers`])      |
-//! | `clients`                             | OAuth 2.0 clients by id, in a short form ([`clients`])  |
-//! | `groups`                              | groups by name, in a short form ([`groups`])            |
-//! | `teams`                               | teams by name, as in the REST API                       |
-//! | `restrictions`                        | restrictions by name, as in the REST API                |
-//! | `realm`                               | the realm of the document's objects                     |
-//! | `version`                             | the [`Version`] of the file                             |
-//! | `x-…`, `$schema`                      | ignored: for YAML anchors, and for editors              |
+//! | top-level key                                  | content                                      |
+//! |------------------------------------------------|----------------------------------------------|
+//! | that of a [`Section`](quorate_files::Section)  | its objects by name                          |
+//! | `realm`                                        | the realm of the document's objects          |
+//! | `version`                                      | the [`Version`] of the file                  |
+//! | `x-…`, `$schema`                               | ignored: for YAML anchors, and for editors   |
 //!
-//! Any other key or field is an error. [`detection`] tells these files from others in a directory.
+//! Any other key or field is an error. [`detection`] tells these files from others in a directory. [`clients`] and
+//! [`issuers`] find the mistakes that only the text of a file shows.
 
 pub mod all_errors;
 pub mod clients;
 pub mod detection;
-mod field;
-pub mod groups;
 pub mod issuers;
-mod restrictions;
-mod version;
 
 use super::{Contents, Item, Kind, placeholders, realm_named, yaml::Node};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-pub use field::InvalidField;
-use field::invalid;
 use quorate_crest::Object;
-use quorate_policy::api::{Api, Team};
+use quorate_files::{Declared, ObjectKind};
+pub use quorate_files::{InvalidField, Version};
+use quorate_raft::FormatLevel;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
-pub use version::Version;
-
-/// Top-level keys with objects, and the member of their kind.
-const SECTIONS: [(&str, &str); 7] = [
-    ("groups", "userGroup"),
-    ("teams", "teams"),
-    ("apis", "apis"),
-    ("workloadIssuers", "workloadIssuers"),
-    ("workload-issuers", "workloadIssuers"),
-    ("clients", "application"),
-    ("restrictions", "restrictions"),
-];
 
 /// Whether a top-level key is about the document, and has no objects.
 fn is_header(key: &str) -> bool {
@@ -62,6 +42,8 @@ pub struct Origin {
     pub omitted: Vec<&'static str>,
     /// Those that are `{keep: true}`.
     pub kept: Vec<&'static str>,
+    /// Something in it that needs a format level.
+    pub needs: Option<(FormatLevel, &'static str)>,
 }
 
 impl Origin {
@@ -71,13 +53,6 @@ impl Origin {
             Some(node) => format!("{}: line {}", self.file.display(), node.line_of(field)),
             None => self.file.display().to_string(),
         }
-    }
-
-    /// Adds the place of the field that a server's error message names.
-    pub fn locate(&self, message: &str) -> String {
-        // The field is the last word before the first colon.
-        let field = message.split_once(": ").and_then(|(before, _)| before.rsplit(' ').next());
-        format!("{}: {message}", self.of(field.unwrap_or_default()))
     }
 }
 
@@ -104,14 +79,14 @@ pub fn read(
     };
     let mut contents = Contents::default();
     for (key, objects) in document.iter().filter(|(key, _)| !is_header(key)) {
-        let section = SECTIONS.iter().find(|(known, _)| known == key);
-        let Some(kind) = section.and_then(|(_, member)| Kind::of_member(member)) else {
+        let Some(declared) = quorate_files::kind_under(key) else {
             let problem =
                 "unknown key; use apis, workloadIssuers, clients, groups, teams, restrictions, realm or version";
             contents.errors.push(error(key, problem));
             continue;
         };
-        if key == "restrictions" && version == Version::Unversioned {
+        let Some(kind) = Kind::declared(declared) else { continue };
+        if version < quorate_files::section(declared).outline().since {
             contents.errors.push(error(key, "needs `version: 2` at the top of the file"));
         }
         contents.declared_realms.insert(realm.clone());
@@ -138,8 +113,9 @@ pub fn read(
     Ok(contents)
 }
 
-/// Returns the object that creates the realm of a file. It leaves an existing realm as it is.
-pub fn new_realm(file: &Path, realm: &str) -> Option<Item> {
+/// Returns the object that creates the realm of a file. It leaves an existing realm as it is. In version 2, the realm
+/// gets the recommended settings.
+pub fn new_realm(file: &Path, realm: &str, version: Version) -> Option<Item> {
     let (parent, name) = realm.rsplit_once('/')?;
     let body = Object::from_iter([
         ("name".to_owned(), name.into()),
@@ -149,7 +125,7 @@ pub fn new_realm(file: &Path, realm: &str) -> Option<Item> {
     ]);
 
     let item = Item::new(Kind::of_member("realm")?, "/".to_owned(), None, URL_SAFE_NO_PAD.encode(realm), body);
-    Some(Item { origin: Some(Origin { file: file.to_owned(), ..Origin::default() }), ..item })
+    Some(Item { origin: Some(Origin { file: file.to_owned(), version, ..Origin::default() }), ..item })
 }
 
 /// Returns the members of a mapping. A key without a value has none.
@@ -157,48 +133,27 @@ fn mapping(value: &Value) -> Option<Object> {
     if value.is_null() { Some(Object::new()) } else { value.as_object().cloned() }
 }
 
-/// Validates an API, a team or a short form, and converts it to the form in which the server returns it. Placeholders must
-/// already be filled. Other objects are validated by the server.
+/// Checks the fields of an object that has a section, and converts it to the form in which the server returns it.
+/// Placeholders must already be filled. The clients and groups of exports have that form, and the server checks them.
 ///
 /// # Errors
 /// The first invalid field.
 pub fn normalize(item: &mut Item) -> Result<(), InvalidField> {
-    if let Some(origin) = &mut item.origin {
-        let known: &[&str] = match item.kind.member {
-            "application" => &clients::FIELDS,
-            "userGroup" => &groups::FIELDS,
-            _ => &[],
-        };
-        origin.omitted = origin.version.take_kept(&mut item.body, known)?;
+    let Some(section) = item.kind.section().filter(|_| item.origin.is_some() || item.kind.exact) else { return Ok(()) };
 
-        let unstated = known.iter().copied().filter(|name| !item.body.contains_key(*name));
-        origin.kept = unstated.filter(|name| !origin.omitted.contains(name)).collect();
+    // The parser of an API would take a placeholder for an invalid value.
+    for (field, value) in item.body.iter().filter(|_| item.kind.is(ObjectKind::Api)) {
+        if let Some(problem) = item.placeholders_in([value]) {
+            return Err(InvalidField { field: field.clone(), problem });
+        }
     }
 
-    if item.kind.member == "apis" {
-        for (field, value) in &item.body {
-            if let Some(why) = item.placeholders_in([value]) {
-                return invalid(field, why);
-            }
-        }
-
-        if item.version() == Version::Two {
-            item.body.entry("strictPaths").or_insert(Value::Bool(true));
-        }
-        item.body = api(&item.id, item.body.clone())?;
-    } else if item.kind.member == "teams" {
-        match Team::parse(&item.id, &Value::Object(item.body.clone())) {
-            Ok(team) => item.body = team.to_json().as_object().cloned().unwrap_or_default(),
-            Err(error) => return invalid(&error.field, error.problem),
-        }
-    } else if item.kind.is_restriction() {
-        item.body = restrictions::content(&item.id, &item.body)?;
-    } else if item.is_short_group() {
-        item.body = groups::content(&item.id, &item.body)?;
-    } else if clients::is_short(item) {
-        item.body = clients::attributes(&item.id, &item.body)?;
-    } else if item.kind.member == "workloadIssuers" {
-        issuers::convert(&mut item.body);
+    let Declared { body, omitted, kept, needs } = section.read(&item.id, item.body.clone(), item.version())?;
+    item.body = body;
+    if let Some(origin) = &mut item.origin {
+        origin.omitted = omitted;
+        origin.kept = kept;
+        origin.needs = needs;
     }
     Ok(())
 }
@@ -212,13 +167,6 @@ pub fn normalized(item: &Item) -> Result<Item, Vec<InvalidField>> {
         let mut item = Item { body, ..item.clone() };
         normalize(&mut item).map(|()| item)
     })
-}
-
-fn api(name: &str, body: Object) -> Result<Object, InvalidField> {
-    match Api::parse_in_file(name, &Value::Object(body)) {
-        Ok(api) => Ok(api.to_json().as_object().cloned().unwrap_or_default()),
-        Err(error) => invalid(&error.field, error.problem),
-    }
 }
 
 #[cfg(test)]
@@ -259,6 +207,10 @@ tests:
   - {method: GET, path: /v1/health, expect: 200}
 owners: [{group: true}]
 "#;
+
+    fn api(name: &str, fields: Object) -> Result<Object, InvalidField> {
+        quorate_files::section(ObjectKind::Api).read(name, fields, Version::Unversioned).map(|declared| declared.body)
+    }
 
     fn body_of(text: &str) -> Object {
         yaml::documents(text).unwrap()[0].to_json().as_object().unwrap().clone()

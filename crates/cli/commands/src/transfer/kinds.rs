@@ -1,6 +1,7 @@
 //! Kinds of objects in the order of import: referenced kinds come first.
 
 use super::Item;
+use quorate_app::identity::agent_secret::SECOND_SECRET;
 use quorate_app::state::policy_identities::AS_FILE;
 use quorate_app::state::{
     groups::exported::MEMBER_SOURCES,
@@ -8,7 +9,7 @@ use quorate_app::state::{
 };
 use quorate_base::text::percent;
 use quorate_crest::reused_names;
-use quorate_tokens::settings::short_client::REMOVE_SECRET;
+use quorate_files::{ObjectKind, Section, clients::table::REMOVE_SECRET};
 
 /// Location of the objects of a kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +42,8 @@ pub struct Kind {
     pub name: &'static str,
     /// Member of frodo's exports that contains the objects.
     pub member: &'static str,
+    /// What it is in API files, if they can declare it.
+    pub declared_as: Option<ObjectKind>,
     /// Part of frodo's name for a file with a single object.
     pub file: &'static str,
     /// Entity types in Amster.
@@ -82,6 +85,7 @@ const SMS: &str = "protocol=2.1,resource=1.0";
 const BASE: Kind = Kind {
     name: "",
     member: "",
+    declared_as: None,
     file: "",
     entities: &[],
     path: "",
@@ -254,11 +258,12 @@ pub const KINDS: &[Kind] = &[
     Kind {
         name: "OAuth2Client",
         member: "application",
+        declared_as: Some(ObjectKind::Client),
         file: "oauth2.app",
         entities: &["OAuth2Clients"],
         path: "realm-config/agents/{type}",
         subtype: Subtype::Fixed("OAuth2Client"),
-        ignored: &[REMOVE_SECRET],
+        ignored: &[REMOVE_SECRET, SECOND_SECRET],
         resets: true,
         described: true,
         ..BASE
@@ -328,6 +333,7 @@ pub const KINDS: &[Kind] = &[
     Kind {
         name: "group",
         member: "userGroup",
+        declared_as: Some(ObjectKind::Group),
         file: "userGroup",
         entities: &["Groups"],
         path: "groups",
@@ -346,20 +352,40 @@ pub const KINDS: &[Kind] = &[
         ..BASE
     },
     // Clients with owners follow: see `import::order`.
-    Kind { name: "team", member: "teams", file: "team", path: "teams", exact: true, ignored: &["name"], ..BASE },
+    Kind {
+        name: "team",
+        member: "teams",
+        declared_as: Some(ObjectKind::Team),
+        file: "team",
+        path: "teams",
+        exact: true,
+        ignored: &["name"],
+        ..BASE
+    },
     Kind {
         name: "workloadIssuer",
         member: "workloadIssuers",
+        declared_as: Some(ObjectKind::WorkloadIssuer),
         file: "workloadIssuer",
         path: "workload-issuers",
         exact: true,
         ..BASE
     },
-    Kind { name: "api", member: "apis", file: "api", path: "apis", exact: true, ignored: &["name"], ..BASE },
+    Kind {
+        name: "api",
+        member: "apis",
+        declared_as: Some(ObjectKind::Api),
+        file: "api",
+        path: "apis",
+        exact: true,
+        ignored: &["name"],
+        ..BASE
+    },
     // After APIs, because a file cannot create a restricted one in report mode.
     Kind {
         name: "restriction",
         member: "restrictions",
+        declared_as: Some(ObjectKind::Restriction),
         file: "restriction",
         path: "restrictions",
         exact: true,
@@ -416,9 +442,19 @@ impl Kind {
         KINDS.iter().find(|kind| kind.entities.contains(&entity))
     }
 
-    /// Whether the objects are restrictions, which only deny, and which no file weakens without a confirmation.
-    pub fn is_restriction(&self) -> bool {
-        self.member == "restrictions"
+    /// Returns the kind of the objects in a section of API files.
+    pub fn declared(kind: ObjectKind) -> Option<&'static Self> {
+        KINDS.iter().find(|own| own.is(kind))
+    }
+
+    /// Whether API files declare its objects as `kind`.
+    pub fn is(&self, kind: ObjectKind) -> bool {
+        self.declared_as == Some(kind)
+    }
+
+    /// Returns the rules for its objects, if API files can declare them.
+    pub fn section(&self) -> Option<&'static dyn Section> {
+        self.declared_as.map(quorate_files::section)
     }
 
     /// Whether the objects of the top-level realm are those of the cluster. frodo has them beside the realms.
@@ -454,7 +490,7 @@ impl Kind {
 impl Item {
     /// Whether it is a group in the short form of API files.
     pub fn is_short_group(&self) -> bool {
-        self.origin.is_some() && self.kind.member == "userGroup"
+        self.origin.is_some() && self.kind.is(ObjectKind::Group)
     }
 
     /// Whether it is a user or a group from an export. One that somebody has written states an administrator's decisions.
@@ -492,7 +528,7 @@ impl Item {
         if self.body.get("groupMappings").is_some_and(|mappings| mappings[0].is_string()) {
             return format!("{path}{separator}{}={reused}", reused_names::PARAMETER);
         }
-        if !matches!(self.kind.member, "apis" | "teams" | "application" | "agentGroup" | "policy" | "userGroup") {
+        if self.kind.declared_as.is_none() && !matches!(self.kind.member, "agentGroup" | "policy") {
             return path;
         }
 

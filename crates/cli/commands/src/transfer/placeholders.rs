@@ -1,29 +1,12 @@
 //! Placeholders such as `&{fqdn}` or `&{am.server.protocol|https}`. Exports of hosted services and of file-based
 //! configuration contain them for values that differ between installations. The values are not in the file.
-//!
-//! `&{char:amp}` stands for `&`, so `&{char:amp}{name}` is the text `&{name}`.
 
-use super::{Item, references, report::printable};
+use super::{Item, report::printable};
+use quorate_files::placeholders::{AMPERSAND, rewrite};
 use serde_json::Value;
 use std::{cell::RefCell, collections::BTreeSet};
 
-/// Stands for `&`. It has the form of a placeholder, so that releases without the escape reject it and do not store it.
-const AMPERSAND: &str = "&{char:amp}";
-
-/// Maximum length of a placeholder, in bytes.
-const LONGEST: usize = 256;
-
-/// Returns the placeholders in a text.
-pub fn in_text(text: &str) -> BTreeSet<&str> {
-    let starts = text.match_indices("&{").map(|(at, _)| at);
-    let placeholder = |at: usize| {
-        let rest = text.get(at..)?;
-        let end = rest.find('}').filter(|end| (3..LONGEST).contains(end))?;
-        let named = rest.get(2..end)?.chars().all(|c| !c.is_whitespace() && !c.is_control() && !"\"{&".contains(c));
-        rest.get(..=end).filter(|_| named)
-    };
-    starts.filter_map(placeholder).collect()
-}
+pub use quorate_files::placeholders::{escape, escaped, in_text};
 
 /// Returns the placeholders in all strings of a value.
 pub fn in_value(value: &Value) -> BTreeSet<&str> {
@@ -108,37 +91,9 @@ pub fn fill(value: &mut Value, given: &Values<'_>) {
     }
 }
 
-/// Returns a text as a file has to write it.
-pub fn escaped(text: &str) -> String {
-    let is_misread = !in_text(text).is_empty() || text.contains(references::START);
-
-    if is_misread { text.replace("&{", &format!("{AMPERSAND}{{")) } else { text.to_owned() }
-}
-
-/// Returns the name of an object as a file has to write it. In a name, a placeholder without a value is no error.
-pub fn escaped_name(name: &str) -> String {
-    let is_misread = unescaped(&filled(name, &Values::default())) != name;
-
-    if is_misread { escaped(name) } else { name.to_owned() }
-}
-
-/// Escapes all strings of a value.
-pub fn escape(value: &mut Value) {
-    rewrite(value, escaped);
-}
-
 /// Returns a text with `&` in place of its escapes.
 pub fn unescaped(text: &str) -> String {
     text.replace(AMPERSAND, "&")
-}
-
-fn rewrite(value: &mut Value, change: fn(&str) -> String) {
-    match value {
-        Value::String(text) if text.contains("&{") => *text = change(text),
-        Value::Array(items) => items.iter_mut().for_each(|item| rewrite(item, change)),
-        Value::Object(members) => members.values_mut().for_each(|member| rewrite(member, change)),
-        _ => {}
-    }
 }
 
 impl Item {
@@ -179,6 +134,7 @@ pub fn refusal(found: &BTreeSet<&str>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use quorate_files::placeholders::{SECRET, escaped_name};
     use serde_json::json;
 
     #[test]
@@ -193,7 +149,7 @@ mod tests {
         fn an_escaped_text_is_read_as_it_was(text in r"(&|\{|\}|&\{|a|\||secret:|char:amp\}|\\| ){0,12}") {
             let mut value = json!(escaped(&text));
             fill(&mut value, &Values::of(&[("a".to_owned(), "filled".to_owned())]));
-            proptest::prop_assert!(!value.to_string().contains(references::START));
+            proptest::prop_assert!(!value.to_string().contains(SECRET));
 
             let item = crate::transfer::tests::item("policy", None, &filled(&escaped_name(&text), &Values::default()), json!({"description": value})).unescaped();
 
@@ -214,6 +170,6 @@ mod tests {
         for other in ["", "&{}", "&{ x }", "a && {b}", "&{a", "if (a &{b: 1}) \"}", "&&{{x}}"] {
             assert_eq!(refusal(&in_text(other)), None, "{other}");
         }
-        assert_eq!(in_text(&format!("&{{{}}}", "x".repeat(LONGEST))), BTreeSet::new());
+        assert_eq!(in_text(&format!("&{{{}}}", "x".repeat(256))), BTreeSet::new());
     }
 }

@@ -10,11 +10,9 @@ use quorate_base::{
     secret::{Secret, sounds_secret},
 };
 use quorate_crest::Object;
+use quorate_files::placeholders::SECRET as START;
 use serde_json::Value;
 use std::{env, fmt::Display, path::Path};
-
-/// Start of a reference.
-pub(super) const START: &str = "&{secret:";
 
 /// Source of secrets by name. The error says where the secret should be.
 type Lookup<'l> = &'l dyn Fn(&str) -> Result<Secret, String>;
@@ -55,7 +53,7 @@ pub fn stand_in() -> Secret {
 /// Whether an attribute holds a secret that the server stores encrypted or hashed.
 pub fn is_secret(kind: &Kind, attribute: &str) -> bool {
     // Users choose the other names in these objects: a scope may be called `secret`, and its description is shown.
-    if kind.exact { attribute == BEARER_TOKEN } else { sounds_secret(attribute) }
+    if kind.exact { attribute == BEARER_TOKEN } else { sounds_secret(attribute) || attribute == "secrets" }
 }
 
 /// Replaces all references in an object.
@@ -63,7 +61,16 @@ pub fn is_secret(kind: &Kind, attribute: &str) -> bool {
 /// # Errors
 /// The first reference that is misplaced or has no value.
 pub fn resolve(kind: &Kind, body: &mut Object, lookup: Lookup<'_>) -> Result<(), String> {
-    body.iter_mut().try_for_each(|(name, value)| resolve_in(kind, name, value, lookup))
+    resolve_fields(kind, body, lookup).map_err(|(_, why)| why)
+}
+
+/// Like [`resolve`].
+///
+/// # Errors
+/// The top-level field with that reference, and the reason.
+pub fn resolve_fields(kind: &Kind, body: &mut Object, lookup: Lookup<'_>) -> Result<(), (String, String)> {
+    body.iter_mut()
+        .try_for_each(|(name, value)| resolve_in(kind, name, value, lookup).map_err(|why| (name.clone(), why)))
 }
 
 fn resolve_in(kind: &Kind, attribute: &str, value: &mut Value, lookup: Lookup<'_>) -> Result<(), String> {

@@ -7,11 +7,11 @@ use crate::{
     transfer::{
         Contents, Item,
         declarations::{self, InvalidField, all_errors},
+        realm_path,
         report::Verdict,
     },
 };
-use quorate_base::host;
-use quorate_crest::Object;
+use quorate_files::{ObjectKind, Version};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -34,7 +34,7 @@ pub(super) fn run(mut session: Session, mut contents: Contents, report: Report) 
     let are_valid: Vec<bool> = items.iter().map(|item| check.object(item)).collect();
 
     // A test can depend on other APIs at its host, so all are written first.
-    for (item, is_valid) in items.iter().zip(are_valid).filter(|(item, _)| item.kind.member == "apis") {
+    for (item, is_valid) in items.iter().zip(are_valid).filter(|(item, _)| item.kind.is(ObjectKind::Api)) {
         check.tests(item, is_valid)?;
     }
 
@@ -68,22 +68,24 @@ impl Check {
 
         for level in realm.split('/').filter(|level| !level.is_empty()) {
             path = format!("{path}/{level}");
-            let Some(item) = declarations::new_realm(Path::new(""), &path) else { continue };
+            let Some(item) = declarations::new_realm(Path::new(""), &path, Version::Unversioned) else { continue };
 
             let entry = self.work.persist(&item)?;
             if entry.verdict == Verdict::Failed {
                 return Ok(Some(entry.notes.join("; ")));
             }
         }
-        Ok(None)
+
+        // Whether the real realm lets clients skip consent is not known here.
+        let provider = format!("{}/realm-config/services/oauth-oidc", realm_path(realm));
+        let consent = json!({"consent": {"clientsCanSkipConsent": true}});
+        let reply = self.work.session().send("PUT", &provider, "protocol=2.1,resource=1.0", Some(&consent))?;
+        Ok((!reply.is_ok()).then(|| reply.message()))
     }
 
     /// Writes as much of an object as is valid. Returns whether that is all of it.
     fn object(&mut self, item: &Item) -> bool {
-        let result = all_errors::check(&item.body, |body| {
-            let rest = Item { body, ..item.clone() };
-            self.write(rest.clone()).map_err(|error| self.attributed(&rest, error))
-        });
+        let result = all_errors::check(&item.body, |body| self.write(Item { body, ..item.clone() }));
         let warnings = self.work.session().take_warnings();
 
         if let Err(errors) = result {
@@ -92,7 +94,11 @@ impl Check {
         }
 
         // Warnings about other kinds concern the teams and APIs that this node lacks.
-        if let Some(origin) = item.origin.as_ref().filter(|_| matches!(item.kind.member, "apis" | "workloadIssuers")) {
+        if let Some(origin) = item
+            .origin
+            .as_ref()
+            .filter(|_| matches!(item.kind.declared_as, Some(ObjectKind::Api | ObjectKind::WorkloadIssuer)))
+        {
             for warning in warnings {
                 let field = warning.split([' ', ':']).next().unwrap_or_default();
                 self.report.warnings.push(format!("{}: {item}: {warning}", origin.of(field)));
@@ -107,30 +113,14 @@ impl Check {
         let written = self.substitutes.create_for(self.work.session(), &item).and_then(|()| self.work.persist(&item));
         match written {
             Ok(entry) if entry.fidelity().is_some() => Ok(()),
-            Ok(entry) => Err(rejected_field(&item, entry.notes.last().map_or("", String::as_str))),
+            Ok(entry) => Err(match &self.work.details().rejection {
+                Some(rejection) => rejection.invalid_field(),
+                None => {
+                    InvalidField { field: "body".to_owned(), problem: entry.notes.last().cloned().unwrap_or_default() }
+                }
+            }),
             Err(error) => Err(InvalidField { field: "body".to_owned(), problem: error.to_string() }),
         }
-    }
-
-    /// Finds the field of a client's error, which the server words as AM does: the one that causes it in a new client.
-    fn attributed(&mut self, item: &Item, error: InvalidField) -> InvalidField {
-        if item.kind.member != "application" || error.field != "body" {
-            return error;
-        }
-
-        for (field, value) in &item.body {
-            let id = format!("{:x}", host::random_id());
-            let body = Object::from_iter([(field.clone(), value.clone())]);
-
-            if self.write(Item { id, body, ..item.clone() }).is_err_and(|alone| alone == error) {
-                let problem = match error.problem.starts_with("Data validation failed") {
-                    true => "has an invalid value; `quorate schema` describes the valid ones".to_owned(),
-                    false => error.problem,
-                };
-                return InvalidField { field: field.clone(), problem };
-            }
-        }
-        error
     }
 
     fn tests(&mut self, api: &Item, is_valid: bool) -> Result<(), Unreachable> {
@@ -165,16 +155,4 @@ impl Check {
         }
         Ok(())
     }
-}
-
-/// Reads the note of a rejected write, such as `stock.yaml: line 7: 400 Invalid routes[1].path: …`.
-fn rejected_field(item: &Item, note: &str) -> InvalidField {
-    let file = item.origin.as_ref().map(|origin| format!("{}: ", origin.file.display())).unwrap_or_default();
-    let message = note.trim_start_matches(&file).trim_start_matches("line ");
-    let message = message.trim_start_matches(|c: char| c.is_ascii_digit() || matches!(c, ':' | ' '));
-
-    let named = message.trim_start_matches("Invalid ").split_once(": ").filter(|(field, _)| !field.contains(' '));
-    let (field, problem) = named.unwrap_or(("body", message));
-
-    InvalidField { field: field.to_owned(), problem: problem.trim_end_matches('.').to_owned() }
 }

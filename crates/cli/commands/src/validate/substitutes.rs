@@ -5,72 +5,57 @@ use crate::{
     transfer::{Item, Realm, realm_path},
 };
 use quorate_base::text::percent;
+use quorate_files::references::Reference;
+use quorate_raft::Kind;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Named {
-    Client,
-    User,
-    Group,
-    Team,
-    Api,
-}
+/// A named object: its realm, the position of its kind in [`NOUNS`], and its name.
+type Name = (Realm, usize, String);
 
-impl Named {
-    /// Returns what the strings in a field name.
-    fn by(field: &str) -> Option<Self> {
-        match field {
-            "client" | "clients" | "introspectors" | "implementedBy" => Some(Self::Client),
-            "user" | "uniqueMember" => Some(Self::User),
-            "group" | "subgroups" | "forwardGroups" | "allowedGroups" => Some(Self::Group),
-            "team" => Some(Self::Team),
-            _ => None,
-        }
-    }
-
-    /// Returns its noun, and the member of its kind.
-    const fn words(self) -> (&'static str, &'static str) {
-        match self {
-            Self::Client => ("client", "application"),
-            Self::User => ("user", "user"),
-            Self::Group => ("group", "userGroup"),
-            Self::Team => ("team", "teams"),
-            Self::Api => ("api", "apis"),
-        }
-    }
-}
-
-type Name = (Named, String);
+/// The kinds that get substitutes. The plural of each noun is its collection.
+const NOUNS: [(Kind, &str); 5] = [
+    (Kind::OAuth2Client, "client"),
+    (Kind::User, "user"),
+    (Kind::Group, "group"),
+    (Kind::Team, "team"),
+    (Kind::Api, "api"),
+];
 
 /// The substitutes on a node.
 #[derive(Default)]
 pub(super) struct Substitutes {
-    tried: BTreeSet<(Realm, Name)>,
-    created: BTreeSet<(Realm, Name)>,
+    tried: BTreeSet<Name>,
+    created: BTreeSet<Name>,
+}
+
+fn name(realm: &Realm, kind: Kind, name: String) -> Option<Name> {
+    Some((realm.clone(), NOUNS.iter().position(|(own, _)| *own == kind)?, name))
 }
 
 impl Substitutes {
     /// Creates what a normalized object names, unless it exists. An invalid name is reported when the object is written.
     pub fn create_for(&mut self, session: &mut Session, item: &Item) -> Result<(), Unreachable> {
-        let mut names = BTreeSet::new();
-        item.body.iter().for_each(|(field, value)| collect(field, value, &mut names));
+        let object = Value::Object(item.body.clone());
+        let references = item.kind.section().map(|section| section.references(&object)).unwrap_or_default();
+        let names = references.into_iter().filter_map(|Reference { kind, name: own, .. }| name(&item.realm, kind, own));
 
-        for (named, name) in names {
-            let path = format!("{}/{}s/{}", realm_path(&item.realm), named.words().0, percent::encode(&name));
-            let key = (item.realm.clone(), (named, name));
-            if !self.tried.insert(key.clone()) {
+        for named in names.collect::<BTreeSet<Name>>() {
+            if !self.tried.insert(named.clone()) {
                 continue;
             }
 
-            let body = match named {
-                Named::Client | Named::Group => json!({}),
-                Named::Api => json!({"scopes": ["access"]}),
-                Named::User => json!({"userpassword": null}),
-                Named::Team => json!({"prefix": format!("substitute.{}.", self.tried.len())}),
+            let (kind, noun) = NOUNS[named.1];
+            let body = match kind {
+                Kind::Api => json!({"scopes": ["access"]}),
+                Kind::User => json!({"userpassword": null}),
+                Kind::Team => json!({"prefix": format!("substitute.{}.", self.tried.len())}),
+                _ => json!({}),
             };
+
+            let path = format!("{}/{noun}s/{}", realm_path(&item.realm), percent::encode(&named.2));
             if session.send_if("PUT", &path, "protocol=2.1", Some(&body), &Expected::Absent)?.is_ok() {
-                self.created.insert(key);
+                self.created.insert(named);
             }
         }
         Ok(())
@@ -78,26 +63,12 @@ impl Substitutes {
 
     /// Returns kind and name of each substitute, except those that stood for one of the `declared` objects.
     pub fn undeclared(&self, declared: &[Item]) -> Vec<String> {
-        let declared: BTreeSet<_> = declared.iter().map(|item| (&item.realm, item.kind.member, &item.id)).collect();
+        let of_item = |item: &Item| {
+            let document = item.kind.section()?.document(&item.realm.as_str().into(), &item.id);
+            name(&item.realm, document.kind, item.id.clone())
+        };
+        let declared: BTreeSet<Name> = declared.iter().filter_map(of_item).collect();
 
-        let created = self.created.iter();
-        let others = created.filter(|(realm, (named, name))| !declared.contains(&(realm, named.words().1, name)));
-        others.map(|(_, (named, name))| format!("{} {name}", named.words().0)).collect()
-    }
-}
-
-fn collect(field: &str, value: &Value, names: &mut BTreeSet<Name>) {
-    match value {
-        // Patterns, such as `*` and `tenant-{id}`, name no single object.
-        Value::String(name) if !name.ends_with('*') && !name.contains('{') => {
-            names.extend(Named::by(field).map(|named| (named, name.clone())));
-        }
-        Value::Array(elements) => elements.iter().for_each(|element| collect(field, element, names)),
-        Value::Object(apis) if field == "apis" => names.extend(apis.keys().map(|name| (Named::Api, name.clone()))),
-        // Authors choose the keys of these three.
-        Value::Object(members) if !matches!(field, "scopes" | "claims" | "params") => {
-            members.iter().for_each(|(field, member)| collect(field, member, names));
-        }
-        _ => {}
+        self.created.difference(&declared).map(|(_, kind, name)| format!("{} {name}", NOUNS[*kind].1)).collect()
     }
 }

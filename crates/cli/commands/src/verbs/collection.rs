@@ -8,6 +8,7 @@ use crate::{
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_base::text::percent;
+use quorate_files::ObjectKind;
 use serde_json::{Value, json};
 use std::error::Error;
 
@@ -41,9 +42,9 @@ impl Collection {
 
     /// Returns the path at which objects of a type are listed and created.
     pub fn path(&self, subtype: Option<&str>) -> String {
-        match self.kind.member {
+        match self.kind.declared_as {
             // This resource has the fields of API files.
-            "application" => format!("{}/clients", realm_path(&self.realm)),
+            Some(ObjectKind::Client) => format!("{}/clients", realm_path(&self.realm)),
             _ => self.kind.collection(&self.realm, subtype.or(self.kind.fixed_subtype())),
         }
     }

@@ -11,7 +11,7 @@ use crate::{
     output::{self, Output},
     transfer::{
         Item, Shape, Subtype,
-        declarations::{self, InvalidField, all_errors, clients, groups},
+        declarations::{self, InvalidField, all_errors},
         input, realm_named, realm_path,
     },
 };
@@ -21,8 +21,16 @@ use base64::{
 };
 use clap::Args;
 use quorate_base::{exit::Exit, host, text::percent};
-use quorate_crest::Object;
+use quorate_crest::{
+    Object,
+    files::{RECOMMENDED, RECOMMENDED_SETTINGS},
+};
+use quorate_files::{
+    ObjectKind, Version, apis,
+    clients::{self, defaults::TypeDefaults, table::TYPE},
+};
 use quorate_policy::api::{WORKLOADS, boolean_in_file};
+use quorate_tokens::settings::config::values::DeclaredType;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
@@ -44,7 +52,7 @@ pub struct Create {
     /// File with the new object's secret or password, - for standard input [default: a client gets a generated one]
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
-    /// Type of the agent, node, module or identity provider
+    /// Type of the client (service, web, app or device), agent, node, module or identity provider
     #[arg(long = "type", value_name = "TYPE", value_parser = object_name)]
     subtype: Option<String>,
     #[command(flatten)]
@@ -61,6 +69,10 @@ impl Create {
         input::check_single([&self.file, &self.secret_file, &self.options.admin.password_file].into_iter().flatten())?;
 
         let mut fields = fields::read(self.resource, self.file.as_deref(), &self.fields)?;
+        if let Some(declared) = self.subtype.as_deref().filter(|_| self.is_client()) {
+            fields.insert(TYPE.to_owned(), declared.into());
+        }
+
         let generated = self.add_secret(&mut fields)?;
         let groups = self.take_groups(&mut fields)?;
         let body = self.body(fields)?;
@@ -77,6 +89,9 @@ impl Create {
         }
 
         let mut text = format!("Created {described}.");
+        for setting in created.get(RECOMMENDED_SETTINGS).and_then(Value::as_array).into_iter().flatten() {
+            text += &format!("\n  {}", output::cell(setting));
+        }
         if let Some(secret) = generated {
             text += &format!("\nIts secret is shown only once: {secret}");
             created.insert("secret".to_owned(), secret.into());
@@ -84,12 +99,14 @@ impl Create {
         Ok(Output::new(created.into(), text))
     }
 
+    fn is_client(&self) -> bool {
+        self.resource.kind().is_ok_and(|kind| kind.is(ObjectKind::Client))
+    }
+
     /// Adds the secret from `--secret-file`. Returns a generated one, if a client has no other way to authenticate.
     fn add_secret(&self, fields: &mut Object) -> Result<Option<String>> {
         let Some(path) = &self.secret_file else {
-            let is_public = fields.get("public").and_then(boolean_in_file) == Some(true);
-            let has_workloads = fields.get(WORKLOADS).is_some_and(|list| !list[0].is_null());
-            if self.resource.member != "application" || is_public || has_workloads || fields.contains_key("secret") {
+            if !self.is_client() || !needs_secret(fields) {
                 return Ok(None);
             }
 
@@ -122,9 +139,7 @@ impl Create {
         let kind = self.resource.kind()?;
 
         match kind.member {
-            "apis" => {
-                fields.entry("strictPaths").or_insert(true.into());
-            }
+            _ if kind.is(ObjectKind::Api) => fields = apis::defaults().into_iter().chain(fields).collect(),
             "user" if !fields.keys().any(|name| name.eq_ignore_ascii_case("userPassword")) => {
                 fields.insert("userpassword".to_owned(), Value::Null);
             }
@@ -165,8 +180,9 @@ impl Create {
             }
             Shape::Service => ("POST", format!("{own}?_action=create"), Expected::Any),
             Shape::Collection if !self.resource.has_generated_id => ("PUT", own, Expected::Absent),
-            Shape::Collection | Shape::Realm => {
-                ("POST", format!("{}?_action=create", collection.path(None)), Expected::Any)
+            Shape::Collection => ("POST", format!("{}?_action=create", collection.path(None)), Expected::Any),
+            Shape::Realm => {
+                ("POST", format!("{}?_action=create&{RECOMMENDED}=true", collection.path(None)), Expected::Any)
             }
         };
 
@@ -194,11 +210,26 @@ fn encoded_content(path: &Path) -> Result<String> {
 
 /// Validates the fields of an object as those of a file are, and returns them in the form of its REST resource.
 fn normalized(mut item: Item) -> std::result::Result<Object, InvalidField> {
-    match item.kind.member {
-        "application" => clients::attributes(&item.id, &item.body).map(|_| item.body),
-        "userGroup" => groups::content(&item.id, &item.body),
+    match item.kind.declared_as {
+        // `{realm}/clients` takes the fields themselves.
+        Some(ObjectKind::Client) => clients::attributes(&item.id, &item.body, None).map(|_| item.body),
+        Some(kind @ ObjectKind::Group) => {
+            quorate_files::section(kind).read(&item.id, item.body, Version::Unversioned).map(|group| group.body)
+        }
         _ => declarations::normalize(&mut item).map(|()| item.body),
     }
+}
+
+/// Whether a client with these fields is confidential, and has no other way to authenticate.
+fn needs_secret(fields: &Object) -> bool {
+    let declared = fields.get(TYPE).and_then(Value::as_str).and_then(DeclaredType::from_name);
+    let is_public = declared.is_some_and(|declared| TypeDefaults::of(declared).public)
+        || fields.get("public").and_then(boolean_in_file) == Some(true);
+
+    let has_entries = |name: &str| fields.get(name).is_some_and(|list| !list.is_null() && *list != json!([]));
+    let states_secret = fields.contains_key("secret") || fields.contains_key("secrets");
+
+    !(is_public || states_secret || has_entries(WORKLOADS) || has_entries("keys"))
 }
 
 /// Checks that the groups of a new user exist, before the user is created.

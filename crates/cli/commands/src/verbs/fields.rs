@@ -1,11 +1,9 @@
 //! The fields of a new object, from a file and from arguments such as `scopes=read,write`.
 
 use super::{collection::Result, resource::Resource};
-use crate::{
-    schema,
-    transfer::{self, input, references, yaml},
-};
+use crate::transfer::{self, input, references, yaml};
 use quorate_crest::Object;
+use quorate_files::{ObjectKind, schema};
 use serde_json::Value;
 use std::{collections::BTreeSet, path::Path};
 
@@ -30,7 +28,9 @@ pub(super) fn read(resource: &Resource, file: Option<&Path>, assignments: &[Stri
 
         let value = value_of(resource, name, text).map_err(|error| format!("{name}: {error}"))?;
         let is_secret = resource.secret == Some(name) || (references::is_secret(kind, name) && value.is_string());
-        if is_secret && !text.starts_with("&{secret:") {
+        let is_reference = |value: &Value| value.as_str().is_some_and(|text| text.starts_with("&{secret:"));
+        let has_plain_entry = name == "secrets" && value.as_array().is_some_and(|list| !list.iter().all(is_reference));
+        if has_plain_entry || (is_secret && !text.starts_with("&{secret:")) {
             let remedy = if resource.secret.is_some() { "--secret-file" } else { "--file" };
             return Err(format!("{name} would be visible in the process list: use {remedy}").into());
         }
@@ -49,13 +49,14 @@ fn in_file(resource: &Resource, path: &Path) -> Result<Object> {
     let value = transfer::parse(&text).map(Value::Object).or_else(|_| parse(resource, &text))?;
 
     let Value::Object(mut fields) = value else { return Err("must be a mapping of fields".into()) };
-    if resource.section.is_some_and(|section| fields.get(section).is_some_and(Value::is_object)) {
+    if resource.section_key().is_some_and(|section| fields.get(section).is_some_and(Value::is_object)) {
         return Err("is an API file: use `quorate apply`, or give only the fields of one object".into());
     }
 
     // The output of `get -o json` has what the server sets, and the name of the original.
     let kind = resource.kind()?;
-    for name in ["_id", "_rev", "username", kind.id].iter().chain(kind.ignored) {
+    let read_only: &[&str] = if kind.is(ObjectKind::Client) { &["credentials", "sources", "status"] } else { &[] };
+    for name in ["_id", "_rev", "username", kind.id].iter().chain(kind.ignored).chain(read_only) {
         fields.remove(*name);
     }
     Ok(fields)
@@ -88,12 +89,12 @@ fn parse(resource: &Resource, text: &str) -> Result<Value> {
 /// Whether `true` and `7` are a boolean and a number. The kinds of API files convert each field themselves, and users have
 /// only text.
 fn infers_types(resource: &Resource) -> bool {
-    resource.section.is_none() && resource.member != "user"
+    resource.section_key().is_none() && resource.member != "user"
 }
 
 fn is_list(resource: &Resource, field: &str) -> bool {
-    match resource.section.and_then(schema::section) {
-        Some(section) => section.is_list(field),
+    match resource.kind().ok().and_then(|kind| kind.section()) {
+        Some(section) => schema::is_list(section, field),
         None => matches!((resource.member, field), ("user", GROUPS) | ("realm", "aliases")),
     }
 }

@@ -75,7 +75,7 @@ impl Get {
 }
 
 fn kinds(format: Format) -> Output {
-    let row = |it: &Resource| json!({"kind": it.singular, "plural": it.plural, "section": it.section});
+    let row = |it: &Resource| json!({"kind": it.singular, "plural": it.plural, "section": it.section_key()});
     let rows: Value = RESOURCES.iter().map(row).collect();
 
     let text = match format {
@@ -91,7 +91,10 @@ fn table(resource: &Resource, objects: &[Found]) -> String {
         cells.chain([("NAME", json!(object.name))]).collect()
     };
 
-    let titles = resource.columns.iter().map(|(Column::Value(title, _) | Column::Count(title, _))| *title);
+    let titles = resource
+        .columns
+        .iter()
+        .map(|(Column::Value(title, _) | Column::Count(title, _) | Column::Credentials(title, _))| *title);
     let columns: Vec<(&str, &str)> = ["NAME"].into_iter().chain(titles).map(|title| (title, title)).collect();
     output::table(&objects.iter().map(row).collect(), &columns)
 }
@@ -105,5 +108,16 @@ fn cell(column: &Column, body: &Value) -> (&'static str, Value) {
             Some(Value::Object(members)) => (title, members.len().into()),
             _ => (title, 0.into()),
         },
+        Column::Credentials(title, pointer) => {
+            (title, body.pointer(pointer).and_then(Value::as_array).into_iter().flatten().map(credential).collect())
+        }
     }
+}
+
+/// Returns a text such as `secret since 2027-01-03`.
+fn credential(credential: &Value) -> String {
+    let date = |member: &str| Some(format!("{member} {}", credential[member].as_str()?.split('T').next()?));
+    let text = |member: &str| credential[member].as_str().map(str::to_owned);
+
+    [text("kind"), text("name"), date("since"), date("until")].into_iter().flatten().collect::<Vec<_>>().join(" ")
 }

@@ -9,8 +9,6 @@ pub(super) struct Resource {
     pub plural: &'static str,
     /// [`Kind::member`]
     pub member: &'static str,
-    /// Top-level key in API files, if they can declare it.
-    pub section: Option<&'static str>,
     /// Field that `--secret-file` sets.
     pub secret: Option<&'static str>,
     /// Whether the server generates the id, so that people know an object by its field `name`.
@@ -26,6 +24,8 @@ pub(super) enum Column {
     Value(&'static str, &'static str),
     /// The number of its entries.
     Count(&'static str, &'static str),
+    /// The kind and the date of each credential.
+    Credentials(&'static str, &'static str),
 }
 
 use Column::{Count, Value};
@@ -34,18 +34,21 @@ const TYPE: Column = Value("TYPE", "/_type/_id");
 const DESCRIPTION: Column = Value("DESCRIPTION", "/description");
 
 pub(super) const RESOURCES: &[Resource] = &[
-    Resource::new("api", "apis", "apis").declared_in("apis").showing(&[
+    Resource::new("api", "apis", "apis").showing(&[
         Count("SCOPES", "/scopes"),
         Count("RULES", "/access"),
         Count("ROUTES", "/routes"),
         Value("HOSTS", "/hosts"),
         Value("OWNERS", "/owners"),
     ]),
-    Resource::new("client", "clients", "application").declared_in("clients").with_secret("secret").showing(&[
+    Resource::new("client", "clients", "application").with_secret("secret").showing(&[
         Value("PUBLIC", "/public"),
         Value("GRANT TYPES", "/grantTypes"),
         Count("WORKLOADS", "/workloads"),
         Value("OWNERS", "/owners"),
+        Value("TYPE", "/type"),
+        Value("STATUS", "/status"),
+        Column::Credentials("CREDENTIALS", "/credentials"),
     ]),
     Resource::new("user", "users", "user").with_secret("userPassword").showing(&[
         Value("FULL NAME", "/cn"),
@@ -53,18 +56,16 @@ pub(super) const RESOURCES: &[Resource] = &[
         Value("STATUS", "/inetUserStatus"),
     ]),
     Resource::new("group", "groups", "userGroup")
-        .declared_in("groups")
         .showing(&[Count("MEMBERS", "/members/uniqueMember"), Value("SUBGROUPS", "/subgroups")]),
-    Resource::new("team", "teams", "teams").declared_in("teams").showing(&[
+    Resource::new("team", "teams", "teams").showing(&[
         Value("PREFIX", "/prefix"),
         Value("MEMBERS", "/members"),
         Value("HOSTS", "/hosts"),
     ]),
     Resource::new("workload-issuer", "workload-issuers", "workloadIssuers")
-        .declared_in("workloadIssuers")
         .with_secret("bearerToken")
         .showing(&[Value("ISSUER", "/issuer"), Count("BINDINGS", "/clients")]),
-    Resource::new("restriction", "restrictions", "restrictions").declared_in("restrictions").showing(&[
+    Resource::new("restriction", "restrictions", "restrictions").showing(&[
         Value("CLIENTS", "/clients"),
         Value("APIS", "/apis"),
         Count("ROUTES", "/routes"),
@@ -109,11 +110,7 @@ pub(super) const RESOURCES: &[Resource] = &[
 
 impl Resource {
     const fn new(singular: &'static str, plural: &'static str, member: &'static str) -> Self {
-        Self { singular, plural, member, section: None, secret: None, has_generated_id: false, columns: &[] }
-    }
-
-    const fn declared_in(self, section: &'static str) -> Self {
-        Self { section: Some(section), ..self }
+        Self { singular, plural, member, secret: None, has_generated_id: false, columns: &[] }
     }
 
     const fn with_secret(self, field: &'static str) -> Self {
@@ -137,6 +134,11 @@ impl Resource {
             let names: Vec<&str> = RESOURCES.iter().map(|resource| resource.singular).collect();
             format!("use one of {}", names.join(", "))
         })
+    }
+
+    /// Returns its top-level key in API files, if they can declare it.
+    pub fn section_key(&self) -> Option<&'static str> {
+        Some(Kind::of_member(self.member)?.section()?.outline().key)
     }
 
     pub fn kind(&self) -> Result<&'static Kind, String> {

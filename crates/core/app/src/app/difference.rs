@@ -4,6 +4,7 @@
 use crate::{
     app::AppState,
     audit::change::changed,
+    identity::agent_secret::{self, FORMER, SECOND_SECRET},
     state::{groups, holds, references::WRITTEN_NAMES, user_profile, views::Object},
 };
 use quorate_crypto::{
@@ -16,12 +17,13 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Members that a write sets by itself.
-const STAMPS: [&str; 12] = [
+const STAMPS: [&str; 13] = [
     "lastModified",
     "lastModifiedBy",
     "lastModifiedDate",
     user_profile::MODIFIED.name,
-    "_former",
+    FORMER,
+    agent_secret::SINCE,
     holds::HELD,
     holds::REPLACED_VERIFIERS,
     WRITTEN_NAMES,
@@ -49,11 +51,13 @@ impl DocumentDifference {
     pub fn between(app: &AppState, key: &DocumentKey, before: Option<&[u8]>, after: Option<&[u8]>) -> Self {
         let [(before, former), (after, current)] = [before, after].map(|body| {
             let mut members: Object = body.and_then(|body| serde_json::from_slice(body).ok()).unwrap_or_default();
+            let second_secret = second_secret(&members);
             members.retain(|name, _| !STAMPS.contains(&name.as_str()));
             members.retain(|name, _| !crate::state::groups::BOOKKEEPING.contains(&name.as_str()));
             let mut secrets = Secrets { keys: app.keys(), key, digests: BTreeMap::new() };
             let mut members = Value::Object(members);
             secrets.take(&mut members, "");
+            secrets.digests.extend(second_secret.filter(|_| agent_secret::has_type(&members)));
             (members, secrets.digests)
         });
         let names: BTreeSet<&String> = former.keys().chain(current.keys()).collect();
@@ -68,6 +72,13 @@ impl DocumentDifference {
     pub fn is_none(&self) -> bool {
         self.members.is_empty() && self.secrets.is_empty()
     }
+}
+
+/// Returns the name and digest of a client's former secret. It counts only where a file states it.
+fn second_secret(document: &Object) -> Option<(String, [u8; 32])> {
+    let verifier = document.get(FORMER)?["verifier"].as_str()?;
+
+    Some((SECOND_SECRET.to_owned(), sha256(verifier.as_bytes())))
 }
 
 /// Digests of the secrets of a document, by path.

@@ -99,7 +99,7 @@ impl Schema {
                 match attribute.form {
                     Form::Dropped => {}
                     Form::Secret => {
-                        if let Some(secret) = secret(attribute, value)? {
+                        if let Some(secret) = secret(attribute, value).map_err(|error| error.at(attribute.name))? {
                             read.secret = Some(secret);
                         }
                     }
@@ -111,7 +111,7 @@ impl Schema {
                         let value = match coerce(attribute, value) {
                             // An inherited attribute has no value of its own, so an invalid one is ignored.
                             Err(_) if inherits(given.get(attribute.name)) => Value::Null,
-                            coerced => coerced?,
+                            coerced => coerced.map_err(|error| error.at(attribute.name))?,
                         };
                         if !value.is_null() {
                             values.insert(attribute.name.into(), value);

@@ -10,7 +10,7 @@
 use crate::{
     records::{
         Unreadable,
-        changes::{AppliedObject, ApplyStamp, LastApply, Sources},
+        changes::{AppliedObject, ApplyStamp, LastApply, ObjectIds, Sources},
     },
     views::Views,
 };
@@ -86,11 +86,24 @@ pub fn sources(
     Ok(found)
 }
 
+/// Returns the sources of one object.
+pub fn sources_of(views: &Views, realm: &RealmPath, kind: &str, id: &str) -> Result<Sources, Unreadable> {
+    if let Some(own) = views.get(&AppliedObject::key(realm, kind, id))? {
+        return Ok(own.sources);
+    }
+
+    let Some(listed) = of_realm(views, realm)? else { return Ok(Sources::new()) };
+    let has_object = |objects: &ObjectIds| objects.get(kind).is_some_and(|ids| ids.contains(id));
+    let named = listed.sources.iter().filter(|(_, objects)| has_object(objects)).map(|(name, _)| Some(name.clone()));
+
+    Ok(named.chain(has_object(&listed.objects).then_some(None)).collect())
+}
+
 /// Returns a source that has applied an object; an empty name for the files that describe the whole realm.
 pub fn source_of(views: &Views, realm: &RealmPath, kind: &str, id: &str) -> Result<Option<String>, Unreadable> {
-    let found = sources(views, realm, |other_kind, other| other == id && other_kind == kind)?.pop_first();
+    let sources = sources_of(views, realm, kind, id)?;
 
-    Ok(found.map(|(_, names)| names.into_iter().flatten().next().unwrap_or_default()))
+    Ok((!sources.is_empty()).then(|| sources.into_iter().flatten().next().unwrap_or_default()))
 }
 
 /// Returns the last apply in a realm, with the objects whose kind and id are wanted.

@@ -32,7 +32,7 @@ pub enum NestingError {
 type Ids = BTreeSet<Arc<str>>;
 
 /// Returns the groups that contain one of these directly.
-fn parents(documents: &StoredDocuments, realm: &RealmPath, groups: &Ids) -> Ids {
+pub fn parents(documents: &StoredDocuments, realm: &RealmPath, groups: &Ids) -> Ids {
     let referrers = groups.iter().flat_map(|id| documents.referrers(&DocumentKey::new(realm, Kind::Group, id)));
     referrers.filter(|by| by.kind == Kind::Group && by.realm == *realm).map(|by| by.id).collect()
 }

@@ -88,7 +88,8 @@ pub trait ListChange {
     .removal.violation(), .removal.name()
 )]
 pub struct Restored {
-    field: String,
+    /// Path of the entry.
+    pub field: String,
     removal: Box<Removal>,
 }
 

@@ -85,6 +85,26 @@ pub struct Edit {
     pub operation: Operation,
     /// Names of the changed members, without their values (G5).
     pub members: Vec<String>,
+    /// What it has removed from an API's `access` or a group's members; `None` if that is not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub removed: Option<Vec<RemovedEntry>>,
+}
+
+/// An access rule or a member that an edit has removed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
+pub enum RemovedEntry {
+    /// A rule. Its user or group is left out, because another name can stand for the same people.
+    Rule {
+        /// Its client; `None` for all self-registered ones.
+        client: Option<String>,
+        /// Whether the client acted for users.
+        is_for_users: bool,
+        /// Its scopes.
+        scopes: Vec<String>,
+    },
+    /// A user: the id in the record, and the present name in responses.
+    Member(String),
 }
 
 /// Edits of a document since the last apply.

@@ -1,7 +1,7 @@
 //! The format level that each attribute needs. A node of an earlier release rejects an attribute that it does not know, so
 //! during an upgrade, responses leave out those that nobody has set (G10).
 
-use quorate_raft::FormatLevel::{self, L3, L5, L6, L7};
+use quorate_raft::FormatLevel::{self, L3, L5, L6, L7, L8};
 
 /// Attributes that release 0.2 does not have. `tests/released/upgrade.py` finds one that is missing here.
 const INTRODUCED: &[(&str, FormatLevel)] = &[
@@ -66,6 +66,7 @@ const INTRODUCED: &[(&str, FormatLevel)] = &[
     ("redirectUriPrefixes", L7),
     ("reusableRefreshTokens", L7),
     ("upstreamGrantLifetime", L7),
+    ("declaredType", L8),
 ];
 
 tokio::task_local! {

@@ -62,6 +62,8 @@ pub struct Client {
     pub active: bool,
     /// Whether the client is public: it cannot keep a secret.
     pub public: bool,
+    /// Whether it has a declared type.
+    pub has_type: bool,
     /// Its secrets.
     pub secrets: Secrets,
     /// Whether it uses its secret as a key.
@@ -265,6 +267,7 @@ impl Client {
         Self {
             active: document.is_object() && core.status == Status::Active,
             public: core.client_type == ClientType::Public,
+            has_type: advanced.declared_type.is_some(),
             secrets: Secrets::compile(document),
             signs_with_secret: client_secret::is_key(document),
             // Earlier releases stored any text.

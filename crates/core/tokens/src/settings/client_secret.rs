@@ -34,7 +34,7 @@ use serde_json::Value;
 use std::sync::LazyLock;
 use zeroize::Zeroizing;
 
-pub use quorate_app::identity::agent_secret::{FORMER, SEALED, StoredSecret, VERIFIER, seal};
+pub use quorate_app::identity::agent_secret::{FORMER, SEALED, SINCE, StoredSecret, VERIFIER, seal};
 
 /// Longest time for which a former secret counts, seconds: 90 days.
 pub const MAX_LIFETIME: u64 = 90 * 24 * 3600;
@@ -47,7 +47,13 @@ pub struct FormerSecret {
     pub secret: StoredSecret,
     /// Log time until which it counts.
     pub until: Timestamp,
+    /// When it was set, in seconds since 1970.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<u64>,
 }
+
+/// Value of [`FormerSecret::until`] for a second secret, which counts until its file drops it.
+pub const NO_EXPIRY: Timestamp = Timestamp(u64::MAX);
 
 /// Secrets of a client.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -96,7 +102,7 @@ impl Secrets {
     }
 
     /// Returns the former secret if it still counts.
-    fn former(&self, app: &AppState) -> Option<&FormerSecret> {
+    pub fn former(&self, app: &AppState) -> Option<&FormerSecret> {
         self.former.as_ref().filter(|former| app.views().now() < former.until)
     }
 
@@ -146,10 +152,11 @@ impl Secrets {
             if TOLD.is_due((&key.realm, &key.id)).is_some() {
                 let left = former.until.unix_secs().saturating_sub(app.views().now().unix_secs());
                 let client = &*key.id;
-                tracing::warn!(
-                    realm = %key.realm, client,
-                    "an OAuth 2.0 client sends its former secret, which expires in {left} seconds"
-                );
+                let end = match former.until {
+                    NO_EXPIRY => "works until it is removed from `secrets`".to_owned(),
+                    _ => format!("expires in {left} seconds"),
+                };
+                tracing::warn!(realm = %key.realm, client, "an OAuth 2.0 client sends its former secret, which {end}");
             }
         }
         Ok(fits)

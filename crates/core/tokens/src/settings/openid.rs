@@ -148,6 +148,9 @@ impl OpenIdProvider {
 
 impl OpenIdClient {
     pub(super) fn compile(advanced: &AdvancedClientConfig, oidc: &OidcClientConfig) -> Self {
+        // Files have no field for this setting, and applications such as Synapse reject a logout token without `sid`.
+        let wants_session = oidc.backchannel_logout_session_required || advanced.declared_type.is_some();
+
         Self {
             subject_type: advanced.subject_type,
             default_classes: non_empty(&oidc.default_acr_values),
@@ -158,10 +161,7 @@ impl OpenIdClient {
             has_scope_claims: oidc.scope_claims_in_id_token,
             logout_uris: non_empty(&oidc.post_logout_redirect_uri),
             session_origin: oidc.client_session_uri.as_deref().and_then(origin_of).map(Into::into),
-            backchannel: oidc
-                .backchannel_logout_uri
-                .clone()
-                .map(|url| LogoutEndpoint { url, wants_session: oidc.backchannel_logout_session_required }),
+            backchannel: oidc.backchannel_logout_uri.clone().map(|url| LogoutEndpoint { url, wants_session }),
             sector: advanced.sector_identifier_uri.clone(),
         }
     }

@@ -284,15 +284,35 @@ pub struct Team {
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Client {
+    /// What it is. It selects the defaults, and allows the fields that need a type.
+    #[schemars(extend("enum" = ["service", "web", "app", "device"]))]
+    pub r#type: Option<String>,
     /// Its secret, which no response has; `null` removes it.
     #[schemars(extend("writeOnly" = true, "nullable" = true))]
     pub secret: Option<String>,
-    /// Whether it cannot keep a secret, as in a browser or a mobile app.
+    /// Instead of `secret`: the current secret, and during a rotation the former one. Needs a type.
+    #[schemars(length(min = 1, max = 2), extend("writeOnly" = true))]
+    pub secrets: Option<Vec<String>>,
+    /// Its public keys for `private_key_jwt`: a list of JWKs, a JWK set, or the URL of one. Needs a type.
+    pub keys: Option<Value>,
+    /// Whether it cannot keep a secret, as in a browser or a mobile app. A type implies it.
     pub public: Option<bool>,
     /// Grants that it may use.
     pub grant_types: Option<Vec<String>>,
     /// URIs to which authorization responses may be sent.
     pub redirect_uris: Option<Vec<String>>,
+    /// URIs to which users may return after a logout. Needs a type.
+    pub logout_redirect_uris: Option<Vec<String>>,
+    /// URL that receives a logout token when a user's session ends. Needs a type.
+    #[schemars(extend("nullable" = true))]
+    pub backchannel_logout_uri: Option<String>,
+    /// Groups whose members may sign in; all users if it is empty. Needs a type.
+    pub allowed_groups: Option<Vec<String>>,
+    /// Whether users are asked for consent; `ask` if it is left out. Needs a type.
+    #[schemars(extend("enum" = ["ask", "skip"]))]
+    pub consent: Option<String>,
+    /// Whether a user's login must have a second factor. Needs a type.
+    pub mfa: Option<bool>,
     /// Origins from which a browser may call the OAuth 2.0 endpoints.
     pub origins: Option<Vec<String>>,
     /// Scopes that it may request, besides those that the access rules of APIs grant.
@@ -303,6 +323,42 @@ pub struct Client {
     pub workloads: Option<Vec<WorkloadSelector>>,
     /// The `sub` of an earlier client with this ID, which its tokens keep.
     pub subject: Option<String>,
+    /// Whether it may make requests.
+    #[schemars(extend("readOnly" = true, "enum" = ["Active", "Inactive"]))]
+    pub status: Option<String>,
+    /// What it can authenticate with.
+    #[schemars(extend("readOnly" = true))]
+    pub credentials: Option<Vec<Credential>>,
+    /// The sources whose files have applied it. An empty name stands for an export.
+    #[schemars(extend("readOnly" = true))]
+    pub sources: Option<Vec<String>>,
+}
+
+/// A credential of a client, without its value.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ClientCredential")]
+pub struct Credential {
+    /// Its kind.
+    pub kind: CredentialKind,
+    /// The ID or URL of a key, the subject of a certificate, or the issuer of workloads.
+    pub name: Option<String>,
+    /// When a secret was set, or from when a certificate is valid. Not known for the secrets of earlier releases.
+    pub since: Option<String>,
+    /// When it expires.
+    pub until: Option<String>,
+}
+
+/// A kind of credential.
+#[derive(Clone, Copy, Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(inline)]
+pub enum CredentialKind {
+    Secret,
+    SecondSecret,
+    Key,
+    KeyUrl,
+    Certificate,
+    Workload,
 }
 
 /// The workloads of one issuer whose tokens have some claims.

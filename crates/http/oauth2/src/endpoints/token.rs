@@ -20,7 +20,8 @@ use crate::{
         saml2_bearer, token_exchange,
     },
     request::{Request, Unconfirmed},
-    tokens::admission::TokenRequest,
+    scope::spelling,
+    tokens::{admission::TokenRequest, issue::TokenResponse},
     uma,
 };
 use actix_web::{HttpResponse, http::StatusCode};
@@ -37,6 +38,7 @@ use quorate_tokens::{
 pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let grant_type = requested_grant_type(request)?;
     let client = authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?;
+    let has_type = client.client.has_type;
     let mut asked = TokenRequest::admit(request, client, grant_type).await?;
     // All but the most frequent are boxed: a future is as large as its largest branch.
     let response = match grant_type {
@@ -52,7 +54,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         GrantType::Saml2Bearer => Box::pin(saml2_bearer::grant(&asked)).await?,
         GrantType::Implicit => return Err(Error::of(Code::UnsupportedGrantType)),
     };
-    Ok(response::json(StatusCode::OK, &response))
+    Ok(respond(request, has_type, response))
 }
 
 /// Handles a request for client credentials or a token exchange without the read barrier (ADR 8).
@@ -65,6 +67,7 @@ pub(crate) async fn issue_optimistically(request: &Request<'_>) -> std::result::
         GrantType::ClientCredentials => authenticate_for_token(request).await?,
         _ => (authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?, None),
     };
+    let has_type = client.client.has_type;
     let asked = TokenRequest::admit(request, client, grant_type).await?;
     if request.runs_scripts(&asked.settings, grant_type) {
         // A script must not run twice.
@@ -75,7 +78,18 @@ pub(crate) async fn issue_optimistically(request: &Request<'_>) -> std::result::
         GrantType::TokenExchange => Box::pin(token_exchange::grant_optimistically(asked)).await?,
         _ => return Err(Unconfirmed::NeedsBarrier),
     };
-    Ok(response::json(StatusCode::OK, &response))
+    Ok(respond(request, has_type, response))
+}
+
+fn respond(request: &Request<'_>, client_has_type: bool, mut tokens: TokenResponse) -> HttpResponse {
+    if client_has_type
+        && let Some(granted) = &mut tokens.scope
+        && let Some(requested) = request.params.get("scope")
+    {
+        *granted = spelling::as_requested(granted, requested);
+    }
+
+    response::json(StatusCode::OK, &tokens)
 }
 
 fn requested_grant_type(request: &Request<'_>) -> Result<GrantType> {

@@ -335,10 +335,15 @@ impl Grant<'_> {
             }
         };
         self.record_usage(issued);
+
+        let scope = match self.content.api.as_ref().filter(|_| self.client.client.has_type) {
+            Some(declared) => scope_list::joined(&crate::scope::spelling::in_full(&declared.api, &self.content.scope)),
+            None => scope_list::joined(&self.content.scope),
+        };
         Ok(TokenResponse {
             access_token: macaroon::wrap(self.app, macaroons, access_token)?,
             refresh_token: None,
-            scope: scope_list::joined(&self.content.scope),
+            scope,
             id_token: None,
             issued_token_type: None,
             token_type: Confirmation::token_type(self.admission.confirmation()),

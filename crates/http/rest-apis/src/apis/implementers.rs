@@ -29,7 +29,7 @@ pub(super) fn check(call: &Call<'_>, api: &Api, former: Option<&Api>) -> Result<
         if !call.may(Endpoint::Apis, Right::Modify) && !is_own() {
             let problem = format!("you do not own the client `{}`, which would implement the API", excerpt(id));
             let message = format!("Not allowed {field}: {problem}; list your own clients, or ask an administrator.");
-            return Err(Error::new(403, message));
+            return Err(Error::new(403, message).at(&field));
         }
     }
     Ok(())

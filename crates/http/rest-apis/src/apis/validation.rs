@@ -21,7 +21,7 @@ const MAX_WARNINGS: usize = 10;
 
 /// Returns the 400 for a field.
 pub(super) fn invalid(field: impl Into<String>, problem: impl Into<String>) -> Error {
-    Error::bad_request(InvalidApi { field: field.into(), problem: problem.into() }.to_string())
+    InvalidApi { field: field.into(), problem: problem.into() }.into()
 }
 
 /// Returns the 400 for a field that names something absent.
@@ -82,7 +82,7 @@ pub(super) fn check_routes(call: &Call<'_>, api: &Api, former: Option<&Api>) -> 
     }
     let void = api.void_routes();
     if let Some(void) = void.iter().find(|void| void.is_unsafe && api.routes != stored) {
-        return Err(Error::bad_request(void.cause.to_string()));
+        return Err(void.cause.clone().into());
     }
     for void in void.iter().take(MAX_WARNINGS) {
         warnings::warn(call.request, format!("{} {}", void.cause.field, void.cause.problem));

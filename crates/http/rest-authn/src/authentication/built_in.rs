@@ -17,7 +17,7 @@ use super::{
 use quorate_app::{
     app::put,
     state::{
-        authentication::{CommonPasswords, Security},
+        authentication::{CommonPasswords, General, MfaPolicy, Security},
         layers::AUTHENTICATION,
         settings::SettingsGroup,
     },
@@ -153,10 +153,15 @@ fn safer_defaults(realm: &RealmPath) -> Value {
         (Security::confirm_issuer_changes().name()): true,
         (Security::script_factors_need_declaration().name()): true,
     });
-    if *realm == RealmPath::root() {
-        security[Security::share_new_secrets().name()] = false.into();
+    if *realm != RealmPath::root() {
+        return json!({ (Security::SECTION.name): security });
     }
-    json!({ (Security::SECTION.name): security })
+
+    security[Security::share_new_secrets().name()] = false.into();
+    json!({
+        (Security::SECTION.name): security,
+        (General::SECTION.name): { (General::mfa_policy().name()): MfaPolicy::Optional.name() },
+    })
 }
 
 /// Returns the writes that create trees, chains and modules of a new realm.

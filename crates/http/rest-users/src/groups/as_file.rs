@@ -7,8 +7,14 @@ use quorate_app::state::{
     reused_names::ReusedName,
     views::{Views, offload_administrative},
 };
-use quorate_crest::{Call, Error, Item, Object, turns::Turn};
+use quorate_crest::{Call, Error, Item, Object, files, turns::Turn};
+use quorate_files::{
+    ObjectKind,
+    absent::{Naming, Omissions},
+};
 use quorate_raft::{FormatLevel, Kind};
+use quorate_rest::authorization::object;
+use std::borrow::Cow;
 
 /// Whether the request has the parameter.
 pub fn is_requested(call: &Call<'_>) -> bool {
@@ -32,6 +38,26 @@ pub fn part(call: &Call<'_>, stored: &Stored) -> Stored {
         part.body = declared::own_part(&stored.body);
     }
     part
+}
+
+/// Returns the content of a write without the deleted members and subgroups that a file of version 2 leaves out.
+pub async fn without_deleted<'c>(call: &Call<'_>, content: &'c Object) -> (Cow<'c, Object>, Omissions) {
+    if !files::is_complete(call) {
+        return (Cow::Borrowed(content), Omissions::default());
+    }
+
+    let views = call.app.views().clone();
+    let realm = call.realm.clone();
+    let mut group = content.clone().into();
+
+    let (group, omissions) = offload_administrative(move || {
+        let section = quorate_files::section(ObjectKind::Group);
+        let omissions = Omissions::take(&views, &realm, section, &mut group, Naming::Names);
+        (group, omissions)
+    })
+    .await;
+
+    (Cow::Owned(object(group)), omissions)
 }
 
 /// Replaces the ids in the content of a file by names. Returns the reused names of those who would join. Blocks on the disk.

@@ -88,7 +88,7 @@ async fn change_password(call: &Call<'_>, id: &str, content: &Object) -> Result<
     let verifier = user_profile::PASSWORD.hash(&body);
     let attempt = Attempt::new(key.clone(), origin::address(call.app, call.request));
     if !attempts::guarded(call.state()?, &attempt, call.app.passwords().verify(verifier, old).err_into()).await? {
-        return Err(Error::bad_request("Old password is incorrect."));
+        return Err(super::wrong_password());
     }
     if !is_secret(new) {
         return Err(Error::invalid_value(PASSWORD));

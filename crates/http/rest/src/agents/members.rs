@@ -1,12 +1,15 @@
 //! Resource for the agents of one type.
 
 use super::{
-    AgentType, EXISTS, fits, imports,
+    AgentType, EXISTS, fits,
+    former_secret::Former,
+    imports,
     inherited_scripts::InheritedScripts,
     naming::{self, Naming},
-    overrides, replaced_secrets, secret, tag,
+    overrides, replaced_secrets, secret, tag, typed,
 };
 use crate::{
+    absent_names,
     dependents::Dependents,
     identity::{self, NotCreated, is_taken},
     ownership::{self, Manager, Ownable, client_lists::ClientChange},
@@ -15,7 +18,7 @@ use crate::{
 use quorate_app::{
     app::{Purpose, WriteError, delete, put},
     identity::{
-        agent_secret::VERIFIER,
+        agent_secret::{SECOND_SECRET, VERIFIER},
         agents::{TYPE, marker_key},
         names::{self, Named},
     },
@@ -37,13 +40,13 @@ use quorate_crest::{
     scan::Rows,
     schema::{AttributePath, InheritingContent, Read, Schema},
 };
+use quorate_files::{absent::Omissions, clients::table::REMOVE_SECRET};
 use quorate_oauth2::uma::removal;
 use quorate_policy::api::{Owner, WORKLOADS, comparison::ObjectKind, wire};
 use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Rejection, Write, documents::Change};
 use quorate_tokens::settings::{
     config::values::{REGISTRATION, Registrant},
     overrides::set_am_defaults,
-    short_client::REMOVE_SECRET,
 };
 use serde_json::{Map, Value, json};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
@@ -132,7 +135,10 @@ struct Next {
     body: Value,
     group: Option<(DocumentKey, Arc<Entry>)>,
     secret: Option<String>,
+    former_secret: Former,
     removes_secret: bool,
+    /// The owners that a file has named, and that were deleted.
+    omissions: Omissions,
     /// Owners of a client, and their documents.
     owners: (Vec<Owner>, Vec<DocumentKey>),
 }
@@ -176,7 +182,7 @@ impl Next {
         let (hidden, ends) = if self.removes_secret {
             (Object::new(), before.get(VERIFIER).is_some())
         } else {
-            secret::written(call, self.secret.as_deref(), &whole, before, None).await?
+            secret::written(call, self.secret.as_deref(), &whole, before, &self.former_secret).await?
         };
         if let Some(body) = self.body.as_object_mut() {
             body.extend(hidden);
@@ -192,7 +198,7 @@ impl Next {
         let group = self.group.as_ref().map(|(_, entry)| &*entry.document.body);
         let item =
             agent_type.wrapped(naming, id, tag(self.body.to_string().as_bytes(), group), &self.body, self.group());
-        naming.with_owners(item, &self.owners.0)
+        self.omissions.listed_in(naming.with_owners(item, &self.owners.0))
     }
 }
 
@@ -236,12 +242,19 @@ impl Agents {
         let mut content = content.clone();
         let workloads = content.remove(WORKLOADS);
         let removal = content.remove(REMOVE_SECRET);
+        let second_secret = content.remove(SECOND_SECRET);
         let given = Value::from_iter(content.remove(OWNERS).map(|owners| (OWNERS, owners)));
         let mut given = Owner::list_in(&given).map_err(ownership::invalid)?;
         let mut next = self.settings(call, &content, given.as_deref().unwrap_or_default(), former, &mut binder)?;
         next.removes_secret = secret::is_removed(call, removal.as_ref(), next.secret.as_deref())?;
         if let Some(given) = &mut given {
             binder.bind(given);
+
+            let mut listed = json!({OWNERS: Owner::list_to_json(given)});
+            next.omissions = absent_names::omit(call, ObjectKind::Client, &mut listed);
+            if !next.omissions.is_empty() {
+                *given = Owner::list_in(&listed)?.unwrap_or_default();
+            }
         }
         // Dynamic registration has no caller, and its own rules.
         let manager = call
@@ -253,7 +266,7 @@ impl Agents {
         if manager.writes_pipeline(&next.body) {
             manager.check_pipeline(id, &next.body, &given.unwrap_or_default(), former_entry)?;
         } else {
-            next.owners = manager.next_owners(id, given, former_entry)?;
+            next.owners = manager.next_owners(id, given, former_entry).map_err(|it| next.omissions.renumbered(it))?;
             if let Some(limits) = manager.limits(id, &next.owners.0, former_entry) {
                 limits.check_client(&inheritance::merged(&next.body, next.group()), &before)?;
                 next.keep_inheritance(&before)?;
@@ -267,6 +280,9 @@ impl Agents {
         }
 
         let after = inheritance::merged(&next.body, next.group());
+        typed::check_consent(call, &before, &after)?;
+        next.former_secret = Former::of_request(second_secret, next.secret.as_deref(), &after)?;
+
         let lists = |is_handover: bool| ClientChange::between(if is_handover { &after } else { &before }, &after);
         if let Some(holds) = manager.next_holds(id, &before, &after, lists)? {
             next.body[HELD] = holds.to_json();
@@ -320,7 +336,15 @@ impl Agents {
         if self.0.kind == Kind::OAuth2Client && call.app.format_level() < FormatLevel::L4 {
             set_am_defaults(&mut stored);
         }
-        Ok(Next { body: Value::Object(stored), group, secret, removes_secret: false, owners: Default::default() })
+        Ok(Next {
+            body: Value::Object(stored),
+            group,
+            secret,
+            former_secret: Former::BySettings,
+            removes_secret: false,
+            omissions: Omissions::default(),
+            owners: Default::default(),
+        })
     }
 
     /// Keeps values that the agent inherited from its former group as its own, unless the client sends others.
@@ -550,6 +574,10 @@ impl Resource for Agents {
                 json!({"type": "array", "items": workload, "description": "Workloads that authenticate as it"});
             schema["properties"][REMOVE_SECRET] =
                 json!({"type": "boolean", "writeOnly": true, "description": "Removes the secret and its predecessor"});
+            schema["properties"][SECOND_SECRET] = json!({
+                "type": "string", "format": "password", "writeOnly": true, "nullable": true,
+                "description": "With userpassword: the only other secret that may go on working, or null for none",
+            });
         }
 
         Description::of(self.shape())
@@ -638,7 +666,9 @@ impl Resource for Agents {
         match (id, name) {
             (None, "compareImported") if is_client => Ok(Box::pin(imports::compare(call, body)).await?.into()),
             (None, "listImported") if is_client => Ok(imports::list(call, body)?.into()),
-            (Some(id), "plan") if is_client => Box::pin(plan::run(self, ObjectKind::Client, call, id, body)).await,
+            (Some(id), "plan") if is_client => {
+                Box::pin(plan::run(self, ObjectKind::Client, call, id, body)).await.map(Into::into)
+            }
             (None, "template") => {
                 let mut template = self.0.schema.template();
                 InheritedScripts::of(call, self.0).fill(&mut template);

@@ -60,6 +60,7 @@ pub fn check_redirects(client: &Object, compat: Compat) -> Result<(), Error> {
         Some(uri) => Err(Error::bad_request(format!(
             "Data validation failed for the attribute, Redirection URIs: the scheme of {uri} has no dot, so that any other app \
              can claim it (RFC 8252). Use one like com.example.app:/callback, or set compat.redirect_schemes_without_dot"
-        ))),
+        ))
+        .at(CoreClientConfig::redirection_uris().name())),
     }
 }

@@ -36,15 +36,17 @@ pub(super) fn overlap(call: &Call<'_>, next: &Value) -> DurationMs {
     client_secret::lifetime_of_former(next)
 }
 
-/// Checks the overlap of an owner's rotation against a hold of `formerSecretLifetime`.
+/// Checks the overlap of an owner's or a file's rotation against a hold of `formerSecretLifetime`.
 pub(super) fn check_overlap(call: &Call<'_>, client: &Value, seconds: u64) -> Result<(), Error> {
-    if may_modify_all_clients(call) {
+    if may_modify_all_clients(call) && !files::is_complete(call) {
         return Ok(());
     }
 
     let holds = Holds::of(OF_CLIENTS, client, call.app.format_level());
     let checked = holds.check(&FORMER_SECRET_LIFETIME, &seconds.to_string());
-    checked.map_err(|loosened| Error::new(403, format!("{loosened} It also limits keepFormerSeconds.")))
+    checked.map_err(|loosened| {
+        Error::new(403, format!("{loosened} It also limits keepFormerSeconds, and a second secret."))
+    })
 }
 
 /// Checks that the new secret of an owner or a file is none that an administrator has replaced.
@@ -57,7 +59,7 @@ pub(super) async fn check_new(call: &Call<'_>, client: &Value, secret: &str) -> 
     for verifier in holds::replaced_verifiers(client) {
         if fits(call, verifier, secret).await? {
             let message = "Not allowed userpassword: an administrator has replaced this secret; choose a new one.";
-            return Err(Error::new(403, message));
+            return Err(Error::new(403, message).at("userpassword"));
         }
     }
     Ok(())

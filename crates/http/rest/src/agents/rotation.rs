@@ -12,14 +12,14 @@
 //! GET also returns what a rotation would do, and the client's `revision`. The actions take that as a precondition in
 //! their content, because CREST allows no `If-Match` on a POST.
 
-use super::{client::OAUTH2_CLIENT, replaced_secrets, secret, tag};
+use super::{client::OAUTH2_CLIENT, former_secret::Former, replaced_secrets, secret, tag};
 use crate::{
     authorization::object,
     ownership::{Manager, Ownable},
 };
 use quorate_app::{
     app::{Purpose, WriteError, put},
-    identity::agent_secret::{FORMER, SEALED, VERIFIER},
+    identity::agent_secret::{FORMER, SEALED, SINCE, VERIFIER},
     state::{
         consensus::Unavailable,
         inheritance,
@@ -64,7 +64,7 @@ pub struct ClientSecret(pub String);
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct FormerSecret {
-    /// End of its validity; `null` if only the current secret is valid.
+    /// End of its validity; `null` if only the current secret is valid. A second secret of a file has one in the year 9999.
     #[schemars(extend("format" = "date-time", "nullable" = true))]
     former_valid_until: Option<String>,
 }
@@ -74,7 +74,8 @@ impl FormerSecret {
     fn of(call: &Call<'_>, document: &Value) -> Self {
         let former = Secrets::compile(document).former.filter(|former| call.app.views().now() < former.until);
         let seconds = former.and_then(|former| i64::try_from(former.until.unix_secs()).ok());
-        let until = seconds.and_then(|seconds| jiff::Timestamp::from_second(seconds).ok());
+        let latest = jiff::Timestamp::MAX.as_second();
+        let until = seconds.and_then(|seconds| jiff::Timestamp::from_second(seconds.min(latest)).ok());
 
         Self { former_valid_until: until.map(|until| until.to_string()) }
     }
@@ -126,13 +127,13 @@ impl Rotation {
 
         replaced_secrets::check_overlap(call, &settings, self.keep_former_seconds)?;
 
-        let overlap = Some(DurationMs::from_secs(self.keep_former_seconds));
-        let (hidden, ends_tokens) = secret::written(call, Some(&self.secret), &settings, &settings, overlap).await?;
+        let overlap = Former::For(DurationMs::from_secs(self.keep_former_seconds));
+        let (hidden, ends_tokens) = secret::written(call, Some(&self.secret), &settings, &settings, &overlap).await?;
         if hidden.get(VERIFIER) == client.json().get(VERIFIER) {
             return Err(Error::new(409, "This is already the client's secret. Send a new one."));
         }
 
-        let mut body = without(client, &[VERIFIER, SEALED, FORMER]);
+        let mut body = without(client, &[VERIFIER, SEALED, SINCE, FORMER]);
         body.extend(hidden);
         Ok(Next { body: Value::Object(body), ends_tokens })
     }

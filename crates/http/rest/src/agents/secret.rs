@@ -5,22 +5,24 @@
 //! | `_verifier` | the hash, as PHC string (G5)                                            |
 //! | `_sealed`   | the secret itself, encrypted, if the agent uses it as a key             |
 //! | `_former`   | the secret before the last change, while it still counts                |
+//! | `_secretSince` | the time at which the secret was set                                 |
 
-use super::replaced_secrets;
+use super::{
+    former_secret::{self, Former},
+    replaced_secrets,
+};
 use quorate_app::{
     identity::{
-        agent_secret::{self, SEALED, VERIFIER},
+        agent_secret::{self, SEALED, SINCE, VERIFIER},
         secret_digests,
     },
     state::consensus::Unavailable,
 };
 use quorate_crest::{Call, Error, Object, warnings};
 use quorate_crypto::passwords::Queue;
-use quorate_raft::{DurationMs, FormatLevel};
-use quorate_tokens::settings::{
-    client_secret::{self, FORMER, FormerSecret, Secrets},
-    short_client::REMOVE_SECRET,
-};
+use quorate_files::clients::table::REMOVE_SECRET;
+use quorate_raft::FormatLevel;
+use quorate_tokens::settings::client_secret::{self, FORMER, Secrets};
 use serde_json::{Value, json};
 
 /// Whether a write removes a client's secret and its predecessor. `given` is its member [`REMOVE_SECRET`].
@@ -40,10 +42,9 @@ pub fn is_removed(call: &Call<'_>, given: Option<&Value>, sent: Option<&str>) ->
 }
 
 /// Returns the hidden members after a write of `document`, whose secret is `sent` unless it stays as it was `before`. Also
-/// returns whether the write ends what the former secret has bought: it does unless that secret goes on counting.
+/// returns whether the write ends the client's tokens: it does if no secret that has worked goes on working.
 ///
-/// A secret that this write replaces stays valid for `overlap`, or else by the client's settings. Both documents include
-/// inherited values.
+/// Both documents include inherited values.
 ///
 /// # Errors
 /// If `sent` is a hash or a secret that an administrator has replaced, or if too many secrets wait to be hashed.
@@ -52,10 +53,10 @@ pub async fn written(
     sent: Option<&str>,
     document: &Value,
     before: &Value,
-    overlap: Option<DurationMs>,
+    wanted: &Former,
 ) -> Result<(Object, bool), Error> {
     let (passwords, now) = (call.app.passwords(), call.app.views().now());
-    let Secrets { current: former, former: replaced } = Secrets::compile(before);
+    let former = Secrets::compile(before).current;
     let is_same = match (&former, sent) {
         (_, None) => true,
         (None, Some(_)) => false,
@@ -101,19 +102,12 @@ pub async fn written(
     }
     members.insert(VERIFIER.into(), verifier.into());
 
-    // Setting `formerSecretLifetime` to 0 ends an overlap. Other writes leave it, because a rotation can have its own.
-    let has_lifetime = |document| client_secret::lifetime_of_former(document) != DurationMs::from_secs(0);
-    let ends_overlap = has_lifetime(before) && !has_lifetime(document);
-    let counts = match former.filter(|_| !is_same) {
-        Some(secret) => {
-            let overlap = overlap.unwrap_or_else(|| replaced_secrets::overlap(call, document));
-            Some(FormerSecret { secret, until: now + overlap })
-        }
-        None => replaced.filter(|_| !ends_overlap),
-    };
-    let counts = counts.filter(|former| now < former.until);
+    let is_dated = call.app.format_level() >= FormatLevel::L8;
+    let since = if is_same { before[SINCE].as_u64() } else { is_dated.then(|| now.unix_secs()) };
+    members.extend(since.map(|since| (SINCE.to_owned(), since.into())));
 
-    let ends = !is_same && counts.is_none();
-    members.extend(counts.map(|former| (FORMER.to_owned(), json!(former))));
-    Ok((members, ends))
+    let change = former_secret::Change { before, after: document, new_secret: sent.filter(|_| !is_same) };
+    let (remaining, ends_tokens) = change.remaining(call, wanted).await?;
+    members.extend(remaining.map(|former| (FORMER.to_owned(), json!(former))));
+    Ok((members, ends_tokens))
 }

@@ -62,6 +62,43 @@ impl Bindings {
     }
 }
 
+/// The entries of a team before its write. A new exact one takes workloads from another team's wildcard.
+pub(super) struct FormerEntries {
+    team: DocumentKey,
+    entries: Vec<WorkloadSelector>,
+}
+
+impl FormerEntries {
+    pub fn of(views: &Views, team: &DocumentKey) -> Self {
+        Self { team: team.clone(), entries: allowed(views, team) }
+    }
+
+    /// Returns the clients of other teams whose workloads the write has given to this team.
+    pub fn clients_stopped_in(&self, views: &Views) -> Vec<DocumentKey> {
+        let realm = &self.team.realm;
+        let mut added = allowed(views, &self.team);
+        added.retain(|entry| !self.entries.contains(entry));
+        if added.is_empty() {
+            return Vec::new();
+        }
+
+        let is_stopped = |client: &Entry| {
+            let wildcards: Vec<WorkloadSelector> = teams(client).flat_map(|team| allowed(views, team)).collect();
+            let taken: Vec<_> = added.iter().filter(|entry| wildcards.iter().any(|own| entry.wins_over(own))).collect();
+            let bindings = || client.glance(|json| WorkloadSelector::list_in(json, WORKLOADS)).unwrap_or_default();
+
+            !taken.is_empty() && bindings().iter().any(|binding| taken.iter().any(|entry| binding.overlaps(entry)))
+        };
+
+        let rows = views.rows(realm, Kind::OAuth2Client);
+        let of_others = rows.iter().filter(|row| !row.entry.document.references.contains(&self.team));
+        of_others
+            .filter(|row| is_stopped(&row.entry))
+            .map(|row| DocumentKey::new(realm, Kind::OAuth2Client, &row.id))
+            .collect()
+    }
+}
+
 /// A client references only those teams that own it.
 fn teams(client: &Entry) -> impl Iterator<Item = &DocumentKey> {
     client.document.references.iter().filter(|reference| reference.kind == Kind::Team)

@@ -39,7 +39,7 @@ pub(super) enum Attribute {
 pub(super) fn of(name: &str) -> Attribute {
     match name {
         "clientName" | "name" | "descriptions" | "contacts" | "clientUri" | "policyUri" | "tosURI" => Attribute::Free,
-        "responseTypes" | "scopeClaimsInIdToken" => Attribute::Free,
+        "declaredType" | "responseTypes" | "scopeClaimsInIdToken" => Attribute::Free,
         "tokenEndpointAuthSigningAlgorithm" | "idTokenSignedResponseAlg" => Attribute::Free,
         "jwkSet" | "publicKeyLocation" | "mTLSSubjectDN" | "mTLSTrustedCert" => Attribute::Key,
         "redirectionUris" | "postLogoutRedirectUri" => Attribute::Uris,

@@ -54,7 +54,7 @@ impl Manager<'_> {
         let teams = self.team_change(name, former, next);
 
         if !self.overrules_holds() {
-            let forbidden = |restored: Restored| Error::new(403, restored.to_string());
+            let forbidden = |restored: Restored| Error::new(403, restored.to_string()).at(&restored.field);
 
             holds.note_owner(former, next).map_err(|loosened| Error::new(403, loosened.to_string()))?;
             holds.removals().check(&lists).map_err(forbidden)?;

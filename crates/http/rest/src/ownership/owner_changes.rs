@@ -3,7 +3,7 @@
 //! Nothing that a member writes here may outlast its membership against the will of its team. So members name only teams,
 //! and the team with the object's prefix stays an owner and can remove every other one.
 
-use super::{Manager, Ownable, forbidden, invalid, references};
+use super::{Manager, Ownable, forbidden, handover, invalid, references};
 use quorate_app::state::{
     owners::{self, Memberships, OWNERS},
     references::shown,
@@ -72,6 +72,9 @@ impl Manager<'_> {
         let added = self.difference(next, before);
         let removed = self.difference(before, next);
 
+        if handover::is_underway(self.call) {
+            return handover::check(&added, next);
+        }
         if let Some(owner) = added.iter().find(|owner| !is_own_team(owner)) {
             return Err(self.needs_administrator("adds", owner, "name only teams that you are in"));
         }

@@ -13,7 +13,7 @@ use quorate_raft::{DocumentKey, Kind, RealmPath};
 /// Finds the clients that `--prune` would not delete, because their file was once applied from somebody's own machine,
 /// or because an export has them too.
 pub(super) fn of_shared_clients(app: &AppState, realm: &RealmPath) -> Result<Option<Finding>, Unreadable> {
-    let clients = record::sources(app.views(), realm, |kind, _| kind == "application/OAuth2Client")?;
+    let clients = record::sources(app.views(), realm, |kind, _| kind == crate::applied::CLIENTS)?;
     let exists = |id: &str| app.views().entry(&DocumentKey::new(realm, Kind::OAuth2Client, id)).is_some();
 
     let shared = clients.iter().filter(|((_, id), sources)| sources.len() > 1 && exists(id));

@@ -4,6 +4,7 @@ use super::{
     PROVIDER, Service, effects,
     instances::{INSTANCES, InstanceType, Instances},
     secret::with_secret,
+    table::TABLE,
     test_mail,
 };
 use crate::routes::Scope;
@@ -20,7 +21,7 @@ use quorate_crest::{
     unchanged,
 };
 use quorate_enforcement::microservices;
-use quorate_raft::{DocumentKey, LogPosition, Precondition, RealmPath};
+use quorate_raft::{DocumentKey, LogPosition, Precondition, RealmPath, Write};
 use quorate_tokens::settings::provider;
 use serde_json::{Value, json};
 
@@ -72,6 +73,19 @@ impl RealmService {
         let defaults = global.as_deref().and_then(|entry| self.service.defaults_in(entry.json())?.as_object().cloned());
         defaults.unwrap_or_default()
     }
+}
+
+/// Returns the write that gives a new realm a provider with these settings, and otherwise the cluster's defaults.
+///
+/// # Errors
+/// If the result is invalid.
+pub(crate) fn new_provider(call: &Call<'_>, realm: &RealmPath, content: &Object) -> Result<Write, Error> {
+    let service = TABLE.iter().find(|service| service.id == PROVIDER).and_then(RealmService::of);
+    let provider = service.ok_or_else(|| Error::plain(500))?;
+
+    let mut stored = provider.schema.read(content, LeftOut::Keep(&provider.defaults(call)))?.stored;
+    (provider.service.complete)(&mut stored);
+    Ok(put(provider.service.realm_key(realm), Precondition::Absent, &stored.into(), Vec::new(), false))
 }
 
 impl Resource for RealmService {

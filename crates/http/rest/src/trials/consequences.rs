@@ -28,6 +28,9 @@ const MAX_OBJECTS: usize = 1000;
 struct Question {
     realm: String,
     objects: Vec<ObjectName>,
+    /// Further objects, of kinds that release 0.6 would reject. Their results follow those of the others.
+    #[serde(default)]
+    others: Vec<ObjectName>,
 }
 
 /// The result for one object. It is empty if the caller may not read the object.
@@ -49,7 +52,8 @@ pub(super) async fn respond(
 ) -> Result<HttpResponse, Error> {
     let content = body::object(&body::read(payload).await?)?;
     let question = Question::deserialize(Value::Object(content));
-    let question = question.map_err(|_| Error::bad_request("Send a realm, and objects with kind and name."))?;
+    let mut question = question.map_err(|_| Error::bad_request("Send a realm, and objects with kind and name."))?;
+    question.objects.append(&mut question.others);
     Error::at_most("a request", question.objects.len(), MAX_OBJECTS, "objects")?;
 
     let (objects, restrictions) =
@@ -74,18 +78,18 @@ fn of_objects(
     let mut restrictions = BTreeSet::new();
 
     let consequences = |ObjectName { kind, name }: &ObjectName| {
-        let key = dependents::key(realm, *kind, name);
+        let key = dependents::key(cluster.views(), realm, *kind, name);
         let before = cluster.views().entry(&key);
         let after = copy.views().entry(&key);
 
         let may_read = |endpoint| caller.may(endpoint, Right::Read, realm);
         let is_privileged = match kind {
-            ObjectKind::Api => may_read(Endpoint::Apis),
+            ObjectKind::Api | ObjectKind::Restriction => may_read(Endpoint::Apis),
             // A platform client deletes the clients of pipelines.
             ObjectKind::Client => may_read(Endpoint::Agents) || (after.is_none() && may_read(Endpoint::Platform)),
-            ObjectKind::Team | ObjectKind::WorkloadIssuer => may_read(Endpoint::Platform),
+            ObjectKind::Group | ObjectKind::Team | ObjectKind::WorkloadIssuer => may_read(Endpoint::Platform),
         };
-        let is_owner = before.iter().chain(&after).any(|entry| memberships.own(entry));
+        let is_owner = *kind != ObjectKind::Group && before.iter().chain(&after).any(|entry| memberships.own(entry));
         if !is_owner && !is_privileged {
             return Consequences::default();
         }
@@ -95,7 +99,7 @@ fn of_objects(
         let notes = before.is_none().then(|| numbered_subject::note(copy.views(), &key)).flatten();
         let dependents = match (before, after) {
             (Some(_), None) => Dependents::of_deletion(cluster.views(), &key),
-            (Some(before), Some(after)) if before.document.body != after.document.body => {
+            (before, Some(after)) if before.as_ref().is_none_or(|it| it.document.body != after.document.body) => {
                 Dependents::of_update(cluster.views(), &key)
             }
             _ => Dependents::default(),

@@ -32,9 +32,7 @@ pub async fn handle(app: web::Data<AppState>, http: HttpRequest, payload: web::P
         let [password, repeated] = ["IDToken1", "IDToken2"].map(|name| form.get(name).unwrap_or_default());
         problem = match password_policy::check_for(&app, &user, password, ChosenBy::User) {
             _ if password != repeated => Some(frame.say(Text::PasswordMismatch)),
-            Err(violation) if violation.to_string() == password_policy::TOO_COMMON => {
-                Some(frame.say(Text::CommonPassword))
-            }
+            Err(password_policy::Violation::Common) => Some(frame.say(Text::CommonPassword)),
             Err(violation) => Some(format!("{} {violation}", frame.say(Text::NotSaved))),
             Ok(()) if !is_secret(password) => Some(frame.say(Text::NotAccepted)),
             Ok(()) => {

@@ -3,8 +3,8 @@
 //! The invalid part is left out, and the rest is checked again. Errors that only follow from leaving it out are not
 //! reported. So each rule stays in its parser, and a stored object is never loaded by code that continues after an error.
 
-use super::field::InvalidField;
 use quorate_crest::Object;
+use quorate_files::InvalidField;
 use regex::{Captures, Regex};
 use serde_json::Value;
 use std::{collections::BTreeSet, sync::LazyLock};

@@ -1,28 +1,32 @@
-//! Clients in files. The server shares the conversion of their [short form](short_client).
+//! Secrets of clients as a file itself has them, before references are resolved.
 
-use super::{InvalidField, invalid};
-use crate::transfer::{Item, variables::is_variable};
-use quorate_crest::Object;
+use crate::transfer::{Item, variables::is_variable, yaml::Node};
+use quorate_files::{ObjectKind, clients::REFERENCE};
 use quorate_policy::api::boolean_in_file;
-use quorate_tokens::settings::short_client::{self, REFERENCE};
-
-pub use short_client::{FIELDS, completed};
+use serde_json::Value;
 
 /// Whether an object is a client in the short form.
 pub fn is_short(item: &Item) -> bool {
-    item.origin.is_some() && item.kind.member == "application"
+    item.origin.is_some() && item.kind.is(ObjectKind::Client)
 }
 
-/// Converts the fields of the short form to the attributes that they set.
-pub(crate) fn attributes(id: &str, fields: &Object) -> Result<Object, InvalidField> {
-    short_client::attributes(id, fields).or_else(|error| invalid(&error.field, error.problem))
+/// Returns an error for each secret that is probably not meant as it is written.
+pub fn mistakes_in_secrets(item: &Item) -> Vec<String> {
+    let Some(origin) = item.origin.as_ref().filter(|_| is_short(item)) else { return Vec::new() };
+    let node = |field: &str| origin.node.as_ref()?.get(field);
+
+    let only = item.body.get("secret").map(|secret| ("secret".to_owned(), secret, node("secret")));
+    let listed = item.body.get("secrets").and_then(Value::as_array).into_iter().flatten().enumerate();
+    let listed =
+        listed.map(|(index, it)| (format!("secrets[{index}]"), it, node("secrets").and_then(|list| list.at(index))));
+
+    let error = |(field, secret, node): (String, _, _)| Some(item.message(&field, &mistake(secret, node)?));
+    only.into_iter().chain(listed).filter_map(error).collect()
 }
 
-/// Returns the error for a secret as the file itself has it, before references are resolved.
-pub fn mistake_in_secret(item: &Item) -> Option<String> {
-    let origin = item.origin.as_ref().filter(|_| is_short(item))?;
-    let secret = item.body.get("secret")?.as_str().unwrap_or_default();
-    let unquoted = origin.node.as_ref().and_then(|node| node.get("secret")?.unquoted());
+fn mistake(secret: &Value, node: Option<&Node>) -> Option<String> {
+    let secret = secret.as_str().unwrap_or_default();
+    let unquoted = node.and_then(Node::unquoted);
 
     let problem = if unquoted == Some("") {
         // A template leaves this behind if its variable is not set.
@@ -38,7 +42,7 @@ pub fn mistake_in_secret(item: &Item) -> Option<String> {
         return None;
     };
 
-    Some(format!("{}: {item}: secret: {problem}", origin.of("secret")))
+    Some(problem)
 }
 
 /// Whether a text is `none`, or a boolean of YAML 1.1.

@@ -3,11 +3,10 @@
 //! A document with a misspelled or missing top-level key is recognized by its fields, so that it gets an error instead
 //! of being skipped.
 
-use super::{SECTIONS, Version, clients, groups, is_header};
+use super::{Version, is_header};
 use crate::transfer::{Kind, amster};
-use quorate_app::identity::workloads;
 use quorate_crest::Object;
-use quorate_policy::api;
+use quorate_files::{ObjectKind, section};
 use serde_json::Value;
 
 /// Sets of fields that unrelated files are unlikely to have without others.
@@ -33,7 +32,7 @@ pub fn is_declaration(document: &Object) -> bool {
 /// Whether the value of `groups` in a document is that of a declaration.
 fn has_groups(document: &Object, value: &Value) -> bool {
     let is_alone = document.keys().all(|key| key == GROUPS || is_header(key));
-    let has_field = |group: &Value| groups::FIELDS.iter().any(|field| group.get(field).is_some());
+    let has_field = |group: &Value| section(ObjectKind::Group).fields().iter().any(|field| group.get(field).is_some());
 
     match value {
         Value::Object(groups) => is_alone || groups.values().any(has_field),
@@ -65,16 +64,15 @@ pub fn has_section(text: &str) -> bool {
 }
 
 fn is_section(key: &str) -> bool {
-    SECTIONS.iter().any(|(known, _)| *known == key)
+    quorate_files::kind_under(key).is_some()
 }
 
 /// Whether these are the fields of an API, a workload issuer or a short client.
 fn is_object(fields: &Object) -> bool {
-    let is_known = |name: &String| {
-        [api::wire::fields::<api::wire::Api>(), &workloads::config::FIELDS, &clients::FIELDS]
-            .iter()
-            .any(|known| known.contains(&name.as_str()))
-    };
+    let known =
+        [ObjectKind::Api, ObjectKind::WorkloadIssuer, ObjectKind::Client].map(|kind| section(kind).fields()).concat();
+    let is_known = |name: &String| known.contains(&name.as_str());
+
     fields.keys().all(is_known) && TYPICAL.iter().any(|names| names.iter().all(|name| fields.contains_key(*name)))
 }
 

@@ -1,28 +1,20 @@
 //! Workload issuers in files: the types of their values, and their write-only bearer token.
 
 use crate::transfer::{Item, yaml::Node};
-use quorate_app::identity::workloads::config::{BEARER_TOKEN, HAS_BEARER_TOKEN, NUMBER_FIELDS};
+use quorate_app::identity::workloads::config::{BEARER_TOKEN, HAS_BEARER_TOKEN};
 use quorate_crest::Object;
-use quorate_policy::api::{ALLOWED_WORKLOADS, WORKLOADS, number_in_file};
+use quorate_files::ObjectKind;
+use quorate_policy::api::{ALLOWED_WORKLOADS, WORKLOADS};
 use serde_json::Value;
-
-/// Converts the fields that are numbers.
-pub(super) fn convert(body: &mut Object) {
-    for field in NUMBER_FIELDS {
-        if let Some(number) = body.get(field).and_then(number_in_file) {
-            body.insert(field.to_owned(), number.into());
-        }
-    }
-}
 
 /// Returns an error for each claim whose type is ambiguous, in the bindings of an issuer or a client, and in the allowed
 /// workloads of a team. Claims match only with their type, and platforms differ: GitHub sends ids and flags as strings.
 pub fn ambiguous_claims(item: &Item) -> Vec<String> {
-    let list = match item.kind.member {
-        "workloadIssuers" => "clients",
-        "application" => WORKLOADS,
-        "teams" => ALLOWED_WORKLOADS,
-        _ => return Vec::new(),
+    let list = match item.kind.declared_as {
+        Some(ObjectKind::WorkloadIssuer) => "clients",
+        Some(ObjectKind::Client) => WORKLOADS,
+        Some(ObjectKind::Team) => ALLOWED_WORKLOADS,
+        Some(ObjectKind::Api | ObjectKind::Group | ObjectKind::Restriction) | None => return Vec::new(),
     };
     let node = item.origin.as_ref().and_then(|origin| origin.node.as_ref());
 

@@ -16,11 +16,11 @@ use crate::{
         writes::unchanged,
     },
 };
-use quorate_raft::{DocumentKey, Documents, Kind, Precondition, Rejection, Write, documents::Change};
+use quorate_raft::{Document, DocumentKey, Documents, Kind, Precondition, Rejection, Write, documents::Change};
 use std::{
     collections::{BTreeMap, BTreeSet, HashSet},
     sync::{
-        Mutex, MutexGuard, PoisonError,
+        Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicUsize, Ordering},
     },
 };
@@ -68,6 +68,11 @@ impl StagingWrites {
             (former != current || has_other_sources || !difference.is_none()).then(|| (key.clone(), difference))
         });
         changed.collect()
+    }
+
+    /// Returns a document as it was at the beginning of the trial.
+    pub fn original(&self, key: &DocumentKey) -> Option<Arc<Document>> {
+        self.base.get(key)
     }
 
     /// Notes that a request begins that may write.

@@ -1,8 +1,8 @@
 //! Attributes of OAuth 2.0 clients.
 
 use super::values::{
-    ANY_ALGORITHM, ATTESTED, AccessTokenProfile, AuthMethod, ClientPkce, ClientType, DeliveryMode, Lifetime,
-    METADATA_DOCUMENT, PROFILES, PluginType, Profile, Registrant, ResponseFormat, Status, SubjectType,
+    ANY_ALGORITHM, ATTESTED, AccessTokenProfile, AuthMethod, ClientPkce, ClientType, DeclaredType, DeliveryMode,
+    Lifetime, METADATA_DOCUMENT, PROFILES, PluginType, Profile, Registrant, ResponseFormat, Status, SubjectType,
 };
 use crate::keycloak::{
     mapper::is_mapper,
@@ -15,7 +15,10 @@ use crate::settings::{
     redirect_prefixes::is_prefix,
 };
 use quorate_app::{
-    identity::party_keys::{PublicKeyConfig, has_no_private_key},
+    identity::{
+        agent_secret::DECLARED_TYPE,
+        party_keys::{PublicKeyConfig, has_no_private_key},
+    },
     settings_group,
     state::{
         inheritance::CLIENT_STATUS,
@@ -248,6 +251,10 @@ settings_group! {
         /// A refresh extends the refresh token instead of replacing it. No effect with FAPI, or for a public client.
         reusable_refresh_tokens: bool
             => "reusableRefreshTokens", "Reusable Refresh Tokens";
+        /// The type of a file. With it, the file states all credentials, and token responses spell scopes as they were
+        /// requested.
+        declared_type: Option<DeclaredType>
+            => DECLARED_TYPE.1, "Declared Type";
     }
 }
 

@@ -187,6 +187,20 @@ settings_enum! {
 }
 
 settings_enum! {
+    /// What a client is, as a file or the console declares it.
+    pub enum DeclaredType {
+        /// It calls APIs on its own behalf.
+        Service = "service",
+        /// It signs users in, and keeps a secret on its server.
+        Web = "web",
+        /// It signs users in, and runs in a browser or on a phone.
+        App = "app",
+        /// It has no browser, so users sign in on another device.
+        Device = "device",
+    }
+}
+
+settings_enum! {
     /// A client's exception from the provider's rule for PKCE.
     pub enum ClientPkce {
         /// It must use PKCE, also if it is confidential.

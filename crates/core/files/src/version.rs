@@ -1,11 +1,10 @@
 //! The `version` of a declaration, and the fields that its objects leave open.
 
-use super::field::{InvalidField, invalid};
 use quorate_crest::{Object, files};
-use quorate_policy::api::{boolean_in_file, number_in_file};
+use quorate_policy::api::{InvalidApi, boolean_in_file, number_in_file};
 
 /// Meaning of a file.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Version {
     /// Clients and groups keep the fields that it omits.
     #[default]
@@ -33,26 +32,28 @@ impl Version {
         }
     }
 
-    /// Removes those of the `known` fields that are `{keep: true}`. Returns the ones that are neither stated nor kept.
-    pub(super) fn take_kept(
+    /// Removes those of the `known` fields that are `{keep: true}`, and returns their names.
+    pub(crate) fn take_kept(
         self,
         fields: &mut Object,
         known: &[&'static str],
-    ) -> Result<Vec<&'static str>, InvalidField> {
-        let omitted = known.iter().copied().filter(|name| !fields.contains_key(*name)).collect();
+    ) -> Result<Vec<&'static str>, InvalidApi> {
+        let mut kept = Vec::new();
 
         for name in known {
             let Some(members) = fields.get(*name).and_then(|value| value.as_object()) else { continue };
             let Some(keep) = members.get("keep") else { continue };
+            let invalid = |problem: &str| Err(InvalidApi { field: (*name).to_owned(), problem: problem.to_owned() });
 
             if self == Self::Unversioned {
-                return invalid(name, "`keep` needs `version: 2` at the top of the file");
+                return invalid("`keep` needs `version: 2` at the top of the file");
             }
             if members.len() > 1 || boolean_in_file(keep) != Some(true) {
-                return invalid(name, "must be a value, or exactly {keep: true}");
+                return invalid("must be a value, or exactly {keep: true}");
             }
             fields.remove(*name);
+            kept.push(*name);
         }
-        Ok(omitted)
+        Ok(kept)
     }
 }

@@ -1,0 +1,119 @@
+//! The field `keys`. It stands for all keys and certificates of a client, so that none outlives its file. It can state
+//! only a JWK set, or its URL.
+
+use super::table::{
+    ASSERTION_ALGORITHM, AUTH_METHOD, JWK_SET, JWKS_URI, KEY_LOCATION, attributes_of, get, is_inherited, member, set,
+};
+use crate::section::invalid;
+use quorate_app::identity::party_keys::{KeyLocation, is_public_jwk};
+use quorate_base::text::uri::{https_url, web_url};
+use quorate_crest::{Object, schema::AttributePath};
+use quorate_crypto::jose::PublicKey;
+use quorate_policy::api::InvalidApi;
+use quorate_tokens::settings::config::values::{ANY_ALGORITHM, AuthMethod};
+use serde_json::{Value, json};
+use url::Url;
+
+const FIELD: &str = "keys";
+
+/// Returns the attributes with keys or certificates that a client has, with their values.
+pub(super) fn present(client: &Object) -> impl Iterator<Item = (AttributePath, &Value)> {
+    attributes_of(FIELD).filter_map(|place| Some((place, get(client, place)?)))
+}
+
+/// Returns the keys in the text of a JWK set.
+pub(super) fn in_set(text: &Value) -> Vec<Value> {
+    let set: Value = serde_json::from_str(text.as_str().unwrap_or_default()).unwrap_or_default();
+
+    set[FIELD].as_array().cloned().unwrap_or_default()
+}
+
+/// Sets the attributes for a value of the field. Returns whether it has any key.
+pub(super) fn read(body: &mut Object, value: &Value) -> Result<bool, InvalidApi> {
+    attributes_of(FIELD).for_each(|place| set(body, place, Value::Null));
+
+    let (location, place, text) = match value.as_str() {
+        Some(url) if web_url(url) => {
+            if !https_url(url) && !is_loopback(url) {
+                return invalid(
+                    FIELD,
+                    "must be an https URL, because whoever changes its response can sign in as the client",
+                );
+            }
+            (KeyLocation::JwksUri, JWKS_URI, url.to_owned())
+        }
+        _ => match listed(value)? {
+            keys if keys.is_empty() => return Ok(false),
+            keys => (KeyLocation::JwkSet, JWK_SET, json!({FIELD: keys}).to_string()),
+        },
+    };
+
+    set(body, place, text);
+    set(body, KEY_LOCATION, location.name());
+    set(body, AUTH_METHOD, AuthMethod::PrivateKey.name());
+    Ok(true)
+}
+
+fn is_loopback(url: &str) -> bool {
+    let host = Url::parse(url).ok().and_then(|url| url.host_str().map(str::to_owned));
+
+    host.is_some_and(|host| ["localhost", "127.0.0.1", "[::1]"].contains(&host.as_str()))
+}
+
+/// Returns the checked keys of a list, of a JWK set, or of its text.
+fn listed(value: &Value) -> Result<Vec<Value>, InvalidApi> {
+    let parsed = value.as_str().and_then(|text| serde_json::from_str::<Value>(text).ok());
+    let value = parsed.as_ref().unwrap_or(value);
+
+    let Some(keys) = value.get(FIELD).unwrap_or(value).as_array() else {
+        return invalid(FIELD, "must be a list of public JWKs, a JWK set, or its URL; write [] for none");
+    };
+    for (index, key) in keys.iter().enumerate() {
+        if !is_public_jwk(key) {
+            return invalid(
+                &format!("{FIELD}[{index}]"),
+                "must be a JWK with `kty`, and without private members such as `d`",
+            );
+        }
+        if PublicKey::parse(key).is_none() {
+            return invalid(&format!("{FIELD}[{index}]"), "is not a supported public key; copy all members of the JWK");
+        }
+    }
+    Ok(keys.clone())
+}
+
+/// Returns the value of the field for a client; `None` if the field cannot state its keys.
+pub(super) fn shown(client: &Object) -> Option<Value> {
+    let is = |place, name: &str| get(client, place).is_some_and(|value| value == name);
+    let signs_in = is(AUTH_METHOD, AuthMethod::PrivateKey.name());
+
+    match present(client).collect::<Vec<_>>()[..] {
+        [] => Some(json!([])),
+        [(JWK_SET, set)] if signs_in && is(KEY_LOCATION, KeyLocation::JwkSet.name()) => Some(in_set(set).into()),
+        [(JWKS_URI, url)] if signs_in && is(KEY_LOCATION, KeyLocation::JwksUri.name()) => Some(url.clone()),
+        _ => None,
+    }
+}
+
+/// Adapts how a client authenticates to the keys that are `declared` for it, if the field is there.
+pub(super) fn select_method(client: &mut Object, declared: &Object) {
+    if member(declared, JWK_SET).is_none() {
+        return;
+    }
+
+    if present(declared).next().is_some() {
+        // AM's default would reject every key but one for RS256.
+        let has_default = get(client, ASSERTION_ALGORITHM).is_none_or(|name| name == "RS256");
+        if has_default && !is_inherited(client, ASSERTION_ALGORITHM) {
+            set(client, ASSERTION_ALGORITHM, ANY_ALGORITHM);
+        }
+        return;
+    }
+
+    let method = get(client, AUTH_METHOD).and_then(Value::as_str).and_then(AuthMethod::from_name);
+    let needs_key =
+        matches!(method, Some(AuthMethod::PrivateKey | AuthMethod::Certificate | AuthMethod::OwnCertificate));
+    if needs_key && !is_inherited(client, AUTH_METHOD) {
+        set(client, AUTH_METHOD, AuthMethod::Basic.name());
+    }
+}

@@ -1,0 +1,41 @@
+//! Checks of a client that has a declared type.
+
+use quorate_app::identity::agent_secret::DECLARED_TYPE;
+use quorate_crest::{Call, Error, Object};
+use quorate_files::clients::table::declared_type;
+use quorate_raft::FormatLevel;
+use quorate_tokens::settings::{client::Client, config::client::AdvancedClientConfig, provider::Provider};
+use serde_json::Value;
+
+/// Whether every node knows types.
+pub(super) fn are_supported(call: &Call<'_>) -> bool {
+    call.app.format_level() >= FormatLevel::L8
+}
+
+/// Checks that a client or an agent group with a type can be stored.
+pub(super) fn check_level(call: &Call<'_>, settings: &Object) -> Result<(), Error> {
+    if declared_type(settings).is_none() || are_supported(call) {
+        return Ok(());
+    }
+
+    let (_, name) = DECLARED_TYPE;
+    Err(Error::new(409, format!("{name} needs format level 8: finish the upgrade first")).at(name))
+}
+
+/// Checks that a new `consent: skip` has an effect. A stored one may stay, so that it blocks no withdrawal. Both
+/// documents include inherited values.
+pub(super) fn check_consent(call: &Call<'_>, before: &Value, after: &Value) -> Result<(), Error> {
+    let skips = |client: &Client| client.has_type && client.consent_implied;
+    let next = Client::compile(after);
+
+    if !skips(&next)
+        || skips(&Client::compile(before))
+        || !Provider::of(call.app, call.realm).settings(&next).asks_consent
+    {
+        return Ok(());
+    }
+
+    let message = "Invalid consent: skip has no effect in this realm; use ask, or have an administrator turn on \
+                   clientsCanSkipConsent in the settings of the OAuth 2.0 provider.";
+    Err(Error::bad_request(message).at(AdvancedClientConfig::is_consent_implied().name()))
+}
