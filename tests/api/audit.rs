@@ -202,6 +202,23 @@ async fn logins_and_sessions_are_recorded() {
     assert_eq!((&ended["userId"], &ended["operation"]), (&json!(ADMIN), &json!("DELETE")));
 }
 
+#[apply(async_test!)]
+async fn a_warning_of_a_lockout_is_not_recorded_as_one() {
+    let server = TestServer::capturing_audit(TopicSettings::default()).await;
+    let lockout = json!({"loginFailureLockoutMode": true, "loginFailureCount": 2, "lockoutWarnUserCount": 1});
+    server.store_user("demo", json!({})).await;
+    server.authentication_settings(json!({ "accountlockout": lockout })).await;
+
+    for (message, reason) in [("You will be locked out", "LOGIN_FAILED"), ("has been locked", "LOCKED_OUT")] {
+        let reply = server.login_with_headers("", "demo", "wrong").await;
+        assert!(reply.text.contains(message), "{}", reply.text);
+
+        let events = server.audit_events();
+        let failed = events.iter().find(|event| event["eventName"] == "AM-LOGIN-COMPLETED").expect("an event");
+        assert_eq!(failed["entries"][0]["info"]["failureReason"], reason);
+    }
+}
+
 /// Operators learn that a code was stolen or that a client used a wrong secret, and from which address.
 #[apply(async_test!)]
 async fn abuse_that_is_refused_is_recorded_with_its_cause() {

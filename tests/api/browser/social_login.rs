@@ -112,6 +112,21 @@ async fn a_provider_that_lets_nobody_in_is_not_asked_again() {
     page.assert_says("href=\"/am/UI/Login?service=Social\"");
 }
 
+#[apply(async_test!)]
+async fn an_employee_who_is_not_provisioned_is_told_so() {
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    social(&server).await;
+    there.join(&server, "", "there", json!({ "scimClient": "hr" })).await;
+
+    let browser = Browser::new(&server);
+    let page = browser.open(&format!("{LOGIN}?service=Social")).await;
+    let page = follow(&browser, &there.sign_in(page.leads_to(), &json!({ "sub": "8" }))).await;
+
+    page.assert_says("no account here is set up for this login");
+    assert_eq!(browser.user(), None);
+}
+
 /// Apple posts its answers.
 #[apply(async_test!)]
 async fn a_provider_can_post_its_answer() {

@@ -9,6 +9,10 @@
 //!
 //! Events never contain passwords, tokens or answers to callbacks.
 
+use crate::journey::{
+    failure::{Cause, Code},
+    node_message::NodeMessage,
+};
 use quorate_app::{
     app::AppState,
     audit::{
@@ -59,6 +63,8 @@ pub enum AuthenticationEvent<'e> {
         service: &'e str,
         /// User, if known.
         principal: Option<&'e str>,
+        /// Cause that the caller was told.
+        cause: Cause,
         /// Message that the caller received.
         message: &'e str,
     },
@@ -86,7 +92,7 @@ pub fn record(app: &AppState, realm: &RealmPath, event: AuthenticationEvent<'_>)
         Succeeded { service, principal, session } => {
             tracing::info!(realm, service, principal, session, "authentication succeeded");
         }
-        Failed { service, principal, message } => {
+        Failed { service, principal, message, .. } => {
             tracing::info!(realm, service, principal, told = message, "authentication failed");
         }
         Locked { principal } => tracing::warn!(realm, principal, "an account was locked after too many failures"),
@@ -106,8 +112,8 @@ fn audited(realm: &RealmPath, event: AuthenticationEvent<'_>) -> Option<Authenti
         Succeeded { service, principal, .. } => {
             (EventKind::LoginCompleted, Progress::Successful, service, Some(principal))
         }
-        Failed { service, principal, message } => {
-            (EventKind::LoginCompleted, Progress::Failed(reason(message)), service, principal)
+        Failed { service, principal, cause, .. } => {
+            (EventKind::LoginCompleted, Progress::Failed(reason(cause)), service, principal)
         }
         Fault { .. } | Locked { .. } => return None,
     };
@@ -131,15 +137,16 @@ fn audited(realm: &RealmPath, event: AuthenticationEvent<'_>) -> Option<Authenti
     })
 }
 
-/// Derives the reason of a failure from the message that the caller received.
-fn reason(message: &str) -> FailureReason {
-    let says = |word: &str| message.to_ascii_lowercase().contains(word);
-    match () {
-        () if says("lock") => FailureReason::LockedOut,
-        () if says("not active") || says("inactive") => FailureReason::UserInactive,
-        () if says("timed out") => FailureReason::LoginTimeout,
-        () if says("session limit") => FailureReason::MaxSessionReached,
-        () => FailureReason::LoginFailed,
+/// Returns the reason of a failure in the audit trail.
+const fn reason(cause: Cause) -> FailureReason {
+    match cause {
+        Cause::Code(Code::Locked) => FailureReason::LockedOut,
+        Cause::Code(Code::NotActive) | Cause::Node(NodeMessage::NotActive) => FailureReason::UserInactive,
+        Cause::Code(Code::TimedOut) => FailureReason::LoginTimeout,
+        Cause::Code(Code::SessionLimit) => FailureReason::MaxSessionReached,
+        Cause::WrongAnswer | Cause::LockoutWarning { .. } | Cause::Code(_) | Cause::Node(_) | Cause::Other => {
+            FailureReason::LoginFailed
+        }
     }
 }
 
@@ -164,14 +171,18 @@ mod tests {
         let event = of(AuthenticationEvent::Succeeded { service: "Login", principal, session: true }).expect("audited");
         assert_eq!((event.principal.as_deref(), event.user_id.as_deref()), (Some("demo"), Some(principal)));
         assert_eq!(event.progress, Progress::Successful);
-        for (message, expected) in [
-            ("Login failure", FailureReason::LoginFailed),
-            ("User Account Locked", FailureReason::LockedOut),
-            ("User is not active", FailureReason::UserInactive),
-            ("Session has timed out", FailureReason::LoginTimeout),
+        for (cause, expected) in [
+            (Cause::WrongAnswer, FailureReason::LoginFailed),
+            (Cause::LockoutWarning { left: 1 }, FailureReason::LoginFailed),
+            (Cause::Other, FailureReason::LoginFailed),
+            (Cause::Code(Code::Locked), FailureReason::LockedOut),
+            (Cause::Code(Code::NotActive), FailureReason::UserInactive),
+            (Cause::Code(Code::TimedOut), FailureReason::LoginTimeout),
+            (Cause::Code(Code::SessionLimit), FailureReason::MaxSessionReached),
         ] {
-            let event = of(AuthenticationEvent::Failed { service: "Login", principal: Some("x"), message });
-            assert_eq!(event.map(|event| event.progress), Some(Progress::Failed(expected)), "{message}");
+            let message = "Your clock is wrong";
+            let event = of(AuthenticationEvent::Failed { service: "Login", principal: Some("x"), cause, message });
+            assert_eq!(event.map(|event| event.progress), Some(Progress::Failed(expected)), "{cause:?}");
         }
         assert_eq!(of(AuthenticationEvent::Locked { principal }), None);
     }

@@ -9,6 +9,7 @@
 //! | `authId`                                    | [`auth_id`]              |
 //! | `goto`                                      | [`goto`]                 |
 //! | responses for success and failure           | [`finish`], [`failure`]  |
+//! | messages of built-in nodes                  | [`node_message`]         |
 //! | name and password in headers                | [`headers`]              |
 //! | name and password alone, without a session  | [`direct`]               |
 //! | existing sessions                           | [`authenticate`]         |
@@ -46,6 +47,7 @@ pub mod headers;
 pub mod model;
 pub mod node;
 pub mod node_error;
+pub mod node_message;
 pub mod nodes;
 pub mod objects;
 pub mod parked;

@@ -194,6 +194,7 @@ texts! {
     NameTaken "name-taken"
     ProviderFailed "provider-failed"
     ProviderFactorMissing "provider-factor-missing"
+    NotProvisioned "not-provisioned"
     NotAccepted "not-accepted"
 
     WrongPassword "wrong-password"

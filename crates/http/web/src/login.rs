@@ -34,11 +34,10 @@ use quorate_app::{
 use quorate_authn::journey::{
     self, auth_id,
     callback::{Kind, Purpose, SentCallback, filled},
-    failure::Failure,
+    failure::{Cause, Code, Failure},
     finish::{BrowserLogin, Success},
+    node_message::NodeMessage,
     nodes::oath::key_callback,
-    nodes::providers::{NOT_SIGNED_IN, second_factor},
-    objects::write::NAME_TAKEN,
     prompt::Prompt,
     reply::{Reply, UnchangedSession},
     state::Journey,
@@ -123,7 +122,7 @@ pub async fn answer(app: web::Data<AppState>, http: HttpRequest, payload: web::P
     match auth_id::open(app, realm, auth_id, app.views().now()) {
         Ok(opened) => {
             let reply = login.send(auth_id, &opened.journey.asked, &form).await;
-            if reply.as_ref().is_err_and(|failure| code(failure) == Some("110"))
+            if reply.as_ref().is_err_and(|failure| failure.cause == Cause::Code(Code::TimedOut))
                 && let Some(repeated) = Box::pin(login.repeat_enrolment(&opened.journey)).await
             {
                 return Box::pin(login.show(repeated, None, None)).await;
@@ -423,7 +422,7 @@ impl<'a> Login<'a> {
             _ if failure.instead.is_some() => self.refuse(failure),
             Some(url) => self.visit.leave(url),
             // The login was to renew the session of another user.
-            None if code(failure) == Some("124") => {
+            None if failure.cause == Cause::Code(Code::OtherUser) => {
                 let frame = &self.visit.frame;
                 let anew = format!("{}&arg=newsession", self.address());
                 frame.note(StatusCode::OK, Text::SignIn, Text::OtherUser, Some((frame.say(Text::SignInAnew), &anew)))
@@ -443,29 +442,29 @@ impl<'a> Login<'a> {
     /// Explains a failure; `wrong` is for wrong answers. Nobody learns whether the name or the password was wrong.
     fn explain(&self, failure: &Failure, wrong: Text) -> String {
         let frame = &self.visit.frame;
-        // Accounts that are about to be locked say so in their message.
-        let left = failure.message.split_once("You will be locked out after ");
-        let left = left.and_then(|(_, rest)| rest.split(' ').next()?.parse::<u64>().ok());
-        if let Some(left) = left {
-            return frame.speech.tell(Text::LockWarning, &[("left", left.into())]);
-        }
-        let text = match code(failure) {
-            Some("110") => Text::PageExpired,
-            Some("112") => Text::Locked,
-            Some("115") => Text::SessionLimit,
-            Some("100" | "104") => Text::NotActive,
-            _ => match failure.message.as_str() {
-                "Login failure" | "Authentication Failed" => wrong,
-                "User not Active" => Text::NotActive,
-                NAME_TAKEN => Text::NameTaken,
-                NOT_SIGNED_IN => Text::ProviderFailed,
-                second_factor::NOT_VERIFIED => Text::ProviderFactorMissing,
-                _ if failure.status >= 500 => Text::ServerErrorAdvice,
-                _ if matches!(failure.status, 400 | 404) => Text::NoService,
-                // The words of a node, written by administrators.
-                message => return message.to_owned(),
+        let text = match failure.cause {
+            Cause::WrongAnswer | Cause::Code(Code::Failed) => wrong,
+            Cause::LockoutWarning { left } => {
+                return frame.speech.tell(Text::LockWarning, &[("left", u64::from(left).into())]);
+            }
+            Cause::Code(Code::TimedOut) => Text::PageExpired,
+            Cause::Code(Code::Locked) => Text::Locked,
+            Cause::Code(Code::SessionLimit) => Text::SessionLimit,
+            Cause::Code(Code::ProfileRequired | Code::NotActive) | Cause::Node(NodeMessage::NotActive) => {
+                Text::NotActive
+            }
+            Cause::Node(NodeMessage::NameTaken) => Text::NameTaken,
+            Cause::Node(NodeMessage::ProviderFailed) => Text::ProviderFailed,
+            Cause::Node(NodeMessage::ProviderFactorMissing) => Text::ProviderFactorMissing,
+            Cause::Node(NodeMessage::NotProvisioned) => Text::NotProvisioned,
+            Cause::Code(_) | Cause::Other => match failure.status {
+                500.. => Text::ServerErrorAdvice,
+                400 | 404 => Text::NoService,
+                // Usually the words of a node, written by administrators.
+                _ => return failure.message.clone(),
             },
         };
+
         frame.say(text)
     }
 
@@ -488,11 +487,6 @@ impl<'a> Login<'a> {
             }
         }
     }
-}
-
-/// Returns AM's number of a failure.
-fn code(failure: &Failure) -> Option<&str> {
-    failure.detail.get("errorCode").and_then(Value::as_str)
 }
 
 /// Translates the parameters of the page to those of the engine.

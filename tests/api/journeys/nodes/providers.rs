@@ -202,7 +202,7 @@ async fn people_who_come_back_without_signing_in_go_on_elsewhere() {
     let there = FakeProvider::open(&server).await;
     there.join(&server, "", "there", json!({})).await;
     for (node_type, message) in [
-        ("SocialProviderHandlerNode", quorate_authn::journey::nodes::providers::NOT_SIGNED_IN),
+        ("SocialProviderHandlerNode", "The other provider did not confirm who you are."),
         ("SocialProviderHandlerNodeV2", "Login failure"),
     ] {
         social(&server, node_type, json!({})).await;
@@ -442,8 +442,5 @@ async fn a_provider_that_cannot_be_asked_is_not_taken_for_a_wrong_password() {
     let config = json!({ "clientId": "us", "openIdValidationMethod": "WELL_KNOWN_URL",
         "openIdValidationValue": format!("{}/nothing", there.url) });
     server.tree("Away", &[("there", "SocialOpenIdConnectNode", config, &[("ACCOUNT_EXISTS", "SUCCESS")])]).await;
-    assert_eq!(
-        server.start_journey("Away").await.error(),
-        (401, quorate_authn::journey::nodes::providers::NOT_SIGNED_IN)
-    );
+    assert_eq!(server.start_journey("Away").await.error(), (401, "The other provider did not confirm who you are."));
 }

@@ -1,5 +1,6 @@
 //! Reasons for failed authentication, and the errors that the caller gets.
 
+use super::node_message::NodeMessage;
 use crate::attempts::AttemptError;
 use quorate_app::{identity::sessions::NotStarted, state::consensus::Unavailable};
 use quorate_crest as crest;
@@ -62,11 +63,31 @@ impl Code {
     }
 }
 
+/// Cause of a failure, as far as the caller may know it. Pages and the audit trail read this, and never the message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cause {
+    /// A wrong answer, or a cause that must look like one.
+    WrongAnswer,
+    /// A wrong answer. The account is not locked yet.
+    LockoutWarning {
+        /// Number of further failures that lock it.
+        left: u32,
+    },
+    /// One of AM's errors, whether or not the response has its number.
+    Code(Code),
+    /// A built-in node has left this message.
+    Node(NodeMessage),
+    /// Only status and message describe it. An administrator may have written the message.
+    Other,
+}
+
 /// Failed authentication, as reported to the caller.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Failure {
     /// HTTP status.
     pub status: u16,
+    /// Cause.
+    pub cause: Cause,
     /// Message text.
     pub message: String,
     /// Additional members: `failureUrl`, `errorCode`, and those that nodes add.
@@ -78,7 +99,7 @@ pub struct Failure {
 impl Failure {
     /// Creates a failure with a status and a text.
     pub fn new(status: u16, message: impl Into<String>) -> Self {
-        Self { status, message: message.into(), detail: Map::new(), instead: None }
+        Self { status, cause: Cause::Other, message: message.into(), detail: Map::new(), instead: None }
     }
 
     /// Creates a failure with status 400 and a text.
@@ -88,13 +109,13 @@ impl Failure {
 
     /// Creates the standard failure of trees, which reveals neither user nor reason.
     pub fn login() -> Self {
-        Self::new(401, "Login failure")
+        Self { cause: Cause::WrongAnswer, ..Self::new(401, "Login failure") }
     }
 
     /// Creates a failure with text and status of a code, but without the code, as AM does in some cases.
     pub fn plain(code: Code) -> Self {
         let (_, message, status) = code.told();
-        Self::new(status, message)
+        Self { cause: Cause::Code(code), ..Self::new(status, message) }
     }
 
     /// Creates a failure with text, status and number of a code.
@@ -102,6 +123,13 @@ impl Failure {
         let mut failure = Self::plain(code);
         failure.detail.insert("errorCode".into(), code.told().0.into());
         failure
+    }
+
+    /// Creates a failure with the message that a node has left in the shared state.
+    pub fn of_node(message: &str) -> Self {
+        let cause = NodeMessage::with_text(message).map_or(Cause::Other, Cause::Node);
+
+        Self { cause, ..Self::new(401, message) }
     }
 
     /// Creates the failure for an expired journey: 401 for trees, 408 for chains.
@@ -187,6 +215,7 @@ mod tests {
             assert_eq!((failure.status, failure.message.as_str()), (status, text));
             assert_eq!(failure.detail["errorCode"], number);
             assert!(Failure::plain(code).detail.is_empty());
+            assert_eq!((failure.cause, Failure::plain(code).cause), (Cause::Code(code), Cause::Code(code)));
         }
         assert_eq!((Failure::timed_out(true).status, Failure::timed_out(false).status), (408, 401));
         assert_eq!(Failure::from(NotStarted::OtherSubject).status, 401);

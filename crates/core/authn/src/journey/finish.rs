@@ -15,7 +15,7 @@ use super::{
     account_binding::AccountBinding,
     chain,
     context::JourneyContext,
-    failure::{Code, Failure},
+    failure::{Cause, Code, Failure},
     nodes::providers::{groups, second_factor},
     objects::write::NO_PASSWORD,
     persistent, proofs,
@@ -192,7 +192,7 @@ pub fn identified(context: &JourneyContext<'_>, journey: &Journey) -> Result<(Do
     if !proofs::satisfy_manager(context, journey, &key, entry.json()) {
         let (service, cause) = (journey.service.name(), NOT_UPSTREAM);
         record(context.app, context.realm, AuthenticationEvent::Fault { service, node: "", cause });
-        return Err(reject(context, journey, Failure { message: NO_PASSWORD.to_owned(), ..Failure::login() }));
+        return Err(reject(context, journey, Failure::new(401, NO_PASSWORD)));
     }
     Ok((key, entry))
 }
@@ -337,11 +337,11 @@ pub async fn reset_failure_counts(context: &JourneyContext<'_>, journey: &Journe
 
 /// Returns the error that every failed journey gets.
 fn base(journey: &Journey) -> Failure {
-    let mut failure = if journey.service.is_chain() { Failure::plain(Code::Failed) } else { Failure::login() };
-    if let Some(message) = journey.state.text("errorMessage").filter(|message| !message.is_empty()) {
-        failure.message = message.to_owned();
+    match journey.state.text("errorMessage").filter(|message| !message.is_empty()) {
+        Some(message) => Failure::of_node(message),
+        None if journey.service.is_chain() => Failure::plain(Code::Failed),
+        None => Failure::login(),
     }
-    failure
 }
 
 /// Adds the URL and the members that belong to every failure of this journey, and records the event.
@@ -353,7 +353,8 @@ pub fn reject(context: &JourneyContext<'_>, journey: &Journey, mut failure: Fail
         failure.detail.entry(name.clone()).or_insert_with(|| value.clone());
     }
     let (service, principal) = (journey.service.name(), journey.username());
-    record(context.app, context.realm, AuthenticationEvent::Failed { service, principal, message: &failure.message });
+    let event = AuthenticationEvent::Failed { service, principal, cause: failure.cause, message: &failure.message };
+    record(context.app, context.realm, event);
     let url = failure_url(context, journey);
     failure.with_redirect(url)
 }
@@ -384,6 +385,7 @@ pub async fn fail(context: &JourneyContext<'_>, journey: &Journey) -> Failure {
             Ok(Counted::Quietly) => {}
             Ok(Counted::Warn(left)) => {
                 let warning = format!("Warning: You will be locked out after {left} more failure(s).");
+                failure.cause = Cause::LockoutWarning { left };
                 failure.message = match journey.service.is_chain() {
                     true => format!("{} {warning}", failure.message),
                     false => warning,

@@ -47,6 +47,7 @@ repeat-password = Passwort wiederholen
 name-taken = Dieser Benutzername ist vergeben. Bitte wählen Sie einen anderen.
 provider-failed = Der andere Anbieter hat nicht bestätigt, wer Sie sind. Bitte versuchen Sie es noch einmal, oder melden Sie sich anders an.
 provider-factor-missing = Ihr Identitätsanbieter hat keinen kürzlich verwendeten zweiten Faktor bestätigt. Richten Sie dort einen ein oder verwenden Sie ihn, und versuchen Sie es dann noch einmal.
+not-provisioned = Ihr Identitätsanbieter hat Sie angemeldet, aber hier ist kein Konto für diese Anmeldung eingerichtet. Bitte fragen Sie Ihren Helpdesk nach einem Zugang.
 not-accepted = Das wird nicht angenommen.
 
 wrong-password = Benutzername oder Passwort stimmt nicht. Bitte versuchen Sie es noch einmal.

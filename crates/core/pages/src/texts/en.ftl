@@ -47,6 +47,7 @@ repeat-password = Repeat the password
 name-taken = This user name is taken. Please choose another one.
 provider-failed = The other provider did not confirm who you are. Please try again, or sign in another way.
 provider-factor-missing = Your identity provider did not confirm a recent second factor. Set one up or use it there, then try again.
+not-provisioned = Your identity provider has signed you in, but no account here is set up for this login. Please ask your help desk to give you access.
 not-accepted = This is not accepted.
 
 wrong-password = User name or password is not right. Please try again.

@@ -47,6 +47,7 @@ repeat-password = Repetir la contraseña
 name-taken = Este nombre de usuario ya está en uso. Elija otro.
 provider-failed = El otro proveedor no ha confirmado quién es usted. Inténtelo de nuevo o inicie sesión de otra forma.
 provider-factor-missing = Su proveedor de identidad no ha confirmado un segundo factor reciente. Configúrelo o úselo allí e inténtelo de nuevo.
+not-provisioned = Su proveedor de identidad ha iniciado su sesión, pero aquí no hay ninguna cuenta configurada para este inicio de sesión. Pida acceso a su servicio de asistencia.
 not-accepted = Esto no se acepta.
 
 wrong-password = El nombre de usuario o la contraseña no es correcto. Inténtelo de nuevo.

@@ -47,6 +47,7 @@ repeat-password = Répéter le mot de passe
 name-taken = Ce nom d’utilisateur est pris. Veuillez en choisir un autre.
 provider-failed = L’autre fournisseur n’a pas confirmé votre identité. Veuillez réessayer, ou vous connecter autrement.
 provider-factor-missing = Votre fournisseur d’identité n’a pas confirmé de second facteur récent. Configurez-en un ou utilisez-le chez ce fournisseur, puis réessayez.
+not-provisioned = Votre fournisseur d’identité vous a connecté, mais aucun compte n’est configuré ici pour cette connexion. Demandez un accès à votre assistance.
 not-accepted = Cela n’est pas accepté.
 
 wrong-password = Le nom d’utilisateur ou le mot de passe n’est pas correct. Veuillez réessayer.

@@ -15,7 +15,7 @@ mod journey;
 pub mod second_factor;
 pub mod social;
 
-pub use journey::{NOT_SIGNED_IN, POSTED, open_posted, posted};
+pub use journey::{POSTED, open_posted, posted};
 
 use crate::{
     journey::{

@@ -18,7 +18,7 @@
 
 use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, merged, settings::UserSettings};
 use crate::{
-    journey::{context::JourneyContext, node_error::NodeError},
+    journey::{context::JourneyContext, node_error::NodeError, node_message::NodeMessage},
     password_policy::{self, ChosenBy},
     profile::{Amended, MANAGED, TERMS_ACCEPTED, amend_with},
     providers::{accounts, managed},
@@ -50,15 +50,11 @@ use serde_json::{Map, Value, json};
 /// Largest size of the members that are no attributes, bytes of JSON.
 const MAX_MANAGED_BYTES: usize = 16 << 10;
 
-/// Reason for not creating a user whose name somebody has. Pages say it in the reader's language.
-pub const NAME_TAKEN: &str = "This user name is taken.";
+/// Reason for not creating a user whose name somebody has.
+const NAME_TAKEN: &str = NodeMessage::NameTaken.text();
 
 /// Reason for giving a user no first password, and no session without one.
 pub const NO_PASSWORD: &str = "This account has no password here. Sign in through your identity provider.";
-
-/// Reason for not creating a second account for a person whom SCIM has provisioned or deleted.
-const PROVISIONED: &str =
-    "Your organization manages your account, and this login does not lead to it. Ask an administrator.";
 
 /// Names with a meaning for rights, identity or secrets. No journey writes them.
 const RESERVED: &[&str] = &[
@@ -433,7 +429,7 @@ pub async fn patch(
     };
     let written = amend_with(context.app, Some(writer), key, purpose, &conditions, |body| {
         if user_profile::STATUS.get(body) != Status::Active {
-            return Amended::Kept(Err("This account is not active.".to_owned()));
+            return Amended::Kept(Err(NodeMessage::NotActive.text().to_owned()));
         }
         // Hashing takes time, in which an administrator may have replaced the password.
         if views.entry(key).is_none_or(|now| account_state(views, key, &now).generation != generation) {
@@ -501,7 +497,7 @@ pub async fn create(context: &JourneyContext<'_>, draft: &ObjectChanges) -> Resu
         return refused(LINKED);
     }
     let Some(manager) = managed::of_new_user(context.app, context.realm, &draft.accounts).await else {
-        return refused(PROVISIONED);
+        return refused(NodeMessage::NotProvisioned.text());
     };
     manager.store_in(&mut body, context.app.format_level());
     link(&mut body, &draft.accounts);

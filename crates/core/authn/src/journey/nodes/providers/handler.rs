@@ -11,12 +11,13 @@
 
 use super::{
     SELECTED, groups,
-    journey::{Progress, ProviderLogin, chosen, failed, rejected, wanted, without_empty},
+    journey::{Progress, ProviderLogin, chosen, rejected, wanted, without_empty},
 };
 use crate::{
     journey::{
         node::{Node, NodeContext, Step},
         node_error::NodeError,
+        node_message::NodeMessage,
         nodes::scripted::{any, exchange::Script},
         objects::COLLECTED,
         state::{AccountLogin, Inputs},
@@ -258,7 +259,10 @@ pub(super) async fn signed_in(
     let owner = match Box::pin(find_owner(app, realm, provider, &account, profile)).await {
         Ok(owner) => owner,
         Err(NotLinked::Write(error)) => return Err(error.into()),
-        Err(cause) => return Err(failed(visit, format!("provider {provider_name}, account {account}: {cause}"))),
+        Err(cause) => {
+            visit.journey.state.put_shared("errorMessage", NodeMessage::NotProvisioned.text());
+            return Err(NodeError::of(format!("provider {provider_name}, account {account}: {cause}")));
+        }
     };
     if let Some((key, _)) = owner.as_ref().filter(|_| profile.login.has_trusted_mfa) {
         super::second_factor::remember(app, key, &account).await?;

@@ -11,6 +11,7 @@ use crate::{
         callback::Callback,
         node::{NodeContext, Step},
         node_error::NodeError,
+        node_message::NodeMessage,
     },
     providers::{Profile, Provider, ProviderResponse, Request, login::ReportedLogin},
 };
@@ -22,9 +23,6 @@ use quorate_scripts::contexts::EMPTY;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
-
-/// Message for people whom a provider did not let in. Pages say it in the reader's language.
-pub const NOT_SIGNED_IN: &str = "The other provider did not confirm who you are.";
 
 /// Parameter with an answer that was posted.
 pub const POSTED: &str = "form_post_entry";
@@ -203,8 +201,8 @@ impl ProviderLogin<'_> {
 }
 
 /// Fails with a cause for operators, and a message for the caller.
-pub fn failed(visit: &mut NodeContext<'_, '_>, cause: impl Into<Cow<'static, str>>) -> NodeError {
-    visit.journey.state.put_shared("errorMessage", NOT_SIGNED_IN);
+fn failed(visit: &mut NodeContext<'_, '_>, cause: impl Into<Cow<'static, str>>) -> NodeError {
+    visit.journey.state.put_shared("errorMessage", NodeMessage::ProviderFailed.text());
     NodeError::of(cause)
 }
 

@@ -8,6 +8,7 @@ use crate::{
         context::JourneyContext,
         node::{NodeContext, Step},
         node_error::NodeError,
+        node_message::NodeMessage,
     },
     profile::{Amended, amend},
     providers::{self, RealmProvider, accounts},
@@ -26,9 +27,6 @@ use serde_json::Value;
 
 /// Outcome after the provider has verified the second factor.
 pub const VERIFIED: &str = "verifiedAtProvider";
-
-/// Message for users whose provider has not verified it. Pages translate it.
-pub const NOT_VERIFIED: &str = "Your identity provider did not confirm a recent second factor.";
 
 /// Returns the names of the providers that have verified a second factor of the user, or are expected to.
 pub fn provider_names(context: &JourneyContext<'_>, user: &Value) -> Vec<String> {
@@ -115,6 +113,6 @@ pub fn unavailable(visit: &mut NodeContext<'_, '_>, names: &[String]) -> NodeErr
 }
 
 fn not_verified(visit: &mut NodeContext<'_, '_>, cause: String) -> NodeError {
-    visit.journey.state.put_shared("errorMessage", NOT_VERIFIED);
+    visit.journey.state.put_shared("errorMessage", NodeMessage::ProviderFactorMissing.text());
     NodeError::of(cause)
 }
