@@ -127,6 +127,27 @@ async fn an_employee_who_is_not_provisioned_is_told_so() {
     assert_eq!(browser.user(), None);
 }
 
+#[apply(async_test!)]
+async fn the_account_page_offers_only_changes_that_can_succeed() {
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    social(&server).await;
+    there.join(&server, "", "there", json!({})).await;
+    server.store_user("lee", json!({ (ALIASES.name): ["there-8"], "userpassword": null })).await;
+
+    for (subject, has_password) in [("7", true), ("8", false)] {
+        let browser = Browser::new(&server);
+        let page = browser.open(&format!("{LOGIN}?service=Social")).await;
+        follow(&browser, &there.sign_in(page.leads_to(), &json!({ "sub": subject }))).await;
+
+        let account = browser.open("/am/account").await;
+        account.assert_says(&format!("there-{subject}"));
+        for offer in ["Change password", "type=\"password\"", "<button>Remove</button>"] {
+            assert_eq!(account.shown().contains(offer), has_password, "{subject}: {offer}");
+        }
+    }
+}
+
 /// Apple posts its answers.
 #[apply(async_test!)]
 async fn a_provider_can_post_its_answer() {

@@ -21,6 +21,8 @@ pub struct Account<'a> {
     pub name: String,
     /// Mail address.
     pub mail: String,
+    /// Whether the user has a password here.
+    pub has_password: bool,
     /// Valid sessions, the newest first.
     pub sessions: Vec<Session>,
     /// Whether there may be client-based sessions, which the cluster cannot list.
@@ -34,7 +36,7 @@ pub struct Account<'a> {
     /// Whether changes of second factors and linked accounts need the current password.
     pub needs_password: bool,
     /// Accounts at other providers.
-    pub linked_accounts: Vec<String>,
+    pub linked_accounts: Vec<LinkedAccount>,
     /// Email address that is not verified yet; empty if there is none.
     pub unverified_mail: String,
     /// Applications with access.
@@ -71,6 +73,14 @@ pub struct Device {
     pub kind: String,
     /// Its name; empty if it has none.
     pub name: String,
+}
+
+/// An account at another provider.
+pub struct LinkedAccount {
+    /// The provider's name and the account's id.
+    pub name: String,
+    /// Whether the user may remove the link.
+    pub is_removable: bool,
 }
 
 /// A client with access.

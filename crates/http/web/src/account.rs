@@ -407,6 +407,7 @@ impl<'a> AccountVisit<'a> {
             user: &self.caller.present_name(self.visit.app.views()),
             name: first(user_profile::COMMON_NAME.name),
             mail: first(user_profile::MAIL.name),
+            has_password: self.has_password(),
             sessions: self.sessions().await?.iter().map(session).collect(),
             has_unlisted_sessions: self.caller.kept == SessionStorage::ByClient
                 || SessionSettings::of(app, self.caller.realm()).client_based,

@@ -28,23 +28,36 @@ pub fn check_new_password(
     Ok(())
 }
 
-/// Whether a change removes a link through which the manager signs the user in, or writes the attributes.
-fn unlinks_manager(views: &Views, change: &UserChange) -> bool {
-    let realm = &change.user.realm;
-    let before = change.before();
+/// Whether a caller may remove the link between a user and an account at a provider.
+pub fn may_unlink(views: &Views, caller: &Caller, realm: &RealmPath, user: &impl Document, account: &str) -> bool {
+    is_exempt(views, caller, realm) || !is_link_of_manager(views, realm, user, account)
+}
 
-    let mut removed = ALIASES.all(before).filter(|account| ALIASES.all(&change.after).all(|kept| kept != *account));
-    let needs_link = !logins::has_password(before) || matches!(Manager::of(before), Manager::Provider(_));
+fn is_exempt(views: &Views, caller: &Caller, realm: &RealmPath) -> bool {
+    views.format_level() < FormatLevel::L7 || caller.administers(realm)
+}
+
+/// Whether the manager signs the user in through a link, or writes the attributes through it.
+fn is_link_of_manager(views: &Views, realm: &RealmPath, user: &impl Document, account: &str) -> bool {
+    let needs_link = !logins::has_password(user) || matches!(Manager::of(user), Manager::Provider(_));
 
     needs_link
-        && removed.any(|account| logins::is_account_of_manager(views, realm, before, account))
-        && logins::relies_on_upstream(views, realm, before)
+        && logins::is_account_of_manager(views, realm, user, account)
+        && logins::relies_on_upstream(views, realm, user)
+}
+
+/// Whether a change removes a link of the manager.
+fn unlinks_manager(views: &Views, change: &UserChange) -> bool {
+    let before = change.before();
+    let mut removed = ALIASES.all(before).filter(|account| ALIASES.all(&change.after).all(|kept| kept != *account));
+
+    removed.any(|account| is_link_of_manager(views, &change.user.realm, before, account))
 }
 
 pub(super) fn check(views: &Views, writer: Writer<'_>, change: &UserChange) -> Result<(), Denial> {
     let realm = &change.user.realm;
     let Writer::Caller(caller) = writer else { return Ok(()) };
-    if views.format_level() < FormatLevel::L7 || caller.administers(realm) {
+    if is_exempt(views, caller, realm) {
         return Ok(());
     }
 

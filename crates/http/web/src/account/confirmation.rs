@@ -49,8 +49,8 @@ fn question(change: Change, account: &Account<'_>, query: &Fields) -> Option<Con
             with_password(asking(Text::ConfirmCodes, device()?, Text::EffectCodes, Text::NewRecoveryCodes))
         }
         Change::Unlink => {
-            let linked = account.linked_accounts.iter().find(|linked| *linked == id)?;
-            with_password(asking(Text::ConfirmUnlink, linked.clone(), Text::EffectUnlink, Text::Remove))
+            let linked = account.linked_accounts.iter().find(|linked| linked.name == id && linked.is_removable)?;
+            with_password(asking(Text::ConfirmUnlink, linked.name.clone(), Text::EffectUnlink, Text::Remove))
         }
         Change::Application => {
             let application = account.applications.iter().find(|application| application.id == id)?;

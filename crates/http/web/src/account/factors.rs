@@ -3,7 +3,7 @@
 use super::AccountVisit;
 use quorate_app::{
     app::Purpose,
-    guards::Writer,
+    guards::{Writer, managers},
     state::{
         attributes::stamped,
         credentials::{self, OATH_DEVICES, WEBAUTHN_DEVICES},
@@ -15,7 +15,10 @@ use quorate_authn::{
     profile::{Amended, amend_as},
 };
 use quorate_crest::{Call, Error};
-use quorate_pages::{account::Device, i18n::Text};
+use quorate_pages::{
+    account::{Device, LinkedAccount},
+    i18n::Text,
+};
 use quorate_rest_users::users::{self, devices::Devices};
 use quorate_tokens::details::journey;
 use serde_json::Value;
@@ -39,7 +42,7 @@ impl AccountVisit<'_> {
         Ok(all)
     }
 
-    fn has_password(&self) -> bool {
+    pub(super) fn has_password(&self) -> bool {
         let user = self.state.views().entry(&self.caller.session.data.subject);
         user.is_some_and(|user| user_profile::PASSWORD.hash(user.json()).is_some())
     }
@@ -57,19 +60,40 @@ impl AccountVisit<'_> {
     }
 
     /// Returns the user's accounts at providers. Entries of directories are not the user's to remove.
-    pub(super) fn linked_accounts(&self) -> Vec<String> {
+    fn links(&self) -> Vec<String> {
         let user = self.state.views().entry(&self.caller.session.data.subject);
         let aliases = user.iter().flat_map(|user| user_profile::ALIASES.all(user.json()));
         aliases.filter(|alias| !links::is_directory_entry(alias)).map(str::to_owned).collect()
     }
 
+    /// Whether the user could not sign in after removing one of `linked`.
+    fn needs_link(&self, linked: &[String]) -> bool {
+        linked.len() == 1 && !self.has_password()
+    }
+
+    /// Returns the linked accounts for the page, which offers only removals that are allowed.
+    pub(super) fn linked_accounts(&self) -> Vec<LinkedAccount> {
+        let views = self.state.views();
+        let key = &self.caller.session.data.subject;
+        let Some(user) = views.entry(key) else { return Vec::new() };
+
+        let linked = self.links();
+        let is_needed = self.needs_link(&linked);
+
+        let shown = |name: String| {
+            let is_allowed = managers::may_unlink(views, &self.caller, &key.realm, user.json(), &name);
+            LinkedAccount { name, is_removable: is_allowed && !is_needed }
+        };
+        linked.into_iter().map(shown).collect()
+    }
+
     /// Removes a linked account, unless the user could not sign in without it.
     pub(super) async fn unlink(&self, call: &Call<'_>, account: &str) -> Result<(), Error> {
-        let linked = self.linked_accounts();
+        let linked = self.links();
         if !linked.iter().any(|known| known == account) {
             return Err(Error::not_found());
         }
-        if linked.len() == 1 && !self.has_password() {
+        if self.needs_link(&linked) {
             return Err(Error::bad_request("You could not sign in without this account."));
         }
         users::confirm(call).await?;
