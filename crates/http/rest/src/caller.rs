@@ -2,7 +2,7 @@
 
 use crate::{authorization::object, time::Time};
 use quorate_app::{
-    identity::{access_token::TokenRights, caller::Caller, names},
+    identity::{access_token::TokenRights, base_url::BaseUrl, caller::Caller, names},
     state::{
         agent_identity,
         owners::Memberships,
@@ -60,6 +60,9 @@ struct Shown<'a> {
     scope: Option<&'a str>,
     /// End of its login.
     expires: Time,
+    /// Public URL of the server for this realm, with the context path.
+    #[serde(rename = "baseUrl")]
+    base_url: String,
 }
 
 /// Names of the APIs and clients that the caller owns.
@@ -157,6 +160,7 @@ impl Resource for CallerInfo {
             owns: owned(call, &memberships),
             scope,
             expires: Time(end.unix_millis()),
+            base_url: BaseUrl::in_realm(call.app, call.realm, call.request).deployment(),
         });
         Ok(Item::new("caller", None, object(content)))
     }
