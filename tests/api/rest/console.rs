@@ -92,6 +92,31 @@ async fn the_listed_rights_are_those_that_are_enforced() {
 }
 
 #[apply(async_test!)]
+async fn a_caller_learns_the_restrictions_of_only_what_it_may_read() {
+    let company = Company::new().await;
+    company.put("realm-config/agents/OAuth2Client/till", json!({})).await;
+    let access = ["hr-web", "till"].map(|client| json!({"client": client, "scopes": ["read"]}));
+    let api = json!({"scopes": ["read", "write"], "access": access, "owners": [{"team": "shop"}]});
+    company.put("apis/shop-Data", api).await;
+    company.put("restrictions/leak", json!({"clients": ["hr-web", "till"]})).await;
+    company.put("restrictions/refunds", json!({"apis": ["shop-Data"], "routes": [{"path": "/refunds"}]})).await;
+
+    for (user, expected) in [
+        ("sam", json!({"leak": {"shop-Data": ["hr-web", "till"]}, "refunds": {"shop-Data": []}})),
+        ("hana", json!({"leak": {"shop-Data": ["hr-web"]}})),
+        ("desk", json!({})),
+    ] {
+        let caller = company.get(user, "serverinfo/caller").await;
+
+        let mut listed = json!({});
+        for restriction in caller.json["restrictions"].as_array().into_iter().flatten() {
+            listed[restriction["name"].as_str().expect("a name")] = restriction["apis"].clone();
+        }
+        assert_eq!(listed, expected, "{user}");
+    }
+}
+
+#[apply(async_test!)]
 async fn an_owner_sees_the_checks_of_only_its_apis() {
     let company = Company::new().await;
     for api in ["hr-Data", "hr-Data", "shop-Data"] {

@@ -1,5 +1,7 @@
 //! `{realm}/serverinfo/caller`: who the caller is, and what it may do in this realm. AM has no such API.
 
+mod restrictions;
+
 use crate::{authorization::object, time::Time};
 use quorate_app::{
     identity::{access_token::TokenRights, base_url::BaseUrl, caller::Caller, names},
@@ -12,6 +14,7 @@ use quorate_app::{
 use quorate_crest::{Call, Description, Error, Item, Operation, Resource, Shape, Verb, named_schema};
 use quorate_policy::api::{READ_SCOPE, WRITE_SCOPE};
 use quorate_raft::{Kind, RealmPath};
+use restrictions::{Readable, RestrictionInForce};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
@@ -55,6 +58,9 @@ struct Shown<'a> {
     rights: Rights,
     teams: Vec<&'a str>,
     owns: OwnedObjects,
+    /// Restrictions in force for the APIs and clients that it may read. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    restrictions: Vec<RestrictionInForce>,
     /// Scope of its access token.
     #[schemars(extend("nullable" = true))]
     scope: Option<&'a str>,
@@ -141,6 +147,13 @@ impl Resource for CallerInfo {
         let memberships = caller.memberships(views, call.realm);
         let teams: Vec<&str> = memberships.teams.iter().map(|team| &*team.name).collect();
 
+        let owns = owned(call, &memberships);
+        let readable = match caller.may(Endpoint::Apis, Right::Read, call.realm) {
+            true => Readable::All,
+            false => Readable::Owned { apis: &owns.apis, clients: &owns.clients },
+        };
+        let restrictions = restrictions::in_force(views, call.realm, &readable);
+
         let scope = match caller.token {
             Some(TokenRights::Read) => Some(READ_SCOPE),
             Some(TokenRights::Write) => Some(WRITE_SCOPE),
@@ -157,7 +170,8 @@ impl Resource for CallerInfo {
             privileges,
             rights: rights(caller, call.realm),
             teams,
-            owns: owned(call, &memberships),
+            owns,
+            restrictions,
             scope,
             expires: Time(end.unix_millis()),
             base_url: BaseUrl::in_realm(call.app, call.realm, call.request).deployment(),
