@@ -48,6 +48,30 @@ async function session() {
   return (await (await fetch(`${am.base}/am/json${ACME}/authenticate`, { method: 'POST', headers })).json()).tokenId;
 }
 
+test('a client shows its type and credentials, and a second secret has no time limit', async () => {
+  const fields = { type: 'service', secrets: ['new', 'old'], scopes: ['read'], owners: [{ team: 'shop' }] };
+  await am.put(`${ACME}/clients/shop-typed`, fields);
+  const page = await signedIn(am, '/clients/shop-typed?realm=/acme', 'olga', PASSWORD, WIDE);
+  const credentials = page.getByRole('region', { name: 'Credentials' }).getByRole('listitem');
+
+  await says(page.getByRole('region', { name: 'Settings' }), /^Service$/);
+  await says(page, 'A second secret works too, without a time limit.');
+  await credentials.nth(1).waitFor();
+  const [first, second] = await credentials.allInnerTexts();
+  assert.match(first ?? '', /^Secret\s+Since \d+ \w+ 2\d{3}/);
+  assert.match(second ?? '', /^Second secret\s.*No time limit$/s);
+  await assertAccessible(page);
+
+  await at(page).click('End the second secret');
+  await at(page).confirm('End the second secret');
+  await says(page, 'The second secret no longer works.');
+  await credentials.nth(1).waitFor({ state: 'detached' });
+
+  const errorWith = async (/** @type {string} */ secret) =>
+    (await asClient(`${am.base}/am/oauth2${ACME}/access_token`, 'shop-typed', secret, { grant_type: 'client_credentials', scope: 'read' })).error;
+  assert.deepEqual([await errorWith('new'), await errorWith('old')], [undefined, 'invalid_client']);
+});
+
 for (const [role, user] of [['an owner', 'olga'], ['an administrator', 'rita']]) {
   test(`${role} rotates a secret with an overlap, ends the overlap, and rotates after a leak`, async () => {
     const id = `shop-${user}`;

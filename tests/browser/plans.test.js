@@ -54,8 +54,19 @@ test('an empty realm leads to an API that a gateway has checked', async () => {
   await admin.click('Declare an API for it to call', 'link');
   await admin.fill('Name', 'stock');
   await admin.fill('Scope', 'read');
+  assert.equal(await page.getByLabel('Token lifetime').isVisible(), false);
+  await assertAccessible(page);
+
+  // An error opens the section of its field.
+  await page.getByText('More settings').click();
+  await admin.fill('Token lifetime', 'soon');
+  await page.getByText('More settings').click();
+  await admin.click('Create');
+  await says(page, 'Invalid tokenLifetime');
+  await admin.fill('Token lifetime', '300');
   await admin.click('Create');
   await says(page, 'No gateway has checked a request for this API yet.');
+  assert.deepEqual([(await stored('/clients/orders')).type, (await stored('/apis/stock')).strictPaths], ['service', true]);
 
   await admin.menu('Overview');
   await admin.click('Add a rule', 'link');
@@ -75,6 +86,29 @@ test('an empty realm leads to an API that a gateway has checked', async () => {
   await admin.menu('Overview');
   await says(page, 'No API is in report mode.');
   assert.equal(await page.getByText(/Protect your first API|No checks yet/).count(), 0);
+});
+
+test('the first snippet protects a service with the package for Node.js', async (context) => {
+  await open('/apis/stock', 'snippets');
+  const snippet = await page.getByRole('tabpanel', { name: 'Node.js' }).innerText();
+  const titles = await page.getByRole('tablist', { name: 'Snippets' }).getByRole('tab').allInnerTexts();
+  assert.deepEqual(titles.slice(0, 4), ['Node.js', 'Python', 'Go', 'Spring Boot']);
+
+  const program = [
+    "import { createServer } from 'node:http';",
+    "const app = { listen: () => createServer((request, response) => response.end(request.caller.client)).listen(0, '127.0.0.1') };",
+    snippet.replace('"quorate-sdk"', JSON.stringify(import.meta.resolve('../../sdk/node/src/index.mjs'))),
+    'export { server };',
+  ].join('\n');
+  const { server } = await import(`data:text/javascript,${encodeURIComponent(program)}`);
+  context.after(() => server.close().closeAllConnections());
+  await until('the service listens', () => server.listening);
+
+  await am.put(`${ACME}/clients/orders`, { secret: 'secret' });
+  const address = `http://127.0.0.1:${server.address().port}/items`;
+  const headers = { Authorization: `Bearer ${(await tokenOf(am, 'orders', 'stock', 'read')).access_token}` };
+  assert.equal(await (await fetch(address, { headers })).text(), 'orders');
+  assert.equal((await fetch(address)).status, 401);
 });
 
 test('a route accepts any token only by choice', async () => {
@@ -134,22 +168,37 @@ test('if planning fails, the dialog says so and still offers the write', async (
   assert.deepEqual((await stored('/apis/blog')).routes, ROUTES.slice(0, 1));
 });
 
-test('a withdrawal creates a restriction, which owners see, and whose deletion restores access', async () => {
+test('a restriction shows who loses access, is marked wherever its rules are listed, and its deletion restores access', async () => {
   await am.put(`${ACME}/users/olga`, { userpassword: PASSWORD }, '4.1');
   await am.put(`${ACME}/groups/pay`, { members: { uniqueMember: ['olga'] } }, '4.1');
   await am.put(`${ACME}${CLIENTS}/till`, {
     coreOAuth2ClientConfig: { userpassword: 'secret' },
     advancedOAuth2ClientConfig: { grantTypes: ['client_credentials'] },
   });
-  const api = await putApi('pay', { access: [{ client: 'till', scopes: ['read'] }], owners: [{ group: 'pay' }] });
+  const access = [{ client: 'till', scopes: ['read'] }, { client: 'till', group: 'pay', scopes: ['admin'] }, { client: 'orders', scopes: ['read'] }];
+  const api = await putApi('pay', { access, owners: [{ group: 'pay' }] });
+  const marks = (/** @type {typeof page} */ one) => one.getByRole('row', { name: /Restricted by withdraw-pay-till/ });
   const shown = /withdraw-pay-till, by amadmin: <b>Leaked<\/b> key/i;
 
   await open('/apis/pay', 'access');
-  await admin.click('Withdraw all access of till');
+  await page.getByRole('row', { name: /^orders/ }).waitFor();
+  assert.equal(await page.getByRole('button', { name: /Withdraw/ }).count(), 0);
+
+  await admin.click('Restrict');
+  await inDialog('Name').fill('withdraw-pay-till');
+  await inDialog('Client').fill('till');
   await inDialog('Reason').fill('<b>Leaked</b> key');
   await assertAccessible(page);
+  await admin.confirm('Show who loses access');
+  await states(/Loses: client till for group pay: admin of API pay/);
+  assert.doesNotMatch(await page.locator('dialog.confirm').innerText(), /orders/);
+  assert.equal((await tokenOf(am, 'till', 'pay', 'read')).scope, 'read');
+
   await admin.confirm('Create restriction');
   await says(page, shown);
+  await marks(page).nth(1).waitFor();
+  assert.equal(await marks(page).count(), 2);
+  await assertAccessible(page);
   assert.equal((await tokenOf(am, 'till', 'pay', 'read')).error, 'invalid_scope');
   assert.deepEqual(await stored('/apis/pay'), api);
 
@@ -160,7 +209,24 @@ test('a withdrawal creates a restriction, which owners see, and whose deletion r
   await at(ofOwner).click('Explain');
   await says(ofOwner.getByRole('region', { name: 'Why?' }), shown);
 
-  await open('/clients/till');
+  await at(ofOwner).tab('Access rules');
+  await marks(ofOwner).nth(1).waitFor();
+  await at(ofOwner).menu('Overview');
+  await says(ofOwner, 'It applies to: till at pay.');
+
+  await open('/');
+  await says(page, shown);
+  await page.goto(`${am.base}/am/console/service-map?realm=/acme&service=till`);
+  await marks(page).nth(1).waitFor();
+  assert.equal(await page.getByText('In use', { exact: true }).count(), 0);
+  await assertAccessible(page);
+  await open('/users/olga', 'access');
+  await says(page, 'admin: restricted by withdraw-pay-till');
+  await open('/groups/pay', 'access');
+  await marks(page).waitFor();
+
+  await open('/clients/till', 'access');
+  await marks(page).nth(1).waitFor();
   await admin.click('Delete');
   await states('API pay loses its rules for this client');
   await states('restriction withdraw-pay-till');
@@ -170,6 +236,7 @@ test('a withdrawal creates a restriction, which owners see, and whose deletion r
   await page.getByRole('row', { name: /^withdraw-pay-till .* till pay / }).waitFor();
   await assertAccessible(page);
   await admin.click('Delete withdraw-pay-till');
+  await states(/Gains: client till for group pay/);
   await admin.confirm('Delete');
   await says(page, 'is deleted.');
   assert.equal((await tokenOf(am, 'till', 'pay', 'read')).scope, 'read');
@@ -184,9 +251,11 @@ test('a restriction closes a public route', async () => {
   await inDialog('Path').fill('/uploads/*');
 
   // An empty name must not mean all APIs.
-  await admin.confirm('Create restriction');
+  await admin.confirm('Show who loses access');
   await says(page.getByRole('dialog'), 'Invalid apis[0]');
   await inDialog('API').fill('help');
+  await admin.confirm('Show who loses access');
+  await states('/uploads/*');
   await admin.confirm('Create restriction');
   await says(page, 'The restriction uploads is saved.');
 

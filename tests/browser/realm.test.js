@@ -117,19 +117,26 @@ test('branding is previewed and published, and self-service is switched on and o
   assert.equal(await visitor.getByRole('heading', { name: 'Create an account' }).count(), 0);
 });
 
-test('an identity provider is added, and its users sign in', async () => {
+test('an identity provider is added under another name of the server, and its users sign in', async () => {
   await employer.put('/realm-config/agents/OAuth2Client/am', {
     coreOAuth2ClientConfig: { userpassword: 'secret', redirectionUris: [`${am.base}/am/UI/Login`], scopes: ['openid', 'profile', 'email'] },
     advancedOAuth2ClientConfig: { grantTypes: ['authorization_code'], tokenEndpointAuthMethod: 'client_secret_post' },
   });
   await employer.put('/users/erik', { userpassword: NEW_PASSWORD, mail: ['erik@example.com'], givenName: ['Erik'], sn: ['Berg'] }, '4.1');
-  await admin.menu('Identity providers');
-  await admin.click('Connect a provider');
+
+  const forwarded = await signedIn({ ...am, base: am.base.replace('localhost', '127.0.0.1') }, '/identity-providers', 'amAdmin', ADMIN);
+  const remote = at(forwarded);
+  await remote.click('Connect a provider');
+  await says(forwarded.getByRole('dialog'), `${am.base}/am/UI/Login`);
   const fields = { 'Name': 'employer', 'Button text': 'Example Ltd', 'Issuer URL': `${employer.base}/am/oauth2`, 'Client ID': 'am', 'Client secret': 'secret' };
-  for (const [label, text] of Object.entries(fields)) await admin.fill(label, text);
-  await admin.confirm('Connect');
-  await page.getByRole('row', { name: /employer/ }).waitFor();
-  await assertAccessible(page);
+  for (const [label, text] of Object.entries(fields)) await remote.fill(label, text);
+  await remote.confirm('Connect');
+  await forwarded.getByRole('row', { name: /employer/ }).waitFor();
+  await assertAccessible(forwarded);
+  assert.ok(!(await am.send('GET', '/realm-config/services/SocialIdentityProviders/oidcConfig/employer')).redirectURI);
+
+  await remote.click('Test login at employer');
+  await says(forwarded, `The provider sends users back to ${am.base}.`);
 
   const erik = await loginPage();
   await erik.getByRole('link', { name: 'Example Ltd' }).click();
@@ -159,4 +166,5 @@ test('a single-page application from the wizard gets a token from its own origin
   const tokens = await user.evaluate(async ({ address, fields }) =>
     (await fetch(address, { method: 'POST', body: new URLSearchParams(fields) })).json(), { address: `${am.base}/am/oauth2/access_token`, fields: form });
   assert.equal(tokens.scope, 'openid');
+  assert.equal((await am.send('GET', '/clients/spa')).type, 'app');
 });

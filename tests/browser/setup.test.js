@@ -46,6 +46,8 @@ test('create a realm', async () => {
   await admin.choose('Realm', 'New realm…');
   await admin.fill('Name', 'shop');
   await submit('Create', 'Protect your first API');
+  await says(page, 'It has these recommended settings:');
+  assert.equal((await am.send('GET', '/realms/root/realms/shop/realm-config/authentication')).general.mfaPolicy, 'optional');
   await assertAccessible(page);
   assert.equal(await page.getByLabel('Realm', { exact: true }).inputValue(), '/shop');
   await admin.menu('Keys');

@@ -383,6 +383,11 @@ test('the help desk starts at the users, sees failed logins, and unlocks an acco
   assert.equal(await page.getByText('is locked').count(), 0);
   await looksFinished(page);
 
+  await page.goto(`${am.base}/am/console/users/olga?realm=/acme`);
+  await person.click('Lock');
+  await says(page.getByRole('dialog'), 'until an administrator unlocks the account. You cannot do that');
+  await person.confirm('Cancel');
+
   await page.goto(`${am.base}/am/console/users/rita?realm=/acme`);
   await says(page, 'You cannot change this account');
   assert.equal(await page.getByRole('button', { name: /Lock|password/ }).count(), 0);
@@ -396,7 +401,7 @@ const ROLES = {
   olga: ['/apis/*', /^(Add|Edit|Remove|Delete|Allow|Switch|New secret|End all its|Create|Save|Register|Send request|Move up|Enforce|Bring back)/],
   hugo: ['/users/*', /^(Lock|New password|Send a password link|End)/],
   axel: ['/clients/*', /^(New secret|End all its|Delete|Create|Save|Register|Add|Generate|Bring back)/],
-  pia: ['/apis/*', /^(Add|Edit|Remove|Delete|Allow|Switch|Restrict|Withdraw|New restriction|Create|Save|Move up|Enforce|Bring back)/],
+  pia: ['/apis/*', /^(Add|Edit|Remove|Delete|Allow|Switch|Restrict|New restriction|Create|Save|Move up|Enforce|Bring back)/],
   vera: ['/teams/*', READING],
 };
 

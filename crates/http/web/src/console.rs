@@ -36,6 +36,7 @@ const FILES: &[(&str, &str)] = files![
     "apis/grants.js",
     "apis/hosts.js",
     "apis/outcomes.js",
+    "apis/packages.js",
     "apis/page.js",
     "apis/routes.js",
     "apis/rules.js",
@@ -53,6 +54,7 @@ const FILES: &[(&str, &str)] = files![
     "clients/clients.js",
     "clients/commands.js",
     "clients/connection.js",
+    "clients/credentials.js",
     "clients/denials.js",
     "clients/new.js",
     "clients/page.js",
@@ -73,6 +75,7 @@ const FILES: &[(&str, &str)] = files![
     "editor.js",
     "effects.js",
     "fields.js",
+    "files.js",
     "form.js",
     "forms.css",
     "forms/group.js",
@@ -124,6 +127,7 @@ const FILES: &[(&str, &str)] = files![
     "policies/draft.js",
     "policies/question.js",
     "policies/saved.js",
+    "public-url.js",
     "realm/colour.js",
     "realm/email.js",
     "realm/pages.js",
@@ -136,6 +140,7 @@ const FILES: &[(&str, &str)] = files![
     "references.js",
     "restrictions/banner.js",
     "restrictions/form.js",
+    "restrictions/marks.js",
     "restrictions/restrictions.js",
     "rights.js",
     "save.js",
@@ -170,7 +175,6 @@ const FILES: &[(&str, &str)] = files![
     "users/user.js",
     "users/users.js",
     "workloads.js",
-    "yaml.js",
 ];
 
 /// The tested gateway configurations, which an API's page adapts.

@@ -61,9 +61,3 @@ export const refresh = () => go(location.href, { replace: true });
 /** Address of the login that comes back to this screen. @param {string} at realm; empty for that of the host */
 export const login = (at) =>
   `${CONTEXT}/UI/Login?${new URLSearchParams({ ...(at && { realm: at }), goto: location.pathname + location.search })}`;
-
-/** URL of the console for users of the realm. */
-export const consoleUrl = () => location.origin + to([]);
-
-/** URL of the account page for users of the realm. */
-export const accountUrl = () => `${location.origin}${CONTEXT}/account?${new URLSearchParams({ realm: realm() })}`;

@@ -4,11 +4,11 @@
 import { CONTEXT, realm } from './address.js';
 import { confirmAction } from './confirm.js';
 import { checkOf } from './effects.js';
+import { fileDiff, FILES } from './files.js';
 import { managedWarning, sourceOf } from './managed.js';
 import { dismissWarning, showWarning } from './notice.js';
 import { hasPlan, preview } from './plan.js';
 import { reportingHolds } from './teams/holds.js';
-import { fileDiff } from './yaml.js';
 
 /**
  * @typedef {object} Request
@@ -97,7 +97,8 @@ export const lastRequest = () => last;
 const isOfFrame = (path, { query }) => path.endsWith('/serverinfo/caller') || (path.endsWith('/access-requests') && query?._fields === '_id');
 
 /** Whether a request only adds detail to another one. @param {string} path @param {Request} request */
-const isAuxiliary = (path, { query }) => (path.endsWith('/holds') && !query) || ['lockout', 'plan'].includes(query?._action ?? '');
+const isAuxiliary = (path, { query }) =>
+  (path.endsWith('/holds') && !query) || belowRealm(path) === FILES || ['lockout', 'plan'].includes(query?._action ?? '');
 
 /** Returns the collection and the ID of an object. @param {string} path */
 function objectAt(path) {
@@ -106,11 +107,11 @@ function objectAt(path) {
 }
 
 /** Says what a write means for the file of a managed object. @param {string} path @param {string} source @param {Request} request @param {any} before */
-function fileWarning(path, source, { method, body }, before) {
+async function fileWarning(path, source, { method, body }, before) {
   const { collection, id } = objectAt(path);
   if (method === 'DELETE') return managedWarning(id, source, 'Remove it from the file too.');
 
-  const diff = before ? fileDiff(collection, id, before, body) : [];
+  const diff = before ? await fileDiff(collection, id, before, body) : [];
   const advice = diff.length > 0 ? 'Make this change in the file too.' : 'If the file states these settings, change them there too.';
   return managedWarning(id, source, advice, diff);
 }
@@ -135,7 +136,7 @@ async function confirmRequest(path, request) {
   if (before?._rev && revision !== '*' && revision !== before._rev) return;
 
   const plan = isPlanned ? await preview(path, request) : null;
-  const details = [...plan?.details ?? [], source && fileWarning(path, source, request, before)];
+  const details = [...plan?.details ?? [], source && await fileWarning(path, source, request, before)];
 
   if (confirm) return confirmAction({ ...confirm, details });
   if (method === 'DELETE') return confirmAction({ title: 'Delete this?', effects: ['This cannot be undone.'], details, action: 'Delete' });

@@ -1,7 +1,7 @@
 // @ts-check
 // The last request as a command, for scripts and questions to colleagues. Secrets are variables of the shell.
-import { CONTEXT } from './address.js';
 import { headersOf, lastRequest } from './api.js';
+import { publicUrl } from './public-url.js';
 
 /** Names of members that hold secrets. */
 const SECRET = /password|secret|token(?!Format)|^valueBase64$/i;
@@ -37,7 +37,7 @@ export function asCurl(cookieName) {
   const query = request.query ? `?${new URLSearchParams(request.query)}` : '';
   const headers = Object.entries(headersOf(path, request)).map(([name, value]) => header(name, value));
   return [
-    `curl -X ${request.method} ${inShell(location.origin + CONTEXT + path + query)}`,
+    `curl -X ${request.method} ${inShell(publicUrl(path + query))}`,
     `-H "Cookie: ${cookieName}=$SESSION"`,
     ...headers,
     ...content(request.body),

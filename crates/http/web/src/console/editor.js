@@ -27,6 +27,7 @@ function mark(place, error) {
   const hint = control?.getAttribute('aria-describedby') ?? '';
   control?.setAttribute('aria-describedby', `${note.id} ${hint}`);
   control?.setAttribute('aria-invalid', 'true');
+  place.closest('details')?.setAttribute('open', '');
   control?.focus();
   note.scrollIntoView({ block: 'center' });
   return () => {

@@ -8,7 +8,10 @@ import { plain } from './schema.js';
 /** Maximum number of names in one sentence. */
 const MAX_NAMED = 8;
 
-export const LOCK = 'All sessions and tokens of the user end now. The user cannot sign in until you unlock the account.';
+const LOCK_START = 'All sessions and tokens of the user end now. The user cannot sign in until';
+
+export const LOCK = `${LOCK_START} you unlock the account.`;
+export const LOCK_PROTECTED = `${LOCK_START} an administrator unlocks the account. You cannot do that, because the user has rights that you lack.`;
 export const NEW_PASSWORD = 'The current password stops working, and the user is signed out everywhere.';
 
 /** Returns a sentence that lists names; `false` if there are none. @param {string} start @param {string[]} names */

@@ -1,5 +1,5 @@
 // @ts-check
-// The server's plan for a write of an API, a client or a team. It has the same lines as `quorate plan`.
+// The server's plan for a write of an API, a client, a team or a restriction. It has the same lines as `quorate plan`.
 import { ask, Refused } from './api.js';
 import { h, message, withCode } from './dom.js';
 
@@ -22,7 +22,7 @@ const SHOWN_LINES = 8;
 const REJECTIONS = [400, 409];
 
 /** @param {string} path below the realm */
-export const hasPlan = (path) => /^(apis|teams|realm-config\/agents\/OAuth2Client)\/[^/]+$/.test(path);
+export const hasPlan = (path) => /^(apis|teams|restrictions|realm-config\/agents\/OAuth2Client)\/[^/]+$/.test(path);
 
 /** @param {Line[]} lines */
 const texts = (lines) => lines.map(({ text }) => text);

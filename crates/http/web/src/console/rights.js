@@ -13,6 +13,8 @@ import { ask, path } from './api.js';
  * @property {Partial<Record<Area, Right[]>>} rights
  * @property {string[]} teams
  * @property {Record<Ownable, string[]>} owns
+ * @property {import('./restrictions/banner.js').InForce[]} [restrictions]
+ * @property {string} [baseUrl] public URL of the realm; a node of an earlier release does not report it
  */
 
 /** @type {Record<Ownable, Area>} */

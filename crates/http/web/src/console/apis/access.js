@@ -7,7 +7,7 @@ import { attempt, button, h, link, moment, tags } from '../dom.js';
 import { clientLink, groupLink, userLink } from '../links.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
-import { restrictButton } from '../restrictions/form.js';
+import { restrictionMark } from '../restrictions/marks.js';
 import { may, mayChange } from '../rights.js';
 import { ruleRow, scopeChoices } from './fields.js';
 import { grantsOf, lastUse } from './grants.js';
@@ -45,7 +45,7 @@ const editRule = ({ name, scopes }, callers, rule) => formDialog({
 async function removeRule(name, rule) {
   const without = (/** @type {Api} */ { access }) => ({ access: access.toSpliced(positionOf(access, rule), 1) });
   const effects = [`It grants ${ruleText(rule)}. The removal also applies to tokens that are in use.`];
-  if (rule.client && may('apis', 'modify')) effects.push('In an incident, choose “Withdraw” instead: it creates a restriction, which lasts whatever the API’s file says.');
+  if (rule.client && may('apis', 'modify')) effects.push('In an incident, choose “Restrict” instead. A restriction stops all rules of the client, whatever the API’s file says.');
 
   await changeApi(name, without, { title: 'Remove this rule?', effects, action: 'Remove rule' });
   notice(`Removed ${ruleText(rule)}.`);
@@ -67,7 +67,6 @@ function ruleList(api, grants, usage) {
 
   const actions = (/** @type {Rule} */ rule) => mayEdit && h('span.buttons',
     button('Edit', () => editRule(api, callers, rule), { 'aria-label': `Edit ${ruleText(rule)}` }),
-    rule.client && restrictButton('Withdraw', { client: rule.client, api: api.name }, { 'aria-label': `Withdraw all access of ${rule.client}` }),
     button('Remove', attempt(said, () => removeRule(api.name, rule)), { 'class': 'danger', 'aria-label': `Remove ${ruleText(rule)}` }));
 
   return list({
@@ -85,7 +84,7 @@ function ruleList(api, grants, usage) {
     columns: [
       { title: 'Client', cell: (rule) => [clientLink(rule.client), h('div.hint', rule.reason)], order: (rule) => rule.client ?? '' },
       { title: 'Acts for', cell: subject },
-      { title: 'Scopes', cell: (rule) => tags(rule.scopes, Infinity) },
+      { title: 'Scopes', cell: (rule) => [...tags(rule.scopes, Infinity), restrictionMark(api.name, rule.client)] },
       { title: 'Last issued', cell: (rule) => lastUse(latestGrant(rule)) },
       { title: 'Expires', cell: expiry, order: (rule) => rule.expires ?? 'never' },
       { title: '', cell: actions },

@@ -7,6 +7,7 @@ import { apiLink } from '../links.js';
 import { list, numberColumn } from '../list.js';
 import { readChecks, totals } from '../overview/checks.js';
 import { badge } from '../page.js';
+import { restrictionsAt } from '../restrictions/marks.js';
 import { mayCreate } from '../rights.js';
 import { OWNERS, teamFacet } from '../teams/owners.js';
 import { isUnchecked, readUsage } from './grants.js';
@@ -33,7 +34,7 @@ const MODE = {
 /** @param {import('../overview/checks.js').Checks} checks of the last day @param {any} usage @returns {Column[]} */
 export const apiColumns = (checks, usage) => [
   { title: 'API', cell: (api) => [apiLink(api.name), h('div.hint', api.description)], order: (api) => api.name },
-  { title: 'Mode', cell: (api) => mode(api, usage), order: (api) => api.enforcement ?? '' },
+  { title: 'Mode', cell: (api) => [mode(api, usage), ' ', restrictionsAt(api.name).length > 0 && badge('no', 'Restricted')], order: (api) => api.enforcement ?? '' },
   OWNERS,
   { title: 'Scopes', cell: (api) => tags(Object.keys(api.scopes), 3) },
   numberColumn('Rules', (api) => api.access.length),

@@ -11,6 +11,7 @@ import { notice } from '../notice.js';
 import { checkFigures, checksCard, readChecks } from '../overview/checks.js';
 import { card, counted, figures } from '../page.js';
 import { restrictButton } from '../restrictions/form.js';
+import { isStopped } from '../restrictions/marks.js';
 import { administers, mayChange } from '../rights.js';
 import { pageTabs, sampleTabs } from '../tabs.js';
 import { forbidsReportMode, holdsOf } from '../teams/holds.js';
@@ -113,7 +114,7 @@ export async function apiPage(id) {
 
   const [usage, checks, holds] = await Promise.all([readUsage(`${path('apis', name)}/usage`), readChecks('day'), holdsOf('apis', name, api)]);
   const callers = usage.deniedCallers?.length ?? 0;
-  const clients = new Set(access.filter((rule) => !hasExpired(rule)).flatMap(({ client }) => client ?? []));
+  const clients = new Set(access.filter((rule) => !hasExpired(rule) && !isStopped(name, rule.client)).flatMap(({ client }) => client ?? []));
   const mayEdit = mayChange('apis', name);
   const around = h('div');
 

@@ -1,9 +1,10 @@
 // @ts-check
 // Commands, code and the file for an API. The server limits the names of APIs and scopes to characters that are safe in
 // comments; all other text is quoted.
-import { inShell } from '../clients/snippets.js';
-import { apiFile, literal } from '../yaml.js';
+import { inShell, literal } from '../clients/snippets.js';
+import { fileOf } from '../files.js';
 import { gateways } from './gateways.js';
+import { packages } from './packages.js';
 
 /** @typedef {import('./rules.js').Api} Api */
 /** @typedef {Record<'issuer' | 'token_endpoint' | 'introspection_endpoint' | 'jwks_uri', string>} Metadata */
@@ -70,9 +71,15 @@ export async function verify(token, scope) {
  * @param {Metadata} metadata the realm's discovery document
  * @returns {Promise<Record<string, string>>}
  */
-export const snippets = async (api, metadata) => ({
-  ...commands(api, metadata),
-  ...await gateways(api, metadata.token_endpoint.replace(/\/access_token$/, '')),
-  ...(api.tokenFormat === 'jwt' && libraries(api, metadata)),
-  'YAML file': apiFile(api),
-});
+export async function snippets(api, metadata) {
+  const endpoints = metadata.token_endpoint.replace(/\/access_token$/, '');
+  const [configurations, file] = await Promise.all([gateways(api, endpoints), fileOf('apis', api.name, api)]);
+
+  return {
+    ...packages(api.name, endpoints),
+    ...configurations,
+    ...commands(api, metadata),
+    ...(api.tokenFormat === 'jwt' && libraries(api, metadata)),
+    'YAML file': file,
+  };
+}

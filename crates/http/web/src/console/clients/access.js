@@ -7,6 +7,7 @@ import { sum } from '../chart.js';
 import { h, link, tags } from '../dom.js';
 import { apiLink, joined } from '../links.js';
 import { list } from '../list.js';
+import { isStopped, restrictionMark } from '../restrictions/marks.js';
 import { mayChange, mayRequestAccess } from '../rights.js';
 import { ownerLinks } from '../teams/owners.js';
 
@@ -30,12 +31,13 @@ export const rulesOf = ({ apis }) => apis.flatMap((api) => api.rules.map((rule) 
 
 /** @param {ClientAccess} access @returns {import('../page.js').Figure[]} */
 export function accessFigures(access) {
-  const { apis } = access;
+  const { _id: client, apis } = access;
+  const callable = apis.filter(({ name, rules }) => rules.some(({ expired }) => !expired) && !isStopped(name, client));
   const denied = sum(apis.flatMap(({ denials, deniedChecks }) => [...denials, ...deniedChecks]).map(({ count }) => count));
   const expiring = rulesOf(access).filter(({ rule }) => expiresSoon(rule));
 
   return [
-    { label: 'APIs it may call', value: apis.filter(({ rules }) => rules.some(({ expired }) => !expired)).length, hint: 'By access rules' },
+    { label: 'APIs it may call', value: callable.length, hint: 'By access rules' },
     { label: 'Gateway calls', value: sum(apis.map(({ calls }) => calls)), hint: 'All that are recorded' },
     { label: 'Denials', value: denied, hint: 'Of tokens and at gateways', tone: 'no' },
     { label: 'Rules that expire soon', value: expiring.length, hint: `Within ${SOON_DAYS} days`, tone: 'warn' },
@@ -65,7 +67,7 @@ export function callableApis(access) {
       { title: 'API', cell: ({ api }) => apiLink(api.name, 'access'), order: ({ api }) => api.name },
       { title: 'Team', cell: ({ api }) => ownerLinks(api.teams.map((/** @type {string} */ team) => ({ team }))) },
       { title: 'Acts for', cell: ({ rule }) => subject(rule) },
-      { title: 'Scopes', cell: ({ rule }) => tags(rule.scopes, Infinity) },
+      { title: 'Scopes', cell: ({ api, rule }) => [...tags(rule.scopes, Infinity), restrictionMark(api.name, client)] },
       { title: 'Expires', cell: ({ rule }) => expiry(rule), order: ({ rule }) => rule.expires ?? 'never' },
     ],
   }).element;

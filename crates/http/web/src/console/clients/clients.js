@@ -8,7 +8,7 @@ import { clientLink } from '../links.js';
 import { list } from '../list.js';
 import { mayCreate } from '../rights.js';
 import { OWNERS, teamFacet } from '../teams/owners.js';
-import { CLIENTS, grantNames, state, summary } from './settings.js';
+import { CLIENTS, grantNames, state, summary, typeName } from './settings.js';
 
 const FIELDS = '_id,owners,coreOAuth2ClientConfig,advancedOAuth2ClientConfig';
 
@@ -20,7 +20,7 @@ const COLUMNS = [
   { title: 'Client', cell: (row) => [clientLink(row._id), h('div.hint', summary(row).name)], order: (row) => row._id },
   { title: 'State', cell: (row) => state(summary(row)), order: (row) => String(summary(row).isActive) },
   OWNERS,
-  { title: 'Type', cell: (row) => (summary(row).isPublic ? 'Public' : 'Confidential'), order: (row) => String(summary(row).isPublic) },
+  { title: 'Type', cell: (row) => typeName(summary(row)), order: (row) => typeName(summary(row)) },
   { title: 'Used for', cell: (row) => grantNames(summary(row)), order: (row) => grantNames(summary(row)) },
 ];
 

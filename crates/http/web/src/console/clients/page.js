@@ -16,9 +16,10 @@ import { ownerLinks } from '../teams/owners.js';
 import { accessFigures, callableApis, rulesOf } from './access.js';
 import { commands } from './commands.js';
 import { connection } from './connection.js';
+import { credentialList } from './credentials.js';
 import { denialList, denialsOf } from './denials.js';
 import { secretRotation } from './rotation.js';
-import { CLIENTS, grantNames, state, summary } from './settings.js';
+import { CLIENTS, grantNames, state, summary, typeName } from './settings.js';
 import { tokens } from './tokens.js';
 import { workloadBindings } from './workloads.js';
 
@@ -35,6 +36,7 @@ function settings(client, owners) {
   const consent = client.isConsentImplied ? 'Nobody is asked, if the realm lets clients skip it' : 'Users are asked';
 
   return card('Settings', facts([
+    ['Type', typeName(client)],
     ['Owners', ownerLinks(owners)],
     ['Used for', grantNames(client)],
     ['Authentication', PROOFS[client.isPublic ? 'none' : client.method] ?? client.method],
@@ -60,7 +62,8 @@ export async function clientPage(id) {
   const said = h('div.stack');
   const example = h('div', commands(client));
   const held = h('div', tokens(id));
-  const rotation = secretRotation(id);
+  const credentials = h('div', credentialList(client));
+  const rotation = secretRotation(id, () => fill(credentials, credentialList(client)));
 
   const renew = attempt(said, async () => {
     const secret = await rotation.rotate();
@@ -72,7 +75,7 @@ export async function clientPage(id) {
 
   const overview = () => h('div.two',
     h('div.stack', card('Connection', connection(client)), held),
-    h('div.stack', settings(client, data.owners), holds.element));
+    h('div.stack', settings(client, data.owners), credentials, holds.element));
   const tabs = pageTabs([
     { id: 'overview', title: 'Overview', content: overview },
     access !== undefined && { id: 'access', title: 'Access', count: rulesOf(access).length, content: () => callableApis(access) },

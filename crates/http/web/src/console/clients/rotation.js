@@ -7,6 +7,7 @@ import { managedWarning, sourceOf } from '../managed.js';
 import { mayChange } from '../rights.js';
 import { newSecret } from '../secret.js';
 import { readBindingHolds } from '../teams/holds.js';
+import { hasTimeLimit } from './credentials.js';
 import { CLIENTS } from './settings.js';
 
 const DAY_SECONDS = 86_400;
@@ -40,10 +41,18 @@ function keepOption({ canKeepFormer, responseKeySettings }, seconds) {
   return option(label, hint, { checked: true });
 }
 
+/** A file's `secrets` keeps a second secret, and a rotation the former one. @param {string} until */
+const otherSecret = (until) => (hasTimeLimit(until) ? 'former secret' : 'second secret');
+
+/** @param {string} until */
+const validity = (until) => (hasTimeLimit(until)
+  ? `The former secret works until ${moment(until)}.`
+  : 'A second secret works too, without a time limit. It ends when it is removed from the client’s “secrets”, or when it is ended here.');
+
 /** @param {Status} status */
 function effectsOf({ formerValidUntil, responseKeySettings }) {
   const effects = ['Every service that uses this client needs the new secret, which is shown only once.'];
-  if (formerValidUntil) effects.push('The former secret, from before the last rotation, stops working now.');
+  if (formerValidUntil) effects.push(`The ${otherSecret(formerValidUntil)}, from before the last rotation, stops working now.`);
   if (responseKeySettings.length > 0) {
     effects.push(`The server signs or encrypts responses with the secret (${responseKeySettings.join(', ')}), and uses the new `
       + 'one at once. Until the application has it, it cannot verify or decrypt them, so sign-in can fail with either choice.');
@@ -53,9 +62,9 @@ function effectsOf({ formerValidUntil, responseKeySettings }) {
 
 /**
  * Returns the element that shows until when the former secret works, and the function that asks and then rotates.
- * @param {string} id
+ * @param {string} id @param {() => void} changed called after a secret was replaced or ended
  */
-export function secretRotation(id) {
+export function secretRotation(id, changed) {
   const place = `${path(CLIENTS, id)}/secret`;
   const element = h('div');
   let isRotating = false;
@@ -64,22 +73,27 @@ export function secretRotation(id) {
 
   /** @param {Status} status */
   function show({ formerValidUntil, revision }) {
+    if (!formerValidUntil) return fill(element);
+
+    const secret = otherSecret(formerValidUntil);
     const problem = h('div');
-    fill(element, formerValidUntil && message('warn', h('div.stack.close',
-      h('p', `The former secret works until ${moment(formerValidUntil)}.`),
-      mayChange('clients', id) && h('div', button('End the former secret', attempt(problem, () => endFormer(revision)))),
+    fill(element, message('warn', h('div.stack.close',
+      h('p', validity(formerValidUntil)),
+      mayChange('clients', id) && h('div', button(`End the ${secret}`, attempt(problem, () => endOther(secret, revision)))),
       problem)));
   }
 
-  /** @param {string} revision */
-  async function endFormer(revision) {
+  /** @param {string} secret in words @param {string} revision */
+  async function endOther(secret, revision) {
     const confirm = {
-      title: `End the former secret of ${id}?`,
+      title: `End the ${secret} of ${id}?`,
       effects: ['Services that still use it get no new tokens. Tokens that were issued stay valid. This cannot be undone.'],
-      action: 'End the former secret',
+      action: `End the ${secret}`,
     };
     await ask(place, { query: { _action: 'endFormer' }, body: { revision }, confirm });
-    fill(element, message('yes', 'The former secret no longer works.'));
+
+    fill(element, message('yes', `The ${secret} no longer works.`));
+    changed();
   }
 
   async function confirmAndRotate() {
@@ -94,6 +108,7 @@ export function secretRotation(id) {
 
     const body = { secret: newSecret(), keepFormerSeconds: keep.input.checked ? overlap : 0, revision: status.revision };
     await ask(place, { query: { _action: 'rotate' }, body }).finally(refresh);
+    changed();
     return body.secret;
   }
 

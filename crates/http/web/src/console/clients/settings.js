@@ -19,6 +19,9 @@ export const GRANTS = {
   'urn:openid:params:grant-type:ciba': 'CIBA',
 };
 
+/** The types that a client can declare, in words. @type {Record<string, string>} */
+const TYPES = { service: 'Service', web: 'Web application', app: 'App', device: 'Device' };
+
 /** A scope may have a description for users: `read|Your orders`. @param {string} scope */
 export const scopeName = (scope) => scope.split('|')[0] ?? scope;
 
@@ -35,6 +38,7 @@ export function summary(client) {
   return {
     id: /** @type {string} */ (client._id),
     name: String(advanced('name')?.[0] ?? core('clientName')?.[0] ?? ''),
+    type: /** @type {string} */ (advanced('declaredType') ?? ''),
     isActive: core('status') !== 'Inactive',
     isPublic: core('clientType') === 'Public',
     grants: /** @type {string[]} */ (advanced('grantTypes') ?? []),
@@ -51,6 +55,9 @@ export function summary(client) {
 
 /** @param {Client} client */
 export const state = (client) => (client.isActive ? badge('yes', 'Active') : badge('off', 'Inactive'));
+
+/** Returns its declared type, or else that of RFC 6749. @param {Client} client */
+export const typeName = ({ type, isPublic }) => TYPES[type] ?? (isPublic ? 'Public' : 'Confidential');
 
 /** @param {Client} client */
 export const grantNames = ({ grants }) => grants.map((grant) => GRANTS[grant] ?? grant).join(', ');

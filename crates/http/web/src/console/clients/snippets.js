@@ -1,7 +1,8 @@
 // @ts-check
 // Programs that get a token for a client. The secret is a variable: it does not stay in the history of a shell.
-import { CONTEXT, realm } from '../address.js';
+import { realm } from '../address.js';
 import { realmPath } from '../api.js';
+import { publicUrl } from '../public-url.js';
 
 /** @typedef {import('./settings.js').Client} Client */
 
@@ -9,10 +10,14 @@ const DEVICE = 'urn:ietf:params:oauth:grant-type:device_code';
 
 /** Path of the OAuth 2.0 endpoints of the realm, below the context path. */
 export const endpoints = () => `/oauth2/${realmPath(realm())}`;
-const base = () => location.origin + CONTEXT + endpoints();
+const base = () => publicUrl(endpoints());
 
 /** @param {string} text */
 export const inShell = (text) => (/^[\w:/.@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
+
+/** A string literal of JavaScript, Python and Go. @param {string} text */
+export const literal = (text) => JSON.stringify(text)
+  .replace(/[\x7f-\x9f\u2028\u2029\ufffe\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 /** How the client proves itself to curl. @param {Client} client */
 function credentials({ id, method, isPublic }) {

@@ -1,8 +1,9 @@
 // @ts-check
-// The form of a realm, and the settings with which a new one starts.
+// The form of a realm, and the creation of one.
 import { to } from '../address.js';
 import { ask, path } from '../api.js';
 import { oneOf } from '../controls.js';
+import { h, withCode } from '../dom.js';
 import { objectsOf } from '../references.js';
 import { LINES, schemaOf } from './schema.js';
 
@@ -22,15 +23,14 @@ export async function realm() {
   });
 }
 
-/** Gives a new realm the recommended settings, and returns the address of its first screen, with any warning. @param {Realm} created */
-export async function setUp(created) {
-  const put = (/** @type {string} */ name, /** @type {object} */ body) =>
-    ask(path(`realm-config/${name}`, undefined, pathOf(created)), { method: 'PUT', body });
+/** Creates a realm with the server's recommended settings. @param {Realm} realm @param {string} [version] */
+export async function createRealm(realm, version) {
+  const { data } = await ask(path('global-config/realms'), { query: { _action: 'create', recommended: 'true' }, body: realm, version });
 
-  const warning = await Promise.all([
-    put('authentication', { general: { mfaPolicy: 'optional' } }),
-    put('services/oauth-oidc', { consent: { clientsCanSkipConsent: true } }),
-  ]).then(() => '', (error) => `Check its MFA policy and provider: ${error.message}`);
-
-  return { address: to([], { realm: pathOf(created) }), warning };
+  /** @type {string[]} */
+  const settings = data._recommended ?? [];
+  return {
+    address: to([], { realm: pathOf(data) }),
+    details: settings.length > 0 && h('div', 'It has these recommended settings:', h('ul', settings.map((text) => h('li', withCode(text))))),
+  };
 }

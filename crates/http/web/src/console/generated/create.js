@@ -4,7 +4,9 @@ import { go, to } from '../address.js';
 import { ask, path, query } from '../api.js';
 import { describe, screenOf } from '../catalogue.js';
 import { field, h, link } from '../dom.js';
+import { readDefaults } from '../files.js';
 import { form } from '../form.js';
+import { createRealm } from '../forms/realm.js';
 import { notice } from '../notice.js';
 import { shape } from './shape.js';
 import { STARTS } from './starts.js';
@@ -24,7 +26,9 @@ export async function create(...parts) {
   const kind = await describe(name);
   const { version } = kind;
   const told = await shape(kind);
-  const object = STARTS[name] ?? told.template ?? (told.schema ? {} : await example(name));
+  const isRealm = name === 'global-config/realms';
+  const start = STARTS[name] ?? told.template ?? (told.schema ? {} : await example(name));
+  const object = isRealm ? { ...start, ...(await readDefaults()).realmDefaults } : start;
   // These have a name of their own, and get their id from the server.
   const isNamed = 'name' in (STARTS[name] ?? {});
   const id = h('input', { autocomplete: 'off', spellcheck: 'false' });
@@ -35,17 +39,21 @@ export async function create(...parts) {
     const body = 'username' in content ? { ...content, username: chosen } : content;
     return ask(path(name, chosen), { method: 'PUT', body, isNew: true, version });
   };
+  /** @param {string} chosen @param {any} content */
+  const createObject = async (chosen, content) => {
+    const { data } = await send(chosen, content);
+    return { address: screenOf(name, data._id || chosen), details: null };
+  };
   /** @param {any} content */
   const save = async (content) => {
     const chosen = isNamed ? content.name : id.value.trim();
     if (!chosen) throw new Error('It needs a name.');
-    const { data } = await send(chosen, content);
+
+    const { address, details } = await (isRealm ? createRealm(content, version) : createObject(chosen, content));
     document.querySelector('form[data-changed]')?.removeAttribute('data-changed');
 
-    // The notice comes last, so that nobody moves on while a realm is still being set up.
-    const realm = name === 'global-config/realms' ? await (await import('../forms/realm.js')).setUp(data) : null;
-    notice(`${chosen} is created. `, realm?.warning);
-    go(realm?.address ?? screenOf(name, data._id || chosen));
+    notice(`${chosen} is created. `, details);
+    go(address);
   };
 
   const body = form({ ...told, object, save, button: 'Create', before: isNamed ? [] : [field('Name', id)] });

@@ -16,7 +16,7 @@ export const STARTS = {
     conditions: [],
   },
   policies: { name: '', active: true, resources: [], subject: { type: 'JwtClaim', claimName: 'subject' } },
-  'global-config/realms': { name: '', parentPath: '/', aliases: [], active: true, ownKeys: true },
+  'global-config/realms': { name: '', parentPath: '/', aliases: [], active: true },
 };
 
 /** @param {string} name of the collection @param {any} object */

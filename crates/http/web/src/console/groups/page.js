@@ -10,6 +10,7 @@ import { PRIVILEGES } from '../forms/group.js';
 import { apiLink, clientLink, groupLink, joined, teamLink } from '../links.js';
 import { list } from '../list.js';
 import { badge, card, figures, nothing } from '../page.js';
+import { restrictionMark } from '../restrictions/marks.js';
 import { administers } from '../rights.js';
 import { pageTabs } from '../tabs.js';
 import { memberList, subgroupList } from './members.js';
@@ -33,7 +34,7 @@ const ruleList = (name, rules) => list({
   columns: [
     { title: 'API', cell: ({ api }) => apiLink(api, 'access'), order: ({ api }) => api },
     { title: 'Client', cell: ({ rule }) => clientLink(rule.client), order: ({ rule }) => rule.client ?? '' },
-    { title: 'Scopes', cell: ({ rule }) => tags(rule.scopes, Infinity) },
+    { title: 'Scopes', cell: ({ api, rule }) => [...tags(rule.scopes, Infinity), restrictionMark(api, rule.client)] },
     { title: 'Names', cell: ({ rule }) => through(name, rule.group) },
     { title: 'Expires', cell: ({ rule }) => expiry(rule) },
   ],

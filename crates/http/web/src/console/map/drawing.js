@@ -5,7 +5,7 @@ import { SELF_REGISTERED } from '../apis/rules.js';
 
 /**
  * A grant on the map. `knownSince` is set if the usage of its API is known for less than the chosen time.
- * @typedef {import('../apis/grants.js').Grant & { isUnused: boolean, knownSince?: string, calls?: number }} Marked
+ * @typedef {import('../apis/grants.js').Grant & { isUnused: boolean, isRestricted: boolean, knownSince?: string, calls?: number }} Marked
  */
 
 /** Boxes on each side. The table below the drawing has all grants. */
@@ -22,13 +22,15 @@ export const countUnused = (grants) => grants.filter(({ isUnused }) => isUnused)
 
 /** @param {string} service @param {Marked[]} grants @param {(service: string) => void} choose */
 function box(service, grants, choose) {
+  const isRestricted = grants.some((grant) => grant.isRestricted);
   const scopes = (/** @type {boolean} */ isUnused) =>
     [...new Set(grants.filter((grant) => grant.isUnused === isUnused).map(({ scope }) => scope))].join(', ');
   const [used, unused] = [scopes(false), scopes(true)];
-  const attributes = { type: 'button', class: used ? 'node' : 'node unused', title: label(service) };
+  const attributes = { type: 'button', class: used && !isRestricted ? 'node' : 'node unused', title: label(service) };
   return h('button', { ...attributes, onclick: () => choose(service) },
     h('b', label(service)), ' ',
-    h('span.hint', unused && h('span.mark.warn', `unused: ${unused}`), unused && used && ' · ', used));
+    h('span.hint', isRestricted ? [h('span.mark.no', 'restricted'), ' · '] : [],
+      unused && h('span.mark.warn', `unused: ${unused}`), unused && used && ' · ', used));
 }
 
 /**
@@ -57,8 +59,8 @@ function column(side, grants, choose) {
   const lines = edges.map((own, at) => {
     const ends = [at + 0.5, edges.length / 2];
     const [from, to] = side === 'callers' ? ends : ends.reverse();
-    const isUnused = countUnused(own) === own.length;
-    return svg('path', { class: isUnused ? 'arrow unused' : 'arrow', d: `M0,${from} C5,${from} 4,${to} 9,${to} H10` });
+    const isIdle = own.every(({ isUnused, isRestricted }) => isUnused || isRestricted);
+    return svg('path', { class: isIdle ? 'arrow unused' : 'arrow', d: `M0,${from} C5,${from} 4,${to} 9,${to} H10` });
   });
   const title = `${side === 'callers' ? 'Called by' : 'Calls'} ${all.length}`;
   const canvas = svg('svg', { viewBox: `0 0 10 ${edges.length}`, preserveAspectRatio: 'none', 'aria-hidden': 'true' },

@@ -2,6 +2,8 @@
 // The service map: the whole realm by team, and each service with its callers.
 import { parameter, to } from '../address.js';
 import { h, link } from '../dom.js';
+import { restrictionBanner } from '../restrictions/banner.js';
+import { restrictionsInForce } from '../restrictions/marks.js';
 import { mayCreate } from '../rights.js';
 import { pageTabs } from '../tabs.js';
 import { teamsOf } from '../teams/owners.js';
@@ -29,5 +31,5 @@ export async function serviceMap() {
     { id: 'services', title: 'By service', content: () => byService(loaded) },
   ], hasTeams && !isAboutService ? 'teams' : 'services');
 
-  return { ...head, content: [tabs.element] };
+  return { ...head, content: [restrictionBanner(restrictionsInForce()), tabs.element] };
 }

@@ -8,6 +8,7 @@ import { attempt, button, fill, h, link, message, moment, select, span, tick } f
 import { apiLink, clientLink } from '../links.js';
 import { list, pageOf } from '../list.js';
 import { badge } from '../page.js';
+import { isStopped, restrictionMark } from '../restrictions/marks.js';
 import { mayChange, mayOpen } from '../rights.js';
 import { callerOf, countUnused, drawing, label } from './drawing.js';
 import { load } from './load.js';
@@ -35,7 +36,8 @@ function servicesOf({ apis, usage }, cutoff) {
     for (const { client = '', count } of own?.calls ?? []) callsByClient.set(client, count + (callsByClient.get(client) ?? 0));
     for (const grant of grantsOf(api, own?.grants)) {
       const calls = callsByClient.get(grant.caller.client);
-      const marked = { ...grant, knownSince, calls, isUnused: grant.lastIssued !== null && grant.lastIssued < cutoff };
+      const isUnused = grant.lastIssued !== null && grant.lastIssued < cutoff;
+      const marked = { ...grant, knownSince, calls, isUnused, isRestricted: isStopped(api.name, grant.caller.client) };
       // Without a rule, only recent use shows that the client may call the API.
       if (marked.isUnused && !marked.hasRule) continue;
       named(api.name).callers.push(marked);
@@ -67,7 +69,8 @@ function grantTable(grants, remove) {
       { title: 'Last issued to the client', cell: (grant) => [lastUse(grant),
         grant.isUnused && grant.knownSince && h('span.hint', ` since ${moment(grant.knownSince)}`)] },
       { title: 'Its gateway calls', cell: ({ calls }) => calls },
-      { title: 'State', cell: (grant) => state(grant) || (grant.lastIssued ? 'In use' : '') },
+      { title: 'State', cell: (grant) => [restrictionMark(grant.api, grant.caller.client),
+        state(grant) || (grant.lastIssued && !grant.isRestricted ? 'In use' : '')] },
     ],
   }).element;
 }
@@ -129,7 +132,7 @@ export function byService(loaded) {
         isOwn(shown) && link('Open the API', to(['apis', shown])),
         shown && Boolean(service?.callees.length) && mayOpen('clients', shown) && link('Open the client', to(['clients', shown])))),
       drawing(shown, own, choose),
-      h('p.hint', 'Arrows point from the caller to the API. A dashed line has only unused grants.'));
+      h('p.hint', 'Arrows point from the caller to the API. A dashed line has only unused or restricted grants.'));
     fill(grants, grantTable(grantsAround(own), remove));
   }
 

@@ -5,6 +5,8 @@ import { ask, path, query } from '../api.js';
 import { isUnchecked, readUsage, usageWarning } from '../apis/grants.js';
 import { h, link } from '../dom.js';
 import { figures, later } from '../page.js';
+import { restrictionBanner } from '../restrictions/banner.js';
+import { restrictionsInForce } from '../restrictions/marks.js';
 import { administers, caller, may, mayCreate, mayRequestAccess } from '../rights.js';
 import { deniedClients, deniedScopes, expiring, mostDenied, pending, reporting, unchecked } from './attention.js';
 import { checkFigures, checksCard, readChecks } from './checks.js';
@@ -83,6 +85,6 @@ export async function overview() {
       onlyOwned && mayRequestAccess() && link('Request access', to(['new-access-request']), 'button'),
       mayCreate('apis') && link('New API', to(['new-api']), 'button main'),
     ],
-    content: [later(() => activity(apis, onlyOwned)), commonTasks()],
+    content: [restrictionBanner(restrictionsInForce()), later(() => activity(apis, onlyOwned)), commonTasks()],
   };
 }

@@ -23,6 +23,10 @@ let returned = null;
 export async function startTest(provider) {
   const { url, request } = await act(PROVIDER_TEST, 'start', { provider });
 
+  // The test waits in the storage of this origin, which another one cannot read.
+  const back = new URL(new URL(url).searchParams.get('redirect_uri') ?? '', location.href).origin;
+  if (back !== location.origin) throw new Error(`The provider sends users back to ${back}. Open the console at that address, and test again.`);
+
   sessionStorage.setItem(STORED, JSON.stringify({ realm: realm(), provider, request }));
   location.assign(url);
 }

@@ -1,6 +1,6 @@
 // @ts-check
 // Identity providers at which users can sign in, and their buttons on the login page.
-import { CONTEXT, refresh, to } from '../address.js';
+import { refresh, to } from '../address.js';
 import { act, ask, noneIf, path } from '../api.js';
 import { confirmAction } from '../confirm.js';
 import { formDialog } from '../dialog.js';
@@ -11,6 +11,7 @@ import { clientLink } from '../links.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
 import { badge, card, copyable, counted, later } from '../page.js';
+import { publicUrl } from '../public-url.js';
 import { administers } from '../rights.js';
 import { changeProvider, groupFields, JOURNEY, placeOf, PROVIDERS, readProviders, SERVICE } from './provider-settings.js';
 import { PROVIDER_TEST, startTest } from './provider-test.js';
@@ -66,8 +67,6 @@ const USERS = [
   ['user', 'A first login creates an account, which its user manages'],
 ];
 
-const redirectUri = () => `${location.origin}${CONTEXT}/UI/Login`;
-
 /** Fails if the provider cannot be created. @param {string} name @param {string} wellKnownEndpoint */
 async function checkProvider(name, wellKnownEndpoint) {
   await act(PROVIDER_TEST, 'discover', { wellKnownEndpoint }).catch((error) => {
@@ -93,7 +92,6 @@ async function create({ product, name, title, issuer, users, ...settings }, scim
   const body = {
     ...settings,
     wellKnownEndpoint,
-    redirectURI: redirectUri(),
     scopes: ['openid', 'profile', 'email'],
     authenticationIdKey: idClaim,
     scimClient,
@@ -162,7 +160,7 @@ async function connectProvider(all, done) {
   formDialog({
     title: 'Connect an identity provider',
     hint: 'First register a web application at the provider, with this redirect URI.',
-    fields: part(h('div.stack', facts([['Redirect URI', copyable(redirectUri())]]), fields.element, access), fields.read),
+    fields: part(h('div.stack', facts([['Redirect URI', copyable(publicUrl('/UI/Login'))]]), fields.element, access), fields.read),
     action: 'Connect',
     async send(typed) {
       done(typed.name, await create(typed, scimUrl));

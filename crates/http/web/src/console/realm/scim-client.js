@@ -1,6 +1,5 @@
 // @ts-check
 // Creates the client with which an identity provider provisions users, and shows its credentials once.
-import { CONTEXT } from '../address.js';
 import { ask, noneIf, path } from '../api.js';
 import { CLIENTS } from '../clients/settings.js';
 import { endpoints } from '../clients/snippets.js';
@@ -9,6 +8,7 @@ import { formDialog } from '../dialog.js';
 import { day, facts, h, message, select } from '../dom.js';
 import { idInput, members, text } from '../fields.js';
 import { copyable } from '../page.js';
+import { publicUrl } from '../public-url.js';
 import { newSecret, shownOnce } from '../secret.js';
 import { changeProvider, readProviders } from './provider-settings.js';
 
@@ -33,7 +33,7 @@ export async function checkClientId(id, field) {
 
 /** @param {string} id @param {string} secret */
 const clientCredentials = (id, secret) => [
-  facts([['Token endpoint', copyable(`${location.origin}${CONTEXT}${endpoints()}/access_token`)], ['Client ID', copyable(id)]]),
+  facts([['Token endpoint', copyable(publicUrl(`${endpoints()}/access_token`))], ['Client ID', copyable(id)]]),
   shownOnce(`The secret of ${id}`, secret),
 ];
 

@@ -1,7 +1,7 @@
 // @ts-check
 // The dialog that creates a restriction.
 import { refresh } from '../address.js';
-import { ask, path, Refused } from '../api.js';
+import { ask, noneIf, path, Refused } from '../api.js';
 import { CLIENTS } from '../clients/settings.js';
 import { formDialog } from '../dialog.js';
 import { button, field, h, select } from '../dom.js';
@@ -33,7 +33,7 @@ function routeRow() {
 /** @param {Target} target */
 function fields(target) {
   const { client, api } = target;
-  const kind = select('clients', [['clients', 'All scopes, to some clients'], ['routes', 'Some routes, to everybody']]);
+  const kind = select('clients', [['clients', 'All scopes, to some clients and all their users'], ['routes', 'Some routes, to everybody']]);
   const clients = nameRows('Client', CLIENTS, client);
   const routes = rows({ title: 'Routes', noun: 'Route', hint: 'Without the base path' }, [null], routeRow);
 
@@ -60,9 +60,17 @@ async function create({ name, ...body }) {
   // Browsers remove dot segments from a URL.
   if (!name || /^\.+$/.test(name)) throw new Error('Invalid name: enter a name with letters or digits.');
 
-  await ask(path('restrictions', name), { method: 'PUT', body, isNew: true }).catch((error) => {
-    throw error instanceof Refused && error.status === 412 ? new Error(`Invalid name: ${name} exists already. Choose another one.`) : error;
+  const place = path('restrictions', name);
+  const taken = new Error(`Invalid name: ${name} exists already. Choose another one.`);
+
+  // The plan would otherwise describe the replacement of that restriction.
+  if (await ask(place).catch(noneIf(404))) throw taken;
+
+  const confirm = { title: `Create the restriction ${name}?`, effects: ['It applies at once, also to tokens in use.'], action: 'Create restriction' };
+  await ask(place, { method: 'PUT', body, isNew: true, confirm }).catch((error) => {
+    throw error instanceof Refused && error.status === 412 ? taken : error;
   });
+
   notice(`The restriction ${name} is saved.`);
   refresh();
 }
@@ -73,8 +81,8 @@ async function create({ name, ...body }) {
  */
 export const restrictButton = (label, target, attributes) => may('apis', 'modify') && button(label, () => formDialog({
   title: 'Restrict access',
-  hint: 'It applies at once, also to tokens in use, and owners and their files cannot undo it. The rules stay, so deleting it restores access.',
+  hint: 'Owners and their files cannot undo a restriction. The rules stay, so deleting it restores access.',
   fields: fields(target),
-  action: 'Create restriction',
+  action: 'Show who loses access',
   send: create,
 }), attributes);

@@ -1,6 +1,6 @@
 // @ts-check
 // One team: what it owns, who is in it, and its limits.
-import { consoleUrl, to } from '../address.js';
+import { to } from '../address.js';
 import { ask, path, query, queryAll } from '../api.js';
 import { apiColumns } from '../apis/apis.js';
 import { readUsage } from '../apis/grants.js';
@@ -13,6 +13,7 @@ import { apiLink, clientLink, groupLink, joined, userLink } from '../links.js';
 import { list, numberColumn } from '../list.js';
 import { checkFigures, checksCard, readChecks } from '../overview/checks.js';
 import { badge, card, copyable, counted, figures, later, nothing } from '../page.js';
+import { consoleUrl } from '../public-url.js';
 import { administers, caller, may } from '../rights.js';
 import { pageTabs } from '../tabs.js';
 import { WITHOUT_LIST } from './form.js';

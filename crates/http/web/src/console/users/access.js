@@ -7,6 +7,7 @@ import { sourceTags, summarize } from '../groups/relations.js';
 import { apiLink, clientLink, groupLink, joined } from '../links.js';
 import { list } from '../list.js';
 import { badge, card, counted, nothing } from '../page.js';
+import { stoppedBy } from '../restrictions/marks.js';
 import { may } from '../rights.js';
 
 /**
@@ -69,10 +70,13 @@ function because({ user, group }, memberships) {
   return ['Member of ', groupLink(group), ...sources.length === 0 && through.length > 0 ? [', through ', ...joined(through.map(groupLink))] : []];
 }
 
-/** @param {{ rule: import('../apis/rules.js').Rule, expired: boolean, granted?: string[] }} reach */
-function grantedScopes({ rule, expired, granted = rule.scopes }) {
+/** @param {{ api: string, rule: import('../apis/rules.js').Rule, expired: boolean, granted?: string[] }} reach */
+function grantedScopes({ api, rule, expired, granted = rule.scopes }) {
   const denied = rule.scopes.filter((scope) => !granted.includes(scope));
-  return [...tags(granted, Infinity), denied.length > 0 && badge('no', `${denied.join(', ')}: ${expired ? 'expired' : 'denied by a policy'}`)];
+  const restrictions = stoppedBy(api, rule.client);
+  const cause = restrictions.length > 0 ? `restricted by ${restrictions.join(', ')}` : 'denied by a policy';
+
+  return [...tags(granted, Infinity), denied.length > 0 && badge('no', `${denied.join(', ')}: ${expired ? 'expired' : cause}`)];
 }
 
 /** @param {string} user @param {Membership[]} memberships @param {boolean} isActive */

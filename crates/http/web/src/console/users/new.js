@@ -1,8 +1,9 @@
 // @ts-check
 // A new person, with a first password that is shown once, or with an invitation by email.
-import { accountUrl, to } from '../address.js';
+import { to } from '../address.js';
 import { ask, path } from '../api.js';
 import { field, fill, h, link, message, tick } from '../dom.js';
+import { accountUrl } from '../public-url.js';
 import { newSecret, shownOnce } from '../secret.js';
 
 /** @param {string} id */

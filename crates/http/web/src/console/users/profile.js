@@ -1,8 +1,9 @@
 // @ts-check
 // The attributes and the state of a user.
-import { accountUrl, to } from '../address.js';
+import { to } from '../address.js';
 import { facts, h, link, moment } from '../dom.js';
 import { badge, card } from '../page.js';
+import { accountUrl } from '../public-url.js';
 import { may } from '../rights.js';
 
 /** @param {any} user */

@@ -5,7 +5,7 @@ import { ask, path } from '../api.js';
 import { inWords } from '../audit/events.js';
 import { deleting } from '../delete.js';
 import { attempt, button, day, fill, h, link, message, moment, problem } from '../dom.js';
-import { LOCK, NEW_PASSWORD, removed } from '../effects.js';
+import { LOCK, LOCK_PROTECTED, NEW_PASSWORD, removed } from '../effects.js';
 import { clientLink } from '../links.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
@@ -84,7 +84,7 @@ function helpActions(name, { isOpen, canUnlock, blocks }, { pausedUntil, isProte
   const change = (body, confirm) => ask(place, { method: 'PUT', body, revision: '*', confirm });
 
   async function lock() {
-    await change({ inetUserStatus: ['Inactive'] }, { title: `Lock ${name}?`, effects: [LOCK], action: 'Lock' });
+    await change({ inetUserStatus: ['Inactive'] }, { title: `Lock ${name}?`, effects: [isProtected ? LOCK_PROTECTED : LOCK], action: 'Lock' });
     notice(`${name} is locked: every session and token ended.`);
     refresh();
   }
