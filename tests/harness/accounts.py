@@ -32,19 +32,19 @@ def totp(secret: bytes, steps_ahead: int = 0) -> str:
     return f"{number % 1_000_000:06}"
 
 
-def password_login(node: Node, name: str, password: str, query: str = "") -> dict[str, Any]:
-    """Returns the response to a user's name and password: a session, or the next step."""
+def password_login(node: Node, name: str, password: str, query: str = "", realm: str = "") -> dict[str, Any]:
+    """Returns the response to a user's name and password: a session, or the next step. `realm` is a `Realm.path`."""
     headers = {**VERSION, "X-OpenAM-Username": name, "X-OpenAM-Password": password}
-    return dict(node.request("POST", f"{AUTHENTICATE}{query}", headers, {})[1])
+    return dict(node.request("POST", f"/am/json{realm}/authenticate{query}", headers, {})[1])
 
 
-def enrol(node: Node, name: str, password: str) -> Enrolment:
+def enrol(node: Node, name: str, password: str, realm: str = "") -> Enrolment:
     """Signs a user in who has no second factor yet, and enrols an authenticator app."""
 
     def submit(step: dict[str, Any]) -> dict[str, Any]:
-        return dict(node.request("POST", AUTHENTICATE, VERSION, step)[1])
+        return dict(node.request("POST", f"/am/json{realm}/authenticate", VERSION, step)[1])
 
-    registration = submit(password_login(node, name, password, "?mfa=true"))
+    registration = submit(password_login(node, name, password, "?mfa=true", realm))
     found = re.search(r"secret=([A-Z2-7]+)", json.dumps(registration))
     if found is None:
         raise CheckFailedError(f"no enrolment was offered: {registration}")

@@ -1,6 +1,6 @@
-"""A realm with two APIs, a login application from a file, and one user."""
+"""A realm with two APIs, clients from a file, and one user."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -11,7 +11,10 @@ from tests.harness.https import HttpsNode
 from tests.harness.node import run
 from tests.harness.realm import Realm
 
+# A client without a type, and two with one. All have the same secret.
 CLIENT = "web"
+TYPED_WEB = "portal"
+TYPED_SERVICE = "orders"
 SECRET = "a-secret-of-the-application"
 USER = "ada"
 PASSWORD = "Correct-horse-7"
@@ -19,11 +22,16 @@ FILE = """
 version: 2
 clients:
   web: {{secret: {secret}, redirectUris: ["{redirect_uri}"]}}
+  portal: {{type: web, secret: {secret}, redirectUris: ["{redirect_uri}"]}}
+  orders: {{type: service, secret: {secret}}}
 apis:
   stock:
     scopes: [read]
     introspectors: [web]
-    access: [{{client: web, user: "*", scopes: [read]}}]
+    access:
+      - {{client: web, user: "*", scopes: [read]}}
+      - {{client: portal, user: "*", scopes: [read]}}
+      - {{client: orders, scopes: [read]}}
   billing:
     scopes: [read]
     introspectors: [web]
@@ -51,6 +59,12 @@ class Company:
         }
         return run([self.binary, *arguments, "--realm", self.realm.name], self.node.directory, variables)
 
+    def apply(self, name: str, text: str) -> None:
+        """Applies a file, and creates the realm with the first one."""
+        (self.node.directory / name).write_text(text)
+
+        self.quorate("apply", name, "--strict", "--create-realm", self.realm.name)
+
     def browser(self) -> Browser:
         return Browser(USER, PASSWORD, tls=self.node.tls)
 
@@ -61,13 +75,12 @@ class Company:
 
 
 @contextmanager
-def start_company(binary: Path, directory: Path, redirect_uri: str) -> Iterator[Company]:
-    with HttpsNode(binary, directory) as node:
+def start_company(
+    binary: Path, directory: Path, redirect_uri: str, settings: Mapping[str, str] | None = None
+) -> Iterator[Company]:
+    with HttpsNode(binary, directory, settings) as node:
         company = Company(binary, node, Realm(node, node.log_in(node.password), "company"))
-        company.realm.create()
+        company.apply("company.yaml", FILE.format(secret=SECRET, redirect_uri=redirect_uri))
         company.realm.put(f"users/{USER}", {"userpassword": PASSWORD, "mail": f"{USER}@example.com"})
-
-        (directory / "company.yaml").write_text(FILE.format(secret=SECRET, redirect_uri=redirect_uri))
-        company.quorate("apply", "company.yaml")
 
         yield company

@@ -11,7 +11,7 @@ import pytest
 
 from tests.harness.node import TIMEOUT_SECONDS, environment, run
 
-from .company import CLIENT, SECRET, USER, Company, start_company
+from .company import CLIENT, SECRET, TYPED_SERVICE, TYPED_WEB, USER, Company, start_company
 
 pytestmark = pytest.mark.extended
 
@@ -80,3 +80,31 @@ def test_a_user_signs_in(
     assert (claims["sub"], claims["iss"]) == (USER, company.issuer)
     assert [token["sub"] for token in introspected] == [USER, USER]
     assert [token.get("aud", CLIENT) for token in introspected] == audiences
+
+
+@pytest.mark.parametrize("scope", ["api://stock/.default", "api://stock/read"])
+def test_the_token_of_a_typed_service_is_cached(company: Company, monkeypatch: pytest.MonkeyPatch, scope: str) -> None:
+    monkeypatch.setenv("REQUESTS_CA_BUNDLE", str(company.node.ca.pem))
+    application = msal.ConfidentialClientApplication(TYPED_SERVICE, SECRET, oidc_authority=company.issuer)
+
+    first, second = (application.acquire_token_for_client([scope]) for _ in range(2))
+
+    assert (first["token_source"], second["token_source"]) == ("identity_provider", "cache")
+    assert company.introspect(second["access_token"])["scope"] == "read"
+
+
+def test_the_token_of_a_user_is_cached(company: Company, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("REQUESTS_CA_BUNDLE", str(company.node.ca.pem))
+    application = msal.ConfidentialClientApplication(TYPED_WEB, SECRET, oidc_authority=company.issuer)
+    scopes = ["api://stock/read"]
+
+    flow = application.initiate_auth_code_flow(scopes, REDIRECT_URI)
+    login = application.acquire_token_by_auth_code_flow(
+        flow, company.browser().authorize(flow["auth_uri"], REDIRECT_URI)
+    )
+    [account] = application.get_accounts()
+    assert application.acquire_token_silent(scopes, account)["access_token"] == login["access_token"]
+
+    refreshed = application.acquire_token_silent(scopes, account, force_refresh=True)
+    assert refreshed["access_token"] != login["access_token"]
+    assert application.acquire_token_silent(scopes, account)["access_token"] == refreshed["access_token"]

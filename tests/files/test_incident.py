@@ -1,0 +1,98 @@
+"""After the commands of docs/operations/incident.md, neither a leaked secret nor its tokens work."""
+
+import re
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.harness.node import run
+
+from .company import Company, api, service
+from .credentials import Secret
+from .teams import Teams
+
+RUNBOOK = (Path(__file__).parents[2] / "docs/operations/incident.md").read_text("utf-8")
+CLIENT, API = "shop-checkout", "pay-payment"
+SCOPE = f"api://{API}/read"
+LEAKED, OTHER, FRESH = (Secret(CLIENT, f"the-{which}-secret") for which in ("leaked", "other", "fresh"))
+
+
+def follow(company: Company, heading: str) -> None:
+    """Runs the commands below a heading, as an administrator who has logged in to the realm."""
+    section = re.split(r"\n#+ ", RUNBOOK.partition(f"# {heading}\n")[2])[0]
+    commands = re.findall(r"^\$ (.+)$", section, re.MULTILINE)
+    assert commands, f"the runbook has no commands under the heading {heading}"
+
+    command_line = company.admin.command_line
+    function = f'quorate() {{ "{command_line.binary}" "$@" --realm {company.name}; }}'
+    for command in commands:
+        status = 3 if " explain " in command else 0
+        script = f"{function}\n{command}\n[ $? = {status} ]"
+        run(["bash", "-c", script], command_line.directory, command_line.variables)
+
+
+def shop_file(fields: dict[str, Any]) -> dict[str, Any]:
+    return {"clients": {CLIENT: fields}}
+
+
+@pytest.mark.parametrize(
+    "case",
+    [
+        "current secret",
+        pytest.param("second secret", marks=pytest.mark.extended),
+        "no type, and an overlap",
+    ],
+)
+def test_a_leaked_secret_and_its_tokens_end(company: Company, case: str) -> None:
+    before, after = {
+        "current secret": (service(secret=LEAKED.value), service(secret=FRESH.value)),
+        "second secret": (service(secrets=[OTHER.value, LEAKED.value]), service(secret=FRESH.value)),
+        "no type, and an overlap": ({"secret": LEAKED.value}, {"secret": FRESH.value}),
+    }[case]
+    teams = Teams(company)
+    shop = teams.pipeline("shop")
+    shop.apply(shop_file(before), source="shop")
+    teams.pipeline("pay").apply({"apis": {API: api(CLIENT)}}, source="pay")
+    company.edit(CLIENT, "advancedOAuth2ClientConfig", formerSecretLifetime=86400)
+    stolen = company.token(LEAKED, SCOPE)
+
+    follow(company, "1. Stop it")
+    assert (company.opens(LEAKED, API), company.check(stolen, API)) == (False, 401)
+    follow(company, "2. Confirm it")
+
+    shop.apply(shop_file(after), "--strict", source="shop")
+    follow(company, "3. Remove the cause")
+    follow(company, "4. Restore access")
+
+    # The last file retains the leaked secret, as that of a team that takes the incident for a rotation.
+    for fields in [None, after, service(secrets=[FRESH.value, LEAKED.value])]:
+        if fields:
+            shop.apply(shop_file(fields), source="shop")
+
+        assert not company.authenticates(LEAKED)
+        assert company.check(stolen, API) == 401
+        assert company.opens(FRESH, API)
+
+
+@pytest.mark.extended
+def test_a_pipeline_cannot_restore_a_secret_that_an_administrator_has_replaced(company: Company) -> None:
+    shop = Teams(company).pipeline("shop")
+    shop.apply(shop_file(service(secrets=[OTHER.value, LEAKED.value])))
+
+    company.admin.run("client", "update", CLIENT, "--secret-file", "-", stdin=FRESH.value)
+
+    for secrets in [[OTHER.value, LEAKED.value], [LEAKED.value]]:
+        shop.apply(shop_file(service(secrets=secrets)), "--confirm", CLIENT, status=1)
+    assert [company.authenticates(secret) for secret in (LEAKED, OTHER, FRESH)] == [False, False, True]
+
+
+@pytest.mark.extended
+def test_the_other_restrictions_of_the_runbook(company: Company) -> None:
+    routes = [{"path": "/*", "scopes": ["read"]}]
+    company.admin.apply({**shop_file(service(secret=LEAKED.value)), "apis": {API: api(CLIENT, routes=routes)}})
+
+    follow(company, "Stop less, or close a route")
+
+    assert not company.opens(LEAKED, API)
+    assert len(company.send("GET", "restrictions?_queryFilter=true")["result"]) == 2
