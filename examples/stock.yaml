@@ -1,6 +1,6 @@
 version: 2
 clients:
-  orders: {secret: "&{secret:orders}"}
+  orders: {type: service, secret: "&{secret:orders}"}
 apis:
   stock:
     scopes: {read: Read stock levels, write: Change stock levels}

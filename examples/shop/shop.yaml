@@ -2,10 +2,12 @@
 version: 2
 clients:
   web:
+    type: web
     secret: "&{secret:web}"
     grantTypes: [authorization_code, client_credentials]
     redirectUris: ["http://127.0.0.1:3000/callback"]
   orders:
+    type: service
     secret: "&{secret:orders}"
     grantTypes: ["urn:ietf:params:oauth:grant-type:token-exchange"]
 apis:
