@@ -180,6 +180,7 @@ class Model:
         self.teams.pipeline(new).apply(self.file(new), "--prune", "--take-over", source=self.sources[new])
         self.teams.set_owners(f"clients/{client.name}", new)
         self.apply(former)
+        self.apply(new)
 
     def prune(self, client: Client) -> None:
         del self.clients[client.name]

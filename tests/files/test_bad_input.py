@@ -28,7 +28,7 @@ CASES = {
     "a secret that is not set": ["type: service", 'secrets: [hidden-one, "&{secret:absent}"]'],
     "secret and secrets": ["type: service", "secret: hidden-one", "secrets: [hidden-two]"],
     "secrets of a public client": ["type: device", "secrets: [hidden-one]"],
-    "keys beside a secret": ["type: service", "secret: hidden-one", f"keys: [{PUBLIC}]"],
+    "a secret beside keys": ["type: service", f"keys: [{PUBLIC}]", "secret: hidden-one"],
     "a private key": ["type: service", f"keys: [{KEY.private.export_private()}]"],
     "a symmetric key": ["type: service", "keys: [{kty: oct, k: hidden-one}]"],
     "no key": ["type: service", "keys: [{kid: one}]"],

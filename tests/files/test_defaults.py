@@ -1,5 +1,6 @@
 """New realms and APIs get the server's defaults, whoever creates them. AM's resources keep theirs."""
 
+import json
 from pathlib import Path
 from typing import Any
 
@@ -9,7 +10,8 @@ from tests.harness.accounts import enrol, password_login
 from tests.harness.node import Node
 from tests.harness.realm import Realm
 
-from .company import ADMIN_PASSWORD, USER_PASSWORD, Company, api
+from .company import ADMIN_PASSWORD, USER_PASSWORD, Company, api, service
+from .credentials import Secret
 
 RECOMMENDED = {"ownKeys": True, "mfaPolicy": "optional", "skipsConsent": True, "savesConsent": True}
 OF_AM = {"ownKeys": False, "mfaPolicy": "off", "skipsConsent": False, "savesConsent": False}
@@ -65,13 +67,14 @@ def test_other_paths_keep_the_defaults_of_am(binary: Path, tmp_path: Path, compa
 
 @pytest.mark.extended
 def test_every_path_creates_an_api_with_strict_paths(company: Company) -> None:
-    routes = [{"path": "/items/*", "public": True}]
+    orders = Secret("orders", "secret-of-orders")
     defaults = company.send("GET", "realm-config/files")["apiDefaults"]
+    fields = api(orders.client)
 
-    company.put("apis/console", {**defaults, **api(routes=routes)})
-    company.admin.run("create", "api", "created", "scopes=read", "routes=[{path: /items/*, public: true}]")
-    company.admin.apply({"apis": {"filed": api(routes=routes)}})
-    company.put("apis/rest", api(routes=routes))
+    company.admin.apply({"clients": {"orders": service(secret=orders.value)}, "apis": {"filed": fields}})
+    company.admin.run("create", "api", "created", *(f"{name}={json.dumps(value)}" for name, value in fields.items()))
+    company.put("apis/console", {**defaults, **fields})
+    company.put("apis/rest", fields)
 
-    statuses = {name: company.check("", name, "/items/7;x=1") for name in ("console", "created", "filed", "rest")}
-    assert statuses == {"console": 403, "created": 403, "filed": 403, "rest": 200}
+    for name, status in {"filed": 403, "created": 403, "console": 403, "rest": 200}.items():
+        assert company.check(company.token(orders, f"api://{name}/read"), name, "/items/7;x=1") == status, name

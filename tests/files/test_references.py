@@ -13,7 +13,7 @@ POD_FILE = {"clients": {POD.client: service(workloads=[binding(POD.subject)])}}
 
 
 def members(company: Company, group: str) -> list[str]:
-    return sorted(company.send("GET", f"groups/{group}?asFile=true")["members"])
+    return sorted(company.send("GET", f"groups/{group}?asFile=true")["members"]["uniqueMember"])
 
 
 def test_renaming_a_group_that_another_source_names_needs_confirmation(company: Company) -> None:

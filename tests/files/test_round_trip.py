@@ -157,7 +157,7 @@ def test_the_output_names_what_a_file_cannot_carry(realms: tuple[Company, Compan
     for kind, name, missing in [
         ("client", "wiki", ["secret", "accessTokenLifetime", "status", "acceptedAcrValues", "claimMappings"]),
         ("client", "legacy", ["allowedGroups"]),
-        ("group", "admins", ["description", "privileges"]),
+        ("group", "admins", ["description", "RealmAdmin"]),
         ("workload-issuer", "cluster", ["bearerToken"]),
     ]:
         output = original.admin.run("get", kind, name, "-o", "yaml")

@@ -125,17 +125,20 @@ def test_omitted_logout_uris_are_removed(company: Company) -> None:
 
 def test_a_team_sets_nothing_that_only_administrators_set(company: Company) -> None:
     company.allow_skipping_consent()
+    company.put("groups/staff", {})
     shop = Teams(company).pipeline("shop")
     forbidden = {
         "consent": application(consent="skip"),
         "backchannelLogoutUri": application(backchannelLogoutUri="https://app.invalid/logout"),
+        "mfa": application(mfa=True),
+        "allowedGroups": application(allowedGroups=["staff"]),
         "keys": service(keys="https://app.invalid/keys"),
     }
 
     for name, fields in forbidden.items():
         assert name in shop.apply({"clients": {"shop-web": fields}}, status=1).line("file.yaml: line")
 
-    shop.apply({"clients": {"shop-web": application(logoutRedirectUris=[GOODBYE], mfa=True)}}, "--strict")
+    shop.apply({"clients": {"shop-web": application(logoutRedirectUris=[GOODBYE])}}, "--strict")
 
 
 def test_a_deleted_group_stays_in_allowed_groups(company: Company) -> None:
@@ -147,7 +150,7 @@ def test_a_deleted_group_stays_in_allowed_groups(company: Company) -> None:
     company.admin.run("delete", "group", "staff")
     company.admin.apply(file)
 
-    assert company.client("wiki")["allowedGroups"] == ["staff"]
+    assert company.client("wiki")["allowedGroups"] == ["staff~~0"]
     assert company.sign_in(Browser("bob", USER_PASSWORD), "wiki")["error"] == "access_denied"
 
 

@@ -26,6 +26,8 @@ clients:
   orders: {{type: service, secret: {secret}}}
 apis:
   stock:
+    # MSAL does not reuse a token in its last five minutes.
+    tokenLifetime: 900
     scopes: [read]
     introspectors: [web]
     access:
