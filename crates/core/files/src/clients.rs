@@ -7,7 +7,7 @@
 //! | from fields to attributes                               | `attributes`    |
 //! | from attributes to fields                               | `short_form`    |
 //! | the fields that a file of version 2 omits               | `omitted`       |
-//! | `keys`, which stands for all keys and certificates      | `keys`          |
+//! | `keys`, which stands for all keys and certificates      | [`keys`]        |
 //! | the credentials that reads list                         | [`credentials`] |
 //! | what a change means for access                          | `comparison`    |
 
@@ -15,7 +15,7 @@ mod attributes;
 mod comparison;
 pub mod credentials;
 pub mod defaults;
-mod keys;
+pub mod keys;
 mod omitted;
 mod short_form;
 pub mod table;
@@ -132,6 +132,7 @@ impl Section for Clients {
             completion.body.remove(REMOVE_SECRET);
         }
 
+        completion.errors.extend(existing.and_then(|existing| omitted::unusable_secret(declared, existing)));
         completion.can_be_shared = declared_type(&completion.body).is_none();
         completion
     }

@@ -31,7 +31,12 @@ pub(super) fn complete(
     }
     let stored = if reply.is_ok() { reply.json } else { Value::Null };
 
-    let declared = Declared { body: item.body.clone(), omitted: origin.omitted.clone(), ..Declared::default() };
+    let declared = Declared {
+        body: item.body.clone(),
+        omitted: origin.omitted.clone(),
+        kept: origin.kept.clone(),
+        needs: origin.needs,
+    };
     let completion = section.complete(&declared, origin.version, &stored);
 
     for field in completion.still_in_force {

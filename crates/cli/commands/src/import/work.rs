@@ -21,7 +21,7 @@ use crate::{
     transfer::{
         Item, Kind, Realm, Shape,
         compare::{self, Described, Difference},
-        declarations::{Version, issuers},
+        declarations::{Version, clients, issuers},
         frodo::path_of_realm,
         placeholder_script::{Placeholder, is_placeholder},
         references,
@@ -529,7 +529,16 @@ impl Work {
                 }
                 notes.extend(exported::absent_members(item, &kept));
                 let described = self.described(item)?;
-                let found = Difference::of(item.kind, &body, &comparable(item, kept, &body), &described);
+                let mut found = Difference::of(item.kind, &body, &comparable(item, kept, &body), &described);
+
+                // The server shows a group by its present name. Like an omission, that must not block a withdrawal.
+                let has_other_groups =
+                    |place: &mut String| clients::is_short(item) && place.ends_with("/allowedGroups");
+                if found.differs.extract_if(.., has_other_groups).count() > 0 {
+                    let text =
+                        "names a group that was deleted or renamed; a deleted one admits nobody, so correct the list";
+                    self.details.omissions.push(item.message("allowedGroups", text));
+                }
                 notes.extend(found.differs.iter().filter_map(|name| match references::is_secret(item.kind, name) {
                     true if self.session.compares_secrets() => None,
                     true => Some(format!("{name} is a secret that cannot be compared: each import writes it")),

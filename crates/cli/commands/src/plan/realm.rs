@@ -53,10 +53,14 @@ const RULES_STAY: &str =
 
 const VERSION: &str = "protocol=2.1,resource=1.0";
 
-/// Whether a file has an API as it is on the server, apart from access rules that it lacks. Such a file is an edited copy
-/// of the API's own file, and not that of another team.
+/// Whether a file has an API or a client as it is on the server, apart from access rules that it lacks. Such a file is an
+/// edited copy of the object's own file, and not that of another team.
 fn only_withdraws(item: &Item, report: &ObjectReport) -> bool {
-    item.kind.is(ObjectKind::Api) && report.lines.iter().all(is_removed_rule)
+    match item.kind.declared_as {
+        Some(ObjectKind::Api) => report.lines.iter().all(is_removed_rule),
+        Some(ObjectKind::Client) => report.action == Action::Nothing,
+        _ => false,
+    }
 }
 
 fn is_removed_rule(line: &Line) -> bool {

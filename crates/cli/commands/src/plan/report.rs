@@ -11,6 +11,7 @@ use crate::transfer::{
     report::{Entry, Verdict, printable},
 };
 use jiff::Timestamp;
+use quorate_app::identity::workloads::config::BEARER_TOKEN;
 use quorate_app::state::{
     principal::{IdParts, original_name},
     records::changes::{Edit, EditedDocument, LastApply, Operation},
@@ -170,11 +171,12 @@ impl ObjectReport {
         Some(comparison.get_or_init(|| change.effects(self.secret_change())))
     }
 
-    /// Returns what happens to its secrets. Of other objects than clients, only a line tells that one differs.
+    /// Returns what happens to its secret. Release 0.6 says only that it differs, as every server does of an issuer's.
     pub fn secret_change(&self) -> Option<SecretChange> {
-        let has_line = self.lines.iter().any(|line| line.sign == Sign::Differs);
+        let is_secret =
+            |line: &Line| line.sign == Sign::Differs && ["userpassword", BEARER_TOKEN].contains(&&*line.place);
 
-        self.secret.or(has_line.then_some(SecretChange::Replaced))
+        self.secret.or(self.lines.iter().any(is_secret).then_some(SecretChange::Replaced))
     }
 
     /// Returns the lines about access and dependents.

@@ -49,15 +49,19 @@ impl DocumentDifference {
     /// Compares two bodies of the document `key`; `None` stands for a document that does not exist.
     /// In a read-only plan, a secret differs only if one of them lacks it.
     pub fn between(app: &AppState, key: &DocumentKey, before: Option<&[u8]>, after: Option<&[u8]>) -> Self {
-        let [(before, former), (after, current)] = [before, after].map(|body| {
-            let mut members: Object = body.and_then(|body| serde_json::from_slice(body).ok()).unwrap_or_default();
+        let bodies: [Value; 2] =
+            [before, after].map(|body| body.and_then(|it| serde_json::from_slice(it).ok()).unwrap_or_default());
+        let has_type = bodies.iter().any(agent_secret::has_type);
+
+        let [(before, former), (after, current)] = bodies.map(|body| {
+            let mut members = if let Value::Object(members) = body { members } else { Object::new() };
             let second_secret = second_secret(&members);
             members.retain(|name, _| !STAMPS.contains(&name.as_str()));
             members.retain(|name, _| !crate::state::groups::BOOKKEEPING.contains(&name.as_str()));
             let mut secrets = Secrets { keys: app.keys(), key, digests: BTreeMap::new() };
             let mut members = Value::Object(members);
             secrets.take(&mut members, "");
-            secrets.digests.extend(second_secret.filter(|_| agent_secret::has_type(&members)));
+            secrets.digests.extend(second_secret.filter(|_| has_type));
             (members, secrets.digests)
         });
         let names: BTreeSet<&String> = former.keys().chain(current.keys()).collect();
@@ -74,7 +78,7 @@ impl DocumentDifference {
     }
 }
 
-/// Returns the name and digest of a client's former secret. It counts only where a file states it.
+/// Returns the name and digest of a client's former secret. It counts only for a client with a type, whose file states it.
 fn second_secret(document: &Object) -> Option<(String, [u8; 32])> {
     let verifier = document.get(FORMER)?["verifier"].as_str()?;
 

@@ -3,9 +3,9 @@
 use super::{
     keys,
     table::{
-        ACCEPTED_CLASSES, ALLOWED_GROUPS, ATTRIBUTES, FORMER_SECRET_LIFETIME, GRANT_TYPES, JWK_SET, JWKS_URI,
-        LOGOUT_URIS, NEED_TYPE, ORIGINS, REDIRECT_URIS, SCOPES, SKIPS_CONSENT, STATUS, TYPE, declared_type, entries,
-        get, is_public,
+        ACCEPTED_CLASSES, ALLOWED_GROUPS, ATTRIBUTES, AUTH_METHOD, FORMER_SECRET_LIFETIME, GRANT_TYPES, JWK_SET,
+        JWKS_URI, LOGOUT_URIS, NEED_TYPE, ORIGINS, REDIRECT_URIS, SCOPES, SKIPS_CONSENT, STATUS, TYPE, declared_type,
+        entries, get, is_public,
     },
 };
 use crate::section::{Change, SecretChange};
@@ -14,6 +14,7 @@ use quorate_policy::api::comparison::{
     Comparison, Effect,
     text::{code, codes, shown},
 };
+use quorate_tokens::settings::client::AuthMethod;
 use serde_json::{Value, json};
 
 /// A change of one field, in words.
@@ -71,6 +72,7 @@ pub fn between(change: &Change<'_>) -> Comparison {
         result.list(field, versions.lists(place).each_ref(), |entry| format!("{client}: {noun} {}", shown(entry)));
     }
     add_allowed_groups(&mut result, &versions);
+    add_method(&mut result, &versions);
 
     for (field, finding) in [
         ("status", status(&versions)),
@@ -105,6 +107,28 @@ fn key_name(entry: &Value) -> String {
         (Some(attribute), _) => format!("the keys in {}", code(attribute)),
         (None, Some(id)) => format!("key {}", code(id)),
         (None, None) => "a key without `kid`".to_owned(),
+    }
+}
+
+/// Says which credentials count after a change of the authentication method, and what removing a key does not end.
+fn add_method(result: &mut Comparison, versions: &Versions<'_>) {
+    let (_, field) = AUTH_METHOD;
+    let [before, after] = versions.0.map(keys::method);
+
+    if before != after {
+        let name = |method: Option<AuthMethod>| {
+            method.map_or_else(|| "its secret, if it has one".to_owned(), |it| code(it.name()))
+        };
+        let text =
+            format!("{}: it authenticates with {}, and no longer with {}", result.object, name(after), name(before));
+        result.add(Effect::Changed, field, text);
+        result.mark_compared(&[field]);
+    }
+
+    if result.findings.iter().any(|finding| finding.field == "keys" && finding.effect == Effect::Loses) {
+        result.remarks.push(
+            "removing a key ends no token; after a leak, set the status `Inactive`, and then `Active`".to_owned(),
+        );
     }
 }
 
@@ -193,8 +217,8 @@ fn note_removed_type(result: &mut Comparison, &Versions([before, after]): &Versi
     let mut fields: Vec<&str> = ATTRIBUTES.into_iter().filter(is_set).map(|(field, _)| field).collect();
     fields.dedup();
 
-    let staying = if fields.is_empty() { String::new() } else { format!("{}, ", codes(fields)) };
-    result.remarks.push(format!(
-        "without a type, {staying}any second secret, and the defaults of the type stay in force, but a file no longer controls them"
-    ));
+    let staying = if fields.is_empty() { String::new() } else { format!("{} and ", codes(fields)) };
+    let text =
+        format!("without a type, {staying}the defaults of the type stay in force, but a file no longer controls them");
+    result.remarks.push(text);
 }

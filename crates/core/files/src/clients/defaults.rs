@@ -17,8 +17,9 @@ const LOGIN_SCOPES: &[&str] = &["openid", "profile", "email"];
 /// Time in which several tabs of a browser can use the same refresh token, in seconds.
 const REFRESH_GRACE_IN_BROWSERS: u64 = 30;
 
-/// The attributes that a type sets, and for which files have no field.
-pub const WITHOUT_FIELD: [AttributePath; 3] = [RESPONSE_TYPES, SCOPE_CLAIMS, REFRESH_GRACE];
+/// The attributes that a type also sets in an existing client, and for which files have no field. The response types are
+/// not among them: fewer of them would stop logins, and a revert of the file would not help.
+pub const WITHOUT_FIELD: [AttributePath; 2] = [SCOPE_CLAIMS, REFRESH_GRACE];
 
 /// The fields that a type selects.
 #[derive(Serialize)]
@@ -63,7 +64,9 @@ pub(super) fn of(client: &Object) -> Object {
 
     let usual_grants = of_type.as_ref().map_or_else(|| guessed_grants(client), |it| it.grant_types.clone());
     let grants = get(client, GRANT_TYPES).cloned().unwrap_or_else(|| usual_grants.into());
-    let redeems_codes = grants.as_array().into_iter().flatten().any(|grant| grant == AuthorizationCode.name());
+    let has_grant = |wanted: GrantType| grants.as_array().into_iter().flatten().any(|grant| grant == wanted.name());
+    let redeems_codes = has_grant(AuthorizationCode);
+    let only_redeems_codes = if declared.is_some() { !has_grant(GrantType::Implicit) } else { redeems_codes };
     let signs_users_in = redeems_codes || of_type.is_some_and(|it| !it.scopes.is_empty());
 
     let mut body = Object::new();
@@ -72,7 +75,7 @@ pub(super) fn of(client: &Object) -> Object {
     if signs_users_in {
         set(&mut body, SCOPES, LOGIN_SCOPES);
     }
-    if redeems_codes || declared.is_some() {
+    if only_redeems_codes {
         set(&mut body, RESPONSE_TYPES, json!(["code"]));
     }
     if signs_users_in && declared.is_some() {

@@ -21,6 +21,19 @@ pub(super) fn present(client: &Object) -> impl Iterator<Item = (AttributePath, &
     attributes_of(FIELD).filter_map(|place| Some((place, get(client, place)?)))
 }
 
+/// Returns the method with which a client authenticates, if that needs a key or a certificate. With `tls_client_auth`, a
+/// client can have a credential without any attribute for it.
+pub(super) fn method(client: &Object) -> Option<AuthMethod> {
+    let method = AuthMethod::from_name(get(client, AUTH_METHOD)?.as_str()?)?;
+
+    matches!(method, AuthMethod::PrivateKey | AuthMethod::Certificate | AuthMethod::OwnCertificate).then_some(method)
+}
+
+/// Whether a client authenticates with a key or a certificate, so that its secret does not work.
+pub fn are_required(client: &Object) -> bool {
+    method(client).is_some()
+}
+
 /// Returns the keys in the text of a JWK set.
 pub(super) fn in_set(text: &Value) -> Vec<Value> {
     let set: Value = serde_json::from_str(text.as_str().unwrap_or_default()).unwrap_or_default();
@@ -88,7 +101,7 @@ pub(super) fn shown(client: &Object) -> Option<Value> {
     let signs_in = is(AUTH_METHOD, AuthMethod::PrivateKey.name());
 
     match present(client).collect::<Vec<_>>()[..] {
-        [] => Some(json!([])),
+        [] if !are_required(client) => Some(json!([])),
         [(JWK_SET, set)] if signs_in && is(KEY_LOCATION, KeyLocation::JwkSet.name()) => Some(in_set(set).into()),
         [(JWKS_URI, url)] if signs_in && is(KEY_LOCATION, KeyLocation::JwksUri.name()) => Some(url.clone()),
         _ => None,
@@ -110,10 +123,7 @@ pub(super) fn select_method(client: &mut Object, declared: &Object) {
         return;
     }
 
-    let method = get(client, AUTH_METHOD).and_then(Value::as_str).and_then(AuthMethod::from_name);
-    let needs_key =
-        matches!(method, Some(AuthMethod::PrivateKey | AuthMethod::Certificate | AuthMethod::OwnCertificate));
-    if needs_key && !is_inherited(client, AUTH_METHOD) {
+    if are_required(client) && !is_inherited(client, AUTH_METHOD) {
         set(client, AUTH_METHOD, AuthMethod::Basic.name());
     }
 }

@@ -4,8 +4,8 @@
 use super::{
     defaults, keys,
     table::{
-        ATTRIBUTES, GRANT_TYPES, JWK_SET, RESPONSE_TYPES, SCOPES, declared_type, entries, get, is_inherited,
-        is_protected, member, set,
+        ATTRIBUTES, GRANT_TYPES, RESPONSE_TYPES, SCOPES, declared_type, entries, get, is_inherited, is_protected,
+        member, set,
     },
 };
 use crate::section::{Declared, omission};
@@ -51,10 +51,6 @@ pub fn with_defaults(declared: &Object, omitted: &[&str], existing: &Object) -> 
         }
     }
 
-    // As for `keys: []`, the client then authenticates by its secret.
-    if omitted.contains(&"keys") && keys::present(existing).next().is_none() && !is_inherited(existing, JWK_SET) {
-        set(&mut complete, JWK_SET, Value::Null);
-    }
     if omitted.contains(&WORKLOADS) && existing.contains_key(WORKLOADS) {
         complete.insert(WORKLOADS.to_owned(), json!([]));
     }
@@ -83,6 +79,16 @@ pub fn errors(declared: &Declared, existing: &Object) -> Vec<InvalidApi> {
         errors.extend(grants_lost_by_type(declared, existing));
     }
     errors
+}
+
+/// A secret that is kept beside `keys` would not work, but would work again when the keys are removed.
+pub fn unusable_secret(declared: &Declared, existing: &Object) -> Option<InvalidApi> {
+    let is_kept = declared.kept.contains(&"secret") && is_protected(existing, "secret");
+
+    (is_kept && keys::are_required(&declared.body)).then(|| InvalidApi {
+        field: "secret".to_owned(),
+        problem: "a client with `keys` cannot use the secret that it has; write `secret: null`".to_owned(),
+    })
 }
 
 /// A new type must not stop a flow that the client uses today.

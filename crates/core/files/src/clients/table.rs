@@ -95,10 +95,11 @@ pub(super) fn attributes_of(field: &str) -> impl Iterator<Item = AttributePath> 
 }
 
 /// Returns the field for an attribute such as `coreOAuth2ClientConfig/redirectionUris`, or `redirectionUris` alone.
-/// Plans also name `status` as a field, although files do not have it.
+/// Plans also name the status and the authentication method as fields, although files do not have them.
 pub fn field_in_file(place: &str) -> Option<&'static str> {
     let (section, name) = place.split_once(['/', '.']).unwrap_or(("", place));
-    let others = [("secret", SECRET), ("secret", ("", SECOND_SECRET)), ("status", STATUS)];
+    let others =
+        [("secret", SECRET), ("secret", ("", SECOND_SECRET)), ("status", STATUS), (AUTH_METHOD.1, AUTH_METHOD)];
     let is_meant = |(own_section, own_name): AttributePath| own_name == name && ["", own_section].contains(&section);
 
     ATTRIBUTES.into_iter().chain(others).find(|(_, own)| is_meant(*own)).map(|(field, _)| field)

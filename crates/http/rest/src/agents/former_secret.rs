@@ -89,6 +89,9 @@ impl Change<'_> {
         let is_active = CoreClientConfig::of_document(self.after).status == Status::Active;
         let remaining = remaining.filter(|former| is_active && now < former.until);
 
+        // Without a type, no file could end a secret that has no timer.
+        let remaining = remaining.filter(|former| former.until != NO_EXPIRY || agent_secret::has_type(self.after));
+
         let ends_tokens = self.new_secret.is_some() && remaining.is_none() && !is_reverted;
         Ok((remaining, ends_tokens))
     }

@@ -9,7 +9,7 @@
 
 use super::{
     former_secret::{self, Former},
-    replaced_secrets,
+    replaced_secrets, typed,
 };
 use quorate_app::{
     identity::{
@@ -66,6 +66,7 @@ pub async fn written(
     };
     let verifier = match (&former, sent) {
         (_, Some(sent)) if !is_same => {
+            typed::check_secret(document)?;
             replaced_secrets::check_new(call, before, sent).await?;
 
             let verifier = passwords.hash_in(Queue::Administrators, sent).await?;

@@ -2,7 +2,7 @@
 
 use quorate_app::identity::agent_secret::DECLARED_TYPE;
 use quorate_crest::{Call, Error, Object};
-use quorate_files::clients::table::declared_type;
+use quorate_files::clients::{keys, table::declared_type};
 use quorate_raft::FormatLevel;
 use quorate_tokens::settings::{client::Client, config::client::AdvancedClientConfig, provider::Provider};
 use serde_json::Value;
@@ -38,4 +38,15 @@ pub(super) fn check_consent(call: &Call<'_>, before: &Value, after: &Value) -> R
     let message = "Invalid consent: skip has no effect in this realm; use ask, or have an administrator turn on \
                    clientsCanSkipConsent in the settings of the OAuth 2.0 provider.";
     Err(Error::bad_request(message).at(AdvancedClientConfig::is_consent_implied().name()))
+}
+
+/// Checks that a client can use the new secret that a write sets. Otherwise it would begin to work when the keys are removed.
+pub(super) fn check_secret(after: &Value) -> Result<(), Error> {
+    if !after.as_object().is_some_and(|client| declared_type(client).is_some() && keys::are_required(client)) {
+        return Ok(());
+    }
+
+    let message = "Invalid secret: this client authenticates with keys or a certificate, so a secret would have no effect; \
+                   remove those with `keys: []`, or set no secret.";
+    Err(Error::bad_request(message).at("userpassword"))
 }

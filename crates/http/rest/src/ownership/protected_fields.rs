@@ -16,7 +16,7 @@ use quorate_app::{
     },
 };
 use quorate_crest::Call;
-use quorate_files::clients::{defaults::WITHOUT_FIELD, table::ATTRIBUTES};
+use quorate_files::clients::{defaults::WITHOUT_FIELD, keys, table::ATTRIBUTES};
 use serde_json::Value;
 
 /// Returns their names in the short form. Inherited values do not count, because an omission keeps them. The
@@ -37,6 +37,7 @@ pub(crate) fn of_client(call: &Call<'_>, client: &Entry) -> Vec<&'static str> {
         };
         fields.extend(is_protected.then_some(field));
     }
+    fields.extend(stored.as_object().is_some_and(keys::are_required).then_some("keys"));
     fields.dedup();
 
     if holds::are_recorded(stored) {
