@@ -1,5 +1,7 @@
 """A typed client has one source, and a report says what stays in force."""
 
+import json
+
 import pytest
 
 from .company import Company, api, service
@@ -45,3 +47,15 @@ def test_a_shared_client_gets_a_type_only_by_a_take_over(company: Company) -> No
     assert "--take-over" in company.admin.apply(CLIENTS, source="first", status=1).text
     company.admin.apply(CLIENTS, "--take-over", source="first")
     assert company.client("orders")["sources"] == ["first"]
+
+
+def test_a_copy_of_a_file_withdraws_a_rule(company: Company) -> None:
+    company.admin.apply({**CLIENTS, "apis": {"stock": api("orders")}}, source="")
+    sources = company.client("orders")["sources"]
+
+    directory = company.admin.command_line.directory
+    (directory / "copy.yaml").write_text(json.dumps({"version": 2, **CLIENTS, "apis": {"stock": api()}}))
+    company.admin.run("apply", "copy.yaml")
+
+    assert not company.opens(ORDERS)
+    assert company.client("orders")["sources"] == sources
