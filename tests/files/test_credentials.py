@@ -176,3 +176,51 @@ def test_reads_answer_which_clients_have_a_secret(company: Company) -> None:
 
     company.put("clients/orders", company.client("orders"))
     assert company.authenticates(OLD)
+
+
+def test_removing_the_type_ends_the_second_secret(company: Company) -> None:
+    company.admin.apply(with_secrets(NEW, OLD))
+    untyped = {"clients": {"orders": {"secret": NEW.value}}, "apis": {"stock": api("orders")}}
+
+    assert "second" in company.admin.apply(untyped).text
+    assert (company.opens(NEW), company.authenticates(OLD)) == (True, False)
+    company.admin.drift(untyped)
+
+
+def test_a_plan_does_not_claim_that_new_keys_end_tokens(company: Company) -> None:
+    first, second = Key("orders"), Key("orders")
+    company.admin.apply(file(keys=[first.public]))
+    token = company.token(first)
+
+    replaced = company.admin.apply(file(keys=[second.public]), "--strict")
+
+    assert (company.authenticates(first), company.check(token)) == (False, 200)
+    assert "tokens end" not in replaced.text
+
+
+def test_an_unchanged_file_does_not_turn_certificates_off(company: Company) -> None:
+    company.admin.apply(file())
+    company.edit("orders", ADVANCED, tokenEndpointAuthMethod="tls_client_auth")
+    assert kinds(company) == ["certificate"]
+
+    assert "keys" in company.admin.apply(file(), status=1).line("file.yaml: line")
+    company.admin.apply(file(keys={"keep": True}), "--strict")
+    assert company.attributes("orders")["tokenEndpointAuthMethod"] == "tls_client_auth"
+
+    company.admin.apply(file(keys=[]))
+    assert kinds(company) == []
+
+
+@pytest.mark.extended
+def test_a_client_with_keys_gets_no_unusable_secret(company: Company) -> None:
+    key = Key("orders")
+    company.admin.apply(file(secret=OLD.value))
+
+    kept = company.admin.apply(file(secret={"keep": True}, keys=[key.public]), status=1)
+    assert "secret: null" in kept.line("file.yaml: line")
+
+    company.admin.apply(file(secret=None, keys=[key.public]))
+    company.admin.apply(file(secret=NEW.value, keys={"keep": True}), status=1)
+
+    company.admin.apply(file(keys=[]))
+    assert [company.authenticates(credential) for credential in (OLD, NEW, key)] == [False, False, False]
