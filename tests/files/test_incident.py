@@ -39,7 +39,7 @@ def shop_file(fields: dict[str, Any]) -> dict[str, Any]:
 @pytest.mark.parametrize(
     "case",
     [
-        "current secret",
+        pytest.param("current secret", marks=pytest.mark.extended),
         pytest.param("second secret", marks=pytest.mark.extended),
         "no type, and an overlap",
     ],
