@@ -4,8 +4,8 @@
 //! the export's issuer. A missing provider is created without its secret, and disabled: the server then guards the issuer.
 
 use super::{export::Export, target::Target};
-use crate::users::json::{list, text};
-use quorate_app::state::providers::issuer;
+use crate::users::json::{is_blank, list, text};
+use quorate_app::state::providers::{MANAGES_USERS, issuer};
 use quorate_base::text::percent;
 use quorate_commands::{
     admin::{Expected, Unreachable},
@@ -24,6 +24,33 @@ const SETTINGS: [(&str, &str); 6] = [
     ("jwksUriEndpoint", "jwksUrl"),
 ];
 
+/// Other members of a provider and of its `config` that do not restrict who signs in.
+const HARMLESS: &str = "acceptsPromptNoneForwardFromClient addReadTokenRoleOnCreate alias allowedClockSkew \
+    authenticateByDefault backchannelSupported caseSensitiveOriginalUsername claimFilterName claimFilterValue \
+    clientAssertionAudience clientAssertionSigningAlg clientAuthMethod clientSecret config defaultScope disableNonce \
+    disableTypeClaimCheck disableUserInfo displayName enabled forwardParameters githubJsonFormat guiOrder hideOnLogin \
+    hideOnLoginPage internalId isAccessTokenJWT jwtX509HeadersEnabled linkOnly loginHint logoutUrl metadataDescriptorUrl \
+    offlineAccess passMaxAge pkceEnabled pkceMethod providerId publicKeySignatureVerifier publicKeySignatureVerifierKeyId \
+    requiresShortStateParameter sendClientIdOnLogout sendIdTokenOnLogout showInAccountConsole storeToken syncMode \
+    tokenIntrospectionUrl trustEmail types uiLocales updateProfileFirstLoginMode useJwksUrl userIp validateSignature";
+
+/// Returns a note with the settings of a provider that are not imported, if they may restrict who signs in.
+fn lost_restrictions(source: &Value) -> Option<String> {
+    let is_harmless = |name: &str, value: &Value| {
+        is_blank(value)
+            || value == "false"
+            || (name == "firstBrokerLoginFlowAlias" && value == "first broker login")
+            || SETTINGS.iter().any(|(_, own)| *own == name)
+            || HARMLESS.split_whitespace().any(|known| known == name)
+    };
+
+    let members = [source, &source["config"]].into_iter().filter_map(Value::as_object).flatten();
+    let lost = members.filter(|(name, value)| !is_harmless(name.as_str(), value));
+    let names = Vec::from_iter(lost.map(|(name, _)| name.as_str())).join(", ");
+
+    (!names.is_empty()).then(|| format!("these settings may restrict who signs in, and are not imported: {names}"))
+}
+
 /// A provider of the export, in the form that it has here.
 struct Provider {
     type_id: &'static str,
@@ -38,6 +65,8 @@ impl Provider {
         let given = SETTINGS.into_iter().filter(|(_, own)| !text(&config[*own]).is_empty());
         let mut settings = Value::from_iter(given.map(|(name, own)| (name, config[own].clone())));
         settings["enabled"] = false.into();
+        // The export does not say which provider is the employer's.
+        settings[MANAGES_USERS] = false.into();
 
         let (type_id, issuer) = match text(&source["providerId"]) {
             "oidc" | "keycloak-oidc" => {
@@ -101,10 +130,20 @@ impl LinkedProviders {
             let (verdict, note) = match (Provider::of(source), existing.iter().find(|it| it["_id"] == alias)) {
                 (Ok(provider), Some(existing)) if provider.is(existing) => {
                     linked.names.insert(alias.to_owned());
-                    continue;
+
+                    let Some(lost) = lost_restrictions(source).filter(|_| has_links) else { continue };
+                    (Verdict::Unsupported, format!("{lost}; check that it admits only the same people here"))
                 }
                 _ if !has_links => continue,
-                (Ok(provider), None) => create(target, alias, &provider)?,
+                (Ok(provider), None) => match lost_restrictions(source) {
+                    Some(lost) => (
+                        Verdict::Unsupported,
+                        format!(
+                            "{lost}; create it so that it admits the same people, and repeat the import for its links"
+                        ),
+                    ),
+                    None => create(target, alias, &provider)?,
+                },
                 (Ok(Provider { issuer, .. }), Some(_)) => (
                     Verdict::Unsupported,
                     format!("its links are left out, because they are of {issuer}, and it has another issuer here"),
@@ -139,6 +178,7 @@ fn create(target: &mut Target<'_>, alias: &str, provider: &Provider) -> Result<(
         }
     }
 
-    let note = "it is disabled, and keeps the links of its users: set its clientSecret and loginJourney, and enable it";
+    let note = "it is disabled, and keeps the links of its users: set its clientSecret and loginJourney, and enable it; \
+                if it knows your employees, also set managesUsers or scimClient";
     Ok((Verdict::Created, note.to_owned()))
 }

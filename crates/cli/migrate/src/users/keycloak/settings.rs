@@ -112,7 +112,7 @@ fn task(name: &str, value: &Value) -> Option<String> {
         _ if is_blank(value) => return None,
         "identityProviders" => {
             let enabled = Value::from_iter(list(value).iter().filter(|it| it["enabled"] != false).cloned());
-            format!("add the identity providers {}", names(Some(&enabled).filter(|it| !is_blank(it))?, "alias"))
+            format!("set up the identity providers {}", names(Some(&enabled).filter(|it| !is_blank(it))?, "alias"))
         }
         "components" if !is_blank(directories) => format!("connect the directories {}", names(directories, "name")),
         "clientPolicies" if !is_blank(&value["policies"]) => "apply the client policies to each client".to_owned(),
