@@ -340,7 +340,7 @@ impl Request<'_> {
             changes.apply(body, Writer::Trusted(&Source::Import))?;
         }
         if self.is_complete || !changed.is_empty() || (item.status().is_some() && !known.has_exactly(&item.reasons)) {
-            Fingerprints::of(&item.attributes, &item.reasons).store_in(body);
+            known.after(&item.attributes, &item.reasons, body).store_in(body);
         }
         Ok(())
     }

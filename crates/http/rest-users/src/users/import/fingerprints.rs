@@ -48,18 +48,31 @@ impl Fingerprints {
         changed.map(|(name, value, _)| (name.clone(), value.clone())).collect()
     }
 
-    /// Returns the attributes that an item lacks, and whose values in `user` come from the last import. Each has the
-    /// value that a new user would get.
-    pub fn removed_in(&self, item: &Object, user: &Object) -> Object {
-        let mut removed = Object::new();
-        for (name, value) in user {
+    /// Returns the attributes that an item lacks, and whose values in `user` come from an import.
+    fn left_out<'u>(&self, item: &Object, user: &'u Object) -> Vec<(&'u String, &'u Value)> {
+        let is_left_out = |(name, value): &(&String, &Value)| {
             // Removing one of these would lift a restriction.
             let restricts = [STATUS.name, PASSWORD_RESET.name, UNVERIFIED_MAIL.name].contains(&name.as_str());
             let is_in_item = item.keys().any(|other| other.eq_ignore_ascii_case(name));
-            if restricts || is_in_item || attributes::canonical(name).is_none() || !self.has_value(name, value) {
-                continue;
-            }
 
+            !restricts && !is_in_item && attributes::canonical(name).is_some() && self.has_value(name, value)
+        };
+        user.iter().filter(is_left_out).collect()
+    }
+
+    /// Returns them after the import of an item. A value that stays in `user` still comes from an import.
+    pub fn after(&self, item: &Object, reasons: &InactiveReasons, user: &Object) -> Self {
+        let staying = self.left_out(item, user).into_iter().flat_map(|(name, value)| fingerprints_of(name, value));
+
+        let mut next = Self::of(item, reasons);
+        next.0.extend(staying.filter(|own| self.0.contains(own)));
+        next
+    }
+
+    /// Returns the attributes that are [left out](Self::left_out), each with the value that a new user would get.
+    pub fn removed_in(&self, item: &Object, user: &Object) -> Object {
+        let mut removed = Object::new();
+        for (name, _) in self.left_out(item, user) {
             let has_default = [UID.name, COMMON_NAME.name, SURNAME.name].contains(&name.as_str());
             removed.insert(name.clone(), Some(user_name(user)).filter(|_| has_default).into_iter().collect());
         }
