@@ -129,6 +129,10 @@ async fn scim_looks_after_a_privileged_employee_but_cannot_give_the_account_away
     company.server.create_group("/alpha", "helpers", &["ada"], &["HelpDesk"]).await;
 
     assert_eq!(company.patch_status(&user, "externalId", json!("00u2")).await, 403);
+    assert_eq!(company.patch_status(&user, DEPARTMENT, json!("payroll")).await, 403);
+
+    assert_eq!(company.login(json!({"sub": "00u1"})).await.as_deref(), Some("ada"));
+    assert_eq!(company.patch_status(&user, "externalId", json!("00u2")).await, 409);
     assert_eq!(company.patch_status(&user, "password", json!(PASSWORD)).await, 403);
 
     company.replace(&user, DEPARTMENT, json!("payroll")).await;

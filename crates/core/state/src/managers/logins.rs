@@ -107,9 +107,13 @@ pub fn signs_in_upstream(views: &Views, realm: &RealmPath, user: &impl Document)
     !has_password(user) && views.format_level() >= FormatLevel::L7 && relies_on_upstream(views, realm, user)
 }
 
-/// Whether a SCIM client manages a user who signs in upstream.
+/// Whether a SCIM client manages a user who signs in upstream, and has a link there. Without one, the first login decides
+/// whose account it is.
 pub fn signs_in_through(views: &Views, realm: &RealmPath, user: &impl Document, client: &str) -> bool {
-    Manager::of(user) == Manager::Scim(client.into()) && signs_in_upstream(views, realm, user)
+    views.format_level() >= FormatLevel::L8
+        && Manager::of(user) == Manager::Scim(client.into())
+        && signs_in_upstream(views, realm, user)
+        && ALIASES.all(user).any(|account| is_account_of_manager(views, realm, user, account))
 }
 
 /// Whether a SCIM client's write leaves an account to the same person: it [signs in through](signs_in_through) that

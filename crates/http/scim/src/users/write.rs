@@ -250,9 +250,7 @@ async fn report_kept_name(context: &Context<'_>, key: &DocumentKey, former: &str
 /// Applies an update, and returns the id. If it fails, what it withdraws still takes effect.
 async fn apply(context: &Context<'_>, id: &str, update: &Update<'_>, deactivates: bool) -> Result<String> {
     let key = &context.directory.key_of(Kind::User, id)?;
-    if deactivates {
-        check_not_taken_over(context, key).await?;
-    }
+    check_not_taken_over(context, key).await?;
 
     let stored = retrying(context, key, |entry| store(context, key, entry, update, deactivates)).await;
     let Err(rejection) = stored else { return Ok(id.to_owned()) };
