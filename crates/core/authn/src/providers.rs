@@ -70,6 +70,9 @@ const MAX_VALUES: usize = 4096;
 /// Start of the `state` of a test login. No other `state` has a dot.
 const TEST_STATE: &str = "test.";
 
+/// A claim that Okta sends only for the scope with the same name.
+const GROUPS: &str = "groups";
+
 /// Reason why a provider does not tell who somebody is, for operators.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
@@ -250,13 +253,19 @@ impl Provider {
         }
     }
 
-    /// Returns the scopes to ask for. Okta sends the claim `groups` only for the scope with that name.
+    /// Whether logins add the scope `groups` if the provider's metadata offers it, from format level 8 on.
+    pub fn lacks_groups_scope(&self) -> bool {
+        let scopes = &self.settings.scopes;
+        let is_missing = !scopes.is_empty() && !scopes.iter().any(|scope| scope == GROUPS);
+
+        is_missing && self.settings.groups_claim == GROUPS && self.metadata.is_some()
+    }
+
+    /// Returns the scopes to ask for.
     async fn scopes(&self, app: &AppState) -> Vec<String> {
-        const GROUPS: &str = "groups";
         let mut scopes = self.settings.scopes.clone();
 
-        let is_missing = self.settings.groups_claim == GROUPS && !scopes.iter().any(|scope| scope == GROUPS);
-        if is_missing && !scopes.is_empty() && app.format_level() >= quorate_raft::FormatLevel::L8 {
+        if self.lacks_groups_scope() && app.format_level() >= quorate_raft::FormatLevel::L8 {
             let metadata = self.metadata(app).await;
             let is_offered = metadata.scopes_supported.as_array().is_some_and(|all| all.iter().any(|it| it == GROUPS));
             scopes.extend(is_offered.then(|| GROUPS.to_owned()));

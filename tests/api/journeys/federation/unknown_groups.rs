@@ -259,6 +259,7 @@ async fn scim_can_only_deactivate_a_user_who_may_be_an_administrator() {
 #[apply(async_test!)]
 async fn finalization_announces_whose_memberships_become_unknown() {
     let company = with_policies().await;
+    company.admin("PUT", PROVIDER, json!({"scopes": ["openid", "email", "groups"]})).await;
     company.server.set_format_level(6).await;
     company.login_ada(json!({"groups": ["ext"]})).await;
     assert!(finalization::changes(&company.server.app).await.is_empty());

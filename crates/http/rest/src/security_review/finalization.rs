@@ -13,7 +13,7 @@ use quorate_app::{
         views::{Entry, offload_administrative},
     },
 };
-use quorate_authn::upstream_groups::sweep;
+use quorate_authn::{providers, upstream_groups::sweep};
 use quorate_crest::filter::Filter;
 use quorate_oauth2::administration::idm;
 use quorate_policy::api::comparison::readings;
@@ -52,6 +52,7 @@ pub async fn changes(app: &AppState) -> Vec<Finding> {
             findings.extend(of_idm_clients(app, &realm));
             findings.extend(universal_ids::changes(app, &realm));
             findings.extend(of_query_filters(app, &realm));
+            findings.extend(of_provider_scopes(app, &realm));
         }
     }
     findings
@@ -146,6 +147,17 @@ fn of_query_filters(app: &AppState, realm: &RealmPath) -> Option<Finding> {
         "fails the journeys at these nodes, whose filter has an unknown operator",
         &Vec::from_iter(affected),
         "Write each filter with eq, co, sw, lt, le, gt, ge and pr. Then run `quorate cluster upgrade`.",
+    )
+}
+
+fn of_provider_scopes(app: &AppState, realm: &RealmPath) -> Option<Finding> {
+    let affected = providers::all(app, realm).into_iter().filter(|it| it.provider.lacks_groups_scope());
+
+    finding(
+        realm,
+        "requests the scope `groups` from these providers if their metadata offers it, which can stop their logins",
+        &Vec::from_iter(affected.map(|it| it.name)),
+        "If a provider offers that scope, allow it there for this client. Then run `quorate cluster upgrade`.",
     )
 }
 
