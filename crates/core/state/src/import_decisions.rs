@@ -11,6 +11,8 @@ pub struct Decisions {
     pub account: bool,
     /// Whether the password is kept, or was replaced by an administrator.
     pub password: bool,
+    /// The accounts at providers whose links are kept.
+    pub links: BTreeSet<String>,
     /// The attributes that are kept. It also has `mail` once that is ended, so that no import verifies it again.
     pub attributes: BTreeSet<String>,
 }

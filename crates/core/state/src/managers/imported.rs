@@ -1,18 +1,24 @@
 //! The facts about a user for which only an import vouches. They stay until another system replaces them, or until an
 //! administrator keeps or ends them. No login reads this.
 
-use super::manager::{Manager, directories_with_record, managed_attributes};
+use super::{
+    logins,
+    manager::{Manager, directories_with_record, managed_attributes},
+};
 pub use crate::import_decisions::Decisions;
 use crate::{
     attributes::unverified,
     credentials, email,
-    members::{DIRECTORY_PASSWORD_TIME, IMPORT_DECISIONS, IMPORTED, IMPORTED_ENTRY, SCIM},
+    members::{
+        DIRECTORY_PASSWORD_TIME, IMPORT_DECISIONS, IMPORTED, IMPORTED_ENTRY, IMPORTED_LINKS, MANAGED_ATTRIBUTES, SCIM,
+    },
     sources::{Source, blocks},
     user_profile::MAIL,
-    views::{DeclaredApi, Object},
+    views::{DeclaredApi, Object, Views},
 };
 use quorate_base::text::hex;
 use quorate_crypto::secrets::sha256;
+use quorate_raft::RealmPath;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -61,12 +67,14 @@ pub struct ImportedFacts {
     pub account: bool,
     /// Whether it has a password. One that the user or the help desk has set still rests on the import.
     pub password: bool,
+    /// Its accounts at providers that do not speak for its manager.
+    pub links: Vec<String>,
     /// The attributes that routes compare, and that no manager writes.
     pub attributes: Vec<String>,
 }
 
-/// Whether the manager of an account has spoken about it. An administrator's choice of SCIM or a directory is not enough,
-/// because that system may never mention the user.
+/// Whether the manager of an account has spoken about it. An administrator's choice of that manager is not enough,
+/// because it may never mention the user.
 fn is_confirmed(user: &Object) -> bool {
     match Manager::of(user) {
         Manager::Administrator => false,
@@ -74,7 +82,8 @@ fn is_confirmed(user: &Object) -> bool {
         Manager::Directory => {
             user.contains_key(DIRECTORY_PASSWORD_TIME.name) || directories_with_record(user).next().is_some()
         }
-        Manager::Provider(_) | Manager::User => true,
+        Manager::Provider(_) => user.contains_key(MANAGED_ATTRIBUTES.name),
+        Manager::User => true,
     }
 }
 
@@ -88,7 +97,7 @@ fn meets_conditions(user: &Object, name: &str) -> bool {
 
 impl ImportedFacts {
     /// Returns those of a user. `apis` are the APIs of its realm.
-    pub fn of(user: &Object, apis: &[Arc<DeclaredApi>]) -> Self {
+    pub fn of(views: &Views, realm: &RealmPath, user: &Object, apis: &[Arc<DeclaredApi>]) -> Self {
         let Some(fingerprints) = user.get(IMPORTED.name).and_then(Value::as_str) else { return Self::default() };
         let decided = Decisions::of(user);
         let managed = managed_attributes(user);
@@ -103,12 +112,19 @@ impl ImportedFacts {
                 && fingerprints_of(name, value).iter().any(|own| fingerprints.contains(own))
         };
 
+        let is_open_link = |account: &String| {
+            !decided.links.contains(account)
+                && logins::is_upstream_account(views, realm, user, account)
+                && !logins::is_account_of_manager(views, realm, user, account)
+        };
+
         // Any caller can cause a lockout, and it ends by itself.
         let is_blocked = blocks::of(user).iter().any(|source| *source != Source::Lockout);
 
         Self {
             account: !decided.account && !is_blocked && !is_confirmed(user),
-            password: !decided.password && super::logins::has_password(user),
+            password: !decided.password && logins::has_password(user),
+            links: IMPORTED_LINKS.read_or_default(user).into_iter().filter(is_open_link).collect(),
             attributes: user.iter().filter(is_open).map(|(name, _)| name.clone()).collect(),
         }
     }
@@ -118,17 +134,23 @@ impl ImportedFacts {
         *self == Self::default()
     }
 
+    /// Whether a login depends on one of them.
+    pub const fn affect_logins(&self) -> bool {
+        self.account || self.password || !self.links.is_empty()
+    }
+
     /// Records that an administrator vouches for them.
     pub fn keep(&self, user: &mut Object) {
         Decisions::edit(user, |decided| {
             decided.account |= self.account;
             decided.password |= self.password;
+            decided.links.extend(self.links.iter().cloned());
             decided.attributes.extend(self.attributes.iter().cloned());
         });
     }
 
-    /// Blocks the account, removes the password, and lets the attributes meet no condition. Returns whether the write
-    /// must start a new generation.
+    /// Blocks the account, removes the password and the links, and lets the attributes meet no condition. Returns whether
+    /// the write must start a new generation.
     #[must_use]
     pub fn end(&self, user: &mut Object) -> bool {
         if self.account {
@@ -136,6 +158,9 @@ impl ImportedFacts {
         }
         if self.password {
             credentials::remove_password(user);
+        }
+        for account in &self.links {
+            credentials::unlink(user, account);
         }
 
         // The values stay, because a denial may depend on them.
@@ -147,6 +172,6 @@ impl ImportedFacts {
                 unverified::list_those_with_values(user, std::slice::from_ref(name));
             }
         }
-        self.account || self.password
+        self.affect_logins()
     }
 }

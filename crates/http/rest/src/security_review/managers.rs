@@ -129,7 +129,7 @@ pub(super) async fn findings(app: &AppState, realm: &RealmPath) -> Vec<Finding> 
 
     let views = app.views();
     let bypasses_manager = |user: &Value| {
-        let is_imported = user.as_object().is_some_and(|user| ImportedFacts::of(user, &[]).password);
+        let is_imported = user.as_object().is_some_and(|user| ImportedFacts::of(views, realm, user, &[]).password);
         logins::has_password(user) && !is_imported && logins::relies_on_upstream(views, realm, user)
     };
     let providers = StoredProvider::all(views, realm);

@@ -26,14 +26,16 @@ async fn open_groups(app: &AppState, realm: &RealmPath) -> Vec<String> {
 async fn open_users(app: &AppState, realm: &RealmPath) -> Vec<String> {
     let apis = app.views().apis.in_realm(realm);
     let may_match = |user: &Document| str::from_utf8(&user.body).is_ok_and(|body| body.contains(IMPORTED));
-    let is_open = |user: &Value| user.as_object().is_some_and(|user| !ImportedFacts::of(user, &apis).is_empty());
+    let is_open = |user: &Value| {
+        user.as_object().is_some_and(|user| !ImportedFacts::of(app.views(), realm, user, &apis).is_empty())
+    };
 
     Search::in_realm(realm, may_match).first(app, MAX_NAMES + 1, |_, user| is_open(user)).await
 }
 
 /// Returns the finding of a realm that has facts for which only an import vouches. It can read all users.
 pub(super) async fn finding(app: &AppState, realm: &RealmPath) -> Option<Finding> {
-    let users = naming("Accounts, passwords or attributes", open_users(app, realm).await.iter());
+    let users = naming("Accounts, passwords, links or attributes", open_users(app, realm).await.iter());
     let groups = naming("Members of groups", open_groups(app, realm).await.iter());
     let parts = Some(Vec::from_iter(users.into_iter().chain(groups))).filter(|parts| !parts.is_empty())?;
 

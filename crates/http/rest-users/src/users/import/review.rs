@@ -39,6 +39,7 @@ enum Decision {
 enum FactKind {
     Accounts,
     Passwords,
+    Links,
     Attributes,
 }
 
@@ -81,6 +82,7 @@ impl Request {
 
         facts.account &= has(FactKind::Accounts);
         facts.password &= has(FactKind::Passwords);
+        facts.links.retain(|_| has(FactKind::Links));
         facts.attributes.retain(|name| has(FactKind::Attributes) && is_named(name));
         facts
     }
@@ -91,13 +93,14 @@ impl Request {
 
         let item = |row: Row| {
             let body: Object = serde_json::from_slice(&row.entry.document.body).ok()?;
-            let facts = Some(self.selected(ImportedFacts::of(&body, &apis))).filter(|facts| !facts.is_empty())?;
+            let all = ImportedFacts::of(views, realm, &body, &apis);
+            let facts = Some(self.selected(all)).filter(|facts| !facts.is_empty())?;
             let key = DocumentKey::new(realm, Kind::User, &row.id);
 
             // The caller stays an administrator, and can therefore name the others.
             let is_administrator = || privileges::of_user(views, realm, &row.id).has(Privilege::RealmAdmin);
             let is_protected =
-                (facts.account || facts.password) && (key == *caller || (self.users.is_none() && is_administrator()));
+                facts.affect_logins() && (key == *caller || (self.users.is_none() && is_administrator()));
 
             let user = user_name(&body).to_owned();
             let protection = is_protected.then_some(Protection::Administrator);
