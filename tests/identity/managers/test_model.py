@@ -1,22 +1,13 @@
 """One fixed case of the model for each kind of upstream system."""
 
-from collections.abc import Iterator
-from pathlib import Path
-
 import pytest
 
 from tests.harness.seed import seeds
 
 from . import model
-from .realm import Servers, running
+from .realm import Servers
 
 FIRST_SEED, *OTHER_SEEDS = seeds(len(model.UPSTREAMS))
-
-
-@pytest.fixture(scope="module")
-def servers(binary: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
-    with running(binary, tmp_path_factory.mktemp("managers")) as started:
-        yield started
 
 
 @pytest.mark.seeded

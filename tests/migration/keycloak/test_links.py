@@ -1,11 +1,14 @@
 """Links to identity providers are imported, and count only at the issuer of the export."""
 
+import pytest
+
 from .exports import Export, Json
 from .realm import Realm
 
 ISSUER = "https://127.0.0.1:1/corp"
 OTHER_ISSUER = "https://127.0.0.1:1/other"
 PROVIDER = "realm-config/services/SocialIdentityProviders/oidcConfig/corp"
+ALL_PROVIDERS = "realm-config/services/SocialIdentityProviders?_action=nextdescendents"
 ALIASES = "iplanet-am-user-alias-list"
 
 
@@ -68,3 +71,35 @@ def test_no_link_gets_a_second_holder(realm: Realm) -> None:
 
     report = realm.run_import(brokered())
     assert links(realm) == [] and "another user has it" in report.text, report.text
+
+
+@pytest.mark.parametrize(
+    ("provider", "config"),
+    [
+        ({}, {"filteredByClaim": "true"}),
+        ({}, {"settingOfLaterRelease": "staff"}),
+        ({"providerId": "google"}, {"hostedDomain": "example.test"}),
+        ({"firstBrokerLoginFlowAlias": "only existing users"}, {}),
+    ],
+)
+def test_no_provider_is_created_without_its_restrictions(realm: Realm, provider: Json, config: Json) -> None:
+    export = brokered(**provider)
+    export.realm["identityProviders"][0]["config"] |= config
+
+    report = realm.run_import(export)
+    assert f"are not imported: {next(iter(config or provider))};" in report.text, report.text
+    assert realm.admin("POST", ALL_PROVIDERS, {})["result"] == [] and links(realm) == []
+
+
+def test_a_restricted_provider_gets_its_links_once_an_administrator_has_created_it(realm: Realm) -> None:
+    realm.admin("PUT", PROVIDER, {"clientId": "sso", "issuer": ISSUER})
+
+    report = realm.run_import(brokered(config={"issuer": ISSUER, "filteredByClaim": "true"}))
+    assert links(realm) == ["corp-a-17"] and "filteredByClaim" in report.text, report.text
+
+
+def test_the_defaults_of_keycloak_restrict_nothing(realm: Realm) -> None:
+    config = {"issuer": ISSUER, "clientId": "sso", "filteredByClaim": "false", "syncMode": "LEGACY", "prompt": ""}
+
+    report = realm.run_import(brokered(config=config, firstBrokerLoginFlowAlias="first broker login", trustEmail=True))
+    assert links(realm) == ["corp-a-17"], report.text
