@@ -358,7 +358,7 @@ fn a_password_is_withdrawn_only_if_keycloak_is_known_to_accept_none() {
 
 #[test]
 fn only_the_servers_own_404_means_that_a_client_is_new() {
-    let existing = |status, json| target::existing("wiki", Reply { status, json });
+    let existing = |status, json| target::existing("wiki", Reply { status, json, fault: Default::default() });
     assert_eq!(existing(404, json!({"code": 404})).unwrap(), Value::Null);
     assert_eq!(existing(200, json!({"_id": "wiki"})).unwrap()["_id"], "wiki");
     assert!(existing(200, Value::Null).is_err());
