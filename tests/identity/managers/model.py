@@ -134,7 +134,7 @@ class Case:
         """Leaves the memberships that the upstream system can end by itself."""
         staying = [person for person in self.people.employed() if person in self.accounts]
         if staying and not self.upstream.reports_leavers:
-            self.finish("--keep", "--only", "accounts", *map(self.name_of, staying))
+            self.finish("--keep", "--only", "accounts,links", *map(self.name_of, staying))
 
         self.finish("--end", "--only", "accounts,passwords,attributes")
         self.finish("--end", "--group", "auditors")
