@@ -79,6 +79,7 @@ impl TestServer {
 
     /// Like [`for_journeys`](Self::for_journeys), on a server that is already started.
     pub async fn for_journeys_on(server: Self) -> Self {
+        server.turn_mfa_policy_off().await;
         server.store_user("demo", json!({})).await;
         server
             .tree(
@@ -199,6 +200,15 @@ impl TestServer {
     /// Stores the authentication settings of the top-level realm.
     pub async fn authentication_settings(&self, body: Value) {
         self.put(Kind::Service, "authentication", &body).await;
+    }
+
+    /// Lets each journey of the top-level realm decide whether it asks for a second factor, as in AM.
+    pub async fn turn_mfa_policy_off(&self) {
+        let Some(stored) = self.app.document(&RealmPath::root(), Kind::Service, "authentication") else { return };
+        let mut settings = stored.json().clone();
+
+        settings["general"]["mfaPolicy"] = "off".into();
+        self.authentication_settings(settings).await;
     }
 
     /// Lets the top-level realm send its mail through `smtp`.

@@ -15,6 +15,7 @@ async fn a_client_is_created_found_changed_and_deleted_in_the_short_form() {
         "_id": "shop-web", "_rev": created["_rev"], "public": false, "redirectUris": [CALLBACK], "origins": [],
         "grantTypes": ["client_credentials", "authorization_code", "refresh_token"],
         "scopes": ["openid", "profile", "email"], "owners": [{"team": "shop"}], "workloads": [],
+        "status": "Active", "sources": [], "credentials": [{"kind": "secret", "since": created["credentials"][0]["since"]}],
     });
     assert_eq!(created, expected);
     assert_eq!(company.send(sam, "PUT", "clients/shop-web", created).await.json, expected);

@@ -96,6 +96,8 @@ class Company:
 def company(binary: Path, tmp_path: Path) -> Iterator[Company]:
     with server(binary, tmp_path / "api") as api, server(binary, tmp_path / "provider") as provider:
         add_client(provider, "api", f"{api.url}/UI/Login")
+        # The provider asks for the second factor only on request.
+        provider.put("realm-config/authentication", {"general": {"mfaPolicy": "off"}})
         provider.put("users/ada", {"userpassword": PASSWORD})
         secret = enrol(provider.node, "ada", PASSWORD).secret
 

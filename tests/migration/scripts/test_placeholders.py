@@ -65,7 +65,9 @@ def test_get_writes_a_file_that_changes_nothing(
         report = realm.run(command, "--set", "name=filled", file)
         assert report.status == 0, report.text
     assert realm.run_exactly(["validate", file]).status == 0
-    assert realm.admin("GET", path) == before
+
+    recorded = {"sources": [str(file)]} if kind == "client" else {}
+    assert realm.admin("GET", path) == before | recorded
 
 
 @pytest.mark.parametrize("target", ["all.json", "directory"])

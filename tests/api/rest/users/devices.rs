@@ -9,6 +9,7 @@ const OATH: &str = "/realms/root/users/demo/devices/2fa/oath";
 
 async fn setup() -> (TestServer, String) {
     let server = TestServer::new().await;
+    server.turn_mfa_policy_off().await;
     server.create_user("/realms/root", "demo").await;
     let key = DocumentKey::new(&RealmPath::root(), Kind::User, "demo");
     let device = |id: &str| json!({"id": id, "sealed": "never shown", "recovery": ["neither"], "next": 1});

@@ -60,7 +60,8 @@ async fn doctor_names_unsafe_settings_with_their_fix() {
     let output = run(&Cluster::single().await, 0, &["doctor"]);
     assert!(
         output.status.code() == Some(3)
-            && text(&output).contains("mfaPolicy")
+            && text(&output).contains("moduleBasedAuthEnabled")
+            && !text(&output).contains("mfaPolicy")
             && text(&output).contains("does not record every issued token")
             && text(&output).contains("audit.when_full")
             && text(&output).contains("Set an https base_url"),
