@@ -6,7 +6,8 @@
 use super::{Version, is_header};
 use crate::transfer::{Kind, amster};
 use quorate_crest::Object;
-use quorate_files::{ObjectKind, section};
+use quorate_files::{ObjectKind, clients::table::TYPE, section};
+use quorate_tokens::settings::config::values::DeclaredType;
 use serde_json::Value;
 
 /// Sets of fields that unrelated files are unlikely to have without others.
@@ -73,7 +74,12 @@ fn is_object(fields: &Object) -> bool {
         [ObjectKind::Api, ObjectKind::WorkloadIssuer, ObjectKind::Client].map(|kind| section(kind).fields()).concat();
     let is_known = |name: &String| known.contains(&name.as_str());
 
-    fields.keys().all(is_known) && TYPICAL.iter().any(|names| names.iter().all(|name| fields.contains_key(*name)))
+    // A security scheme of Swagger has `scopes` and a `type`, too.
+    let is_client_type = |value: &Value| value.as_str().and_then(DeclaredType::from_name).is_some();
+
+    fields.keys().all(is_known)
+        && fields.get(TYPE).is_none_or(is_client_type)
+        && TYPICAL.iter().any(|names| names.iter().all(|name| fields.contains_key(*name)))
 }
 
 #[cfg(test)]
