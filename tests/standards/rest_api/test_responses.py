@@ -238,6 +238,7 @@ def test_the_descriptor_of_a_client_lists_every_member(client: Client) -> None:
     put = descriptor["paths"][instance.replace("/json", "/realms/root")]["put"]
     schema = put["requestBody"]["content"]["application/json"]["schema"]
     assert schema["properties"].pop("removeSecret")["writeOnly"]
+    assert schema["properties"].pop("secondSecret")["writeOnly"]
     assert set(created) - {"_id", "_rev", "_type"} == set(schema["properties"])
 
     assert "workloads" not in client.send("PUT", instance, {"workloads": []}, ids="shop-jobs")

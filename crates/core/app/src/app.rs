@@ -25,6 +25,7 @@ pub mod retained;
 pub mod retries;
 pub mod rings;
 pub mod rules;
+pub(crate) mod secret_members;
 pub mod settling;
 pub mod site;
 pub mod staged;

@@ -2,9 +2,11 @@
 //! secret that was only encrypted anew.
 
 use crate::{
-    app::AppState,
+    app::{
+        AppState,
+        secret_members::{self, FORMER, SECOND_SECRET},
+    },
     audit::change::changed,
-    identity::agent_secret::{self, FORMER, SECOND_SECRET},
     state::{groups, holds, references::WRITTEN_NAMES, user_profile, views::Object},
 };
 use quorate_crypto::{
@@ -23,7 +25,7 @@ const STAMPS: [&str; 13] = [
     "lastModifiedDate",
     user_profile::MODIFIED.name,
     FORMER,
-    agent_secret::SINCE,
+    secret_members::SINCE,
     holds::HELD,
     holds::REPLACED_VERIFIERS,
     WRITTEN_NAMES,
@@ -51,7 +53,7 @@ impl DocumentDifference {
     pub fn between(app: &AppState, key: &DocumentKey, before: Option<&[u8]>, after: Option<&[u8]>) -> Self {
         let bodies: [Value; 2] =
             [before, after].map(|body| body.and_then(|it| serde_json::from_slice(it).ok()).unwrap_or_default());
-        let has_type = bodies.iter().any(agent_secret::has_type);
+        let has_type = bodies.iter().any(secret_members::has_type);
 
         let [(before, former), (after, current)] = bodies.map(|body| {
             let mut members = if let Value::Object(members) = body { members } else { Object::new() };

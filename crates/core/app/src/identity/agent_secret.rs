@@ -1,6 +1,7 @@
 //! Stored form of an agent's secret: its hash and, only if the agent uses it as a key, the secret itself, encrypted with
 //! the master key (G5).
 
+pub use crate::app::secret_members::{DECLARED_TYPE, FORMER, SECOND_SECRET, SINCE, has_type};
 use quorate_crypto::keys::{KeyError, KeyRing};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -11,26 +12,6 @@ pub const VERIFIER: &str = "_verifier";
 
 /// Member with the encrypted secret, if it is a key.
 pub const SEALED: &str = "_sealed";
-
-/// Member with the secret before the last change.
-pub const FORMER: &str = "_former";
-
-/// Member with the time at which the secret was set, in seconds since 1970. It needs format level 8.
-pub const SINCE: &str = "_secretSince";
-
-/// Member of a written client that states its second secret, or with `null` that it has none. A difference between two
-/// versions of a client has the same name.
-pub const SECOND_SECRET: &str = "secondSecret";
-
-/// Section and name of the attribute with the type of a client whose file states all its credentials.
-pub const DECLARED_TYPE: (&str, &str) = ("advancedOAuth2ClientConfig", "declaredType");
-
-/// Whether a stored client has a type.
-pub fn has_type(document: &Value) -> bool {
-    let (section, name) = DECLARED_TYPE;
-
-    document[section][name].is_string()
-}
 
 /// Secret as it is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
