@@ -6,7 +6,8 @@ use regex::Regex;
 use std::{fs, sync::LazyLock};
 
 const PLAN_AND_APPLY: &str = "
-export QUORATE_URL=http://127.0.0.1:8080/am QUORATE_ADMIN_PASSWORD=changeit-please SECRET_ORDERS=orders-secret
+export QUORATE_URL=http://127.0.0.1:8080/am QUORATE_ADMIN_PASSWORD=changeit-please
+export SECRET_ORDERS=orders-secret SECRET_INTRANET_LOGIN=intranet-secret
 [ ! -e api.yaml ] || quorate apply api.yaml
 quorate plan example.yaml || [ $? = 3 ]
 quorate apply example.yaml
