@@ -139,8 +139,12 @@ async fn whatever_a_user_a_client_or_a_realm_stores_the_others_are_served() {
         let rejection = flood_codes(&cluster, &session, &format!("web{client}")).await;
         let limit =
             ["user", "client", "realm"].into_iter().find(|it| rejection.contains(&format!("limits.{it}_bytes")));
-        client += usize::from(limit == Some("client"));
-        limits.push(limit.unwrap_or_else(|| panic!("{rejection}")));
+        let limit = limit.unwrap_or_else(|| panic!("{rejection}"));
+
+        // Users still store a little in a full realm. That must not add up to the share of a client that is nearly full.
+        let has_filled_realm = limit == "realm" && !limits.contains(&"realm");
+        client += usize::from(limit == "client" || has_filled_realm);
+        limits.push(limit);
     }
     assert_eq!((limits[0], limits.last()), ("user", Some(&"realm")), "{limits:?}");
     assert!(limits.contains(&"client"), "{limits:?}");
