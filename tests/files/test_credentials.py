@@ -137,7 +137,9 @@ def test_a_key_that_a_member_adds_fails_the_file_until_it_is_removed(company: Co
     assert company.authenticates(key)
 
     assert "keys" in shop.apply(own(), status=1).line("file.yaml: line")
-    shop.apply(own(keys=[]))
+    assert "tokenEndpointAuthMethod" in shop.apply(own(keys=[]), status=1).line("may restore")
+
+    shop.apply(own(keys=[]), "--confirm", "shop-orders")
     assert not company.authenticates(key)
 
 
@@ -153,7 +155,7 @@ def test_a_certificate_is_shown_and_ends_with_the_keys(company: Company) -> None
     assert certificate["until"]
 
     company.admin.apply(file(), status=1)
-    company.admin.apply(file(keys=[]))
+    company.admin.apply(file(keys=[]), "--confirm", "orders")
     assert kinds(company) == []
 
 
