@@ -3,11 +3,8 @@
 mod aws;
 
 use super::{reader::Reader, tls::check_certificates};
-use quorate_base::{secret::Secret, text::egress};
-use std::{
-    net::IpAddr,
-    path::{self, Path, PathBuf},
-};
+use quorate_base::{secret::Secret, text::uri::is_loopback};
+use std::path::{self, Path, PathBuf};
 use url::Url;
 
 /// Longest prefix in a bucket, in bytes. A page of names must fit into the limits of the XML parser.
@@ -144,7 +141,7 @@ fn bucket(reader: &mut Reader<'_>, name: &str, prefix: String) -> Option<BucketS
     let region = region?;
     let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
     let url = match endpoint? {
-        Some(url) if url.scheme() == "http" && !is_loopback(&url) && !plaintext? => {
+        Some(url) if url.scheme() == "http" && !is_loopback(url.as_str()) && !plaintext? => {
             let problem = "must begin with https://, or `backups.plaintext` must be set: backups hold personal data";
             reader.reject("backups.endpoint", problem);
             return None;
@@ -163,11 +160,6 @@ fn bucket(reader: &mut Reader<'_>, name: &str, prefix: String) -> Option<BucketS
         options: [credentials?, encryption?].concat(),
         ca: ca?,
     })
-}
-
-fn is_loopback(url: &Url) -> bool {
-    let host = egress::name(url).unwrap_or_default().trim_matches(['[', ']']);
-    host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 
 fn interval(text: &str) -> Result<u64, &'static str> {

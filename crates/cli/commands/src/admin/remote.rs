@@ -2,7 +2,7 @@
 
 use super::options::variable;
 use hyper::{Request, body::Bytes, header::CONTENT_LENGTH};
-use quorate_base::text::percent;
+use quorate_base::text::{percent, uri::is_loopback};
 use quorate_crest::error::{CAUSE_HEADER, Cause, FIELD_HEADER};
 use quorate_outbound::{
     tls::{certificates, private_key, roots},
@@ -16,7 +16,7 @@ use quorate_outbound::{
 use rustls::RootCertStore;
 use serde::{Deserialize, Serialize};
 use std::{io, path::PathBuf, time::Duration};
-use url::{Host, Url};
+use url::Url;
 
 /// Timeout for connecting, and for a server that sends nothing.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -81,14 +81,14 @@ impl Remote {
         let url = parse(url)?;
         let options = match url.scheme() {
             "https" => https_options(tls)?,
-            _ if tls.plaintext || is_loopback(&url) => Options::trusting(RootCertStore::empty()),
+            _ if tls.plaintext || is_loopback(url.as_str()) => Options::trusting(RootCertStore::empty()),
             _ => {
                 return Err(io::Error::other(
                     "plain HTTP to another machine would expose the administrator's password: use https, or --plaintext",
                 ));
             }
         };
-        let proxy = if is_loopback(&url) { Proxy::default() } else { proxy() };
+        let proxy = if is_loopback(url.as_str()) { Proxy::default() } else { proxy() };
         let options = Options { proxy, connect_timeout: TIMEOUT, title_case_headers: true, ..options };
         Ok(Self { client: BlockingClient::new(options, LIMITS)?, origin: url.origin().ascii_serialization() })
     }
@@ -142,15 +142,6 @@ fn proxy() -> Proxy {
     let https = first(&["HTTPS_PROXY", "https_proxy", "ALL_PROXY", "all_proxy"]);
     let http = first(&["HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"]);
     Proxy::new(&https, &http, &first(&["NO_PROXY", "no_proxy"]), true)
-}
-
-fn is_loopback(url: &Url) -> bool {
-    match url.host() {
-        Some(Host::Domain(name)) => name == "localhost",
-        Some(Host::Ipv4(address)) => address.is_loopback(),
-        Some(Host::Ipv6(address)) => address.is_loopback(),
-        None => false,
-    }
 }
 
 fn https_options(tls: &TlsOptions) -> io::Result<Options> {

@@ -19,7 +19,7 @@ use quorate_app::{
 use quorate_base::text::uri::redirect_uri;
 use quorate_crest::Object;
 use quorate_policy::api::{InvalidApi, Owner, WORKLOADS, WorkloadSelector, boolean_in_file};
-use quorate_tokens::settings::config::values::DeclaredType;
+use quorate_tokens::settings::config::values::{AuthMethod, DeclaredType};
 use serde_json::{Value, json};
 
 /// Advice for a secret that a file cannot have as it is written.
@@ -256,7 +256,7 @@ pub fn completed(declared: &Object, existing: Option<&Object>) -> Object {
     let has_method = get(&body, AUTH_METHOD).is_some_and(|method| method != "none");
     match get(declared, CLIENT_TYPE).and_then(Value::as_str) {
         Some("Public") => set(&mut body, AUTH_METHOD, "none"),
-        Some(_) if !has_method => set(&mut body, AUTH_METHOD, "client_secret_basic"),
+        Some(_) if !has_method => set(&mut body, AUTH_METHOD, AuthMethod::Basic.name()),
         _ => {}
     }
     keys::select_method(&mut body, declared);

@@ -6,7 +6,10 @@ use super::table::{
 };
 use quorate_crest::{Object, schema::AttributePath};
 use quorate_tokens::settings::{
-    config::{client::SCHEMA, values::DeclaredType},
+    config::{
+        client::SCHEMA,
+        values::{AuthMethod, DeclaredType},
+    },
     grant_type::GrantType::{self, AuthorizationCode, ClientCredentials, Device, RefreshToken},
 };
 use serde::Serialize;
@@ -71,7 +74,7 @@ pub(super) fn of(client: &Object) -> Object {
 
     let mut body = Object::new();
     set(&mut body, GRANT_TYPES, grants);
-    set(&mut body, AUTH_METHOD, "client_secret_basic");
+    set(&mut body, AUTH_METHOD, AuthMethod::Basic.name());
     if signs_users_in {
         set(&mut body, SCOPES, LOGIN_SCOPES);
     }

@@ -6,13 +6,12 @@ use super::table::{
 };
 use crate::section::invalid;
 use quorate_app::identity::party_keys::{KeyLocation, is_public_jwk};
-use quorate_base::text::uri::{https_url, web_url};
+use quorate_base::text::uri::{https_url, is_loopback, web_url};
 use quorate_crest::{Object, schema::AttributePath};
 use quorate_crypto::jose::PublicKey;
 use quorate_policy::api::InvalidApi;
 use quorate_tokens::settings::config::values::{ANY_ALGORITHM, AuthMethod};
 use serde_json::{Value, json};
-use url::Url;
 
 const FIELD: &str = "keys";
 
@@ -65,12 +64,6 @@ pub(super) fn read(body: &mut Object, value: &Value) -> Result<bool, InvalidApi>
     set(body, KEY_LOCATION, location.name());
     set(body, AUTH_METHOD, AuthMethod::PrivateKey.name());
     Ok(true)
-}
-
-fn is_loopback(url: &str) -> bool {
-    let host = Url::parse(url).ok().and_then(|url| url.host_str().map(str::to_owned));
-
-    host.is_some_and(|host| ["localhost", "127.0.0.1", "[::1]"].contains(&host.as_str()))
 }
 
 /// Returns the checked keys of a list, of a JWK set, or of its text.

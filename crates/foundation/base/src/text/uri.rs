@@ -1,6 +1,8 @@
 //! Checks for URIs in configuration.
 
-use super::web::runs_in_browser;
+use super::{egress, web::runs_in_browser};
+use std::net::IpAddr;
+use url::Url;
 
 /// Maximum length of a URI, in bytes.
 const MAX_URI_BYTES: usize = 2048;
@@ -43,6 +45,14 @@ pub fn https_url(url: &str) -> bool {
     web_url(url) && url.get(..6).is_some_and(|head| head.eq_ignore_ascii_case("https:"))
 }
 
+/// Whether requests to `url` stay on this machine (RFC 6761 §6.3 for `localhost`).
+pub fn is_loopback(url: &str) -> bool {
+    let Ok(url) = Url::parse(url) else { return false };
+    let host = egress::name(&url).unwrap_or_default().trim_matches(['[', ']']);
+
+    host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
+}
+
 /// Like [`redirect_uri`], but allows a fragment: for a URI to which the server appends nothing.
 pub fn document_uri(uri: &str) -> bool {
     let (document, fragment) = uri.split_once('#').unwrap_or((uri, ""));
@@ -62,6 +72,16 @@ pub fn without_fragment(uri: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn loopback_is_judged_by_the_host() {
+        for url in ["http://localhost:8080/keys", "http://LOCALHOST./", "http://127.0.0.2", "https://[::1]/"] {
+            assert!(is_loopback(url), "{url}");
+        }
+        for url in ["http://localhost.example.com", "http://localhost@example.com", "http://10.0.0.1", "localhost"] {
+            assert!(!is_loopback(url), "{url}");
+        }
+    }
 
     #[test]
     fn a_redirect_uri_names_one_place() {
