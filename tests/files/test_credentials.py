@@ -12,6 +12,7 @@ from .credentials import CLUSTER, Key, Secret, Workload
 from .teams import PIPELINES, Teams
 
 OLD, NEW, THIRD = (Secret("orders", f"the-{age}-secret") for age in ("old", "new", "third"))
+CORE = "coreOAuth2ClientConfig"
 ADVANCED = "advancedOAuth2ClientConfig"
 SIGNING = "signEncOAuth2ClientConfig"
 
@@ -99,6 +100,24 @@ def test_inactive_ends_the_second_secret(company: Company) -> None:
     assert (company.opens(NEW), company.authenticates(OLD)) == (True, False)
 
     company.admin.apply(with_secrets(NEW, OLD))
+    assert (company.opens(NEW), company.authenticates(OLD)) == (True, False)
+
+
+@pytest.mark.parametrize("activated", ["group", "client"])
+def test_inherited_inactive_ends_the_second_secret(company: Company, activated: str) -> None:
+    group = "realm-config/agents/groups/OAuth2Client/shop"
+    company.put(group, {CORE: {"status": "Active"}})
+    company.admin.apply(with_secrets(NEW, OLD))
+    company.edit("orders", CORE, agentgroup="shop", status={"inherited": True})
+    assert company.opens(OLD)
+
+    company.put(group, {CORE: {"status": "Inactive"}})
+    assert not company.authenticates(NEW)
+
+    if activated == "group":
+        company.put(group, {CORE: {"status": "Active"}})
+    else:
+        company.edit("orders", CORE, status="Active")
     assert (company.opens(NEW), company.authenticates(OLD)) == (True, False)
 
 

@@ -2,12 +2,13 @@
 
 use super::replaced_secrets;
 use quorate_app::{
-    identity::agent_secret::{self, SECOND_SECRET, SINCE, StoredSecret},
-    state::settings::SettingsGroup,
+    app::put,
+    identity::agent_secret::{self, FORMER, SECOND_SECRET, SINCE, StoredSecret},
+    state::{inheritance, settings::SettingsGroup, views::Row},
 };
 use quorate_crest::{Call, Error, warnings};
 use quorate_crypto::passwords::{Queue, is_secret};
-use quorate_raft::DurationMs;
+use quorate_raft::{DocumentKey, DurationMs, Kind, Precondition, Write};
 use quorate_tokens::settings::{
     client_secret::{self, FormerSecret, MAX_LIFETIME, NO_EXPIRY, Secrets},
     config::{client::CoreClientConfig, values::Status},
@@ -63,7 +64,7 @@ impl Change<'_> {
     pub async fn remaining(&self, call: &Call<'_>, wanted: &Former) -> Result<(Option<FormerSecret>, bool), Error> {
         let now = call.app.views().now();
         let Secrets { current, former } = Secrets::compile(self.before);
-        let former = former.filter(|former| now < former.until);
+        let former = former.filter(|former| is_active(self.before) && now < former.until);
 
         let replaced = current.filter(|_| self.new_secret.is_some());
         let replaced =
@@ -86,8 +87,7 @@ impl Change<'_> {
         };
 
         // After a leak, an administrator deactivates the client. No earlier secret may work when it is active again.
-        let is_active = CoreClientConfig::of_document(self.after).status == Status::Active;
-        let remaining = remaining.filter(|former| is_active && now < former.until);
+        let remaining = remaining.filter(|former| is_active(self.after) && now < former.until);
 
         // Without a type, no file could end a secret that has no timer.
         let remaining = remaining.filter(|former| former.until != NO_EXPIRY || agent_secret::has_type(self.after));
@@ -147,6 +147,33 @@ impl Change<'_> {
         let secret = StoredSecret { verifier: verifier.into(), sealed: sealed.map(Into::into) };
         Ok(FormerSecret { secret, until: NO_EXPIRY, since: Some(call.app.views().now().unix_secs()) })
     }
+}
+
+/// Returns the writes that end the former secrets of the clients that inherit their status from `group`.
+///
+/// They accompany the activation of the group, because a conflict with one client must not prevent a deactivation.
+pub(super) fn end_in_group(call: &Call<'_>, group: &DocumentKey) -> Vec<Write> {
+    let follows_group = |row: &&Row| {
+        inheritance::group_key(&row.entry.document) == Some(group) && inheritance::inherits_status(row.entry.json())
+    };
+
+    let without_former = |row: &Row| {
+        let document = &row.entry.document;
+        let mut body = row.entry.json().clone();
+
+        body.as_object_mut()?.remove(FORMER)?;
+        replaced_secrets::record(call, row.entry.json(), &mut body);
+
+        let key = DocumentKey::new(call.realm, Kind::OAuth2Client, &row.id);
+        Some(put(key, Precondition::Revision(document.revision), &body, document.references.clone(), false))
+    };
+
+    let clients = call.app.rows(call.realm, Kind::OAuth2Client);
+    clients.iter().filter(follows_group).filter_map(without_former).collect()
+}
+
+fn is_active(client: &Value) -> bool {
+    CoreClientConfig::of_document(client).status == Status::Active
 }
 
 async fn fits(call: &Call<'_>, stored: &FormerSecret, secret: &str) -> Result<bool, Error> {

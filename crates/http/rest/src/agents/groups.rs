@@ -2,7 +2,7 @@
 //! is in use cannot be deleted.
 
 use super::{
-    AgentType, EXISTS, TYPES, fits,
+    AgentType, EXISTS, TYPES, fits, former_secret,
     inherited_scripts::InheritedScripts,
     naming::{self, Naming},
     tag,
@@ -161,9 +161,16 @@ impl Resource for Groups {
         let body = bound_body(call, stored, Some(&*former))?;
         // A change of the status advances the group's generation, which also applies to agents that inherit the status
         // (G3).
-        let turned = inheritance::is_active(former.json(), None) != inheritance::is_active(&body, None);
+        let is_active = inheritance::is_active(&body, None);
+        let turned = inheritance::is_active(former.json(), None) != is_active;
+
         let when = Precondition::Revision(former.document.revision);
-        call.write_for(Purpose::of_edit(turned), vec![put(key, when, &body, Vec::new(), turned)]).await?;
+        let mut writes = vec![put(key.clone(), when, &body, Vec::new(), turned)];
+        if turned && is_active {
+            writes.extend(former_secret::end_in_group(call, &key));
+        }
+
+        call.write_for(Purpose::of_edit(turned), writes).await?;
         Ok(self.shown(call, id, tag(body.to_string().as_bytes(), None), &body))
     }
 
