@@ -44,7 +44,8 @@ def shop_file(fields: dict[str, Any]) -> dict[str, Any]:
         "no type, and an overlap",
     ],
 )
-def test_a_leaked_secret_and_its_tokens_end(company: Company, case: str) -> None:
+@pytest.mark.parametrize("is_team_first", [False, pytest.param(True, marks=pytest.mark.extended)])
+def test_a_leaked_secret_and_its_tokens_end(company: Company, case: str, is_team_first: bool) -> None:
     before, after = {
         "current secret": (service(secret=LEAKED.value), service(secret=FRESH.value)),
         "second secret": (service(secrets=[OTHER.value, LEAKED.value]), service(secret=FRESH.value)),
@@ -61,8 +62,16 @@ def test_a_leaked_secret_and_its_tokens_end(company: Company, case: str) -> None
     assert (company.opens(LEAKED, API), company.check(stolen, API)) == (False, 401)
     follow(company, "2. Confirm it")
 
-    shop.apply(shop_file(after), "--strict", source="shop")
-    follow(company, "3. Remove the cause")
+    if is_team_first:
+        shop.apply(shop_file(after), "--strict", source="shop")
+    else:
+        follow(company, "3. Remove the cause")
+        shop.apply(shop_file(after), "--strict", "--confirm", CLIENT, source="shop")
+
+        # The team reverts its commit.
+        shop.apply(shop_file({**after, "secret": LEAKED.value}), "--confirm", CLIENT, source="shop", status=1)
+
+    follow(company, "End the tokens")
     follow(company, "4. Restore access")
 
     # The last file retains the leaked secret, as that of a team that takes the incident for a rotation.
