@@ -42,7 +42,9 @@ use std::{
     time::{Duration, Instant},
 };
 
+mod apply;
 pub mod bodies;
+mod caller_session;
 pub mod checks;
 mod closed;
 pub mod connections;
@@ -191,6 +193,7 @@ pub fn rest_routes() -> Routes {
 
     authorization::routes(routes)
         .resource(Scope::Global, "global-config/transfer", transfer::Transfer)
+        .resource(Scope::Realm, "files", apply::Apply)
         .plain(Scope::Realm, "authenticate", Csrf::Checked, authenticate::handle)
         .described(descriptors::authenticate())
         .completed_by(quorate_rest_apis::openapi::complete)

@@ -3,11 +3,12 @@
 use quorate_rest::{Routes, trials};
 
 /// These parse, validate, compare or test declarations, or search all objects. So do trials.
-const ENDPOINTS: [&str; 8] = [
+const ENDPOINTS: [&str; 9] = [
     "access-requests",
     "api-usage",
     "apis",
     "client-access",
+    "files",
     "global-config/keys",
     "global-config/security-review",
     "global-config/transfer",

@@ -1,20 +1,9 @@
 //! `global-config/transfer`: `quorate import` and `quorate export` as actions. AM has no such API.
-//!
-//! The code of the commands runs on a thread of its own, and sends its requests to this worker's application with the
-//! caller's session. So each of them is permitted, checked and recorded as if the caller had sent it.
 
-use super::local;
-use actix_http::{
-    Request,
-    header::{HeaderName, HeaderValue},
-};
-use actix_web::{HttpMessage, HttpRequest, rt, web};
-use quorate_app::identity::{base_url::BaseUrl, origin::transaction::TransactionId};
+use super::caller_session;
+use actix_web::web;
 use quorate_commands::{
-    admin::{
-        Session, Unreachable,
-        transport::{LocalRequest, Transport},
-    },
+    admin::{Session, Unreachable},
     export,
     import::{self, sources::Sources, work::Work},
     transfer::{
@@ -23,17 +12,13 @@ use quorate_commands::{
     },
 };
 use quorate_crest::{Action, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
-use quorate_scripts::http::HttpClient;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::Semaphore;
 
 /// Limit of concurrent imports and exports.
 static TRANSFERS: Semaphore = Semaphore::const_new(2);
-
-/// Headers that tell where the caller is, and by which name it calls this server.
-const OF_CALLER: [&str; 5] = ["host", "forwarded", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto"];
 
 /// Import and export of configuration.
 pub struct Transfer;
@@ -85,40 +70,6 @@ fn imported(session: Session, order: Order) -> Result<Value, String> {
     Ok(report)
 }
 
-/// Returns a request of the commands as a part of the request `outer`.
-fn part_of(outer: &HttpRequest, request: &LocalRequest) -> Option<Request> {
-    let mut message = local::message(request, outer.peer_addr())?;
-    let head = message.head_mut();
-    for name in OF_CALLER {
-        for value in outer.headers().get_all(name) {
-            head.headers.append(HeaderName::from_static(name), value.clone());
-        }
-    }
-    if let Some(authority) = outer.uri().authority() {
-        head.headers.insert(HeaderName::from_static("host"), HeaderValue::from_str(authority.as_str()).ok()?);
-    }
-    message.extensions_mut().insert(TransactionId::of(outer));
-    Some(message)
-}
-
-/// Returns the caller's session for the commands. Its requests are answered until it is dropped, even if the caller has
-/// gone: an import does not stop halfway.
-async fn session(call: &Call<'_>) -> Option<Session> {
-    let outer = call.request.clone();
-    let application = outer.app_data::<HttpClient>()?.application(outer.app_config().secure()).await?;
-    let (sender, mut requests) = mpsc::channel::<LocalRequest>(1);
-    rt::spawn(async move {
-        while let Some(request) = requests.recv().await {
-            let message = part_of(&outer, &request);
-            drop(request.reply.send(local::respond(&application, message).await));
-        }
-    });
-    let (front, token) = (call.app.site(), call.consistent?.presented_token(call.request)?);
-    let url = BaseUrl::in_realm(call.app, call.realm, call.request).deployment();
-    let base = url.strip_suffix(front.context_path.as_str()).unwrap_or(url.as_str());
-    Some(Session::borrowed(Transport::Local(sender), base, &front.context_path, &front.cookie_name, token))
-}
-
 impl Resource for Transfer {
     fn shape(&self) -> Shape {
         Shape::Singleton
@@ -160,7 +111,7 @@ impl Resource for Transfer {
             Error::bad_request("Send realm, files (texts by name), dryRun, skip and confirm, and nothing else")
         })?;
         let permit = TRANSFERS.try_acquire().map_err(|_| Error::too_many_requests(5))?;
-        let session = session(call).await.ok_or_else(Error::unsupported)?;
+        let session = caller_session::of(call).await.ok_or_else(Error::unsupported)?;
         let done = web::block(move || -> Result<Vec<u8>, String> {
             let _permit = permit;
             match imports {

@@ -333,7 +333,13 @@ async fn a_realm_with_the_name_of_a_newer_endpoint_keeps_its_paths() {
         assert_eq!(server.admin_get(&format!("/{name}/serverinfo/*")).await.json["realm"], format!("/{name}"));
 
         for path in [format!("/{name}"), format!("/realms/root/realms/{name}/{name}")] {
-            assert_eq!(server.admin_get(&format!("{path}?_queryFilter=true")).await.status, 200, "{path}");
+            let response = server.admin_get(&format!("{path}?_queryFilter=true")).await;
+
+            match name {
+                // It has only actions.
+                "files" => assert!(response.json["message"].to_string().contains("singleton"), "{path}"),
+                _ => assert_eq!(response.status, 200, "{path}"),
+            }
         }
     }
 }

@@ -353,6 +353,21 @@ impl Session {
         }
     }
 
+    /// Declares that the token of a [`borrowed`](Self::borrowed) session is an access token.
+    #[must_use]
+    pub const fn with_access_token(mut self) -> Self {
+        self.is_bearer = true;
+        self
+    }
+
+    /// Prepares a [`borrowed`](Self::borrowed) session for a command that needs `access` to `realm`.
+    #[must_use]
+    pub fn in_realm(mut self, realm: &str, access: Access) -> Self {
+        realm.clone_into(&mut self.realm);
+        self.access = access;
+        self
+    }
+
     /// Returns the realm of the login.
     pub fn realm(&self) -> &str {
         &self.realm

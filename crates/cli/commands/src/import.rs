@@ -127,7 +127,17 @@ pub fn import_all(
 /// If the import cannot begin.
 pub fn prepare(mut session: Session, found: Sources, realm: &str) -> Result<(Work, Contents), Stopped> {
     let known = realms(&mut session)?;
-    let mut contents = found.contents(&realm_named(realm), &known).map_err(Stopped::Unreadable)?;
+    let contents = found.contents(&realm_named(realm), &known).map_err(Stopped::Unreadable)?;
+
+    begin(session, contents, known)
+}
+
+/// Like [`prepare`], for objects that are already read. `known` are the realms on the server.
+pub(crate) fn begin(
+    mut session: Session,
+    mut contents: Contents,
+    known: Vec<Realm>,
+) -> Result<(Work, Contents), Stopped> {
     check_format_level(&mut session, &contents)?;
 
     let of_file = contents.items.iter().filter(|item| item.kind.shape == Shape::Realm);

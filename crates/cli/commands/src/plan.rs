@@ -9,6 +9,7 @@
 //! | the `tests` of its APIs run on the result                   | `api_tests` |
 //! | the server names dependents and restrictions                | `consequences` |
 //! | the objects that a set of files has applied are remembered  | `record`    |
+//! | the server runs the same steps for a caller of the REST API | [`document`], `partial` |
 //! | `--prune` deletes nothing unless all files are understood   | `prune`     |
 //! | two versions of an object become lines for a reviewer       | `diff`      |
 //! | results are printed, with the authors of changes by hand    | `report`    |
@@ -17,11 +18,13 @@
 mod api_tests;
 mod consequences;
 mod diff;
+pub mod document;
 mod edits;
 mod file_words;
 mod groups;
 mod markdown;
 mod moved_addresses;
+mod partial;
 mod prune;
 mod realm;
 mod record;

@@ -7,7 +7,7 @@ use quorate_app::state::privileges::Right;
 use quorate_crest::{
     Action, Call, Description, Error, Item, Object, Operation, Resource, Returned, Shape, Verb, named_schema,
 };
-use quorate_files::{apis, clients::defaults::TypeDefaults, yaml};
+use quorate_files::{Declaration, apis, clients::defaults::TypeDefaults, yaml};
 use quorate_tokens::settings::config::values::DeclaredType;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -32,6 +32,10 @@ struct FileRequest {
 struct FileText {
     /// Its YAML.
     text: String,
+    /// The fields of the object in it, with literal values.
+    fields: Object,
+    /// The secrets and settings of the object that it lacks.
+    missing: Vec<String>,
 }
 
 impl Resource for Files {
@@ -77,8 +81,13 @@ impl Resource for Files {
         let invalid = || Error::bad_request("Send a section such as apis, a name, and an object.");
         let request = FileRequest::deserialize(Value::Object(content.clone())).map_err(|_| invalid())?;
         let kind = quorate_files::kind_under(&request.section).ok_or_else(invalid)?;
+        let section = quorate_files::section(kind);
 
-        let text = yaml::file(quorate_files::section(kind), call.realm.as_str(), [(&*request.name, &request.object)]);
-        Ok(json!(FileText { text }).into())
+        let text = yaml::file(section, call.realm.as_str(), [(&*request.name, &request.object)]);
+        let Declaration { mut fields, missing } = section.declaration(&request.name, &request.object);
+
+        let known = section.fields();
+        fields.retain(|field, _| field != "name" && known.contains(&field.as_str()));
+        Ok(json!(FileText { text, fields, missing }).into())
     }
 }

@@ -25,7 +25,7 @@ const MAX_PATH_BYTES: usize = 4096;
 
 /// Endpoints whose names realms may have too, because such realms can be older than the endpoints. In a path without
 /// `realms/`, these names mean a realm if another endpoint follows.
-pub const UNRESERVED: [&str; 2] = ["clients", "restrictions"];
+pub const UNRESERVED: [&str; 3] = ["clients", "files", "restrictions"];
 
 /// Scope of an endpoint: once per cluster, or in every realm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -61,7 +61,10 @@ pub struct Found {
 }
 
 /// Reads the user or group at `address`, in the collection of `item`.
-fn at(session: &mut Session, item: &Item, address: &str) -> Result<Option<Found>, Unreachable> {
+///
+/// # Errors
+/// If the server does not respond.
+pub fn at(session: &mut Session, item: &Item, address: &str) -> Result<Option<Found>, Unreachable> {
     let addressed = Item::new(item.kind, item.realm.clone(), None, address.to_owned(), Object::new());
     let reply = session.send("GET", &addressed.path(), item.kind.version, None)?;
     let Some(body) = reply.json.as_object().filter(|_| reply.is_ok()) else { return Ok(None) };

@@ -9,6 +9,13 @@ use quorate_app::state::policy_identities::AS_FILE;
 use quorate_files::{Declared, InvalidField};
 use serde_json::Value;
 
+/// The reasons why an object cannot be written.
+pub(super) struct Incomplete {
+    /// The field of the first one, if it has one.
+    pub field: Option<String>,
+    pub notes: Vec<String>,
+}
+
 /// Turns the body of a declared object into that of its write. Returns whether other sources may declare it too, or the
 /// reasons why it cannot be written.
 ///
@@ -18,7 +25,7 @@ pub(super) fn complete(
     session: &mut Session,
     item: &mut Item,
     notices: &mut Notices,
-) -> Result<Result<bool, Vec<String>>, Unreachable> {
+) -> Result<Result<bool, Incomplete>, Unreachable> {
     let Some(section) = item.kind.section() else { return Ok(Ok(false)) };
     let outline = section.outline();
     let is_needed = outline.completed_since.is_some_and(|since| since <= item.version());
@@ -27,7 +34,8 @@ pub(super) fn complete(
     let path = if outline.has_file_form { format!("{}?{AS_FILE}=true", item.path()) } else { item.path() };
     let reply = session.send("GET", &path, item.kind.version, None)?;
     if !reply.is_ok() && reply.status != 404 {
-        return Ok(Err(vec![format!("{}: {}", origin.of(""), reply.message())]));
+        let notes = vec![format!("{}: {}", origin.of(""), reply.message())];
+        return Ok(Err(Incomplete { field: None, notes }));
     }
     let stored = if reply.is_ok() { reply.json } else { Value::Null };
 
@@ -42,9 +50,10 @@ pub(super) fn complete(
     for field in completion.still_in_force {
         notices.add(format!("{}: {item}: {field}: is not in the file, but stays in force", origin.of("")));
     }
-    if !completion.errors.is_empty() {
+    if let Some(first) = completion.errors.first() {
+        let field = Some(first.field.clone());
         let located = |InvalidField { field, problem }| format!("{}: {field}: {problem}", origin.of(""));
-        return Ok(Err(completion.errors.into_iter().map(located).collect()));
+        return Ok(Err(Incomplete { field, notes: completion.errors.into_iter().map(located).collect() }));
     }
 
     item.body = completion.body;

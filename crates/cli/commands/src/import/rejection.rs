@@ -38,6 +38,11 @@ impl Rejection {
         }
     }
 
+    /// Returns the path of the field as the file has it.
+    pub(super) fn field_in_file(&self) -> Option<&str> {
+        self.field.as_ref().map(|(_, field)| field.as_str())
+    }
+
     /// Returns it as the error of a field, which is `body` if none is known.
     pub fn invalid_field(&self) -> InvalidField {
         let text = self.message.trim_start_matches(|c: char| c.is_ascii_digit() || c == ' ');

@@ -380,7 +380,8 @@ impl Sources {
                         item.body.values_mut().for_each(|value| placeholders::fill(value, &values));
                         item.id = placeholders::filled(&item.id, &values);
                         item.notes.extend(only_stored::note(&item));
-                        bad.extend(declarations::clients::mistakes_in_secrets(&item));
+                        let mistakes = declarations::clients::mistakes_in_secrets(&item);
+                        bad.extend(mistakes.iter().map(|error| item.message(&error.field, &error.problem)));
                         bad.extend(declarations::issuers::ambiguous_claims(&item));
                         placeholder_scripts.extend(Placeholder::of(&item));
                         let item = match self.uploaded {
@@ -630,7 +631,7 @@ fn keep_same_fields(one: &Item, other: &Item) -> bool {
 
 /// Removes duplicate objects. Of exports with different content, the last one is used, with a note. Declared objects that
 /// are there twice are added to `errors`, except for equal clients, which the files of several APIs may need.
-fn unique(items: Vec<(Item, PathBuf)>, errors: &mut Vec<String>) -> Vec<Item> {
+pub(crate) fn unique(items: Vec<(Item, PathBuf)>, errors: &mut Vec<String>) -> Vec<Item> {
     let mut kept: Vec<(Item, PathBuf)> = Vec::with_capacity(items.len());
     let mut places: HashMap<String, usize> = HashMap::with_capacity(items.len());
     for (mut item, file) in items {

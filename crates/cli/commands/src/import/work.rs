@@ -12,7 +12,8 @@ use super::{
     identities::{self, Identities, UNIVERSAL_ID},
     journeys::Journeys,
     notices::Notices,
-    omitted_fields, policies,
+    omitted_fields::{self, Incomplete},
+    policies,
     rejection::Rejection,
     restrictions::{Obstacle, Restrictions, needs_placeholder},
 };
@@ -91,6 +92,8 @@ pub struct Details {
     pub can_be_shared: bool,
     /// Why its write has failed.
     pub rejection: Option<Rejection>,
+    /// The field of its file at which it has failed, if that is known.
+    pub failed_field: Option<String>,
 }
 
 /// Action for an object.
@@ -253,7 +256,10 @@ impl Work {
         }
         match omitted_fields::complete(&mut self.session, &mut item, &mut self.notices)? {
             Ok(can_be_shared) => self.details.can_be_shared = can_be_shared,
-            Err(errors) => return Ok(Entry::new(&item, Verdict::Failed, errors)),
+            Err(Incomplete { field, notes }) => {
+                self.details.failed_field = field;
+                return Ok(Entry::new(&item, Verdict::Failed, notes));
+            }
         }
         let (mut plan, mut notes) = self.plan(&mut item)?;
         // An apply also records an unchanged object, and the next one trusts that record.
@@ -290,6 +296,7 @@ impl Work {
                     Ok(()) => done,
                     Err(rejection) => {
                         notes.push(rejection.note(&item));
+                        self.details.failed_field = rejection.field_in_file().map(str::to_owned);
                         self.details.rejection = Some(rejection);
                         Verdict::Failed
                     }

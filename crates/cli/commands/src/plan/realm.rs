@@ -5,8 +5,9 @@ use super::{
     diff::{self, Line, Sign},
     edits::Reconciliation,
     groups, moved_addresses,
+    partial::{self, Deletions},
     record::{self, Record, Removed, Scope},
-    report::{Action, ObjectReport, RealmReport, RealmResult, Versions},
+    report::{Action, FailureCause, ObjectReport, RealmReport, RealmResult, Versions},
     unconfirmed,
 };
 use crate::{
@@ -79,6 +80,8 @@ pub struct RealmFiles {
     pub is_declared: bool,
     /// The highest version of its files. It applies to deletions, whose objects are in no file.
     pub version: Version,
+    /// The objects to delete, if the apply is [partial].
+    pub deletions: Option<Vec<Item>>,
 }
 
 impl RealmFiles {
@@ -216,6 +219,11 @@ impl Run {
         self.work.notices().print();
     }
 
+    /// Returns the server's warnings that were not printed.
+    pub fn take_warnings(&mut self) -> Vec<String> {
+        self.work.session().take_warnings()
+    }
+
     /// Sends an action to the trial itself.
     fn action(&mut self, action: &str) -> Result<Reply, Unreachable> {
         self.work.session().send("POST", &format!("?_action={action}"), VERSION, Some(&json!({})))
@@ -265,8 +273,7 @@ impl Run {
         let other_source = |item| record.other_source(self.recorded(item).first()?, &self.scope, is_whole);
         let others: Vec<_> = files.items.iter().map(other_source).collect();
         let recorded: Vec<Item> = files.items.iter().flat_map(|item| self.recorded(item)).collect();
-        let gone = record.replace(&files.realm, &recorded, &self.scope, is_whole);
-        self.reject_reassigned_names(files, &gone, &mut objects)?;
+        let gone = self.replace_recorded(files, &recorded, &mut record, &mut objects)?;
         let absent: HashSet<String> = gone.iter().filter_map(|removed| document(&removed.item)).collect();
         let own = recorded.iter().filter_map(document).chain(absent.iter().cloned());
         let own: HashSet<String> = own.map(|name| without_number(&name)).collect();
@@ -295,12 +302,16 @@ impl Run {
             } else {
                 let other = record::describe(&other);
                 report.action = Action::Failed;
+                report.cause = Some(FailureCause::OtherSource);
                 report.notes.push(format!(
                     "it was applied from {other}: rename it, name that with --source, or add --take-over"
                 ));
             }
         }
         let context = consequences::add(self.work.session(), &files.realm, &files.items, &mut objects)?;
+        if files.deletions.is_some() {
+            partial::drop_own_dependents(self.work.session(), &files.realm, &record, &self.scope, &mut objects)?;
+        }
         let tested = if mode == Mode::Drift { &[][..] } else { &files.items };
         let passed_tests = api_tests::run(self.work.session(), tested, &mut objects)?;
         let is_unconfirmed =
@@ -372,6 +383,26 @@ impl Run {
         Ok((report, recorded.is_ok()))
     }
 
+    /// Puts the objects of the files into the record. Returns those that it had, and that are now to be removed.
+    fn replace_recorded(
+        &mut self,
+        files: &RealmFiles,
+        recorded: &[Item],
+        record: &mut Record,
+        objects: &mut Vec<ObjectReport>,
+    ) -> Result<Vec<Removed>, Unreachable> {
+        let resolve = |named| Deletions::of(self.work.session(), named, record, &self.scope, self.choices.take_over);
+        let deletions = files.deletions.as_deref().map(resolve).transpose()?;
+
+        let absent = record.replace(&files.realm, recorded, &self.scope, files.is_whole());
+        self.reject_reassigned_names(files, &absent, objects)?;
+
+        let Some(deletions) = deletions else { return Ok(absent) };
+        let removed = deletions.select(absent, record);
+        objects.extend(deletions.rejected);
+        Ok(removed)
+    }
+
     /// Returns an imported object as the record has it: without content, and a user or group by its id and its link.
     fn recorded(&mut self, item: &Item) -> Vec<Item> {
         let identities = self.work.identities();
@@ -428,6 +459,8 @@ impl Run {
         let mut report = ObjectReport { name: title(files, item, &item.body), ..entry.into() };
         report.is_declared = item.origin.is_some();
         report.omissions.clone_from(&self.work.details().omissions);
+        report.is_incomplete = !report.omissions.is_empty();
+        report.field.clone_from(&self.work.details().failed_field);
         report.can_be_shared = self.work.details().can_be_shared;
         report.settings.clone_from(&self.work.details().realm_settings);
         if verdict == Verdict::Failed && item.kind.is(ObjectKind::Api) && !self.work.former().is_empty() {

@@ -109,6 +109,11 @@ fn entry(item: &Item) -> Option<(String, String)> {
     Some((kind, if item.kind.ignores_case { user_id(&item.id) } else { item.id.clone() }))
 }
 
+/// Whether two objects have the same entry in the record.
+pub fn is_same(one: &Item, other: &Item) -> bool {
+    entry(one) == entry(other)
+}
+
 impl Record {
     /// Returns the record of the last apply.
     pub fn of(last: Option<&LastApply>) -> Self {
@@ -182,6 +187,13 @@ impl Record {
         let (kind, id) = entry(item)?;
         let is_own = |owner: &Owner| owner.as_ref().map_or(is_whole, |name| scope.0.iter().any(|(_, own)| own == name));
         self.holders(&kind, &id).find(|owner| !is_own(owner)).cloned()
+    }
+
+    /// Whether a source of `scope` has `item`.
+    pub fn has_own(&self, item: &Item, scope: &Scope) -> bool {
+        let Some((kind, id)) = entry(item) else { return false };
+
+        self.holders(&kind, &id).flatten().any(|name| scope.0.iter().any(|(_, own)| own == name))
     }
 
     fn holders(&self, kind: &str, id: &str) -> impl Iterator<Item = &Owner> {

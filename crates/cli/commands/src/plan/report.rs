@@ -93,6 +93,16 @@ pub enum RealmResult {
     Unknown,
 }
 
+/// A reason for a failure that the caller can overrule.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum FailureCause {
+    /// The change needs `--confirm`.
+    Unconfirmed,
+    /// The object needs `--take-over`.
+    OtherSource,
+}
+
 /// An object as the server returns it before and after a change; null where it does not exist.
 pub struct Versions {
     pub kind: &'static Kind,
@@ -135,6 +145,11 @@ pub struct ObjectReport {
     pub secret: Option<SecretChange>,
     /// The settings that a new realm has got.
     pub settings: Vec<String>,
+    /// The field of the file at which it has failed, if that is known.
+    pub field: Option<String>,
+    pub cause: Option<FailureCause>,
+    /// Whether the server has left out an entry, because it names something that does not exist.
+    pub is_incomplete: bool,
 }
 
 impl ObjectReport {
@@ -154,7 +169,15 @@ impl ObjectReport {
             can_be_shared: false,
             secret: None,
             settings: Vec::new(),
+            field: None,
+            cause: None,
+            is_incomplete: false,
         }
+    }
+
+    /// Creates the report for a declared object that is rejected before its trial.
+    pub fn failed(item: &Item, note: String) -> Self {
+        Self { notes: vec![note], is_declared: true, ..Self::new(item.to_string(), Action::Failed) }
     }
 
     /// Returns the name for people.
@@ -253,6 +276,15 @@ impl ObjectReport {
         }
         if !self.dependents.is_empty() {
             json["dependents"] = json!(self.dependents);
+        }
+        if let Some(field) = &self.field {
+            json["field"] = json!(field);
+        }
+        if let Some(cause) = self.cause {
+            json["cause"] = json!(cause);
+        }
+        if self.is_incomplete {
+            json["incomplete"] = true.into();
         }
         json
     }
@@ -364,25 +396,8 @@ impl RealmReport {
             Some(last) => format!("{target}, last applied at {} by {}", time(last.at), author(&last.by)),
             None => format!("{target}, never applied"),
         }];
-        let mut counts: BTreeMap<Action, usize> = BTreeMap::new();
-        let new = self.objects.iter().filter(|object| object.action == Action::Create).count();
-        let is_summary = !is_verbose && new > MAX_DETAILED;
-        for object in &self.objects {
-            let count = counts.entry(object.action).and_modify(|count| *count += 1).or_insert(1);
-            if is_summary && object.action == Action::Create && object.notes.is_empty() {
-                lines.extend(
-                    (*count <= MAX_NAMED).then(|| format!("  {:<11} {}", object.action.word(mode), object.title())),
-                );
-            } else if object.is_told() {
-                lines.push(format!("  {:<11} {}", object.action.word(mode), object.title()));
-                let consequences = if mode == Mode::Drift { Vec::new() } else { object.consequences() };
-                lines.extend(object.details(mode).chain(consequences).map(|detail| format!("{:14}{detail}", "")));
-            }
-        }
-        lines.extend(
-            is_summary.then(|| format!("  {new} objects are new; --verbose shows all of them with their values")),
-        );
-        lines.extend(self.context.restrictions.iter().map(|it| format!("  {:<11} {}", "in force", it.text)));
+        lines.extend(self.changes(mode, is_verbose));
+
         let result = match (self.result, mode) {
             (RealmResult::Matches, Mode::Drift) => "has not drifted",
             (RealmResult::Matches, _) => "needs no change",
@@ -393,6 +408,10 @@ impl RealmReport {
             (RealmResult::Failed, _) => "cannot be applied",
             (RealmResult::Unknown, _) => "was applied completely or not at all (run `quorate plan` to check)",
         };
+
+        let mut counts: BTreeMap<Action, usize> = BTreeMap::new();
+        self.objects.iter().for_each(|object| *counts.entry(object.action).or_default() += 1);
+
         let counts: Vec<String> =
             counts.iter().map(|(action, count)| format!("{} {count}", action.word(mode))).collect();
         let counts = if counts.is_empty() { "no objects".to_owned() } else { counts.join(", ") };
@@ -401,6 +420,41 @@ impl RealmReport {
         lines.extend((self.passed_tests > 0).then(|| format!("  tests passed: {}", self.passed_tests)));
         lines.extend(self.why.iter().chain(&self.remark).map(|why| format!("  {why}")));
         lines.iter().map(|line| printable(line) + "\n").collect()
+    }
+
+    /// Returns the lines of [`to_text`](Self::to_text) about objects and restrictions.
+    pub fn changes(&self, mode: Mode, is_verbose: bool) -> Vec<String> {
+        let new = self.objects.iter().filter(|object| object.action == Action::Create).count();
+        let is_summary = !is_verbose && new > MAX_DETAILED;
+
+        let mut lines = Vec::new();
+        let mut created = 0;
+        for object in self.objects.iter().filter(|object| object.is_told()) {
+            let heading = format!("  {:<11} {}", object.action.word(mode), object.title());
+            created += usize::from(object.action == Action::Create);
+
+            if is_summary && object.action == Action::Create && object.notes.is_empty() {
+                lines.extend((created <= MAX_NAMED).then_some(heading));
+            } else {
+                let consequences = if mode == Mode::Drift { Vec::new() } else { object.consequences() };
+                lines.push(heading);
+                lines.extend(object.details(mode).chain(consequences).map(|detail| format!("{:14}{detail}", "")));
+            }
+        }
+
+        if is_summary {
+            lines.push(format!("  {new} objects are new; --verbose shows all of them with their values"));
+        }
+        lines.extend(self.context.restrictions.iter().map(|it| format!("  {:<11} {}", "in force", it.text)));
+        lines
+    }
+
+    /// Returns the reason why the realm has failed, or the first of several.
+    pub fn first_failure(&self) -> String {
+        let failed = self.objects.iter().find(|object| object.action == Action::Failed || object.cause.is_some());
+        let of_object = failed.map(|object| format!("{}: {}", object.title(), object.notes.join("; ")));
+
+        of_object.or_else(|| self.why.clone()).unwrap_or_default()
     }
 
     /// Names the objects that have left the files, and that the command does not delete.

@@ -2,7 +2,7 @@
 
 use super::{
     Mode,
-    report::{ObjectReport, Versions},
+    report::{FailureCause, ObjectReport, Versions},
 };
 use crate::{
     import::{
@@ -49,6 +49,7 @@ pub(super) fn note(
         let errors = work.unconfirmed(&change, item.map_or(of_deletions, Item::version), reasons);
         if mode != Mode::Drift && !errors.is_empty() {
             report.notes.extend(errors);
+            report.cause.get_or_insert(FailureCause::Unconfirmed);
             is_any_unconfirmed = true;
         }
     }

@@ -47,6 +47,11 @@ pub struct Origin {
 }
 
 impl Origin {
+    /// Creates the origin of an object that has no lines of its own in `file`.
+    pub fn of_document(file: &Path, version: Version) -> Self {
+        Self { file: file.to_owned(), version, ..Self::default() }
+    }
+
     /// Returns the file and line of a field such as `access[2].scopes`; of the object itself if `field` is empty.
     pub fn of(&self, field: &str) -> String {
         match &self.node {
@@ -125,7 +130,7 @@ pub fn new_realm(file: &Path, realm: &str, version: Version) -> Option<Item> {
     ]);
 
     let item = Item::new(Kind::of_member("realm")?, "/".to_owned(), None, URL_SAFE_NO_PAD.encode(realm), body);
-    Some(Item { origin: Some(Origin { file: file.to_owned(), version, ..Origin::default() }), ..item })
+    Some(Item { origin: Some(Origin::of_document(file, version)), ..item })
 }
 
 /// Returns the members of a mapping. A key without a value has none.

@@ -1,7 +1,7 @@
 //! Secrets of clients as a file itself has them, before references are resolved.
 
 use crate::transfer::{Item, variables::is_variable, yaml::Node};
-use quorate_files::{ObjectKind, clients::REFERENCE};
+use quorate_files::{InvalidField, ObjectKind, clients::REFERENCE};
 use quorate_policy::api::boolean_in_file;
 use serde_json::Value;
 
@@ -11,7 +11,7 @@ pub fn is_short(item: &Item) -> bool {
 }
 
 /// Returns an error for each secret that is probably not meant as it is written.
-pub fn mistakes_in_secrets(item: &Item) -> Vec<String> {
+pub fn mistakes_in_secrets(item: &Item) -> Vec<InvalidField> {
     let Some(origin) = item.origin.as_ref().filter(|_| is_short(item)) else { return Vec::new() };
     let node = |field: &str| origin.node.as_ref()?.get(field);
 
@@ -20,7 +20,7 @@ pub fn mistakes_in_secrets(item: &Item) -> Vec<String> {
     let listed =
         listed.map(|(index, it)| (format!("secrets[{index}]"), it, node("secrets").and_then(|list| list.at(index))));
 
-    let error = |(field, secret, node): (String, _, _)| Some(item.message(&field, &mistake(secret, node)?));
+    let error = |(field, secret, node): (String, _, _)| Some(InvalidField { field, problem: mistake(secret, node)? });
     only.into_iter().chain(listed).filter_map(error).collect()
 }
 
