@@ -1,6 +1,6 @@
-"""What the console has made behaves the same in a realm that gets its `get -o yaml`, unless that names a gap.
+"""What REST has created behaves the same in a realm that gets its `get -o yaml`, unless that names a gap.
 
-The objects are written with the requests that the console sends.
+tests/browser/round-trip.test.js checks the same for objects that are created in the console.
 """
 
 from collections.abc import Callable
