@@ -4,9 +4,12 @@ It starts no container.
 """
 
 import json
+import re
 from pathlib import Path
 
 from tests.harness.node import require, run
+
+from .compose import resolve
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -31,3 +34,11 @@ def test_a_published_image_is_never_built() -> None:
     assert [name for name, service in services.items() if service["image"] != image] == ["balancer"]
     assert not any("build" in service for service in services.values())
     assert services["certs"].get("pull_policy") != "never"
+
+
+def test_the_example_has_every_setting_with_its_default() -> None:
+    example = ROOT / ".env.example"
+    files = "".join((ROOT / name).read_text() for name in ("docker-compose.yml", "deploy/compose-image.yml"))
+
+    assert set(re.findall(r"^(\w+)=", example.read_text(), re.MULTILINE)) == set(re.findall(r"\$\{(\w+)", files))
+    assert resolve(example) == resolve(Path("/dev/null"))
