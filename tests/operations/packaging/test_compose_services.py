@@ -199,14 +199,28 @@ def docker_run(containers: Containers, line: str, project: Path) -> int:
 def test_the_image_is_a_command_line_for_windows(containers: Containers, tmp_path: Path) -> None:
     Compose(containers, SETTINGS).command(UP)
     tmp_path.chmod(0o755)
-    (tmp_path / "stock.yaml").write_text("version: 2\napis:\n  stock:\n    scopes: {read: Read}\n", newline="\r\n")
     login, plan = commands("start/install.md", "Windows")
     login = login.replace(
         "https://sso.example.com --user ada", "http://127.0.0.1:8080 --user amAdmin --password-file -"
     )
 
-    assert docker_run(containers, login, tmp_path) == 0, containers.log("node1").read_text()[-1000:]
-    assert docker_run(containers, plan, tmp_path) == 3, containers.log("node1").read_text()[-1000:]
+    def run_in(project: str, command: str) -> int:
+        """Each project has the API of its name in a file `api.yaml`."""
+        directory = tmp_path / project
+        directory.mkdir(exist_ok=True)
+        text = f"version: 2\napis:\n  {project}:\n    scopes: {{read: Read}}\n"
+        (directory / "api.yaml").write_text(text, newline="\r\n")
+
+        line = plan.replace("plan stock.yaml", f"{command} api.yaml").replace("stock", project)
+        return docker_run(containers, line, directory)
+
+    log = containers.log("node1")
+    assert docker_run(containers, login, tmp_path) == 0, log.read_text()[-1000:]
+    assert run_in("stock", "plan") == 3, log.read_text()[-1000:]
+
+    for project in ("stock", "billing"):
+        assert run_in(project, "apply --prune") == 0, log.read_text()[-1000:]
+    assert run_in("stock", "plan") == 0, "one project has pruned the API of the other"
 
 
 def test_the_health_check_with_tls(containers: Containers) -> None:
