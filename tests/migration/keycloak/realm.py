@@ -128,6 +128,13 @@ class Realm(realm.Realm):
             return {}
         return self.as_wiki("access_token", grant_type="authorization_code", code=codes[0], redirect_uri=redirect_uri)
 
+    def granted_scopes(self, scope: str, user: str = "ann") -> set[str]:
+        """Returns each scope that the token response or one of its tokens has. The user must get tokens."""
+        tokens = self.tokens(scope, user=user)
+        described = [self.as_wiki("introspect", token=tokens[kind]) for kind in ("access_token", "refresh_token")]
+
+        return {name for holder in (tokens, *described) for name in holder["scope"].split()}
+
     def claims(self, scope: str = "openid", user: str = "ann") -> Json:
         """Returns the claims of an ID token, which the user must get."""
         payload = self.tokens(scope, user=user)["id_token"].split(".")[1]

@@ -123,14 +123,13 @@ def test_a_scope_for_certain_roles_is_left_out(realm: Realm) -> None:
     for user in export.realm["users"]:
         user["realmRoles"] = ["offline_access"]
     realm.run_import(export)
-    assert realm.tokens("openid phone offline_access", user="bob")
+    assert realm.granted_scopes("openid phone offline_access", "bob") >= {"phone", "offline_access"}
 
     export.realm["scopeMappings"] = [{"clientScope": "phone", "roles": ["direct"]}]
     export.realm["users"][1]["realmRoles"] = []
     report = realm.run_import(export)
     assert report.status == 1 and "phone offline_access, which only users with certain roles" in report.text
-    assert realm.tokens("openid email", user="bob")
-    assert not realm.tokens("openid phone", user="bob") and not realm.tokens("openid offline_access", user="bob")
+    assert realm.granted_scopes("openid email phone offline_access", "bob") == {"openid", "email"}
 
 
 def test_what_keycloak_allows_and_was_added_here_stays(realm: Realm) -> None:

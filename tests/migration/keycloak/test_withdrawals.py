@@ -258,7 +258,9 @@ CLIENTS = {
     "origin removed": Case(
         wiki(webOrigins=[]), has_setting("javascriptOrigins", "https://wiki.example.com"), grant=wiki(webOrigins=["+"])
     ),
-    "optional scope removed": Case(wiki(optionalClientScopes=[]), lambda realm: realm.tokens("openid phone")),
+    "optional scope removed": Case(
+        wiki(optionalClientScopes=[]), lambda realm: "phone" in realm.granted_scopes("openid phone")
+    ),
     "all default scopes removed": Case(
         wiki(defaultClientScopes=[], protocolMappers=[]),
         lambda realm: "email" in realm.password_grant().get("scope", ""),
