@@ -15,6 +15,7 @@ OLD, NEW, THIRD = (Secret("orders", f"the-{age}-secret") for age in ("old", "new
 CORE = "coreOAuth2ClientConfig"
 ADVANCED = "advancedOAuth2ClientConfig"
 SIGNING = "signEncOAuth2ClientConfig"
+METHOD = "tokenEndpointAuthMethod"
 
 
 def file(**credentials: object) -> dict[str, Any]:
@@ -245,3 +246,42 @@ def test_a_client_with_keys_gets_no_unusable_secret(company: Company) -> None:
 
     company.admin.apply(file(keys=[]))
     assert [company.authenticates(credential) for credential in (OLD, NEW, key)] == [False, False, False]
+
+
+def test_a_client_with_a_type_inherits_no_credentials(company: Company) -> None:
+    group = "realm-config/agents/groups/OAuth2Client/mtls"
+    company.put(group, {ADVANCED: {METHOD: "tls_client_auth"}})
+    inheriting = {CORE: {"agentgroup": "mtls"}, ADVANCED: {METHOD: {"inherited": True}, "grantTypes": []}}
+    company.put("realm-config/agents/OAuth2Client/orders", {**inheriting, SIGNING: {"mTLSSubjectDN": "CN=billing"}})
+
+    assert "cannot inherit" in company.admin.apply(file(keys={"keep": True}), status=1).text
+
+    company.admin.apply(file(keys=[]))
+    assert company.attributes("orders")[METHOD] == "client_secret_basic"
+
+    with_type = {ADVANCED: {"declaredType": "service"}}
+    assert company.node.request("PUT", f"{company.rest}/{group}", company.headers, with_type)[0] == 400
+
+
+@pytest.mark.extended
+def test_an_unchanged_file_keeps_the_algorithm_of_assertions(company: Company) -> None:
+    with_key = file(keys=[Key("orders").public])
+    company.admin.apply(with_key)
+    company.edit("orders", SIGNING, tokenEndpointAuthSigningAlgorithm="RS256")
+
+    company.admin.apply(with_key)
+
+    assert company.attributes("orders")["tokenEndpointAuthSigningAlgorithm"] == "RS256"
+
+
+@pytest.mark.extended
+def test_plans_say_when_a_replaced_secret_stays(company: Company) -> None:
+    company.admin.apply(file(secret=OLD.value))
+    company.edit("orders", ADVANCED, formerSecretLifetime=86400)
+
+    rotation = company.send("POST", "clients/orders?_action=plan", {"object": {"secrets": [NEW.value, OLD.value]}})
+    assert any("tokens stay" in note for note in rotation["notAnalyzed"])
+
+    report = company.admin.apply(f"clients: {{orders: {{secret: {NEW.value}}}}}")
+    assert "after `formerSecretLifetime`" in report.text
+    assert company.authenticates(OLD)

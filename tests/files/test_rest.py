@@ -120,7 +120,7 @@ def test_errors_name_their_field_and_change_nothing(company: Company) -> None:
         ({"policy": {"p": {}}}, {}),
         ({"version": 1, **SHOP}, {}),
         ({"realm": "/", **SHOP}, {}),
-        (SHOP, {"delete": {"clients": ["Orders"]}}),
+        (SHOP, {"delete": {"clients": ["orders"]}}),
         (SHOP, {"source": ""}),
         (None, {"delete": {"users": ["ada"]}}),
         (None, {"prune": True}),

@@ -12,6 +12,7 @@ use quorate_policy::api::{
     comparison::{Comparison, Dependent, Loss, ObjectKind},
 };
 use quorate_raft::{Document, DocumentKey, FormatLevel, Kind, RealmPath};
+use quorate_tokens::settings::client_secret::{NO_EXPIRY, Secrets};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -149,6 +150,8 @@ pub struct Change<'c> {
 pub enum SecretChange {
     /// It gets another secret.
     Replaced,
+    /// A client gets another secret, and the replaced one works for a limited time.
+    Overlapping,
     /// A client with a type gets another current secret, and keeps one that works.
     Rotated,
     /// Only its second secret ends.
@@ -166,13 +169,19 @@ impl SecretChange {
         difference: &DocumentDifference,
     ) -> Option<Self> {
         let after = after.filter(|_| kind == Kind::OAuth2Client && !difference.secrets.is_empty())?;
-        let body: Value = serde_json::from_slice(&after.body).unwrap_or_default();
         let keeps_tokens = before.is_some_and(|before| before.generation == after.generation);
+
+        let parsed = |document: &Document| serde_json::from_slice::<Value>(&document.body).unwrap_or_default();
+        let body = parsed(after);
+        let earlier = before.and_then(|before| Secrets::compile(&parsed(before)).former);
+        let added = Secrets::compile(&body).former.filter(|former| earlier.as_ref() != Some(former));
 
         Some(if body.get(VERIFIER).is_none() {
             Self::Removed
         } else if difference.secrets == [SECOND_SECRET] {
             Self::SecondEnded
+        } else if added.is_some_and(|former| former.until != NO_EXPIRY) {
+            Self::Overlapping
         } else if keeps_tokens && agent_secret::has_type(&body) {
             Self::Rotated
         } else {

@@ -7,7 +7,10 @@ use crate::{
     planned_restrictions::PlannedRestriction,
     trials,
 };
-use quorate_app::{app::difference::DocumentDifference, audit::change::changed, state::privileges::Right};
+use quorate_app::{
+    app::difference::DocumentDifference, audit::change::changed, identity::agent_secret::SECOND_SECRET,
+    state::privileges::Right,
+};
 use quorate_crest::{Action, Call, Create, Error, Match, Object, Returned, Served, Verb, named_schema, warnings};
 use quorate_files::{Change, SecretChange, clients::table::field_in_file};
 use quorate_policy::api::comparison::{Comparison, Dependent, ObjectKind, PlannedEffect};
@@ -25,6 +28,9 @@ pub const ACTION: Action = Action::new("plan", Right::Modify, "Says what a write
 
 /// Maximum number of effects, and of dependents, in a response.
 const MAX_LISTED: usize = 1000;
+
+const SECRETS_NOT_COMPARED: &str =
+    "this plan takes both secrets for new ones: if one of them works now, it goes on working, and tokens stay";
 
 /// A write that is not made. It has one of the two members.
 #[derive(Deserialize, JsonSchema)]
@@ -115,6 +121,11 @@ fn content(request: &Object) -> Result<Option<Object>, Error> {
     }
 }
 
+/// Whether the body of a client has two secrets, in either of its forms.
+fn has_second_secret(content: &Object) -> bool {
+    content.get(SECOND_SECRET).or_else(|| content.get("secrets")?.get(1)).is_some_and(Value::is_string)
+}
+
 /// The object on the copy.
 struct Target<'a> {
     resource: &'a dyn Served,
@@ -144,6 +155,7 @@ impl Target<'_> {
         let is_update = before.is_object() && after.is_object();
         let places = if is_update { changed(Some(&before), Some(&after)) } else { Vec::new() };
         let mut not_analyzed = comparison.not_analyzed(places.iter().map(|it| self.field(it)));
+        not_analyzed.extend(content.is_some_and(has_second_secret).then(|| SECRETS_NOT_COMPARED.to_owned()));
 
         Ok(WritePlan {
             operation,

@@ -34,7 +34,10 @@ pub(super) fn note(
         }
         let item = items.get(index);
 
-        let is_replaced = matches!(report.secret_change(), Some(SecretChange::Replaced | SecretChange::Rotated));
+        let is_replaced = matches!(
+            report.secret_change(),
+            Some(SecretChange::Replaced | SecretChange::Overlapping | SecretChange::Rotated)
+        );
         let sets_secret = is_replaced && item.is_some_and(work::has_secret);
         let change = Change { kind, id, before, after, sets_secret };
 

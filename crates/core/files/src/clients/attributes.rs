@@ -259,7 +259,7 @@ pub fn completed(declared: &Object, existing: Option<&Object>) -> Object {
         Some(_) if !has_method => set(&mut body, AUTH_METHOD, AuthMethod::Basic.name()),
         _ => {}
     }
-    keys::select_method(&mut body, declared);
+    keys::select_method(&mut body, declared, existing);
 
     if let Some(existing) = existing {
         defaults::follow_type(&mut body, existing);

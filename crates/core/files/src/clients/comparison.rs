@@ -187,12 +187,13 @@ fn accepted_logins(versions: &Versions<'_>) -> Finding {
 }
 
 fn secrets(change: SecretChange, &Versions([_, after]): &Versions<'_>) -> (Effect, &'static str) {
+    const OVERLAP: &str = "its secret (any current one stops working after `formerSecretLifetime` at the latest)";
     let has_overlap = get(after, FORMER_SECRET_LIFETIME).is_some_and(|seconds| *seconds != 0);
 
     match change {
-        SecretChange::Replaced if has_overlap && declared_type(after).is_none() => {
-            (Effect::Changed, "its secret (any current one stops working after `formerSecretLifetime` at the latest)")
-        }
+        SecretChange::Overlapping => (Effect::Changed, OVERLAP),
+        // Release 0.6 calls every change a replacement.
+        SecretChange::Replaced if has_overlap && declared_type(after).is_none() => (Effect::Changed, OVERLAP),
         SecretChange::Replaced => {
             (Effect::Changed, "its secret (any current one stops working now, and all tokens end)")
         }

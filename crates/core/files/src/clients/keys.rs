@@ -2,7 +2,8 @@
 //! only a JWK set, or its URL.
 
 use super::table::{
-    ASSERTION_ALGORITHM, AUTH_METHOD, JWK_SET, JWKS_URI, KEY_LOCATION, attributes_of, get, is_inherited, member, set,
+    ASSERTION_ALGORITHM, AUTH_METHOD, JWK_SET, JWKS_URI, KEY_LOCATION, attributes_of, declared_type, get, is_inherited,
+    member, set,
 };
 use crate::section::invalid;
 use quorate_app::identity::party_keys::{KeyLocation, is_public_jwk};
@@ -101,8 +102,13 @@ pub(super) fn shown(client: &Object) -> Option<Value> {
     }
 }
 
+/// Returns the attributes that decide which credentials count. A client with a type inherits none of them.
+pub fn attributes() -> impl Iterator<Item = AttributePath> {
+    attributes_of(FIELD).chain([AUTH_METHOD])
+}
+
 /// Adapts how a client authenticates to the keys that are `declared` for it, if the field is there.
-pub(super) fn select_method(client: &mut Object, declared: &Object) {
+pub(super) fn select_method(client: &mut Object, declared: &Object, existing: Option<&Object>) {
     if member(declared, JWK_SET).is_none() {
         return;
     }
@@ -110,13 +116,19 @@ pub(super) fn select_method(client: &mut Object, declared: &Object) {
     if present(declared).next().is_some() {
         // AM's default would reject every key but one for RS256.
         let has_default = get(client, ASSERTION_ALGORITHM).is_none_or(|name| name == "RS256");
-        if has_default && !is_inherited(client, ASSERTION_ALGORITHM) {
+        // Once a file has given it keys, that value is an administrator's choice.
+        let had_keys =
+            existing.is_some_and(|it| declared_type(it).is_some() && method(it) == Some(AuthMethod::PrivateKey));
+
+        if has_default && !had_keys && !is_inherited(client, ASSERTION_ALGORITHM) {
             set(client, ASSERTION_ALGORITHM, ANY_ALGORITHM);
         }
         return;
     }
 
-    if are_required(client) && !is_inherited(client, AUTH_METHOD) {
+    if are_required(client) {
         set(client, AUTH_METHOD, AuthMethod::Basic.name());
+    } else if let Some(method) = get(client, AUTH_METHOD).filter(|_| is_inherited(client, AUTH_METHOD)).cloned() {
+        set(client, AUTH_METHOD, method);
     }
 }

@@ -5,7 +5,7 @@ use super::{
     AgentType, EXISTS, TYPES, fits, former_secret,
     inherited_scripts::InheritedScripts,
     naming::{self, Naming},
-    tag,
+    tag, typed,
 };
 use quorate_app::{
     app::{Purpose, delete, put},
@@ -91,6 +91,8 @@ impl Groups {
                 names.map(|attribute| attribute.name).filter(|name| !name.is_empty()),
             ));
         }
+
+        typed::check_group(&stored)?;
         Ok(stored)
     }
 

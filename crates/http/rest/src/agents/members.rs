@@ -280,6 +280,7 @@ impl Agents {
         }
 
         let after = inheritance::merged(&next.body, next.group());
+        typed::check_inheritance(&next.body)?;
         typed::check_consent(call, &before, &after)?;
         next.former_secret = Former::of_request(second_secret, next.secret.as_deref(), &after)?;
 

@@ -1,6 +1,6 @@
 //! Checks of a client that has a declared type.
 
-use quorate_app::identity::agent_secret::DECLARED_TYPE;
+use quorate_app::{identity::agent_secret::DECLARED_TYPE, state::inheritance};
 use quorate_crest::{Call, Error, Object};
 use quorate_files::clients::{keys, table::declared_type};
 use quorate_raft::FormatLevel;
@@ -12,7 +12,7 @@ pub(super) fn are_supported(call: &Call<'_>) -> bool {
     call.app.format_level() >= FormatLevel::L8
 }
 
-/// Checks that a client or an agent group with a type can be stored.
+/// Checks that a client with a type can be stored.
 pub(super) fn check_level(call: &Call<'_>, settings: &Object) -> Result<(), Error> {
     if declared_type(settings).is_none() || are_supported(call) {
         return Ok(());
@@ -20,6 +20,29 @@ pub(super) fn check_level(call: &Call<'_>, settings: &Object) -> Result<(), Erro
 
     let (_, name) = DECLARED_TYPE;
     Err(Error::new(409, format!("{name} needs format level 8: finish the upgrade first")).at(name))
+}
+
+/// Checks that an agent group has no type. A write of a group does not pass the checks of its clients.
+pub(super) fn check_group(settings: &Object) -> Result<(), Error> {
+    if declared_type(settings).is_none() {
+        return Ok(());
+    }
+
+    let (_, name) = DECLARED_TYPE;
+    Err(Error::bad_request(format!("Invalid {name}: a group has no type; give one to each of its clients.")).at(name))
+}
+
+/// Checks that no agent group decides the credentials of a client with a type, because its file states all of them.
+pub(super) fn check_inheritance(client: &Value) -> Result<(), Error> {
+    let has_type = client.as_object().and_then(declared_type).is_some();
+    let inherited = keys::attributes().find(|attribute| has_type && inheritance::inherits(client, *attribute));
+    let Some((_, name)) = inherited else { return Ok(()) };
+
+    let message = format!(
+        "Invalid type: a client with a type cannot inherit {name} from its agent group; state `keys`, or `keys: []` for \
+         none, or have an administrator end that inheritance."
+    );
+    Err(Error::bad_request(message).at(DECLARED_TYPE.1))
 }
 
 /// Checks that a new `consent: skip` has an effect. A stored one may stay, so that it blocks no withdrawal. Both
