@@ -91,6 +91,32 @@ def test_no_provider_is_created_without_its_restrictions(realm: Realm, provider:
     assert realm.admin("POST", ALL_PROVIDERS, {})["result"] == [] and links(realm) == []
 
 
+@pytest.mark.parametrize(
+    ("creation", "other_step", "is_created"),
+    [
+        ("ALTERNATIVE", "idp-confirm-link", True),
+        ("DISABLED", "idp-confirm-link", False),
+        ("ALTERNATIVE", "deny-access-authenticator", False),
+    ],
+)
+def test_the_steps_of_the_first_login_count(realm: Realm, creation: str, other_step: str, is_created: bool) -> None:
+    steps = [
+        {"authenticator": "idp-create-user-if-unique", "requirement": creation},
+        {"authenticator": other_step, "requirement": "ALTERNATIVE"},
+    ]
+    export = brokered()
+    export.realm["authenticationFlows"] = [
+        *(flow for flow in export.realm.get("authenticationFlows", []) if flow["alias"] != "first broker login"),
+        {"alias": "first broker login", "authenticationExecutions": [{"flowAlias": "own", "requirement": "REQUIRED"}]},
+        {"alias": "own", "authenticationExecutions": steps},
+    ]
+
+    report = realm.run_import(export)
+
+    assert bool(links(realm)) == is_created, report.text
+    assert ("are not imported: firstBrokerLoginFlowAlias" in report.text) != is_created
+
+
 def test_a_restricted_provider_gets_its_links_once_an_administrator_has_created_it(realm: Realm) -> None:
     realm.admin("PUT", PROVIDER, {"clientId": "sso", "issuer": ISSUER})
 

@@ -33,6 +33,7 @@ mod client_records;
 mod client_scopes;
 mod existing_clients;
 mod export;
+mod first_login;
 mod flows;
 mod history;
 mod lifetimes;

@@ -3,7 +3,7 @@
 //! The ID of an account is unique only at its issuer. So a link is imported only if the realm's provider with that name has
 //! the export's issuer. A missing provider is created without its secret, and disabled: the server then guards the issuer.
 
-use super::{export::Export, target::Target};
+use super::{export::Export, first_login, target::Target};
 use crate::users::json::{is_blank, list, text};
 use quorate_app::state::providers::{MANAGES_USERS, issuer};
 use quorate_base::text::percent;
@@ -24,6 +24,9 @@ const SETTINGS: [(&str, &str); 6] = [
     ("jwksUriEndpoint", "jwksUrl"),
 ];
 
+/// Member of a provider with the flow for users whom Keycloak does not know yet.
+const FIRST_LOGIN: &str = "firstBrokerLoginFlowAlias";
+
 /// Other members of a provider and of its `config` that do not restrict who signs in.
 const HARMLESS: &str = "acceptsPromptNoneForwardFromClient addReadTokenRoleOnCreate alias allowedClockSkew \
     authenticateByDefault backchannelSupported caseSensitiveOriginalUsername claimFilterName claimFilterValue \
@@ -35,18 +38,19 @@ const HARMLESS: &str = "acceptsPromptNoneForwardFromClient addReadTokenRoleOnCre
     tokenIntrospectionUrl trustEmail types uiLocales updateProfileFirstLoginMode useJwksUrl userIp validateSignature";
 
 /// Returns a note with the settings of a provider that are not imported, if they may restrict who signs in.
-fn lost_restrictions(source: &Value) -> Option<String> {
+fn lost_restrictions(source: &Value, realm: &Value) -> Option<String> {
     let is_harmless = |name: &str, value: &Value| {
         is_blank(value)
             || value == "false"
-            || (name == "firstBrokerLoginFlowAlias" && value == "first broker login")
+            || name == FIRST_LOGIN
             || SETTINGS.iter().any(|(_, own)| *own == name)
             || HARMLESS.split_whitespace().any(|known| known == name)
     };
 
     let members = [source, &source["config"]].into_iter().filter_map(Value::as_object).flatten();
     let lost = members.filter(|(name, value)| !is_harmless(name.as_str(), value));
-    let names = Vec::from_iter(lost.map(|(name, _)| name.as_str())).join(", ");
+    let of_flow = (!first_login::admits_everyone(realm, text(&source[FIRST_LOGIN]))).then_some(FIRST_LOGIN);
+    let names = Vec::from_iter(lost.map(|(name, _)| name.as_str()).chain(of_flow)).join(", ");
 
     (!names.is_empty()).then(|| format!("these settings may restrict who signs in, and are not imported: {names}"))
 }
@@ -131,11 +135,13 @@ impl LinkedProviders {
                 (Ok(provider), Some(existing)) if provider.is(existing) => {
                     linked.names.insert(alias.to_owned());
 
-                    let Some(lost) = lost_restrictions(source).filter(|_| has_links) else { continue };
+                    let Some(lost) = lost_restrictions(source, &export.settings).filter(|_| has_links) else {
+                        continue;
+                    };
                     (Verdict::Unsupported, format!("{lost}; check that it admits only the same people here"))
                 }
                 _ if !has_links => continue,
-                (Ok(provider), None) => match lost_restrictions(source) {
+                (Ok(provider), None) => match lost_restrictions(source, &export.settings) {
                     Some(lost) => (
                         Verdict::Unsupported,
                         format!(
