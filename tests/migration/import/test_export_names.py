@@ -4,7 +4,9 @@ import json
 import shutil
 from pathlib import Path
 
-from tests.harness.node import LOOPBACK, Node, run
+import pytest
+
+from tests.harness.node import LOOPBACK, CheckFailedError, Node, run
 
 SETTINGS = {"QUORATE_ADMIN_PASSWORD": "changeit-please"}
 CLIENTS = "realm/root/oauth2.app"
@@ -52,3 +54,16 @@ def test_names_that_differ_only_in_case(binary: Path, tmp_path: Path) -> None:
         quorate("import", "mac")
         quorate("export", "--out", "restored")
         assert sorted(clients_by_file(tmp_path / "restored").values()) == ["ORDERS", "Orders", "Stock", "orders"]
+
+
+def test_realms_with_one_name_in_an_export_are_rejected(binary: Path, tmp_path: Path) -> None:
+    with Node([binary], tmp_path, SETTINGS) as node:
+        variables = {**SETTINGS, "QUORATE_URL": f"http://{LOOPBACK}:{node.port}/am"}
+        for realm in ("eu", "eu/shop", "eu-shop"):
+            run([binary, "create", "realm", realm], tmp_path, variables)
+
+        with pytest.raises(CheckFailedError, match="would have the same name"):
+            run([binary, "export", "--out", "export"], tmp_path, variables)
+
+        assert not (tmp_path / "export").exists()
+        run([binary, "export", "--out", "export", "--realm", "eu-shop"], tmp_path, variables)

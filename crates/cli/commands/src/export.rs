@@ -57,6 +57,8 @@ enum Stopped {
     Unreachable(#[from] Unreachable),
     #[error("there is no realm {0}")]
     NoRealm(Realm),
+    #[error("the realms {0} and {1} would have the same name in an export: export them separately with --realm")]
+    SameKey(Realm, Realm),
     #[error(
         "the realms cannot be listed: {0}. An export needs a user with the privilege RealmAdmin or ReadOnlyAdmin; a team \
          reads its APIs with `quorate api show`"
@@ -118,6 +120,8 @@ fn write(
         true => paths.keys().cloned().collect(),
         false => named.iter().map(|realm| realm_named(realm)).collect(),
     };
+    check_distinct_keys(&wanted)?;
+
     let mut realms = Object::new();
     for realm in &wanted {
         let object = paths.get(realm).and_then(|realm| realm.as_object()).ok_or(Stopped::NoRealm(realm.clone()))?;
@@ -140,6 +144,18 @@ fn write(
         }
     }
     Ok(output.end()?)
+}
+
+/// An import would merge two realms with one key, such as `/eu/shop` and `/eu-shop`. File systems may ignore its case.
+fn check_distinct_keys(realms: &[Realm]) -> Result<(), Stopped> {
+    let mut by_key = BTreeMap::new();
+
+    for realm in realms {
+        if let Some(other) = by_key.insert(realm_key(realm).to_lowercase(), realm).filter(|other| *other != realm) {
+            return Err(Stopped::SameKey(other.clone(), realm.clone()));
+        }
+    }
+    Ok(())
 }
 
 /// Adds variables and secrets of the cluster to `global`. An older server has none.
