@@ -82,6 +82,7 @@ def is_rejected(gateway: Gateway, token: str, expected: int) -> bool:
     return status == expected
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("check", CHECKS)
 @pytest.mark.parametrize("name", NAMES)
 def test_expectation(
