@@ -11,6 +11,7 @@ import pytest
 from tests.identity.directory.realm import PASSWORD
 
 from .browser import Login
+from .passkey import Passkey
 from .people import People
 from .provider import code_for
 from .realm import Realm, Servers
@@ -148,6 +149,41 @@ def test_a_link_that_avoids_the_directory_is_kept_or_ended(realm: Realm, decisio
     assert finish(realm) == []
     assert (sign_in(realm, "social", sub="private") == person.name) == (decision == "--keep")
     assert directory.login(person).session(realm)
+
+
+def test_a_link_among_the_attributes_of_a_file_is_ended(realm: Realm) -> None:
+    enable(realm, "social", managesUsers=False)
+    import_file(realm, "users.csv", "username,iplanet-am-user-alias-list\nann,social-private\n")
+    assert sign_in(realm, "social", sub="private") == "ann"
+
+    assert [user["links"] for user in finish(realm, "--only", "links", "--end")] == [["social-private"]]
+    assert sign_in(realm, "social", sub="private") != "ann"
+
+
+@pytest.mark.parametrize("decision", ["--keep", "--end"])
+def test_a_passkey_from_an_imported_password_is_kept_or_ended(realm: Realm, decision: str) -> None:
+    file = realm.servers.directory / "users.csv"
+    file.write_text(f"username,password\nsam,{PASSWORD}\n")
+    realm.require_command("import", file, "--plain-passwords", "--realm", realm.name)
+    realm.declare()
+
+    passkey = Passkey()
+    assert Login(name="sam", password=PASSWORD, passkey=passkey).session(realm, enrol="passkey")
+    assert finish(realm, "--only", "accounts", "--keep")[0]["account"]
+    assert finish(realm, "--only", "passwords", "--end")[0]["password"]
+
+    assert [user["factors"] for user in finish(realm, decision)] == [True]
+    assert finish(realm) == []
+    assert bool(Login("Passkey", name="sam", passkey=passkey).session(realm)) == (decision == "--keep")
+
+
+def test_a_second_value_does_not_hide_an_imported_one(realm: Realm) -> None:
+    import_file(realm, "users.csv", "username,departmentNumber\nann,north\n")
+    realm.declare()
+
+    realm.send("PUT", "users/ann", {"departmentNumber": ["north", "south"]})
+
+    assert [user["attributes"] for user in finish(realm, "--only", "attributes")] == [["departmentNumber"]]
 
 
 @pytest.mark.parametrize(

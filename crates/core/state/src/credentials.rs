@@ -7,6 +7,7 @@ use super::{
 use quorate_crypto::passwords;
 use quorate_raft::DocumentKey;
 use serde_json::{Map, Value, json};
+use std::collections::BTreeSet;
 
 /// Registered devices for one-time passwords.
 pub const OATH_DEVICES: &str = crate::members::OATH_DEVICES.name;
@@ -69,6 +70,34 @@ pub fn reset_provider_mfa(user: &mut Map<String, Value>) {
 /// Returns the devices in one of the [`SECOND_FACTORS`].
 pub fn devices<'u>(user: &'u impl Document, field: &str) -> &'u [Value] {
     user.field(field).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default()
+}
+
+/// The fields with devices that need no password.
+const STANDALONE_DEVICES: [&str; 2] = [WEBAUTHN_DEVICES, BOUND_DEVICES];
+
+/// Returns the ids of what the user has added, and can sign in with alone: passkeys, bound phones and provider accounts.
+pub fn standalone_factors(user: &impl Document) -> BTreeSet<String> {
+    let devices = STANDALONE_DEVICES.iter().flat_map(|field| devices(user, field));
+    let ids = devices.map(|device| device_id(device).to_owned());
+
+    ids.chain(self_linked(user).into_iter().map(|(account, _)| account)).collect()
+}
+
+/// Removes some of the [`standalone_factors`]. The write must start a new generation.
+pub fn remove_standalone_factors(user: &mut Map<String, Value>, ids: &BTreeSet<String>) {
+    for field in STANDALONE_DEVICES {
+        if let Some(Value::Array(devices)) = user.get_mut(field) {
+            devices.retain(|device| !ids.contains(device_id(device)));
+        }
+    }
+
+    for account in self_linked(user).keys().filter(|account| ids.contains(*account)) {
+        unlink(user, account);
+    }
+}
+
+fn device_id(device: &Value) -> &str {
+    device["id"].as_str().unwrap_or_default()
 }
 
 /// Whether the user has registered a device here. A second factor can also be at a provider.

@@ -11,6 +11,12 @@ pub struct Decisions {
     pub account: bool,
     /// Whether the password is kept, or was replaced by an administrator.
     pub password: bool,
+    /// Whether the factors that can sign in alone are kept.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub factors: bool,
+    /// Those that the user still has from the time before the password was ended.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub factors_of_password: BTreeSet<String>,
     /// The accounts at providers whose links are kept.
     pub links: BTreeSet<String>,
     /// The attributes that are kept. It also has `mail` once that is ended, so that no import verifies it again.

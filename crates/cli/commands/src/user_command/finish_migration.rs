@@ -47,7 +47,7 @@ pub struct FinishMigration {
     /// Record what is listed as an administrator's decision
     #[arg(long, conflicts_with = "end")]
     pub keep: bool,
-    /// Block the accounts, remove the passwords, links and memberships, and make the attributes unverified
+    /// Block the accounts, remove the passwords, factors, links and memberships, and make the attributes unverified
     #[arg(long)]
     pub end: bool,
     /// Realm, output and connection.
@@ -63,6 +63,8 @@ pub enum FactKind {
     Accounts,
     /// Passwords of imported users
     Passwords,
+    /// Passkeys, bound phones and own links that were added with such a password
+    Factors,
     /// Links to providers that do not manage the user
     Links,
     /// Attributes that routes compare
@@ -111,7 +113,7 @@ struct Run<'r> {
 impl Run<'_> {
     fn users(&mut self, decision: Option<Decision>) -> Result<Vec<UserItem>, Box<dyn Error>> {
         let command = self.command;
-        let kinds = [FactKind::Accounts, FactKind::Passwords, FactKind::Links, FactKind::Attributes];
+        let kinds = [FactKind::Accounts, FactKind::Passwords, FactKind::Factors, FactKind::Links, FactKind::Attributes];
         let only = Vec::from_iter(kinds.into_iter().filter(|kind| command.selects(*kind)));
         let attributes = Some(&command.attributes).filter(|names| !names.is_empty());
 

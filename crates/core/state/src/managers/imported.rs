@@ -8,12 +8,10 @@ use super::{
 pub use crate::import_decisions::Decisions;
 use crate::{
     attributes::unverified,
-    credentials, email,
-    members::{
-        DIRECTORY_PASSWORD_TIME, IMPORT_DECISIONS, IMPORTED, IMPORTED_ENTRY, IMPORTED_LINKS, MANAGED_ATTRIBUTES, SCIM,
-    },
+    credentials, email, links,
+    members::{DIRECTORY_PASSWORD_TIME, IMPORT_DECISIONS, IMPORTED, IMPORTED_ENTRY, MANAGED_ATTRIBUTES, SCIM},
     sources::{Source, blocks},
-    user_profile::MAIL,
+    user_profile::{ALIASES, MAIL},
     views::{DeclaredApi, Object, Views},
 };
 use quorate_base::text::hex;
@@ -21,7 +19,7 @@ use quorate_crypto::secrets::sha256;
 use quorate_raft::RealmPath;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 /// Returns the fingerprint by which a later import recognizes a value.
 pub fn fingerprint(source: &Value) -> String {
@@ -67,7 +65,9 @@ pub struct ImportedFacts {
     pub account: bool,
     /// Whether it has a password. One that the user or the help desk has set still rests on the import.
     pub password: bool,
-    /// Its accounts at providers that do not speak for its manager.
+    /// Whether it has a factor that can sign in alone, and that the holder of that password may have added.
+    pub factors: bool,
+    /// Its accounts at providers that do not speak for its manager, wherever the link comes from.
     pub links: Vec<String>,
     /// The attributes that routes compare, and that no manager writes.
     pub attributes: Vec<String>,
@@ -95,6 +95,27 @@ fn meets_conditions(user: &Object, name: &str) -> bool {
     }
 }
 
+/// Whether the import has written this value of an attribute, or one of its entries as the only one.
+fn is_imported_value(fingerprints: &str, name: &str, value: &Value) -> bool {
+    let is_known = |value: &Value| fingerprints_of(name, value).iter().any(|own| fingerprints.contains(own));
+
+    is_known(value) || value.as_array().into_iter().flatten().any(|entry| is_known(&json!([entry])))
+}
+
+fn has_open_password(user: &Object, decided: &Decisions) -> bool {
+    !decided.password && logins::has_password(user)
+}
+
+/// Returns the factors for which only the imported password vouches.
+fn open_factors(user: &Object, decided: &Decisions) -> BTreeSet<String> {
+    let mut factors = credentials::standalone_factors(user);
+
+    factors.retain(|id| {
+        !decided.factors && (has_open_password(user, decided) || decided.factors_of_password.contains(id))
+    });
+    factors
+}
+
 impl ImportedFacts {
     /// Returns those of a user. `apis` are the APIs of its realm.
     pub fn of(views: &Views, realm: &RealmPath, user: &Object, apis: &[Arc<DeclaredApi>]) -> Self {
@@ -109,11 +130,12 @@ impl ImportedFacts {
                 && meets_conditions(user, name)
                 && !is_managed(name)
                 && !decided.attributes.contains(*name)
-                && fingerprints_of(name, value).iter().any(|own| fingerprints.contains(own))
+                && is_imported_value(fingerprints, name, value)
         };
 
-        let is_open_link = |account: &String| {
-            !decided.links.contains(account)
+        let is_open_link = |account: &&str| {
+            !decided.links.contains(*account)
+                && !links::is_directory_entry(account)
                 && logins::is_upstream_account(views, realm, user, account)
                 && !logins::is_account_of_manager(views, realm, user, account)
         };
@@ -123,8 +145,10 @@ impl ImportedFacts {
 
         Self {
             account: !decided.account && !is_blocked && !is_confirmed(user),
-            password: !decided.password && logins::has_password(user),
-            links: IMPORTED_LINKS.read_or_default(user).into_iter().filter(is_open_link).collect(),
+            password: has_open_password(user, &decided),
+            // Where the manager decides each login, they are only second factors.
+            factors: !open_factors(user, &decided).is_empty() && !logins::relies_on_upstream(views, realm, user),
+            links: ALIASES.all(user).filter(is_open_link).map(str::to_owned).collect(),
             attributes: user.iter().filter(is_open).map(|(name, _)| name.clone()).collect(),
         }
     }
@@ -136,7 +160,7 @@ impl ImportedFacts {
 
     /// Whether a login depends on one of them.
     pub const fn affect_logins(&self) -> bool {
-        self.account || self.password || !self.links.is_empty()
+        self.account || self.password || self.factors || !self.links.is_empty()
     }
 
     /// Records that an administrator vouches for them.
@@ -144,18 +168,27 @@ impl ImportedFacts {
         Decisions::edit(user, |decided| {
             decided.account |= self.account;
             decided.password |= self.password;
+            decided.factors |= self.factors;
             decided.links.extend(self.links.iter().cloned());
             decided.attributes.extend(self.attributes.iter().cloned());
         });
     }
 
-    /// Blocks the account, removes the password and the links, and lets the attributes meet no condition. Returns whether
+    /// Blocks the account, removes the password, factors and links, and lets the attributes meet no condition. Returns whether
     /// the write must start a new generation.
     #[must_use]
     pub fn end(&self, user: &mut Object) -> bool {
         if self.account {
             blocks::add(user, &Source::Administrator);
         }
+
+        let factors = open_factors(user, &Decisions::of(user));
+        if self.factors {
+            credentials::remove_standalone_factors(user, &factors);
+        } else if self.password && !factors.is_empty() {
+            Decisions::edit(user, |decided| decided.factors_of_password = factors);
+        }
+
         if self.password {
             credentials::remove_password(user);
         }

@@ -71,6 +71,7 @@ impl Report {
 
         let mut rows = Vec::from_iter(row("accounts", names(&|facts| facts.account), protection));
         rows.extend(row("passwords", names(&|facts| facts.password), protection));
+        rows.extend(row("factors", names(&|facts| facts.factors), protection));
         rows.extend(row("links", names(&|facts| !facts.links.is_empty()), protection));
 
         for name in std::collections::BTreeSet::from_iter(items().flat_map(|item| &item.facts.attributes)) {
@@ -108,7 +109,7 @@ impl Report {
         text.push_str(match self.decision {
             None => {
                 "\nNothing was changed. --keep records these as your decision. --end blocks the accounts, removes the \
-                 passwords, links and memberships, and lets the attributes meet no condition."
+                 passwords, factors, links and memberships, and lets the attributes meet no condition."
             }
             Some(Decision::Keep) => "\nThese are kept.",
             Some(Decision::End) if has_protected => "\nThese have ended, except for the protected ones.",

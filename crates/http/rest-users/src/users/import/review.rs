@@ -39,6 +39,7 @@ enum Decision {
 enum FactKind {
     Accounts,
     Passwords,
+    Factors,
     Links,
     Attributes,
 }
@@ -82,6 +83,7 @@ impl Request {
 
         facts.account &= has(FactKind::Accounts);
         facts.password &= has(FactKind::Passwords);
+        facts.factors &= has(FactKind::Factors);
         facts.links.retain(|_| has(FactKind::Links));
         facts.attributes.retain(|name| has(FactKind::Attributes) && is_named(name));
         facts
