@@ -1,0 +1,89 @@
+package provider
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	"quorate.example/terraform-provider-quorate/internal/fields"
+	"quorate.example/terraform-provider-quorate/internal/rest"
+)
+
+// A run is what the resources of one plan or apply share.
+type run struct {
+	client    *rest.Client
+	realm     string
+	source    string
+	confirmed []string
+
+	// histories has a *history for each objectKey.
+	histories sync.Map
+	// plannedNames has the names of the objects that the plan creates.
+	plannedNames sync.Map
+}
+
+type objectKey struct{ realm, section, name string }
+
+// A history says what this run has done to an object. Two resources can stand for one object: the old and the new one
+// of a replacement, or those before and after a change of the resource's address.
+type history struct {
+	sync.Mutex
+	wasCreated bool
+	wasDeleted bool
+}
+
+// lock returns the history of an object. The caller must unlock it.
+func (r *run) lock(target object) *history {
+	key := objectKey{strings.ToLower(target.text(realmAttribute)), target.section.Key, target.name()}
+	if target.section.IgnoresCase {
+		key.name = strings.ToLower(key.name)
+	}
+
+	stored, _ := r.histories.LoadOrStore(key, &history{})
+	found := stored.(*history)
+
+	found.Lock()
+	return found
+}
+
+// namesPlannedObject reports whether a change may refer to another object that does not exist yet.
+func (r *run) namesPlannedObject(change rest.Change) bool {
+	encoded := fields.Compact(change.Fields)
+
+	for name := range r.plannedNames.Range {
+		if strings.Contains(encoded, fields.Compact(name)) {
+			return true
+		}
+	}
+	return false
+}
+
+// change returns the request that writes these fields of an object, or deletes it if they are nil.
+func (r *run) change(target object, fields map[string]any) rest.Change {
+	return rest.Change{
+		Realm:     target.text(realmAttribute),
+		Section:   target.section.Key,
+		Name:      target.name(),
+		Fields:    fields,
+		Source:    r.source,
+		Confirmed: r.confirmed,
+	}
+}
+
+// deletion returns the request that deletes an object. An imported one does not have a source of ours yet.
+func (r *run) deletion(prior object) rest.Change {
+	change := r.change(prior, nil)
+
+	if prior.isImported() {
+		change.TakesOver = true
+	} else {
+		change.Source = prior.text(sourceAttribute)
+	}
+	return change
+}
+
+var errUnknownSettings = diag.NewErrorDiagnostic(
+	"The provider's settings are not known yet",
+	"Existing objects cannot be read until they are. Apply the resources on which the provider block depends first, with -target.",
+)

@@ -1,0 +1,199 @@
+package provider
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+	"github.com/hashicorp/terraform-plugin-framework/path"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"quorate.example/terraform-provider-quorate/internal/fields"
+	"quorate.example/terraform-provider-quorate/internal/rest"
+)
+
+func (r *objectResource) Create(ctx context.Context, request resource.CreateRequest, response *resource.CreateResponse) {
+	diagnostics := &response.Diagnostics
+	planned := load(ctx, r.section, request.Plan, diagnostics)
+	config := load(ctx, r.section, request.Config, diagnostics)
+	if diagnostics.HasError() {
+		return
+	}
+
+	history := r.run.lock(planned)
+	defer history.Unlock()
+
+	if history.wasCreated {
+		diagnostics.AddAttributeError(path.Root(nameAttribute), "Two resources declare the "+planned.title(), "Remove or rename one of them.")
+		return
+	}
+	if r.checkNameIsFree(ctx, planned, diagnostics); diagnostics.HasError() {
+		return
+	}
+
+	absent := object{section: r.section}
+	after := r.write(ctx, planned, absent, writeOfSecret(config, absent, memory{}), diagnostics)
+	if diagnostics.HasError() {
+		return
+	}
+
+	history.wasCreated = true
+	if history.wasDeleted {
+		warnOfReplacement(planned, diagnostics)
+	}
+
+	diagnostics.Append(planned.store(ctx, &response.State)...)
+	diagnostics.Append(after.store(ctx, response.Private)...)
+}
+
+func (r *objectResource) Update(ctx context.Context, request resource.UpdateRequest, response *resource.UpdateResponse) {
+	diagnostics := &response.Diagnostics
+	planned := load(ctx, r.section, request.Plan, diagnostics)
+	config := load(ctx, r.section, request.Config, diagnostics)
+	prior := load(ctx, r.section, request.State, diagnostics)
+	before := recall(ctx, request.Private, diagnostics)
+	if diagnostics.HasError() {
+		return
+	}
+
+	after := r.write(ctx, planned, prior, writeOfSecret(config, prior, before), diagnostics)
+	if diagnostics.HasError() {
+		return
+	}
+
+	diagnostics.Append(planned.store(ctx, &response.State)...)
+	diagnostics.Append(after.store(ctx, response.Private)...)
+}
+
+func (r *objectResource) Delete(ctx context.Context, request resource.DeleteRequest, response *resource.DeleteResponse) {
+	prior := load(ctx, r.section, request.State, &response.Diagnostics)
+	if response.Diagnostics.HasError() {
+		return
+	}
+
+	history := r.run.lock(prior)
+	defer history.Unlock()
+
+	// The object now belongs to the resource that succeeds this one, as with create_before_destroy.
+	if history.wasCreated {
+		return
+	}
+
+	history.wasDeleted = r.apply(ctx, prior, r.run.deletion(prior), &response.Diagnostics) != nil
+}
+
+// checkNameIsFree accepts an existing object only if this source has it, as after a lost response.
+func (r *objectResource) checkNameIsFree(ctx context.Context, planned object, diagnostics *diag.Diagnostics) {
+	stored, err := r.read(ctx, planned)
+
+	// A team cannot read what it does not own, nor write it.
+	if stored == nil && (err == nil || rest.HasStatus(err, http.StatusForbidden)) {
+		return
+	}
+
+	isOwn := false
+	if err == nil {
+		isOwn, err = r.belongsTo(ctx, planned, r.run.source)
+	}
+
+	switch {
+	case err != nil:
+		diagnostics.AddError("Cannot create the "+planned.title(), err.Error())
+	case !isOwn:
+		diagnostics.AddAttributeError(path.Root(nameAttribute), "The "+planned.title()+" exists already", importRemedy(planned))
+	}
+}
+
+// belongsTo reports whether a source has an existing object. The server says so in the plan of its deletion.
+func (r *objectResource) belongsTo(ctx context.Context, target object, source string) (bool, error) {
+	deletion := r.run.change(target, nil)
+	deletion.Source = source
+
+	report, err := r.run.client.Plan(ctx, deletion)
+	return err == nil && !report.HasCause(rest.OtherSource), err
+}
+
+// changeTo returns the request that turns prior into planned.
+func (r *objectResource) changeTo(ctx context.Context, planned, prior object, secret secretWrite) (rest.Change, error) {
+	change := r.run.change(planned, planned.fields(secret.fields))
+	formerSource := prior.text(sourceAttribute)
+
+	var err error
+	switch {
+	case prior.isImported():
+		change.TakesOver = true
+	case prior.exists() && formerSource != change.Source:
+		// A new source_name must not take back what a file has taken over.
+		change.TakesOver, err = r.belongsTo(ctx, prior, formerSource)
+	}
+	return change, err
+}
+
+// write applies the planned object, and returns its next memory.
+func (r *objectResource) write(ctx context.Context, planned, prior object, secret secretWrite, diagnostics *diag.Diagnostics) memory {
+	change, err := r.changeTo(ctx, planned, prior, secret)
+	if err != nil {
+		diagnostics.AddError("Cannot apply the "+planned.title(), err.Error())
+		return memory{}
+	}
+
+	report := r.apply(ctx, planned, change, diagnostics)
+	if report == nil {
+		return memory{}
+	}
+
+	after := memory{Digests: r.verifiedDigests(ctx, planned, secret), HasSecret: secret.hasSecret}
+	if report.IsIncomplete() {
+		forgetCollections(planned, after)
+	}
+	return after
+}
+
+// apply returns nil if the change has failed.
+func (r *objectResource) apply(ctx context.Context, target object, change rest.Change, diagnostics *diag.Diagnostics) *rest.Report {
+	report, err := r.run.client.Apply(ctx, change)
+	if err != nil {
+		diagnostics.AddError("Cannot apply the "+target.title(), fmt.Sprintf("%v\n\n%s", err, remedyFor(err)))
+		return nil
+	}
+
+	if report.HasFailed() {
+		for _, failure := range failures(target, change, report) {
+			failure.addTo(diagnostics, diag.NewErrorDiagnostic("Quorate rejects the "+target.title(), failure.text))
+		}
+		return nil
+	}
+
+	if text := warningsOf(report); text != "" {
+		diagnostics.AddWarning("Quorate warns of the "+target.title(), text)
+	}
+	return report
+}
+
+// verifiedDigests returns those of the object that was just written. An edit right after the write must not pass for its
+// canonical form, so the server confirms afterwards that both still agree. If it does not, the next refresh takes all of its values.
+func (r *objectResource) verifiedDigests(ctx context.Context, written object, secret secretWrite) map[string]string {
+	stored, err := r.read(ctx, written)
+	if err != nil || stored == nil {
+		return nil
+	}
+
+	report, err := r.run.client.Plan(ctx, r.run.change(written, written.fields(secret.repeated)))
+	if err != nil || !report.Matches() {
+		return nil
+	}
+	return digests(r.section, stored.Fields)
+}
+
+// forgetCollections makes the next refresh show the entries that the server has left out.
+func forgetCollections(written object, after memory) {
+	for _, field := range written.section.Fields {
+		switch field.Shape.(type) {
+		case fields.List, fields.Set, fields.Map:
+			if written.has(field.Attribute()) {
+				delete(after.Digests, field.Attribute())
+			}
+		}
+	}
+}
