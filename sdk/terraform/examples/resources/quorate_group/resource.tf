@@ -1,0 +1,4 @@
+resource "quorate_group" "staff" {
+  name    = "staff"
+  members = ["ada"]
+}
