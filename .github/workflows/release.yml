@@ -79,6 +79,12 @@ jobs:
           micromamba create --quiet --yes --prefix "$PWD/target/conda" --channel conda-forge kubernetes-helm=4.2.0 mdbook=0.5.2
           echo "$PWD/target/conda/bin" >> "$GITHUB_PATH"
 
+      - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
+        if: ${{ !matrix.platform-only }}
+        with:
+          go-version: "1.26"
+          cache: false
+
       - name: Build the files
         run: deploy/release ${TAG:+--tag "$TAG"} --image "$IMAGE" ${PLATFORM_ONLY:+--platform-only}
         env:

@@ -23,6 +23,7 @@ from cyclonedx.validation.json import JsonStrictValidator
 
 from tests.harness.node import LOOPBACK, TIMEOUT_SECONDS, Node, environment, free_ports, run
 from tests.operations.packaging import debian
+from tests.terraform.guide import follow_guide
 
 ROOT = Path(__file__).resolve().parents[3]
 SCRIPT = ROOT / "deploy/release"
@@ -124,7 +125,7 @@ def test_every_file_has_a_correct_checksum(release: Path) -> None:
     assert checked == [
         f"{name}: OK" for name in sorted(path.name for path in release.iterdir()) if name != "SHA256SUMS"
     ]
-    assert len(checked) == 11
+    assert len(checked) == 12
 
 
 @pytest.mark.extended
@@ -158,6 +159,7 @@ def test_a_later_package_is_an_upgrade() -> None:
         f"quorate-{VERSION}.tgz",
         f"quorate-sdk-{VERSION}.tgz",
         f"quorate-go-{VERSION}.tar.gz",
+        f"quorate-terraform-{VERSION}.tar.gz",
         f"quorate-{VERSION}-manual.tar.gz",
     ],
 )
@@ -212,6 +214,11 @@ def test_the_sdk_packages_have_their_code(release: Path) -> None:
         assert "quorate_sdk/__init__.py" in wheel.namelist()
     with zipfile.ZipFile(release / f"quorate-spring-boot-starter-{VERSION}.jar") as jar:
         assert {"quorate/spring/Caller.class", "META-INF/LICENSE"} <= set(jar.namelist())
+
+
+@pytest.mark.extended
+def test_the_provider_installs_from_its_archive(release: Path, binary: Path, tmp_path: Path) -> None:
+    follow_guide(release / f"quorate-terraform-{VERSION}.tar.gz", binary, tmp_path)
 
 
 @pytest.mark.extended
