@@ -8,6 +8,7 @@ use quorate_commands::{
     plan::document::{DocumentRequest, Outcome},
 };
 use quorate_crest::{Action, Call, Cause, Description, Error, Object, Resource, Returned, Shape, Verb, named_schema};
+use quorate_rest::trials;
 use serde::Deserialize;
 use serde_json::Value;
 use std::thread;
@@ -47,13 +48,11 @@ impl Resource for Apply {
 
     /// The trial decides what a caller may change.
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
-        let caller = call.signed_in()?;
-
-        if call.is_declared_action(verb) && caller.has_duties(call.app.views()) {
-            Ok(())
-        } else {
-            call.permits(self.endpoint(), verb)
+        if !call.is_declared_action(verb) {
+            return call.permits(self.endpoint(), verb);
         }
+
+        if trials::may_use_files(call.app, call.signed_in()?) { Ok(()) } else { Err(Error::insufficient_privileges()) }
     }
 
     async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {

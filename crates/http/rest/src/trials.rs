@@ -228,12 +228,16 @@ pub(crate) fn not_begun(error: NotBegun) -> Error {
     }
 }
 
+/// Whether a caller may plan and apply files, as far as its token allows.
+pub fn may_use_files(app: &AppState, caller: &Caller) -> bool {
+    caller.administers(caller.realm()) || caller.memberships(app.views(), caller.realm()).manage_anything(app.views())
+}
+
 fn permit(app: &AppState, caller: &Caller, purpose: Purpose) -> Result<(), Error> {
-    let is_owner = || caller.memberships(app.views(), caller.realm()).manage_anything(app.views());
     let has_scope = caller.token != Some(TokenRights::Read) || purpose == Purpose::ReadOnlyPlan;
     let has_right = match purpose {
         Purpose::DryRun => caller.has_duties(app.views()),
-        Purpose::Plan | Purpose::ReadOnlyPlan | Purpose::Apply => caller.administers(caller.realm()) || is_owner(),
+        Purpose::Plan | Purpose::ReadOnlyPlan | Purpose::Apply => may_use_files(app, caller),
     };
 
     if has_scope && has_right { Ok(()) } else { Err(Error::insufficient_privileges()) }
