@@ -97,6 +97,18 @@ def test_a_pipeline_cannot_restore_a_secret_that_an_administrator_has_replaced(c
 
 
 @pytest.mark.extended
+def test_a_revert_restores_no_secret_of_a_client_without_owners(company: Company) -> None:
+    leaked = shop_file(service(secret=LEAKED.value))
+    company.admin.apply(leaked)
+
+    follow(company, "3. Remove the cause")
+    company.admin.apply(shop_file(service(secret=FRESH.value)), "--confirm", CLIENT)
+
+    company.admin.apply(leaked, "--confirm", CLIENT, status=1)
+    assert (company.authenticates(LEAKED), company.authenticates(FRESH)) == (False, True)
+
+
+@pytest.mark.extended
 def test_the_other_restrictions_of_the_runbook(company: Company) -> None:
     routes = [{"path": "/*", "scopes": ["read"]}]
     company.admin.apply({**shop_file(service(secret=LEAKED.value)), "apis": {API: api(CLIENT, routes=routes)}})

@@ -1,8 +1,11 @@
 //! Neither an owner nor a file can restore a client secret that an administrator has replaced (ADR 73).
 
-use quorate_app::state::{
-    holds::{self, FORMER_SECRET_LIFETIME, Holds, OF_CLIENTS, REPLACED_VERIFIERS},
-    privileges::{Endpoint, Right},
+use quorate_app::{
+    identity::agent_secret::has_type,
+    state::{
+        holds::{self, FORMER_SECRET_LIFETIME, Holds, OF_CLIENTS, REPLACED_VERIFIERS},
+        privileges::{Endpoint, Right},
+    },
 };
 use quorate_crest::{Call, Error, files, reused_names, warnings};
 use quorate_crypto::passwords::Queue;
@@ -23,6 +26,11 @@ fn overrules_owner(call: &Call<'_>, client: &Value) -> bool {
         && !files::is_complete(call)
         && holds::are_recorded(client)
         && call.app.format_level() >= FormatLevel::L6
+}
+
+/// Whether an administrator edits a client with a type by hand. Its file may be a team's even if it has no owners.
+fn overrules_file(call: &Call<'_>, client: &Value) -> bool {
+    may_modify_all_clients(call) && !files::is_complete(call) && !reused_names::is_of_file(call) && has_type(client)
 }
 
 /// Returns the time for which a secret stays valid that an update to `next` replaces.
@@ -77,7 +85,7 @@ pub(super) async fn fits(call: &Call<'_>, verifier: &str, secret: &str) -> Resul
 pub(super) fn record(call: &Call<'_>, former: &Value, next: &mut Value) {
     let mut verifiers: Vec<String> = holds::replaced_verifiers(former).map(str::to_owned).collect();
 
-    if overrules_owner(call, next) {
+    if overrules_owner(call, next) || overrules_file(call, next) {
         let before = Secrets::compile(former);
         let after = Secrets::compile(next);
         let now = call.app.views().now();
