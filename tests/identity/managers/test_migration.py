@@ -160,8 +160,8 @@ def test_a_link_among_the_attributes_of_a_file_is_ended(realm: Realm) -> None:
     assert sign_in(realm, "social", sub="private") != "ann"
 
 
-@pytest.mark.parametrize("decision", ["--keep", "--end"])
-def test_a_passkey_from_an_imported_password_is_kept_or_ended(realm: Realm, decision: str) -> None:
+def enroll_with_imported_password(realm: Realm) -> Passkey:
+    """Imports the user `sam`, who then adds a passkey. The account itself is kept."""
     file = realm.servers.directory / "users.csv"
     file.write_text(f"username,password\nsam,{PASSWORD}\n")
     realm.require_command("import", file, "--plain-passwords", "--realm", realm.name)
@@ -170,11 +170,28 @@ def test_a_passkey_from_an_imported_password_is_kept_or_ended(realm: Realm, deci
     passkey = Passkey()
     assert Login(name="sam", password=PASSWORD, passkey=passkey).session(realm, enrol="passkey")
     assert finish(realm, "--only", "accounts", "--keep")[0]["account"]
+    return passkey
+
+
+@pytest.mark.parametrize("decision", ["--keep", "--end"])
+def test_a_passkey_from_an_imported_password_is_kept_or_ended(realm: Realm, decision: str) -> None:
+    passkey = enroll_with_imported_password(realm)
     assert finish(realm, "--only", "passwords", "--end")[0]["password"]
 
     assert [user["factors"] for user in finish(realm, decision)] == [True]
     assert finish(realm) == []
     assert bool(Login("Passkey", name="sam", passkey=passkey).session(realm)) == (decision == "--keep")
+
+
+def test_a_passkey_stays_listed_after_a_reset_and_its_end_requires_another(realm: Realm) -> None:
+    enroll_with_imported_password(realm)
+    realm.send("PUT", "users/sam", {"userpassword": f"{PASSWORD}-new"})
+
+    assert [(user["password"], user["factors"]) for user in finish(realm, "--end")] == [(False, True)]
+
+    headers = {"X-OpenAM-Username": "sam", "X-OpenAM-Password": f"{PASSWORD}-new", "X-Requested-With": "test"}
+    status, step = realm.node.request("POST", f"/am/json/{realm.path}/authenticate", headers, {})
+    assert (status, "callbacks" in step, "tokenId" in step) == (200, True, False)
 
 
 def test_a_second_value_does_not_hide_an_imported_one(realm: Realm) -> None:

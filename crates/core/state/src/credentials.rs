@@ -1,6 +1,7 @@
 //! A user's password, second factors and linked provider accounts, as the user's document stores them.
 
 use super::{
+    managers::imported,
     members::{PROVIDER_MFA, SELF_LINKED},
     user_profile::{ALIASES, Document, PASSWORD, PASSWORD_RESET},
 };
@@ -83,12 +84,19 @@ pub fn standalone_factors(user: &impl Document) -> BTreeSet<String> {
     ids.chain(self_linked(user).into_iter().map(|(account, _)| account)).collect()
 }
 
-/// Removes some of the [`standalone_factors`]. The write must start a new generation.
+/// Removes some of the [`standalone_factors`]. The write must start a new generation. A user who loses the last device
+/// must enroll another, because the password alone would otherwise be enough.
 pub fn remove_standalone_factors(user: &mut Map<String, Value>, ids: &BTreeSet<String>) {
+    let had_device = has_device(user);
+
     for field in STANDALONE_DEVICES {
         if let Some(Value::Array(devices)) = user.get_mut(field) {
             devices.retain(|device| !ids.contains(device_id(device)));
         }
+    }
+
+    if had_device && !has_device(user) {
+        user.insert(ENROLLMENT_REQUIRED.into(), true.into());
     }
 
     for account in self_linked(user).keys().filter(|account| ids.contains(*account)) {
@@ -149,6 +157,8 @@ pub fn replace_password(user: &mut Map<String, Value>, hash: String) {
 
 /// Like [`replace_password`], but the user then has none.
 pub fn remove_password(user: &mut Map<String, Value>) {
+    imported::remember_factors_of_password(user);
+
     for member in [PASSWORD.name, IMPORTED_PASSWORD, REPLACED_HASH, OWN_PASSWORD, PASSWORD_RESET.name] {
         user.remove(member);
     }

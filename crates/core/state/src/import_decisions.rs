@@ -14,9 +14,9 @@ pub struct Decisions {
     /// Whether the factors that can sign in alone are kept.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub factors: bool,
-    /// Those that the user still has from the time before the password was ended.
+    /// Those that the user still has from the time when an imported password or link worked.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub factors_of_password: BTreeSet<String>,
+    pub open_factors: BTreeSet<String>,
     /// The accounts at providers whose links are kept.
     pub links: BTreeSet<String>,
     /// The attributes that are kept. It also has `mail` once that is ended, so that no import verifies it again.

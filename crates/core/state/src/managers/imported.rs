@@ -65,8 +65,11 @@ pub struct ImportedFacts {
     pub account: bool,
     /// Whether it has a password. One that the user or the help desk has set still rests on the import.
     pub password: bool,
-    /// Whether it has a factor that can sign in alone, and that the holder of that password may have added.
+    /// Whether it has a factor that can sign in alone, and that may have been added by means of that password or those links.
     pub factors: bool,
+    /// The ids of such factors, even if they cannot sign in alone at present.
+    #[serde(skip)]
+    factor_ids: BTreeSet<String>,
     /// Its accounts at providers that do not speak for its manager, wherever the link comes from.
     pub links: Vec<String>,
     /// The attributes that routes compare, and that no manager writes.
@@ -106,14 +109,25 @@ fn has_open_password(user: &Object, decided: &Decisions) -> bool {
     !decided.password && logins::has_password(user)
 }
 
-/// Returns the factors for which only the imported password vouches.
-fn open_factors(user: &Object, decided: &Decisions) -> BTreeSet<String> {
+/// Returns the factors for which only an imported login vouches. `has_open_login` tells whether one still works.
+fn open_factors(user: &Object, decided: &Decisions, has_open_login: bool) -> BTreeSet<String> {
     let mut factors = credentials::standalone_factors(user);
 
-    factors.retain(|id| {
-        !decided.factors && (has_open_password(user, decided) || decided.factors_of_password.contains(id))
-    });
+    factors.retain(|id| !decided.factors && (has_open_login || decided.open_factors.contains(id)));
     factors
+}
+
+fn remember_factors(user: &mut Object, factors: BTreeSet<String>) {
+    if !factors.is_empty() {
+        Decisions::edit(user, |decided| decided.open_factors = factors);
+    }
+}
+
+/// Keeps a user's factors on the list when the imported password is replaced or removed.
+pub(crate) fn remember_factors_of_password(user: &mut Object) {
+    let decided = Decisions::of(user);
+
+    remember_factors(user, open_factors(user, &decided, has_open_password(user, &decided)));
 }
 
 impl ImportedFacts {
@@ -143,19 +157,24 @@ impl ImportedFacts {
         // Any caller can cause a lockout, and it ends by itself.
         let is_blocked = blocks::of(user).iter().any(|source| *source != Source::Lockout);
 
+        let password = has_open_password(user, &decided);
+        let links: Vec<String> = ALIASES.all(user).filter(is_open_link).map(str::to_owned).collect();
+        let factor_ids = open_factors(user, &decided, password || !links.is_empty());
+
         Self {
             account: !decided.account && !is_blocked && !is_confirmed(user),
-            password: has_open_password(user, &decided),
+            password,
             // Where the manager decides each login, they are only second factors.
-            factors: !open_factors(user, &decided).is_empty() && !logins::relies_on_upstream(views, realm, user),
-            links: ALIASES.all(user).filter(is_open_link).map(str::to_owned).collect(),
+            factors: !factor_ids.is_empty() && !logins::relies_on_upstream(views, realm, user),
+            factor_ids,
+            links,
             attributes: user.iter().filter(is_open).map(|(name, _)| name.clone()).collect(),
         }
     }
 
     /// Whether there are none.
-    pub fn is_empty(&self) -> bool {
-        *self == Self::default()
+    pub const fn is_empty(&self) -> bool {
+        !self.affect_logins() && self.attributes.is_empty()
     }
 
     /// Whether a login depends on one of them.
@@ -182,11 +201,10 @@ impl ImportedFacts {
             blocks::add(user, &Source::Administrator);
         }
 
-        let factors = open_factors(user, &Decisions::of(user));
         if self.factors {
-            credentials::remove_standalone_factors(user, &factors);
-        } else if self.password && !factors.is_empty() {
-            Decisions::edit(user, |decided| decided.factors_of_password = factors);
+            credentials::remove_standalone_factors(user, &self.factor_ids);
+        } else if !self.links.is_empty() {
+            remember_factors(user, self.factor_ids.clone());
         }
 
         if self.password {

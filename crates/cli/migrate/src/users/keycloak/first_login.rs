@@ -46,7 +46,15 @@ fn enabled_steps<'r>(realm: &'r Value, alias: &'r str) -> Option<BTreeSet<&'r st
     while let Some(alias) = waiting.pop() {
         let executions = list(&flow(realm, alias)?["authenticationExecutions"]);
 
-        for execution in executions.iter().filter(|execution| execution["requirement"] != "DISABLED") {
+        // Keycloak ignores alternatives beside a required step.
+        let has_required = executions.iter().any(|execution| execution["requirement"] == "REQUIRED");
+        let is_run = |execution: &&Value| match text(&execution["requirement"]) {
+            "DISABLED" => false,
+            "ALTERNATIVE" => !has_required,
+            _ => true,
+        };
+
+        for execution in executions.iter().filter(is_run) {
             match execution["flowAlias"].as_str() {
                 Some(subflow) => waiting.extend(seen.insert(subflow).then_some(subflow)),
                 None => steps.extend([text(&execution["authenticator"])]),
