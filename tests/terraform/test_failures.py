@@ -1,5 +1,6 @@
 """After a lost response or a killed leader, the next apply converges."""
 
+import json
 from collections.abc import Callable
 from pathlib import Path
 
@@ -36,7 +37,8 @@ def test_a_request_without_a_response_is_repeated(company: Company, tofu: Tofu) 
 
         tofu.destroy()
 
-    assert len(seen) == 4
+    # Each object is created, moved from its pending source, and deleted.
+    assert len(seen) == 6
     assert inventory(company) == before
 
 
@@ -60,6 +62,26 @@ def test_the_next_apply_converges_after_one_that_has_failed_but_written(company:
 
     fail_and_converge("-destroy")
     assert inventory(company) == before
+
+
+@pytest.mark.parametrize("is_moved", [True, False], ids=["response lost", "request lost"])
+def test_a_creation_converges_if_its_second_request_fails(company: Company, tofu: Tofu, is_moved: bool) -> None:
+    def fail_second_request(body: str, status: int) -> int:
+        request = json.loads(body)
+        if request["takeOver"] and not is_moved:
+            company.send("POST", "files?_action=apply", {**request, "source": f"{request['source']} (pending)"})
+
+        return 500 if request["takeOver"] else status
+
+    tofu.declare(shop())
+    with proxy(company.node, fail_second_request) as url:
+        assert "may still be pending" in tofu.with_variables(QUORATE_URL=url).apply()
+
+    tofu.apply()
+    tofu.expect_empty_plan()
+
+    assert company.opens(ORDERS)
+    assert list(company.send("GET", "realm-config/applied")["last"]["sources"]) == ["terraform:terraform"]
 
 
 @pytest.mark.timed

@@ -64,5 +64,5 @@ def test_imports_and_data_sources_have_what_was_written(
     importer.apply()
 
     importer.expect_empty_plan()
-    assert company.client("wiki")["sources"] == ["importer"]
+    assert company.client("wiki")["sources"] == ["terraform:importer"]
     assert files() == before

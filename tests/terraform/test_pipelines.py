@@ -50,7 +50,7 @@ FORBIDDEN: dict[str, tuple[dict[str, Any], str, dict[str, Any]]] = {
 def test_a_team_has_no_right_that_it_lacks_with_files(company: Company, new_tofu: Callable[..., Tofu]) -> None:
     teams = Teams(company)
     others_file = {"apis": {"pay-api": files.api()}}
-    teams.pipeline("pay").apply(others_file, source="terraform")
+    teams.pipeline("pay").apply(others_file, source="terraform:terraform")
 
     pipeline = company.pipeline(PIPELINES["shop"])
     tofu = new_tofu(**pipeline.command_line.variables)
@@ -68,7 +68,7 @@ def test_a_team_has_no_right_that_it_lacks_with_files(company: Company, new_tofu
     assert "Cannot read the API pay-api" in tofu.apply(status=1)
 
     assert inventory(company) == before
-    teams.pipeline("pay").drift(others_file, source="terraform")
+    teams.pipeline("pay").drift(others_file, source="terraform:terraform")
 
 
 def test_a_team_manages_its_objects_within_holds(company: Company, new_tofu: Callable[..., Tofu]) -> None:

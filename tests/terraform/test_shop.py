@@ -51,7 +51,7 @@ def expect_objects_of_yaml_example(command_line: CommandLine) -> None:
     (command_line.directory / "shop.yaml").write_text(yaml.safe_dump(example))
 
     secrets = [f"--set=secret:{secret.client}={secret.value}" for secret in (WEB, ORDERS)]
-    command_line.run("plan", "shop.yaml", "--source", "shop", *secrets)
+    command_line.run("plan", "shop.yaml", "--source", "terraform:shop", *secrets)
 
 
 def test_a_request_passes_until_its_rule_is_removed(

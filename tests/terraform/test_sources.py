@@ -6,9 +6,9 @@ import pytest
 
 from tests.files import company as files
 from tests.files.company import Company
-from tests.files.credentials import CLUSTER_URL
+from tests.files.credentials import CLUSTER_URL, Secret
 
-from .objects import ORDERS, api, inventory, shop
+from .objects import ORDERS, api, inventory, service, shop
 from .tofu import Tofu, name_of
 
 pytestmark = pytest.mark.extended
@@ -46,6 +46,45 @@ def test_existing_objects_are_not_overwritten(company: Company, tofu: Tofu) -> N
     assert company.send("GET", "apis/wiki")["access"] == []
 
 
+def test_files_with_the_same_source_name_are_another_source(company: Company, tofu: Tofu) -> None:
+    file = {"apis": {"wiki": files.api()}}
+    company.admin.apply(file, source="shop")
+
+    tofu.declare({"api.stock": api(), "api.wiki": api(token_lifetime=60)}, {"source_name": "shop"})
+    assert [error["summary"] for error in tofu.errors()] == ["The API wiki exists already"]
+
+    company.admin.apply({"apis": {"stock": files.api()}}, source="shop", status=1)
+    company.admin.apply(file, "--prune", source="shop")
+    assert inventory(company)["apis"] == ["stock", "wiki"]
+
+
+def test_a_workspace_neither_overwrites_nor_destroys_the_objects_of_another(company: Company, tofu: Tofu) -> None:
+    tofu.declare({**shop(), "group.staff": {}})
+    tofu.apply()
+    before = inventory(company)
+
+    tofu.run("workspace", "new", "preview")
+    tofu.declare({"client.orders": service(Secret("orders", "secret-of-the-preview")), "group.staff": {}})
+    assert ["another workspace" in error["detail"] for error in tofu.errors()] == [True, True]
+    tofu.destroy()
+
+    assert company.opens(ORDERS)
+    assert inventory(company) == before
+
+
+def test_a_failed_run_with_create_before_destroy_leaves_no_deletion_behind(company: Company, tofu: Tofu) -> None:
+    client = {"client.orders": service(ORDERS, lifecycle={"create_before_destroy": True})}
+    tofu.declare({**shop(), **client})
+    tofu.apply()
+
+    tofu.declare({**shop(token_lifetime=0), **client})
+    tofu.apply("-replace=quorate_client.orders", status=1)
+
+    tofu.declare({**shop(), **client})
+    tofu.apply()
+    assert company.opens(ORDERS)
+
+
 def test_an_import_takes_over_at_the_apply_and_keeps_secrets(company: Company, tofu: Tofu) -> None:
     company.admin.apply(FILE)
     tofu.declare(SAME_AS_FILE, others={"import": IMPORTS})
@@ -80,14 +119,15 @@ def test_what_a_file_has_taken_over_is_neither_changed_nor_destroyed(company: Co
     tofu.apply(status=1)
 
     company.admin.drift(file)
-    assert company.client("orders")["sources"] == ["renamed"]
+    assert company.client("orders")["sources"] == ["terraform:renamed"]
 
 
 def test_a_resource_may_change_its_address_or_be_replaced(company: Company, tofu: Tofu) -> None:
     tofu.declare({"api.stock": api()})
     tofu.apply()
 
-    tofu.declare({"api.renamed": api(name="stock", lifecycle={"create_before_destroy": True})})
+    tofu.declare({"api.renamed": api(name="stock")})
+    assert "add a moved block" in tofu.plan()
     tofu.apply()
     tofu.apply("-replace=quorate_api.renamed")
 

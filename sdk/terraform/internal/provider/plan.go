@@ -45,7 +45,7 @@ func (r *objectResource) ModifyPlan(ctx context.Context, request resource.Modify
 		prior, before = object{section: r.section}, memory{}
 	}
 
-	if request.Config.Raw.IsFullyKnown() {
+	if request.Config.Raw.IsFullyKnown() && (prior.exists() || r.previewName(ctx, planned, diagnostics)) {
 		if change, err := r.changeTo(ctx, planned, prior, writeOfSecret(config, prior, before)); err == nil {
 			r.preview(ctx, planned, change, diagnostics)
 		}
@@ -54,6 +54,17 @@ func (r *objectResource) ModifyPlan(ctx context.Context, request resource.Modify
 	if !prior.exists() {
 		r.run.plannedNames.Store(planned.name(), true)
 	}
+}
+
+// previewName reports whether the name of a new object is free, and warns if it is not.
+func (r *objectResource) previewName(ctx context.Context, planned object, diagnostics *diag.Diagnostics) bool {
+	found, err := r.occupantOf(ctx, planned)
+	if err != nil || found == nobody {
+		return true
+	}
+
+	diagnostics.AddAttributeWarning(path.Root(nameAttribute), "The "+planned.title()+" exists already", remedyForOccupant(planned, found))
+	return false
 }
 
 // preview adds only warnings. Another resource may remove the reason for a failure, and an error would stop all of them,

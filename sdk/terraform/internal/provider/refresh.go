@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"quorate.example/terraform-provider-quorate/internal/rest"
 )
@@ -35,6 +36,13 @@ func (r *objectResource) Read(ctx context.Context, request resource.ReadRequest,
 		return
 	}
 
+	if before.MayBePending {
+		if err := r.refreshSource(ctx, state); err != nil {
+			response.Diagnostics.AddError("Cannot read the source of the "+state.title(), err.Error())
+			return
+		}
+	}
+
 	after := refresh(state, before, stored)
 
 	response.Diagnostics.Append(state.store(ctx, &response.State)...)
@@ -43,6 +51,17 @@ func (r *objectResource) Read(ctx context.Context, request resource.ReadRequest,
 
 func (r *objectResource) read(ctx context.Context, target object) (*rest.Declaration, error) {
 	return r.run.client.Read(ctx, target.text(realmAttribute), r.section.Collection, target.name())
+}
+
+// refreshSource shows in the state that the object is still pending, so that the next apply moves it.
+func (r *objectResource) refreshSource(ctx context.Context, state object) error {
+	source := pendingSource(state.text(sourceAttribute))
+
+	isPending, err := r.belongsTo(ctx, state, source)
+	if isPending {
+		state.attributes[sourceAttribute] = types.StringValue(source)
+	}
+	return err
 }
 
 // refresh puts the server's value into each attribute that has changed there. The others keep the user's spelling.

@@ -1,14 +1,19 @@
 package provider
 
 import (
+	"context"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"quorate.example/terraform-provider-quorate/internal/fields"
 	"quorate.example/terraform-provider-quorate/internal/rest"
 )
+
+// deletionWait limits the time for which a creation waits for this run to delete the object with its name.
+const deletionWait = 10 * time.Second
 
 // A run is what the resources of one plan or apply share.
 type run struct {
@@ -30,7 +35,35 @@ type objectKey struct{ realm, section, name string }
 type history struct {
 	sync.Mutex
 	wasCreated bool
-	wasDeleted bool
+	// deleted is closed by the first deletion.
+	deleted chan struct{}
+}
+
+func (h *history) wasDeleted() bool {
+	select {
+	case <-h.deleted:
+		return true
+	default:
+		return false
+	}
+}
+
+func (h *history) recordDeletion() {
+	if !h.wasDeleted() {
+		close(h.deleted)
+	}
+}
+
+// awaitDeletion releases the lock while it waits.
+func (h *history) awaitDeletion(ctx context.Context) {
+	h.Unlock()
+	defer h.Lock()
+
+	select {
+	case <-h.deleted:
+	case <-time.After(deletionWait):
+	case <-ctx.Done():
+	}
 }
 
 // lock returns the history of an object. The caller must unlock it.
@@ -40,7 +73,7 @@ func (r *run) lock(target object) *history {
 		key.name = strings.ToLower(key.name)
 	}
 
-	stored, _ := r.histories.LoadOrStore(key, &history{})
+	stored, _ := r.histories.LoadOrStore(key, &history{deleted: make(chan struct{})})
 	found := stored.(*history)
 
 	found.Lock()

@@ -41,7 +41,7 @@ var settingsSchema = schema.Schema{
 		"`QUORATE_WORKLOAD_TOKEN`; `QUORATE_ADMIN_PASSWORD`; the token of a job in GitHub Actions.",
 	Attributes: map[string]schema.Attribute{
 		"source_name": schema.StringAttribute{
-			MarkdownDescription: "Name under which the server tracks the objects, as with `--source`. Give each state its own.",
+			MarkdownDescription: "Name of this state. The server tracks its objects under the source `terraform:NAME`. Give each state its own.",
 			Required:            true,
 			Validators:          []validator.String{stringvalidator.LengthAtLeast(1)},
 		},

@@ -3,49 +3,13 @@ package provider
 import (
 	"context"
 	"fmt"
-	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
-	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	"quorate.example/terraform-provider-quorate/internal/fields"
 	"quorate.example/terraform-provider-quorate/internal/rest"
 )
-
-func (r *objectResource) Create(ctx context.Context, request resource.CreateRequest, response *resource.CreateResponse) {
-	diagnostics := &response.Diagnostics
-	planned := load(ctx, r.section, request.Plan, diagnostics)
-	config := load(ctx, r.section, request.Config, diagnostics)
-	if diagnostics.HasError() {
-		return
-	}
-
-	history := r.run.lock(planned)
-	defer history.Unlock()
-
-	if history.wasCreated {
-		diagnostics.AddAttributeError(path.Root(nameAttribute), "Two resources declare the "+planned.title(), "Remove or rename one of them.")
-		return
-	}
-	if r.checkNameIsFree(ctx, planned, diagnostics); diagnostics.HasError() {
-		return
-	}
-
-	absent := object{section: r.section}
-	after := r.write(ctx, planned, absent, writeOfSecret(config, absent, memory{}), diagnostics)
-	if diagnostics.HasError() {
-		return
-	}
-
-	history.wasCreated = true
-	if history.wasDeleted {
-		warnOfReplacement(planned, diagnostics)
-	}
-
-	diagnostics.Append(planned.store(ctx, &response.State)...)
-	diagnostics.Append(after.store(ctx, response.Private)...)
-}
 
 func (r *objectResource) Update(ctx context.Context, request resource.UpdateRequest, response *resource.UpdateResponse) {
 	diagnostics := &response.Diagnostics
@@ -75,33 +39,13 @@ func (r *objectResource) Delete(ctx context.Context, request resource.DeleteRequ
 	history := r.run.lock(prior)
 	defer history.Unlock()
 
-	// The object now belongs to the resource that succeeds this one, as with create_before_destroy.
+	// This resource's object was gone already, and another resource has created one with its name.
 	if history.wasCreated {
 		return
 	}
 
-	history.wasDeleted = r.apply(ctx, prior, r.run.deletion(prior), &response.Diagnostics) != nil
-}
-
-// checkNameIsFree accepts an existing object only if this source has it, as after a lost response.
-func (r *objectResource) checkNameIsFree(ctx context.Context, planned object, diagnostics *diag.Diagnostics) {
-	stored, err := r.read(ctx, planned)
-
-	// A team cannot read what it does not own, nor write it.
-	if stored == nil && (err == nil || rest.HasStatus(err, http.StatusForbidden)) {
-		return
-	}
-
-	isOwn := false
-	if err == nil {
-		isOwn, err = r.belongsTo(ctx, planned, r.run.source)
-	}
-
-	switch {
-	case err != nil:
-		diagnostics.AddError("Cannot create the "+planned.title(), err.Error())
-	case !isOwn:
-		diagnostics.AddAttributeError(path.Root(nameAttribute), "The "+planned.title()+" exists already", importRemedy(planned))
+	if r.apply(ctx, prior, r.run.deletion(prior), &response.Diagnostics) != nil {
+		history.recordDeletion()
 	}
 }
 
@@ -121,9 +65,11 @@ func (r *objectResource) changeTo(ctx context.Context, planned, prior object, se
 
 	var err error
 	switch {
+	case !prior.exists():
+		change.Source = pendingSource(change.Source)
 	case prior.isImported():
 		change.TakesOver = true
-	case prior.exists() && formerSource != change.Source:
+	case formerSource != change.Source:
 		// A new source_name must not take back what a file has taken over.
 		change.TakesOver, err = r.belongsTo(ctx, prior, formerSource)
 	}
@@ -143,7 +89,14 @@ func (r *objectResource) write(ctx context.Context, planned, prior object, secre
 		return memory{}
 	}
 
-	after := memory{Digests: r.verifiedDigests(ctx, planned, secret), HasSecret: secret.hasSecret}
+	var after memory
+	if prior.exists() {
+		after.Digests = r.verifiedDigests(ctx, planned, secret)
+	} else {
+		after = r.claim(ctx, planned, secret, diagnostics)
+	}
+
+	after.HasSecret = secret.hasSecret
 	if report.IsIncomplete() {
 		forgetCollections(planned, after)
 	}

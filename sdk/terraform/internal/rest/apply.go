@@ -8,6 +8,9 @@ import (
 	"slices"
 )
 
+// sourcePrefix keeps a state apart from files whose --source is the same name, such as that of their repository.
+const sourcePrefix = "terraform:"
+
 // A Change writes or deletes one object.
 type Change struct {
 	Realm string
@@ -55,6 +58,11 @@ func (r *Report) HasFailed() bool { return r.Result == "failed" }
 // Matches reports whether the server already is as the change would make it.
 func (r *Report) Matches() bool { return r.Result == "matches" }
 
+// ChangesObjects reports whether anything but the source of an object changes.
+func (r *Report) ChangesObjects() bool {
+	return slices.ContainsFunc(r.Objects, func(object ObjectReport) bool { return object.Action != "nothing" })
+}
+
 // HasCause reports whether an object has failed for this cause.
 func (r *Report) HasCause(cause string) bool {
 	return slices.ContainsFunc(r.Objects, func(object ObjectReport) bool { return object.Cause == cause })
@@ -94,7 +102,7 @@ func (c *Client) run(ctx context.Context, action string, change Change) (*Report
 }
 
 func (c Change) body() map[string]any {
-	body := map[string]any{"source": c.Source, "takeOver": c.TakesOver}
+	body := map[string]any{"source": sourcePrefix + c.Source, "takeOver": c.TakesOver}
 
 	if len(c.Confirmed) > 0 {
 		body["confirm"] = c.Confirmed
