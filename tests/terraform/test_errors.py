@@ -3,7 +3,9 @@
 import pytest
 
 from tests.files.company import Company
+from tests.files.credentials import Secret
 
+from .objects import api, service
 from .tofu import Tofu
 
 pytestmark = pytest.mark.extended
@@ -98,6 +100,18 @@ def test_removing_a_limit_must_be_explicit(company: Company, tofu: Tofu) -> None
 
     assert company.client("wiki")["allowedGroups"] == []
     assert "backchannelLogoutUri" not in company.client("wiki")
+
+
+def test_errors_have_no_advice_for_files(company: Company, tofu: Tofu) -> None:
+    tofu.declare({"api.stock": api()})
+    tofu.apply()
+    company.put("restrictions/closed", {"apis": ["stock"], "routes": [{"path": "/items/9"}]})
+
+    tofu.declare({"client.orders": service(Secret("orders", ""))})
+    deletion, secret = sorted(error["detail"] for error in tofu.errors())
+
+    assert deletion.startswith("it cannot be deleted: 403")
+    assert secret == "secret: must be a text that is not empty"
 
 
 def test_a_data_source_for_an_absent_object_fails(tofu: Tofu) -> None:

@@ -100,7 +100,8 @@ func remedyFor(err error) string {
 var (
 	// The remedies for the command line, which remedyForCause replaces.
 	commandRemedy = regexp.MustCompile(`(?m)(; correct the files, or add --confirm .*|: rename it, name that with --source.*|: take it over to delete it)$`)
-	documentName  = regexp.MustCompile(`(?m)^document: `)
+	// What only applies to files. A placeholder would even become the secret itself.
+	aboutFiles = regexp.MustCompile(`(?m)^document: |, so put it back or use --forget|; put it in quotes, or write "&\{secret:.*$`)
 	// A field with its value, as a file would have it.
 	quotedField = regexp.MustCompile("`([a-zA-Z]+): ([^`]+)`")
 )
@@ -108,7 +109,7 @@ var (
 // inTerraformTerms rewrites the advice in a note of the server, which is meant for files.
 func inTerraformTerms(note string) string {
 	note = commandRemedy.ReplaceAllString(note, ".")
-	note = documentName.ReplaceAllString(note, "")
+	note = aboutFiles.ReplaceAllString(note, "")
 
 	return quotedField.ReplaceAllStringFunc(note, func(quoted string) string {
 		parts := quotedField.FindStringSubmatch(quoted)
