@@ -3,6 +3,7 @@ package fields
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/types"
@@ -35,8 +36,14 @@ type Set struct{ Of Shape }
 
 func (s Set) Type() attr.Type { return types.SetType{ElemType: s.Of.Type()} }
 
+// Encode sorts without regard to case, so that the server's spelling of a set has the same order as the user's.
 func (s Set) Encode(value attr.Value) any {
-	return encodeElements(s.Of, value.(types.Set).Elements())
+	entries := encodeElements(s.Of, value.(types.Set).Elements())
+
+	slices.SortStableFunc(entries, func(one, other any) int {
+		return strings.Compare(strings.ToLower(Compact(one)), strings.ToLower(Compact(other)))
+	})
+	return entries
 }
 
 // Decode removes duplicates and sorts, so that equal sets have the same encoding.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/path"
-	"github.com/hashicorp/terraform-plugin-framework/types"
 )
 
 // A Location is the place in the configuration that an error of the server is about.
@@ -49,8 +48,8 @@ func locateElement(shape Shape, at path.Path, digits string, value attr.Value) L
 		return Location{Path: at.AtListIndex(index)}
 
 	case Set:
-		if elements := value.(types.Set).Elements(); index < len(elements) {
-			return Location{Path: at, Entry: Compact(Encode(shape.Of, elements[index]))}
+		if entries := shape.Encode(value).([]any); index < len(entries) {
+			return Location{Path: at, Entry: Compact(entries[index])}
 		}
 	}
 	return Location{Path: at}
