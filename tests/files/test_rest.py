@@ -116,7 +116,7 @@ def test_errors_name_their_field_and_change_nothing(company: Company) -> None:
     ]:
         assert failure(company, {"groups": {"staff": {}}, **sections})["field"] == field
 
-    for sections, members in [
+    malformed: list[tuple[Any, dict[str, Any]]] = [
         ({"policy": {"p": {}}}, {}),
         ({"version": 1, **SHOP}, {}),
         ({"realm": "/", **SHOP}, {}),
@@ -124,8 +124,9 @@ def test_errors_name_their_field_and_change_nothing(company: Company) -> None:
         (SHOP, {"source": ""}),
         (None, {"delete": {"users": ["ada"]}}),
         (None, {"prune": True}),
-    ]:
-        assert send(company, "apply", sections, **members)[0] == 400, (sections, members)
+    ]
+    for content, members in malformed:
+        assert send(company, "apply", content, **members)[0] == 400, (content, members)
     assert (company.opens(ORDERS), exists(company, "groups/staff")) == (True, False)
 
 
