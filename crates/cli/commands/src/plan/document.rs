@@ -32,18 +32,17 @@ const DOCUMENT: &str = "document";
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct DocumentRequest {
     /// A file of version 2. Placeholders in it are not filled.
-    #[serde(default)]
     document: Option<Object>,
     /// The name under which the objects are tracked, as with `--source`.
     source: String,
     /// The names of the objects to delete, by the top-level key of their kind, such as `clients`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     delete: BTreeMap<String, Vec<String>>,
     /// The names of the objects whose changes are confirmed, as with `--confirm`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     confirm: Vec<String>,
     /// Whether objects move here from other sources, as with `--take-over`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     take_over: bool,
 }
 
