@@ -12,7 +12,15 @@ from .check import FIRST_RELEASE, RELEASES, STARTS, check_archive, checks_for, r
 ARCHIVES = [release / name for release in RELEASES for name in read_expected(release)["archives"]]
 
 
-@pytest.mark.parametrize("archive", ARCHIVES, ids=lambda archive: f"{archive.parent.name}/{archive.name}")
+def case(archive: Path) -> object:
+    """Of the releases before the last one, only the data after a clean stop is a default check."""
+    is_default = archive.parent == RELEASES[-1] or archive.name.startswith("data.")
+    marks = [] if is_default else [pytest.mark.extended]
+
+    return pytest.param(archive, id=f"{archive.parent.name}/{archive.name}", marks=marks)
+
+
+@pytest.mark.parametrize("archive", [case(archive) for archive in ARCHIVES])
 def test_an_archive_opens_whole(binary: Path, archive: Path) -> None:
     report = check_archive(binary, archive, read_expected(archive.parent))
 
