@@ -12,12 +12,17 @@ AfterApply = Callable[[str, int], int | None]
 
 
 @contextmanager
-def proxy(node: Node, after_apply: AfterApply) -> Iterator[str]:
-    """Yields the URL of the service."""
+def proxy(node: Node, after_apply: AfterApply, rejects: Callable[[str], bool] = lambda _: False) -> Iterator[str]:
+    """Yields the URL of the service. An apply whose body it `rejects` gets 500, and does not reach the node."""
 
     class Handler(BaseHTTPRequestHandler):
         def forward(self) -> None:
             body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
+            is_apply = self.path.endswith("_action=apply")
+            if is_apply and rejects(body.decode()):
+                self.send_error(500)
+                return
+
             try:
                 with closing(node.connect()) as connection:
                     connection.request(self.command, self.path, body, dict(self.headers))
@@ -26,7 +31,6 @@ def proxy(node: Node, after_apply: AfterApply) -> Iterator[str]:
             except OSError:
                 return
 
-            is_apply = self.path.endswith("_action=apply")
             status = after_apply(body.decode(), response.status) if is_apply else response.status
             if status is None:
                 return

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"quorate.example/terraform-provider-quorate/internal/rest"
 )
@@ -16,19 +17,12 @@ import (
 type occupant int
 
 const (
-	// nobody includes a pending object, which no state has.
 	nobody occupant = iota
 	// otherResource is in this state, or in another one with the same source_name.
 	otherResource
-	// otherSource includes the console.
+	// otherSource includes the console, and pending sources.
 	otherSource
 )
-
-// pendingSource returns the source of a new object until the provider has got the response to its creation.
-// That tells an object whose response was lost from one of another workspace.
-func pendingSource(source string) string {
-	return source + " (pending)"
-}
 
 func (r *objectResource) Create(ctx context.Context, request resource.CreateRequest, response *resource.CreateResponse) {
 	diagnostics := &response.Diagnostics
@@ -45,10 +39,24 @@ func (r *objectResource) Create(ctx context.Context, request resource.CreateRequ
 		return
 	}
 
-	absent := object{section: r.section}
-	after := r.write(ctx, planned, absent, writeOfSecret(config, absent, memory{}), diagnostics)
-	if diagnostics.HasError() {
+	secret := writeOfSecret(config, object{section: r.section}, memory{})
+	change := r.run.creation(planned, secret)
+
+	report, isUnknown := r.apply(ctx, planned, change, diagnostics)
+	if report == nil && !isUnknown {
 		return
+	}
+
+	after := memory{HasSecret: secret.hasSecret}
+	if report != nil {
+		after.Digests = r.claim(ctx, planned, secret, diagnostics)
+		after.MayBeClaimed = diagnostics.HasError()
+		forgetIfIncomplete(report, planned, after)
+	}
+
+	// Terraform stores a state that comes with an error, and marks it as tainted.
+	if diagnostics.HasError() {
+		planned.attributes[sourceAttribute] = types.StringValue(change.Source)
 	}
 
 	history.wasCreated = true
@@ -90,10 +98,6 @@ func (r *objectResource) occupantOf(ctx context.Context, planned object) (occupa
 		return nobody, err
 	}
 
-	if isPending, err := r.belongsTo(ctx, planned, pendingSource(r.run.source)); isPending || err != nil {
-		return nobody, err
-	}
-
 	isOwn, err := r.belongsTo(ctx, planned, r.run.source)
 	if isOwn {
 		return otherResource, nil
@@ -111,9 +115,9 @@ func remedyForOccupant(planned object, found occupant) string {
 		"If its state was lost, import it with the ID %q.", planned.name())
 }
 
-// claim moves a new object from the pending source to the provider's. It repeats the write, so it also does the work of
-// verifiedDigests. A failure is only a warning, because the state must get the object.
-func (r *objectResource) claim(ctx context.Context, created object, secret secretWrite, diagnostics *diag.Diagnostics) memory {
+// claim moves a new object from its pending source to the provider's. It repeats the write, so it also does the work of
+// verifiedDigests.
+func (r *objectResource) claim(ctx context.Context, created object, secret secretWrite, diagnostics *diag.Diagnostics) map[string]string {
 	stored, _ := r.read(ctx, created)
 
 	change := r.run.change(created, created.fields(secret.repeated))
@@ -121,12 +125,12 @@ func (r *objectResource) claim(ctx context.Context, created object, secret secre
 
 	report, err := r.run.client.Apply(ctx, change)
 	if err != nil || report.HasFailed() {
-		diagnostics.AddWarning("The "+created.title()+" was created, but its source may still be pending", "Apply again.")
-		return memory{MayBePending: true}
+		diagnostics.AddError("The "+created.title()+" was created, but its source may still be pending", "Apply again.")
+		return nil
 	}
 
 	if stored == nil || report.ChangesObjects() {
-		return memory{}
+		return nil
 	}
-	return memory{Digests: digests(r.section, stored.Fields)}
+	return digests(r.section, stored.Fields)
 }

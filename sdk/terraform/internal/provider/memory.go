@@ -21,8 +21,8 @@ type memory struct {
 	Digests map[string]string `json:"digests"`
 	// HasSecret means that the object has a secret that Terraform has set or imported.
 	HasSecret bool `json:"hasSecret"`
-	// MayBePending means that the move of a new object from its pendingSource was not confirmed.
-	MayBePending bool `json:"mayBePending,omitempty"`
+	// MayBeClaimed means that the object of a pending resource has existed, so it may have moved to the provider's source.
+	MayBeClaimed bool `json:"mayBeClaimed,omitempty"`
 }
 
 type privateState interface {

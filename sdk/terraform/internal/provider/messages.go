@@ -84,14 +84,19 @@ func importRemedy(target object) string {
 		"If the resource is in the state, remove it from there first.", target.name())
 }
 
-// remedyFor returns the advice for an apply without a report.
-func remedyFor(err error) string {
+// isOutcomeUnknown reports whether an apply without a report may have been committed.
+func isOutcomeUnknown(err error) bool {
 	response, isResponse := errors.AsType[*rest.Error](err)
 
+	return !isResponse || response.Status >= http.StatusInternalServerError
+}
+
+// remedyFor returns the advice for an apply without a report.
+func remedyFor(err error) string {
 	switch {
-	case !isResponse || response.Status >= http.StatusInternalServerError:
+	case isOutcomeUnknown(err):
 		return "The change was made completely or not at all. Apply again."
-	case response.Status == http.StatusForbidden:
+	case rest.HasStatus(err, http.StatusForbidden):
 		return "An apply needs an administrator, a member of a team, or an owner. A token needs the scope quorate:write."
 	}
 	return "Nothing was changed."

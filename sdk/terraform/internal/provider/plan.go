@@ -21,7 +21,9 @@ func (r *objectResource) ModifyPlan(ctx context.Context, request resource.Modify
 	}
 
 	if request.Plan.Raw.IsNull() {
-		r.preview(ctx, prior, r.run.deletion(prior), diagnostics)
+		if change, err := r.deletion(ctx, prior); err == nil {
+			r.preview(ctx, prior, change, diagnostics)
+		}
 		return
 	}
 
@@ -56,8 +58,15 @@ func (r *objectResource) ModifyPlan(ctx context.Context, request resource.Modify
 	}
 }
 
-// previewName reports whether the name of a new object is free, and warns if it is not.
+// previewName reports whether the name of a new object is free, and warns if another resource or source has it.
 func (r *objectResource) previewName(ctx context.Context, planned object, diagnostics *diag.Diagnostics) bool {
+	history := r.run.lock(planned)
+	defer history.Unlock()
+
+	if history.isOfFailedCreation {
+		return false
+	}
+
 	found, err := r.occupantOf(ctx, planned)
 	if err != nil || found == nobody {
 		return true

@@ -6,7 +6,6 @@ import (
 	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
-	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"quorate.example/terraform-provider-quorate/internal/rest"
 )
@@ -36,14 +35,24 @@ func (r *objectResource) Read(ctx context.Context, request resource.ReadRequest,
 		return
 	}
 
-	if before.MayBePending {
-		if err := r.refreshSource(ctx, state); err != nil {
+	if state.isPending() {
+		isOwn, err := r.refreshPending(ctx, state, before)
+		if err != nil {
 			response.Diagnostics.AddError("Cannot read the source of the "+state.title(), err.Error())
 			return
 		}
+		if !isOwn {
+			response.State.RemoveResource(ctx)
+			return
+		}
+
+		history := r.run.lock(state)
+		history.isOfFailedCreation = true
+		history.Unlock()
 	}
 
 	after := refresh(state, before, stored)
+	after.MayBeClaimed = state.isPending()
 
 	response.Diagnostics.Append(state.store(ctx, &response.State)...)
 	response.Diagnostics.Append(after.store(ctx, response.Private)...)
@@ -51,17 +60,6 @@ func (r *objectResource) Read(ctx context.Context, request resource.ReadRequest,
 
 func (r *objectResource) read(ctx context.Context, target object) (*rest.Declaration, error) {
 	return r.run.client.Read(ctx, target.text(realmAttribute), r.section.Collection, target.name())
-}
-
-// refreshSource shows in the state that the object is still pending, so that the next apply moves it.
-func (r *objectResource) refreshSource(ctx context.Context, state object) error {
-	source := pendingSource(state.text(sourceAttribute))
-
-	isPending, err := r.belongsTo(ctx, state, source)
-	if isPending {
-		state.attributes[sourceAttribute] = types.StringValue(source)
-	}
-	return err
 }
 
 // refresh puts the server's value into each attribute that has changed there. The others keep the user's spelling.

@@ -35,6 +35,8 @@ type objectKey struct{ realm, section, name string }
 type history struct {
 	sync.Mutex
 	wasCreated bool
+	// isOfFailedCreation means that a refresh has found the object of a pending resource, which the plan replaces.
+	isOfFailedCreation bool
 	// deleted is closed by the first deletion.
 	deleted chan struct{}
 }
@@ -104,15 +106,11 @@ func (r *run) change(target object, fields map[string]any) rest.Change {
 	}
 }
 
-// deletion returns the request that deletes an object. An imported one does not have a source of ours yet.
-func (r *run) deletion(prior object) rest.Change {
-	change := r.change(prior, nil)
+// creation returns the request that writes a new object to a pending source of its own.
+func (r *run) creation(planned object, secret secretWrite) rest.Change {
+	change := r.change(planned, planned.fields(secret.fields))
+	change.Source = newPendingSource(r.source)
 
-	if prior.isImported() {
-		change.TakesOver = true
-	} else {
-		change.Source = prior.text(sourceAttribute)
-	}
 	return change
 }
 

@@ -21,10 +21,20 @@ func (r *objectResource) Update(ctx context.Context, request resource.UpdateRequ
 		return
 	}
 
-	after := r.write(ctx, planned, prior, writeOfSecret(config, prior, before), diagnostics)
-	if diagnostics.HasError() {
+	secret := writeOfSecret(config, prior, before)
+	change, err := r.changeTo(ctx, planned, prior, secret)
+	if err != nil {
+		diagnostics.AddError("Cannot apply the "+planned.title(), err.Error())
 		return
 	}
+
+	report, _ := r.apply(ctx, planned, change, diagnostics)
+	if report == nil {
+		return
+	}
+
+	after := memory{Digests: r.verifiedDigests(ctx, planned, secret), HasSecret: secret.hasSecret}
+	forgetIfIncomplete(report, planned, after)
 
 	diagnostics.Append(planned.store(ctx, &response.State)...)
 	diagnostics.Append(after.store(ctx, response.Private)...)
@@ -44,9 +54,34 @@ func (r *objectResource) Delete(ctx context.Context, request resource.DeleteRequ
 		return
 	}
 
-	if r.apply(ctx, prior, r.run.deletion(prior), &response.Diagnostics) != nil {
+	change, err := r.deletion(ctx, prior)
+	if err != nil {
+		response.Diagnostics.AddError("Cannot delete the "+prior.title(), err.Error())
+		return
+	}
+
+	if report, _ := r.apply(ctx, prior, change, &response.Diagnostics); report != nil {
 		history.recordDeletion()
 	}
+}
+
+// deletion returns the request that deletes an object.
+func (r *objectResource) deletion(ctx context.Context, prior object) (rest.Change, error) {
+	change := r.run.change(prior, nil)
+
+	var err error
+	switch {
+	case prior.isImported():
+		change.TakesOver = true
+	case prior.isPending():
+		// In the provider's source, the other objects of this state need no confirmation as dependents.
+		change.TakesOver, err = r.belongsTo(ctx, prior, prior.text(sourceAttribute))
+	}
+
+	if !change.TakesOver {
+		change.Source = prior.text(sourceAttribute)
+	}
+	return change, err
 }
 
 // belongsTo reports whether a source has an existing object. The server says so in the plan of its deletion.
@@ -66,7 +101,7 @@ func (r *objectResource) changeTo(ctx context.Context, planned, prior object, se
 	var err error
 	switch {
 	case !prior.exists():
-		change.Source = pendingSource(change.Source)
+		change = r.run.creation(planned, secret)
 	case prior.isImported():
 		change.TakesOver = true
 	case formerSource != change.Source:
@@ -76,52 +111,25 @@ func (r *objectResource) changeTo(ctx context.Context, planned, prior object, se
 	return change, err
 }
 
-// write applies the planned object, and returns its next memory.
-func (r *objectResource) write(ctx context.Context, planned, prior object, secret secretWrite, diagnostics *diag.Diagnostics) memory {
-	change, err := r.changeTo(ctx, planned, prior, secret)
-	if err != nil {
-		diagnostics.AddError("Cannot apply the "+planned.title(), err.Error())
-		return memory{}
-	}
-
-	report := r.apply(ctx, planned, change, diagnostics)
-	if report == nil {
-		return memory{}
-	}
-
-	var after memory
-	if prior.exists() {
-		after.Digests = r.verifiedDigests(ctx, planned, secret)
-	} else {
-		after = r.claim(ctx, planned, secret, diagnostics)
-	}
-
-	after.HasSecret = secret.hasSecret
-	if report.IsIncomplete() {
-		forgetCollections(planned, after)
-	}
-	return after
-}
-
-// apply returns nil if the change has failed.
-func (r *objectResource) apply(ctx context.Context, target object, change rest.Change, diagnostics *diag.Diagnostics) *rest.Report {
+// apply returns no report if the change has failed. isUnknown means that the server may have made it nevertheless.
+func (r *objectResource) apply(ctx context.Context, target object, change rest.Change, diagnostics *diag.Diagnostics) (report *rest.Report, isUnknown bool) {
 	report, err := r.run.client.Apply(ctx, change)
 	if err != nil {
 		diagnostics.AddError("Cannot apply the "+target.title(), fmt.Sprintf("%v\n\n%s", err, remedyFor(err)))
-		return nil
+		return nil, isOutcomeUnknown(err)
 	}
 
 	if report.HasFailed() {
 		for _, failure := range failures(target, change, report) {
 			failure.addTo(diagnostics, diag.NewErrorDiagnostic("Quorate rejects the "+target.title(), failure.text))
 		}
-		return nil
+		return nil, false
 	}
 
 	if text := warningsOf(report); text != "" {
 		diagnostics.AddWarning("Quorate warns of the "+target.title(), text)
 	}
-	return report
+	return report, false
 }
 
 // verifiedDigests returns those of the object that was just written. An edit right after the write must not pass for its
@@ -139,8 +147,12 @@ func (r *objectResource) verifiedDigests(ctx context.Context, written object, se
 	return digests(r.section, stored.Fields)
 }
 
-// forgetCollections makes the next refresh show the entries that the server has left out.
-func forgetCollections(written object, after memory) {
+// forgetIfIncomplete makes the next refresh show the entries that the server has left out.
+func forgetIfIncomplete(report *rest.Report, written object, after memory) {
+	if !report.IsIncomplete() {
+		return
+	}
+
 	for _, field := range written.section.Fields {
 		switch field.Shape.(type) {
 		case fields.List, fields.Set, fields.Map:
