@@ -3,7 +3,10 @@
 mod aws;
 
 use super::{reader::Reader, tls::check_certificates};
-use quorate_base::{secret::Secret, text::uri::is_loopback};
+use quorate_base::{
+    secret::Secret,
+    text::{egress, uri::is_loopback},
+};
 use std::path::{self, Path, PathBuf};
 use url::Url;
 
@@ -140,8 +143,11 @@ fn bucket(reader: &mut Reader<'_>, name: &str, prefix: String) -> Option<BucketS
     }
     let region = region?;
     let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
+
+    // This setting also accepts `localhost.`, with a final dot.
+    let is_local = |url: &Url| is_loopback(url.as_str()) || egress::name(url) == Some("localhost");
     let url = match endpoint? {
-        Some(url) if url.scheme() == "http" && !is_loopback(url.as_str()) && !plaintext? => {
+        Some(url) if url.scheme() == "http" && !is_local(&url) && !plaintext? => {
             let problem = "must begin with https://, or `backups.plaintext` must be set: backups hold personal data";
             reader.reject("backups.endpoint", problem);
             return None;

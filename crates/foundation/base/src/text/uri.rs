@@ -1,6 +1,6 @@
 //! Checks for URIs in configuration.
 
-use super::{egress, web::runs_in_browser};
+use super::web::runs_in_browser;
 use std::net::IpAddr;
 use url::Url;
 
@@ -45,10 +45,10 @@ pub fn https_url(url: &str) -> bool {
     web_url(url) && url.get(..6).is_some_and(|head| head.eq_ignore_ascii_case("https:"))
 }
 
-/// Whether requests to `url` stay on this machine (RFC 6761 §6.3 for `localhost`).
+/// Whether requests to `url` stay on this machine. A resolver may ask DNS for `localhost.`, so that does not count.
 pub fn is_loopback(url: &str) -> bool {
     let Ok(url) = Url::parse(url) else { return false };
-    let host = egress::name(&url).unwrap_or_default().trim_matches(['[', ']']);
+    let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
 
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
 }
@@ -75,12 +75,13 @@ mod tests {
 
     #[test]
     fn loopback_is_judged_by_the_host() {
-        for url in ["http://localhost:8080/keys", "http://LOCALHOST./", "http://127.0.0.2", "https://[::1]/"] {
+        for url in ["http://localhost:8080/keys", "http://LOCALHOST/", "http://127.0.0.2", "https://[::1]/"] {
             assert!(is_loopback(url), "{url}");
         }
         for url in ["http://localhost.example.com", "http://localhost@example.com", "http://10.0.0.1", "localhost"] {
             assert!(!is_loopback(url), "{url}");
         }
+        assert!(!is_loopback("http://localhost./"));
     }
 
     #[test]
