@@ -1,6 +1,9 @@
 //! Writes objects of the server as an API file whose apply changes nothing.
 
-use crate::{placeholders, section::Section};
+use crate::{
+    placeholders,
+    section::{Declaration, Section},
+};
 use quorate_crest::Object;
 use quorate_policy::api::flow_style::{one_line, scalar};
 use serde_json::Value;
@@ -8,22 +11,31 @@ use serde_json::Value;
 /// Maximum length of a list or mapping that is written on the line of its key.
 const MAX_INLINE: usize = 80;
 
-/// Returns the text of a file with these objects, each with its name.
+/// Returns what a file states about an object below its name.
+pub fn declaration(section: &dyn Section, name: &str, object: &Object) -> Declaration {
+    let known = section.fields();
+    let mut declaration = section.declaration(name, object);
+
+    declaration.fields.retain(|field, _| field != "name" && known.contains(&field.as_str()));
+    declaration
+}
+
+/// Returns the text of a file with these [declarations](declaration), each with its name.
 pub fn file<'o>(
     section: &dyn Section,
     realm: &str,
-    objects: impl IntoIterator<Item = (&'o str, &'o Object)>,
+    objects: impl IntoIterator<Item = (&'o str, &'o Declaration)>,
 ) -> String {
     let mut lines = vec!["version: 2".to_owned(), format!("realm: {}", scalar(realm))];
     lines.push(format!("{}:", section.outline().key));
 
-    for (name, object) in objects {
-        let mut declaration = section.declaration(name, object);
-        declaration.fields.values_mut().for_each(placeholders::escape);
+    for (name, declaration) in objects {
+        let mut fields = declaration.fields.clone();
+        fields.values_mut().for_each(placeholders::escape);
 
         lines.push(format!("  {}:", scalar(&placeholders::escaped_name(name))));
-        for name in section.fields().into_iter().filter(|name| *name != "name") {
-            lines.extend(declaration.fields.get(name).into_iter().flat_map(|value| field(name, value)));
+        for name in section.fields() {
+            lines.extend(fields.get(name).into_iter().flat_map(|value| field(name, value)));
         }
         if !declaration.missing.is_empty() {
             lines.push(format!("    # Not in this file: {}", declaration.missing.join(", ")));

@@ -83,11 +83,10 @@ impl Resource for Files {
         let kind = quorate_files::kind_under(&request.section).ok_or_else(invalid)?;
         let section = quorate_files::section(kind);
 
-        let text = yaml::file(section, call.realm.as_str(), [(&*request.name, &request.object)]);
-        let Declaration { mut fields, missing } = section.declaration(&request.name, &request.object);
+        let declaration = yaml::declaration(section, &request.name, &request.object);
+        let text = yaml::file(section, call.realm.as_str(), [(&*request.name, &declaration)]);
 
-        let known = section.fields();
-        fields.retain(|field, _| field != "name" && known.contains(&field.as_str()));
+        let Declaration { fields, missing } = declaration;
         Ok(json!(FileText { text, fields, missing }).into())
     }
 }

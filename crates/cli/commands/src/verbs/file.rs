@@ -3,7 +3,6 @@
 use super::collection::{Collection, Found, Result};
 use quorate_app::state::{groups::EVERYBODY, policy_identities::AS_FILE, principal::user_id};
 use quorate_base::text::percent;
-use quorate_crest::Object;
 use quorate_files::{ObjectKind, yaml};
 
 /// Returns the text of a file with these objects.
@@ -16,7 +15,7 @@ pub(super) fn of(collection: &mut Collection, objects: &[Found]) -> Result<Strin
     };
     let resource = kind.collection(&collection.realm, kind.fixed_subtype());
 
-    let mut read: Vec<(&str, Object)> = Vec::new();
+    let mut read = Vec::new();
     for Found { name, body, .. } in objects {
         if kind.is(ObjectKind::Group) && user_id(name) == EVERYBODY {
             continue;
@@ -27,8 +26,9 @@ pub(super) fn of(collection: &mut Collection, objects: &[Found]) -> Result<Strin
             true => collection.send("GET", &format!("{resource}/{}?{AS_FILE}=true", percent::encode(name)), None)?,
             false => body.clone(),
         };
-        read.push((name, body.as_object().cloned().unwrap_or_default()));
+        let object = body.as_object().cloned().unwrap_or_default();
+        read.push((name.as_str(), yaml::declaration(section, name, &object)));
     }
 
-    Ok(yaml::file(section, &collection.realm, read.iter().map(|(name, object)| (*name, object))))
+    Ok(yaml::file(section, &collection.realm, read.iter().map(|(name, declaration)| (*name, declaration))))
 }
