@@ -49,6 +49,10 @@ impl Scope {
         other.as_deref().is_some_and(is_path) && self.0.iter().all(|(_, name)| is_path(name))
     }
 
+    fn has(&self, source: &str) -> bool {
+        self.0.iter().any(|(_, own)| own == source)
+    }
+
     fn source_of(&self, item: &Item) -> Option<String> {
         let file = &item.origin.as_ref()?.file;
         self.0.iter().find(|(path, _)| file.starts_with(path)).map(|(_, name)| name.clone())
@@ -185,7 +189,7 @@ impl Record {
     /// Returns another source that has `item`.
     pub fn other_source(&self, item: &Item, scope: &Scope, is_whole: bool) -> Option<Owner> {
         let (kind, id) = entry(item)?;
-        let is_own = |owner: &Owner| owner.as_ref().map_or(is_whole, |name| scope.0.iter().any(|(_, own)| own == name));
+        let is_own = |owner: &Owner| owner.as_ref().map_or(is_whole, |name| scope.has(name));
         self.holders(&kind, &id).find(|owner| !is_own(owner)).cloned()
     }
 
@@ -193,7 +197,7 @@ impl Record {
     pub fn has_own(&self, item: &Item, scope: &Scope) -> bool {
         let Some((kind, id)) = entry(item) else { return false };
 
-        self.holders(&kind, &id).flatten().any(|name| scope.0.iter().any(|(_, own)| own == name))
+        self.holders(&kind, &id).flatten().any(|name| scope.has(name))
     }
 
     fn holders(&self, kind: &str, id: &str) -> impl Iterator<Item = &Owner> {
