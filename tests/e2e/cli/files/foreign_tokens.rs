@@ -75,17 +75,23 @@ async fn the_printed_additions_bind_a_caller() {
     let proposed = it.run_on(&stock, &["api", "propose"], 3);
     let client = "a--secret-shared-";
     let rule = format!("      - {{client: {client}, scopes: [read]}}\n");
-    has(&proposed, &[&format!("+{rule}"), &format!("clients:\n  {client}: {{}}\nworkloadIssuers:\n  sso:\n")]);
+    has(
+        &proposed,
+        &[&format!("+{rule}"), &format!("clients:\n  {client}: {{type: service}}\nworkloadIssuers:\n  sso:\n")],
+    );
 
     let binding = proposed.lines().find(|line| line.contains("claims:")).expect("a binding");
-    it.save("in/issuers.yaml", issuer.file(&format!("    clients:\n{binding}\nclients: {{{client}: {{}}}}\n")));
+    it.save(
+        "in/issuers.yaml",
+        issuer.file(&format!("    clients:\n{binding}\nclients: {{{client}: {{type: service}}}}\n")),
+    );
     it.save("in/stock.yaml", format!("{STOCK}    access:\n{rule}"));
     it.run_on(files, &["apply"], 0);
     assert_eq!(client_of(&it, &token).await, client);
     has(&it.run_on(Path::new("stock"), &["api", "usage"], 0), &["Clients with tokens of other issuers"]);
 
     // A line that leaves the file takes its access along.
-    it.save("in/issuers.yaml", format!("{}clients: {{{client}: {{}}}}\n", issuer.file("")));
+    it.save("in/issuers.yaml", format!("{}clients: {{{client}: {{type: service}}}}\n", issuer.file("")));
     it.run_on(files, &["apply"], 0);
     assert_eq!(client_of(&it, &token).await, "");
 }

@@ -39,7 +39,7 @@ pub(super) fn additions(bindings: &[ProposedBinding]) -> String {
         "# Do not apply them alone: that would remove the issuer's other bindings.".to_owned(),
         "clients:".to_owned(),
     ];
-    lines.extend(clients.into_iter().map(|client| format!("  {}: {{}}", scalar(client))));
+    lines.extend(clients.into_iter().map(|client| format!("  {}: {{type: service}}", scalar(client))));
 
     lines.push("workloadIssuers:".to_owned());
     for (issuer, own) in by_issuer {
