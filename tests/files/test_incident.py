@@ -8,7 +8,7 @@ import pytest
 
 from tests.harness.node import run
 
-from .company import Company, api, service
+from .company import Caller, Company, File, api, service
 from .credentials import Secret
 from .teams import Teams
 
@@ -16,6 +16,7 @@ RUNBOOK = (Path(__file__).parents[2] / "docs/operations/incident.md").read_text(
 CLIENT, API = "shop-checkout", "pay-payment"
 SCOPE = f"api://{API}/read"
 LEAKED, OTHER, FRESH = (Secret(CLIENT, f"the-{which}-secret") for which in ("leaked", "other", "fresh"))
+WITHOUT_CLIENT = {"clients": {"another": service(secret=None)}}
 
 
 def follow(company: Company, heading: str) -> None:
@@ -96,16 +97,81 @@ def test_a_pipeline_cannot_restore_a_secret_that_an_administrator_has_replaced(c
     assert [company.authenticates(secret) for secret in (LEAKED, OTHER, FRESH)] == [False, False, True]
 
 
+def file_with(form: str, secret: Secret) -> File:
+    if form == "no version":
+        return f"clients: {{{CLIENT}: {{secret: {secret.value}}}}}"
+
+    return shop_file(service(secret=secret.value) if form == "type" else {"secret": secret.value})
+
+
+def assert_rejected(caller: Caller, file: File) -> None:
+    assert "has replaced this secret" in caller.apply(file, "--confirm", CLIENT, status=1).text
+
+
 @pytest.mark.extended
-def test_a_revert_restores_no_secret_of_a_client_without_owners(company: Company) -> None:
-    leaked = shop_file(service(secret=LEAKED.value))
-    company.admin.apply(leaked)
+@pytest.mark.parametrize("form", ["type", "no type", "no version"])
+@pytest.mark.parametrize("has_owners", [False, True])
+@pytest.mark.parametrize("is_team_first", [False, True])
+def test_a_revert_restores_no_leaked_secret(company: Company, form: str, has_owners: bool, is_team_first: bool) -> None:
+    caller = Teams(company).pipeline("shop") if has_owners else company.admin
+    caller.apply(file_with(form, LEAKED))
 
-    follow(company, "3. Remove the cause")
-    company.admin.apply(shop_file(service(secret=FRESH.value)), "--confirm", CLIENT)
+    if not is_team_first:
+        follow(company, "3. Remove the cause")
+        assert_rejected(caller, file_with(form, LEAKED))
+    caller.apply(file_with(form, FRESH), "--confirm", CLIENT)
+    follow(company, "End the tokens")
 
-    company.admin.apply(leaked, "--confirm", CLIENT, status=1)
+    assert_rejected(caller, file_with(form, LEAKED))
+    company.admin.run_with_file("import", file_with(form, LEAKED), source="", status=1)
     assert (company.authenticates(LEAKED), company.authenticates(FRESH)) == (False, True)
+
+
+@pytest.mark.parametrize("is_pruned_first", [False, pytest.param(True, marks=pytest.mark.extended)])
+def test_a_client_that_is_created_again_gets_no_leaked_secret(company: Company, is_pruned_first: bool) -> None:
+    company.admin.apply(file_with("type", LEAKED))
+    if is_pruned_first:
+        company.admin.apply(WITHOUT_CLIENT, "--prune")
+
+    company.admin.apply(file_with("type", FRESH))
+    follow(company, "End the tokens")
+    company.admin.apply(WITHOUT_CLIENT, "--prune", "--confirm", CLIENT)
+
+    assert_rejected(company.admin, file_with("type", LEAKED))
+    assert_rejected(company.admin, shop_file(service(secrets=[FRESH.value, LEAKED.value])))
+
+    company.admin.apply(file_with("type", FRESH))
+    assert_rejected(company.admin, file_with("type", LEAKED))
+    assert (company.authenticates(LEAKED), company.authenticates(FRESH)) == (False, True)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("form", ["type", "no type", "no version"])
+def test_without_an_incident_a_file_can_return_to_an_earlier_secret(company: Company, form: str) -> None:
+    company.admin.apply(file_with(form, OTHER))
+    company.admin.apply(file_with(form, FRESH))
+    company.edit(CLIENT, "coreOAuth2ClientConfig", accessTokenLifetime=60)
+
+    company.admin.apply(file_with(form, OTHER))
+    company.admin.apply(WITHOUT_CLIENT, "--prune", "--confirm", CLIENT)
+    company.admin.apply(file_with(form, OTHER))
+
+    assert company.authenticates(OTHER)
+
+
+@pytest.mark.extended
+def test_an_administrator_releases_the_secrets_of_a_client_without_owners(company: Company) -> None:
+    company.admin.apply(file_with("no version", OTHER))
+    follow(company, "3. Remove the cause")
+    follow(company, "End the tokens")
+    assert_rejected(company.admin, file_with("no version", OTHER))
+
+    holds = f"realm-config/agents/OAuth2Client/{CLIENT}/holds"
+    company.send("POST", f"{holds}?_action=release", {"settings": ["replacedSecrets"]})
+
+    for secret in [OTHER, FRESH, OTHER]:
+        company.admin.apply(file_with("no version", secret))
+        assert company.authenticates(secret)
 
 
 @pytest.mark.extended

@@ -134,6 +134,17 @@ def test_a_suspension_and_a_replaced_secret_outlast_an_update(company: Company, 
     assert [company.authenticates(secret) for secret in (ORDERS, replaced)] == [False, True]
 
 
+def test_a_replacement_restores_no_leaked_secret(company: Company, tofu: Tofu) -> None:
+    tofu.declare({"client.orders": service(ORDERS)})
+    tofu.apply()
+    company.edit("orders", "coreOAuth2ClientConfig", userpassword="set-in-the-incident", status="Inactive")
+
+    output = tofu.apply("-replace=quorate_client.orders", status=1)
+
+    assert "has replaced this secret" in " ".join(output.split())
+    assert not company.authenticates(ORDERS)
+
+
 def test_an_omitted_rule_is_drift_until_its_client_exists(company: Company, tofu: Tofu) -> None:
     caller = Secret("pay-checkout", "secret-of-the-checkout")
     company.put("teams/pay", {"prefix": "pay-"})

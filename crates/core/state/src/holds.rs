@@ -22,7 +22,10 @@ pub const HELD: &str = owned::HELD.name;
 /// Member of a stored client with the hashes of the secrets that administrators have replaced, oldest first.
 pub const REPLACED_VERIFIERS: &str = owned::REPLACED_VERIFIERS.name;
 
-/// The name by which those secrets are listed among the holds.
+/// Member of a stored client with the hashes of its other past secrets, oldest first.
+pub const ENDED_VERIFIERS: &str = owned::ENDED_VERIFIERS.name;
+
+/// The name by which the replaced secrets are listed among the holds.
 pub const REPLACED_SECRETS: &str = "replacedSecrets";
 
 #[derive(Default, Serialize, Deserialize)]
@@ -87,7 +90,7 @@ pub fn stricter_settings(settings: &[Setting], document: &Value) -> Vec<&'static
 }
 
 /// Returns the hashes of the secrets that an owner cannot give a client again.
-pub fn replaced_verifiers(client: &Value) -> impl Iterator<Item = &str> {
+fn replaced_verifiers(client: &Value) -> impl Iterator<Item = &str> {
     client[REPLACED_VERIFIERS].as_array().into_iter().flatten().filter_map(Value::as_str)
 }
 

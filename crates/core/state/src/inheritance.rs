@@ -135,7 +135,8 @@ pub fn is_active(body: &Value, group: Option<&Value>) -> bool {
     source.is_some_and(says_active)
 }
 
-fn says_active(body: &Value) -> bool {
+/// Whether the status in a document is `Active`. That of an agent must include its inherited values.
+pub fn says_active(body: &Value) -> bool {
     let status = STATUS.iter().find_map(|(section, name)| attribute(body, section, name));
     status.and_then(Value::as_str).is_none_or(|status| status.eq_ignore_ascii_case("active"))
 }

@@ -67,6 +67,7 @@ records! {
     identities::UserTombstone = documents::DELETED_USER_PREFIX;
     identities::GroupTombstone = "deleted-user/group/";
     identities::AgentTombstone = "deleted-user/agent/";
+    identities::PastSecrets = "deleted-user/secrets/";
     identities::Deprovisioned = "deleted-user/scim/";
     identities::FormerName = "deleted-user/name/";
     identities::SubjectReservation = documents::SUBJECT_PREFIX;

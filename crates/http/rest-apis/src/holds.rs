@@ -176,7 +176,11 @@ impl HoldsOf {
         }
 
         Manager::of(call, self.kind, Right::Modify).warn_of_unused_key_method(&holds, &whole);
-        body.insert(HELD.to_owned(), holds.to_json());
+
+        // A client without owners can have replaced secrets. Their release must not begin other holds.
+        if names != [REPLACED_SECRETS] {
+            body.insert(HELD.to_owned(), holds.to_json());
+        }
         Ok(Value::Object(body))
     }
 

@@ -14,6 +14,8 @@ pub struct Company {
     pub objects: BTreeMap<Object, Stored>,
     /// For each deleted object whose name is not free, the owners who may create it again.
     pub deleted: BTreeMap<Object, BTreeSet<Owner>>,
+    /// The last state of each deleted object. The next client with its name inherits its past secrets.
+    predecessors: BTreeMap<Object, Stored>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -30,6 +32,10 @@ pub struct Stored {
     pub secret: Secret,
     /// Secrets that an administrator has replaced.
     pub revoked_secrets: BTreeSet<Secret>,
+    /// The replaced secret that still works.
+    pub former_secret: Option<Secret>,
+    /// Secrets that have ended since the last suspension, oldest first.
+    ended_secrets: Vec<Secret>,
     pub keeps_former_secret: bool,
     entries: BTreeMap<Entry, Extent>,
     pub removed: BTreeSet<Removed>,
@@ -72,6 +78,8 @@ impl Stored {
             privileges: BTreeSet::new(),
             secret: Secret::First,
             revoked_secrets: BTreeSet::new(),
+            former_secret: None,
+            ended_secrets: Vec::new(),
             keeps_former_secret: false,
             entries: object.entries().iter().map(|entry| (*entry, Extent::Narrow)).collect(),
             removed: BTreeSet::new(),
@@ -189,11 +197,36 @@ impl Stored {
     }
 
     fn set_secret(&mut self, by: Party, secret: Secret) {
-        if by == Party::Administrator {
-            self.revoked_secrets.insert(self.secret);
-            self.revoked_secrets.remove(&secret);
+        if secret == self.secret {
+            return;
         }
+
+        self.end_former_secret(by);
+        self.former_secret = Some(self.secret);
         self.secret = secret;
+
+        if by == Party::Administrator || !self.keeps_former_secret {
+            self.end_former_secret(by);
+        }
+    }
+
+    fn end_former_secret(&mut self, by: Party) {
+        let Some(ended) = self.former_secret.take() else { return };
+
+        self.ended_secrets.push(ended);
+        if by == Party::Administrator {
+            self.revoked_secrets.insert(ended);
+        }
+    }
+
+    /// Records that an administrator has written a suspended client without a file.
+    pub fn revoke_ended_secrets(&mut self) {
+        self.revoked_secrets.extend(self.ended_secrets.drain(..).rev().take(5));
+    }
+
+    /// Whether an owner or a file may send this secret.
+    pub fn accepts_secret(&self, secret: Secret) -> bool {
+        secret == self.secret || !self.revoked_secrets.contains(&secret)
     }
 }
 
@@ -217,6 +250,7 @@ impl Company {
             namespaces: Team::ALL.iter().copied().collect(),
             objects: BTreeMap::new(),
             deleted: BTreeMap::new(),
+            predecessors: BTreeMap::new(),
         }
     }
 
@@ -245,6 +279,11 @@ impl Company {
                 new.entries.insert(Entry::Export, Extent::Absent);
                 new.removed.extend([Removed::DeniedExport, Removed::EndlessRule]);
             }
+            if let Some(last) = self.predecessors.get(&object).filter(|_| object.is_client()) {
+                new.revoked_secrets.clone_from(&last.revoked_secrets);
+                new.ended_secrets.clone_from(&last.ended_secrets);
+                new.ended_secrets.extend(last.former_secret.into_iter().chain([last.secret]));
+            }
             return Some(new);
         }
 
@@ -266,6 +305,9 @@ impl Company {
             Change::KeepFormerSecrets => next.keeps_former_secret = true,
         }
 
+        if next.has(Restriction::Suspension) {
+            next.end_former_secret(by);
+        }
         if by == Party::Administrator {
             next.note_removals(object, former);
         }
@@ -291,6 +333,8 @@ impl Company {
         } else if let Some(last) = self.objects.remove(&write.object)
             && (write.object.is_client() || write.by == Party::Administrator)
         {
+            self.predecessors.insert(write.object, last.clone());
+
             let is_configured = last.privileges.contains(&Privilege::ImpliedConsent);
             let owners = if write.by == Party::Administrator || is_configured { BTreeSet::new() } else { last.owners };
             self.deleted.insert(write.object, owners);

@@ -1,8 +1,8 @@
 //! Carries out operations: asks the specification, sends the requests, compares, and records the effect.
 
 use super::{
-    company::{Company, Removed, set_presence},
-    ops::{Change, Entry, Extent, Object, Op, Owner, Party, Via, Write},
+    company::{Company, Removed, Stored, set_presence},
+    ops::{Change, Entry, Extent, Object, Op, Owner, Party, Restriction, Via, Write},
     realm::{Realm, Trial, put_group, put_team},
     spec::{self, Reason},
     wire::{self, Call},
@@ -215,8 +215,18 @@ impl Driver {
         let call = wire::call(write, self.company.after(write).as_ref(), via);
         match via {
             Via::Put | Via::Patch => {
+                let is_suspended = |stored: &Stored| stored.has(Restriction::Suspension);
+                let was_suspended = self.company.objects.get(&write.object).is_some_and(is_suspended);
+
                 let response = self.realm.send(write.by, &call).await;
                 self.conclude(write, spec::write(&self.company, write), &response)?;
+
+                if let Some(stored) = self.company.objects.get_mut(&write.object)
+                    && write.by == Party::Administrator
+                    && (was_suspended || is_suspended(stored))
+                {
+                    stored.revoke_ended_secrets();
+                }
             }
             Via::Apply | Via::OpenApply => self.apply(write, &call, via).await?,
             Via::Plan => self.plan(write, &call).await?,

@@ -70,7 +70,7 @@ pub fn plan(company: &Company, write: Write) -> Verdict {
         return Verdict::Must;
     }
     let Some(stored) = company.objects.get(&object) else {
-        return authenticate(company, by).and(create(company, by, object));
+        return authenticate(company, by).and(create(company, by, object)).and(first_secret(company, write));
     };
 
     let allowed = match change {
@@ -86,7 +86,7 @@ pub fn plan(company: &Company, write: Write) -> Verdict {
         Change::Withdraw(_) | Change::SetHost(_) => Verdict::Must,
         // With `quorate:read`, the response must not depend on the secret.
         Change::SetSecret(_) if by == Party::Inspector => Verdict::Must,
-        Change::SetSecret(secret) => Reason::RevokedSecret.unless(!stored.revoked_secrets.contains(&secret)),
+        Change::SetSecret(secret) => Reason::RevokedSecret.unless(stored.accepts_secret(secret)),
         Change::AddOwner(owner) if !stored.owners.contains(&owner) => add_owner(company, by, object, owner),
         Change::RemoveOwner(owner) if stored.owners.contains(&owner) => remove_owner(company, by, object, owner),
         Change::BindWorkload(team) if stored.workload != Some(team) => bind_workload(company, by, object, team),
@@ -101,10 +101,18 @@ pub fn plan(company: &Company, write: Write) -> Verdict {
 pub fn file(company: &Company, write: Write) -> Verdict {
     match (write.by, write.change, company.objects.get(&write.object)) {
         (Party::Administrator, Change::SetSecret(secret), Some(stored)) => {
-            Reason::RevokedSecret.unless(!stored.revoked_secrets.contains(&secret))
+            Reason::RevokedSecret.unless(stored.accepts_secret(secret))
         }
+        (Party::Administrator, Change::Create, None) => first_secret(company, write),
         _ => Verdict::Must,
     }
+}
+
+/// A new client cannot have a secret that was revoked under its name.
+fn first_secret(company: &Company, write: Write) -> Verdict {
+    let is_revoked = company.after(write).is_some_and(|new| new.revoked_secrets.contains(&new.secret));
+
+    Reason::RevokedSecret.unless(!is_revoked || write.by == Party::Inspector)
 }
 
 /// An administrator's write that adds no hold may also fix the addresses that owners have added.
@@ -284,7 +292,7 @@ pub fn token(stored: &Stored, secret: Secret) -> Verdict {
     let is_current = secret == stored.secret;
 
     Verdict::all([
-        Reason::RevokedSecret.unless(!stored.revoked_secrets.contains(&secret)),
+        Reason::RevokedSecret.unless(stored.accepts_secret(secret) || stored.former_secret == Some(secret)),
         bearer_token(stored),
         Invariant::Safety.requires(is_current || stored.keeps_former_secret, "it is not the client's secret"),
         Verdict::certain_if(is_current),

@@ -19,7 +19,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Members that a write sets by itself.
-const STAMPS: [&str; 13] = [
+const STAMPS: [&str; 14] = [
     "lastModified",
     "lastModifiedBy",
     "lastModifiedDate",
@@ -28,6 +28,7 @@ const STAMPS: [&str; 13] = [
     secret_members::SINCE,
     holds::HELD,
     holds::REPLACED_VERIFIERS,
+    holds::ENDED_VERIFIERS,
     WRITTEN_NAMES,
     groups::CREATED,
     groups::MODIFIED,

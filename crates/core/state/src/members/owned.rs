@@ -12,5 +12,7 @@ members! {
         pub(crate) HELD: holds::Record = "_held";
         /// The hashes of a client's secrets that administrators have replaced, oldest first.
         pub REPLACED_VERIFIERS: Vec<String> = "_replacedVerifiers";
+        /// The hashes of the other secrets that a client has had, oldest first. Needs format level 8.
+        pub ENDED_VERIFIERS: Vec<String> = "_endedVerifiers";
     }
 }

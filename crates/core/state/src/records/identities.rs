@@ -86,6 +86,23 @@ impl AgentTombstone {
     }
 }
 
+/// The hashes of the secrets that a client has had, oldest first. As a record, it passes them from a deleted client to the
+/// next one with its name. Needs format level 8.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PastSecrets {
+    /// Those that neither an owner nor a file can set again.
+    pub replaced: Vec<String>,
+    /// The others.
+    pub ended: Vec<String>,
+}
+
+impl PastSecrets {
+    /// Returns its key. The letter case of a client's name counts.
+    pub fn key(realm: &RealmPath, client: &str) -> Key<Self> {
+        Key::new(realm, &hex::encode(&sha256(client.as_bytes())))
+    }
+}
+
 /// An owner of a deleted client.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct FormerOwner(#[serde(with = "StoredOwner")] pub Owner);

@@ -12,7 +12,7 @@ use crate::{
         },
         identities::{
             AddressReservation, AgentTombstone, Deprovisioned, FormerName, GroupNamesGuard, GroupNestingGuard,
-            GroupTombstone, LookReservation, NameReservation, SubjectReservation, UserTombstone,
+            GroupTombstone, LookReservation, NameReservation, PastSecrets, SubjectReservation, UserTombstone,
         },
         imports::{ImportedClient, ImportedLoginRules, ImportedMembers},
         key::{Key, Record},
@@ -129,6 +129,11 @@ fn formats_of_identities() {
     for body in ["{}", r#"{"owners":[]}"#, r#"{"owners":[{"team":"t"},{"group":"g"},{"client":"c"}]}"#] {
         pin(&AgentTombstone::key(&realm(), "A"), &format!("/r deleted-user/agent/{DIGEST}"), body);
     }
+    pin(
+        &PastSecrets::key(&realm(), "a"),
+        &format!("/r deleted-user/secrets/{DIGEST}"),
+        r#"{"ended":["e"],"replaced":["r"]}"#,
+    );
     for body in [r#"{"user":null}"#, r#"{"user":"u"}"#] {
         pin(&FormerName::key(&realm(), "A"), &format!("/r deleted-user/name/{DIGEST}"), body);
     }

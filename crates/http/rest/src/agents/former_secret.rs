@@ -4,15 +4,12 @@ use super::replaced_secrets;
 use quorate_app::{
     app::put,
     identity::agent_secret::{self, FORMER, SECOND_SECRET, SINCE, StoredSecret},
-    state::{inheritance, settings::SettingsGroup, views::Row},
+    state::{inheritance, records::identities::PastSecrets, views::Row},
 };
 use quorate_crest::{Call, Error, warnings};
 use quorate_crypto::passwords::{Queue, is_secret};
 use quorate_raft::{DocumentKey, DurationMs, Kind, Precondition, Write};
-use quorate_tokens::settings::{
-    client_secret::{self, FormerSecret, MAX_LIFETIME, NO_EXPIRY, Secrets},
-    config::{client::CoreClientConfig, values::Status},
-};
+use quorate_tokens::settings::client_secret::{self, FormerSecret, MAX_LIFETIME, NO_EXPIRY, Secrets};
 use serde_json::Value;
 
 /// What a write asks for. It has no `Debug`, because it may hold a secret.
@@ -54,17 +51,18 @@ pub(super) struct Change<'c> {
     pub after: &'c Value,
     /// The next current secret, if it is another one.
     pub new_secret: Option<&'c str>,
+    pub past: &'c PastSecrets,
 }
 
 impl Change<'_> {
     /// Returns the secret that works beside the current one afterwards, and whether the write ends the client's tokens.
     ///
     /// # Errors
-    /// 403 if a hold forbids an overlap; 503 if too many secrets wait to be hashed.
+    /// 403 if a hold forbids an overlap or the secret; 503 if too many secrets wait to be hashed.
     pub async fn remaining(&self, call: &Call<'_>, wanted: &Former) -> Result<(Option<FormerSecret>, bool), Error> {
         let now = call.app.views().now();
         let Secrets { current, former } = Secrets::compile(self.before);
-        let former = former.filter(|former| is_active(self.before) && now < former.until);
+        let former = former.filter(|former| inheritance::says_active(self.before) && now < former.until);
 
         let replaced = current.filter(|_| self.new_secret.is_some());
         let replaced =
@@ -87,7 +85,7 @@ impl Change<'_> {
         };
 
         // After a leak, an administrator deactivates the client. No earlier secret may work when it is active again.
-        let remaining = remaining.filter(|former| is_active(self.after) && now < former.until);
+        let remaining = remaining.filter(|former| inheritance::says_active(self.after) && now < former.until);
 
         // Without a type, no file could end a secret that has no timer.
         let remaining = remaining.filter(|former| former.until != NO_EXPIRY || agent_secret::has_type(self.after));
@@ -139,6 +137,8 @@ impl Change<'_> {
     }
 
     async fn of_new_client(&self, call: &Call<'_>, second: &str) -> Result<FormerSecret, Error> {
+        replaced_secrets::check_new(call, self.past, second).await?;
+
         let verifier = call.app.passwords().hash_in(Queue::Administrators, second).await?;
 
         let sealed = client_secret::is_key(self.after).then(|| agent_secret::seal(call.app.keys(), &verifier, second));
@@ -159,10 +159,14 @@ pub(super) fn end_in_group(call: &Call<'_>, group: &DocumentKey) -> Vec<Write> {
 
     let without_former = |row: &Row| {
         let document = &row.entry.document;
-        let mut body = row.entry.json().clone();
+        let client = row.entry.json();
+        let mut body = client.clone();
 
-        body.as_object_mut()?.remove(FORMER)?;
-        replaced_secrets::record(call, row.entry.json(), &mut body);
+        body.as_object_mut()?.remove(FORMER);
+        replaced_secrets::record(call, replaced_secrets::of_client(client), client, &mut body, true);
+        if body == *client {
+            return None;
+        }
 
         let key = DocumentKey::new(call.realm, Kind::OAuth2Client, &row.id);
         Some(put(key, Precondition::Revision(document.revision), &body, document.references.clone(), false))
@@ -170,10 +174,6 @@ pub(super) fn end_in_group(call: &Call<'_>, group: &DocumentKey) -> Vec<Write> {
 
     let clients = call.app.rows(call.realm, Kind::OAuth2Client);
     clients.iter().filter(follows_group).filter_map(without_former).collect()
-}
-
-fn is_active(client: &Value) -> bool {
-    CoreClientConfig::of_document(client).status == Status::Active
 }
 
 async fn fits(call: &Call<'_>, stored: &FormerSecret, secret: &str) -> Result<bool, Error> {

@@ -175,20 +175,32 @@ impl Next {
     async fn with_hidden(
         mut self,
         call: &Call<'_>,
+        key: &DocumentKey,
         before: &Value,
         registration: Option<Value>,
     ) -> Result<(Self, bool), Error> {
         let whole = inheritance::merged(&self.body, self.group());
+        let is_client = key.kind == Kind::OAuth2Client;
+        let is_suspended = !inheritance::says_active(before) || !inheritance::says_active(&whole);
+
+        let past = match is_client && before.is_null() {
+            true => replaced_secrets::of_name(call, &key.id)?,
+            false => replaced_secrets::of_client(before),
+        };
+
         let (hidden, ends) = if self.removes_secret {
             (Object::new(), before.get(VERIFIER).is_some())
         } else {
-            secret::written(call, self.secret.as_deref(), &whole, before, &self.former_secret).await?
+            secret::written(call, self.secret.as_deref(), &whole, before, &self.former_secret, &past).await?
         };
         if let Some(body) = self.body.as_object_mut() {
             body.extend(hidden);
             body.extend(registration.map(|registration| (REGISTRATION.to_owned(), registration)));
         }
-        replaced_secrets::record(call, before, &mut self.body);
+
+        if is_client {
+            replaced_secrets::record(call, past, before, &mut self.body, is_suspended);
+        }
         Ok((self, ends))
     }
 
@@ -391,8 +403,8 @@ impl Agents {
         }
         let next = self.next(call, id, create.content, None)?;
         let is_registered = beside.registration.is_some();
-        let (mut next, _) = next.with_hidden(call, &Value::Null, beside.registration).await?;
         let key = DocumentKey::new(call.realm, self.0.kind, id);
+        let (mut next, _) = next.with_hidden(call, &key, &Value::Null, beside.registration).await?;
         // The deletion of a former client of this name may have been interrupted.
         removal::of_server(call.app, &key).await?;
 
@@ -440,7 +452,7 @@ impl Agents {
         overrides::warn_of_activated(call, former.entry.json(), &next.body);
         let registration = registration.or_else(|| former.entry.json().get(REGISTRATION).cloned());
         let before = inheritance::merged(former.entry.json(), former.group());
-        let (mut next, renewed) = next.with_hidden(call, &before, registration).await?;
+        let (mut next, renewed) = next.with_hidden(call, &former.key, &before, registration).await?;
         if let Some(identity) = former.entry.json().get(IDENTITY) {
             next.body[IDENTITY] = identity.clone();
         }
@@ -643,6 +655,10 @@ impl Resource for Agents {
             let is_reusable = manager.leaves_name_to_owners(stored.entry.json());
             let may_reuse = if is_reusable { manager.last_owners(&stored.entry) } else { Vec::new() };
             writes.push(names::agent_tombstone(&stored.key, &may_reuse, is_reusable && files::is_complete(call)));
+
+            if self.0.kind == Kind::OAuth2Client {
+                writes.extend(replaced_secrets::on_deletion(call, id, stored.entry.json()));
+            }
         }
 
         // A client that deletes its own registration is not told the names of other objects.

@@ -1,20 +1,26 @@
 //! Neither an owner nor a file can restore a client secret that an administrator has replaced (ADR 73).
+//!
+//! A client remembers the secrets that it has had, also beyond its deletion. An administrator's suspension marks an incident:
+//! all of them then count as replaced, whoever has ended them. At other times, only a client with owners holds a secret
+//! that an administrator replaces. Any other client returns to the secret in its file.
 
-use quorate_app::{
-    identity::agent_secret::has_type,
-    state::{
-        holds::{self, FORMER_SECRET_LIFETIME, Holds, OF_CLIENTS, REPLACED_VERIFIERS},
-        privileges::{Endpoint, Right},
-    },
+use quorate_app::state::{
+    holds::{self, FORMER_SECRET_LIFETIME, Holds, OF_CLIENTS},
+    members::owned::{ENDED_VERIFIERS, REPLACED_VERIFIERS},
+    privileges::{Endpoint, Right},
+    records::identities::PastSecrets,
 };
 use quorate_crest::{Call, Error, files, reused_names, warnings};
 use quorate_crypto::passwords::Queue;
-use quorate_raft::{DurationMs, FormatLevel};
+use quorate_raft::{DurationMs, FormatLevel, Precondition, Write};
 use quorate_tokens::settings::client_secret::{self, Secrets};
 use serde_json::Value;
 
 /// Maximum number of replaced secrets that a client remembers. Each costs a slow hash when an owner sets a new one.
-const MAX_REPLACED: usize = 10;
+const MAX_REPLACED: usize = 20;
+
+/// Maximum number of other past secrets. It is lower, so that they do not displace those of an earlier incident.
+const MAX_ENDED: usize = 5;
 
 fn may_modify_all_clients(call: &Call<'_>) -> bool {
     call.may(Endpoint::Agents, Right::Modify)
@@ -28,9 +34,9 @@ fn overrules_owner(call: &Call<'_>, client: &Value) -> bool {
         && call.app.format_level() >= FormatLevel::L6
 }
 
-/// Whether an administrator edits a client with a type by hand. Its file may be a team's even if it has no owners.
-fn overrules_file(call: &Call<'_>, client: &Value) -> bool {
-    may_modify_all_clients(call) && !files::is_complete(call) && !reused_names::is_of_file(call) && has_type(client)
+/// Whether an administrator writes without a file.
+fn is_by_hand(call: &Call<'_>) -> bool {
+    may_modify_all_clients(call) && !files::is_complete(call) && !reused_names::is_of_file(call)
 }
 
 /// Returns the time for which a secret stays valid that an update to `next` replaces.
@@ -58,13 +64,13 @@ pub(super) fn check_overlap(call: &Call<'_>, client: &Value, seconds: u64) -> Re
 }
 
 /// Checks that the new secret of an owner or a file is none that an administrator has replaced.
-pub(super) async fn check_new(call: &Call<'_>, client: &Value, secret: &str) -> Result<(), Error> {
+pub(super) async fn check_new(call: &Call<'_>, past: &PastSecrets, secret: &str) -> Result<(), Error> {
     let is_read_only_plan = call.app.isolation().is_some();
     if is_read_only_plan || (may_modify_all_clients(call) && !reused_names::is_of_file(call)) {
         return Ok(());
     }
 
-    for verifier in holds::replaced_verifiers(client) {
+    for verifier in &past.replaced {
         if fits(call, verifier, secret).await? {
             let message = "Not allowed userpassword: an administrator has replaced this secret; choose a new one.";
             return Err(Error::new(403, message).at("userpassword"));
@@ -81,25 +87,79 @@ pub(super) async fn fits(call: &Call<'_>, verifier: &str, secret: &str) -> Resul
         || passwords.verify_in(Queue::Administrators, Some(verifier), secret).await?)
 }
 
-/// Gives `next` the replaced secrets of `former`, and those that an administrator replaces or ends with this write.
-pub(super) fn record(call: &Call<'_>, former: &Value, next: &mut Value) {
-    let mut verifiers: Vec<String> = holds::replaced_verifiers(former).map(str::to_owned).collect();
+/// Returns the past secrets of a stored client.
+pub(super) fn of_client(client: &Value) -> PastSecrets {
+    PastSecrets { replaced: REPLACED_VERIFIERS.read_or_default(client), ended: ENDED_VERIFIERS.read_or_default(client) }
+}
 
-    if overrules_owner(call, next) || overrules_file(call, next) {
-        let before = Secrets::compile(former);
-        let after = Secrets::compile(next);
-        let now = call.app.views().now();
+/// Returns the past secrets with which a new client starts.
+pub(super) fn of_name(call: &Call<'_>, name: &str) -> Result<PastSecrets, Error> {
+    let stored = call.app.views().get(&PastSecrets::key(call.realm, name))?;
 
-        let ended = before.former.filter(|it| now < it.until && after.former.as_ref() != Some(it));
-        let replaced = before.current.filter(|it| after.current.as_ref().is_none_or(|new| new.verifier != it.verifier));
-        for secret in ended.map(|it| it.secret).into_iter().chain(replaced) {
-            verifiers.retain(|known| **known != *secret.verifier);
-            verifiers.push(secret.verifier.to_string());
-        }
+    Ok(stored.map(|past| PastSecrets::clone(&past)).unwrap_or_default())
+}
+
+/// Returns the write that leaves the secrets of a deleted client to the next one with its name.
+pub(super) fn on_deletion(call: &Call<'_>, name: &str, client: &Value) -> Option<Write> {
+    let key = PastSecrets::key(call.realm, name);
+    let mut past = of_client(client);
+    append(&mut past.ended, verifiers(&Secrets::compile(client)), MAX_ENDED);
+
+    let is_needed = past != PastSecrets::default() || call.app.views().entry(&key).is_some();
+    (is_needed && call.app.format_level() >= FormatLevel::L8).then(|| key.put(Precondition::Any, &past))
+}
+
+/// Gives `next` the `past` secrets, and those of `former` that this write replaces or ends. `is_suspended` tells whether
+/// the client is inactive before or after it.
+pub(super) fn record(call: &Call<'_>, mut past: PastSecrets, former: &Value, next: &mut Value, is_suspended: bool) {
+    let before = Secrets::compile(former);
+    let after = Secrets::compile(next);
+
+    if call.app.format_level() >= FormatLevel::L8 {
+        let remaining = verifiers(&after);
+        let ended = verifiers(&before).into_iter().filter(|verifier| !remaining.contains(verifier));
+        append(&mut past.ended, ended, MAX_ENDED);
     }
 
-    let latest = verifiers.split_off(verifiers.len().saturating_sub(MAX_REPLACED));
-    if !latest.is_empty() {
-        next[REPLACED_VERIFIERS] = latest.into();
+    if is_suspended && is_by_hand(call) {
+        append(&mut past.replaced, past.ended.drain(..), MAX_REPLACED);
+    }
+
+    if overrules_owner(call, next) {
+        let now = call.app.views().now();
+        let former = before.former.filter(|it| now < it.until && after.former.as_ref() != Some(it));
+        let current = before.current.filter(|it| after.current.as_ref().is_none_or(|new| new.verifier != it.verifier));
+
+        append(&mut past.replaced, verifiers(&Secrets { current, former }), MAX_REPLACED);
+    }
+
+    store(next, REPLACED_VERIFIERS.name, past.replaced);
+    store(next, ENDED_VERIFIERS.name, past.ended);
+}
+
+/// Returns the hashes of a client's secrets, oldest first.
+fn verifiers(secrets: &Secrets) -> Vec<String> {
+    let second = secrets.former.iter().map(|former| &former.secret);
+
+    second.chain(&secrets.current).map(|secret| secret.verifier.to_string()).collect()
+}
+
+/// Adds hashes to a list, and drops the oldest beyond the `limit`.
+fn append(list: &mut Vec<String>, verifiers: impl IntoIterator<Item = String>, limit: usize) {
+    for verifier in verifiers {
+        list.retain(|known| *known != verifier);
+        list.push(verifier);
+    }
+
+    list.drain(..list.len().saturating_sub(limit));
+}
+
+fn store(client: &mut Value, member: &str, verifiers: Vec<String>) {
+    let Some(client) = client.as_object_mut() else { return };
+
+    if verifiers.is_empty() {
+        client.remove(member);
+    } else {
+        client.insert(member.to_owned(), verifiers.into());
     }
 }

@@ -128,7 +128,9 @@ impl Rotation {
         replaced_secrets::check_overlap(call, &settings, self.keep_former_seconds)?;
 
         let overlap = Former::For(DurationMs::from_secs(self.keep_former_seconds));
-        let (hidden, ends_tokens) = secret::written(call, Some(&self.secret), &settings, &settings, &overlap).await?;
+        let past = replaced_secrets::of_client(&settings);
+        let (hidden, ends_tokens) =
+            secret::written(call, Some(&self.secret), &settings, &settings, &overlap, &past).await?;
         if hidden.get(VERIFIER) == client.json().get(VERIFIER) {
             return Err(Error::new(409, "This is already the client's secret. Send a new one."));
         }
@@ -212,7 +214,8 @@ impl ClientSecret {
                 Some(rotation) => rotation.apply(call, &client).await?,
                 None => Next { body: Value::Object(without(&client, &[FORMER])), ends_tokens: false },
             };
-            replaced_secrets::record(call, client.json(), &mut next.body);
+            let past = replaced_secrets::of_client(client.json());
+            replaced_secrets::record(call, past, client.json(), &mut next.body, false);
 
             let when = Precondition::Revision(client.document.revision);
             let references = client.document.references.clone();

@@ -16,7 +16,7 @@ use quorate_app::{
         agent_secret::{self, SEALED, SINCE, VERIFIER},
         secret_digests,
     },
-    state::consensus::Unavailable,
+    state::{consensus::Unavailable, records::identities::PastSecrets},
 };
 use quorate_crest::{Call, Error, Object, warnings};
 use quorate_crypto::passwords::Queue;
@@ -54,6 +54,7 @@ pub async fn written(
     document: &Value,
     before: &Value,
     wanted: &Former,
+    past: &PastSecrets,
 ) -> Result<(Object, bool), Error> {
     let (passwords, now) = (call.app.passwords(), call.app.views().now());
     let former = Secrets::compile(before).current;
@@ -67,7 +68,7 @@ pub async fn written(
     let verifier = match (&former, sent) {
         (_, Some(sent)) if !is_same => {
             typed::check_secret(document)?;
-            replaced_secrets::check_new(call, before, sent).await?;
+            replaced_secrets::check_new(call, past, sent).await?;
 
             let verifier = passwords.hash_in(Queue::Administrators, sent).await?;
             secret_digests::remember(call.app, &verifier, sent);
@@ -107,7 +108,7 @@ pub async fn written(
     let since = if is_same { before[SINCE].as_u64() } else { is_dated.then(|| now.unix_secs()) };
     members.extend(since.map(|since| (SINCE.to_owned(), since.into())));
 
-    let change = former_secret::Change { before, after: document, new_secret: sent.filter(|_| !is_same) };
+    let change = former_secret::Change { before, after: document, new_secret: sent.filter(|_| !is_same), past };
     let (remaining, ends_tokens) = change.remaining(call, wanted).await?;
     members.extend(remaining.map(|former| (FORMER.to_owned(), json!(former))));
     Ok((members, ends_tokens))
