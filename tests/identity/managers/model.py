@@ -68,6 +68,9 @@ class Case:
         expected = self.compare_with_new_realm()
         self.try_passkeys_of_leavers()
 
+        if isinstance(self.upstream, Provider):
+            self.finish("--keep", "--provider", self.upstream.provider)
+
         # Unless it is named, the command leaves a group that a policy denies.
         self.finish("--end", "--group", "contractors")
         self.finish("--end")

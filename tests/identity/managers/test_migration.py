@@ -8,6 +8,7 @@ from urllib.parse import parse_qs, urlencode, urlparse
 
 import pytest
 
+from tests.identity.directory.company import ALIASES
 from tests.identity.directory.realm import PASSWORD
 
 from .browser import Login
@@ -127,6 +128,34 @@ def test_choosing_a_provider_as_the_manager_confirms_nobody(realm: Realm) -> Non
     assert finish(realm)[0]["account"]
 
     assert sign_in(realm, "corp", sub="2") == "eve"
+    assert [(user["account"], user["upstreamLinks"]) for user in finish(realm)] == [(False, ["corp-2"])]
+
+
+def test_links_to_providers_that_manage_users_by_default_need_a_decision(realm: Realm) -> None:
+    realm.send("PUT", "realm-config/authentication", {"security": {"providersManageUsers": True}})
+    enable(realm, "social")
+    enable(realm, "corp")
+    import_file(realm, "users.csv", f"username,{ALIASES}\nann,social-private\nbob,corp-2\n")
+    assert (sign_in(realm, "social", sub="private"), sign_in(realm, "corp", sub="2")) == ("ann", "bob")
+
+    undecided = realm.command("user", "finish-migration", "--realm", realm.name, "--end")
+    assert undecided.returncode == 1 and "--provider" in undecided.stdout
+
+    assert [user["links"] for user in finish(realm, "--keep", "--provider", "corp")] == [["corp-2"]]
+    assert [user["links"] for user in finish(realm, "--end", "--provider", "social")] == [["social-private"]]
+    assert finish(realm) == []
+    assert sign_in(realm, "social", sub="private") != "ann"
+    assert sign_in(realm, "corp", sub="2") == "bob"
+
+
+def test_what_an_administrator_adds_later_is_not_listed(realm: Realm) -> None:
+    enable(realm, "social", managesUsers=False)
+    import_file(realm, "users.csv", "username,title\nann,lead\n")
+    realm.declare()
+    finish(realm, "--keep")
+
+    realm.send("PUT", "users/ann", {ALIASES: ["social-private"], "departmentNumber": ["north"]})
+
     assert finish(realm) == []
 
 
@@ -160,10 +189,10 @@ def test_a_link_among_the_attributes_of_a_file_is_ended(realm: Realm) -> None:
     assert sign_in(realm, "social", sub="private") != "ann"
 
 
-def enroll_with_imported_password(realm: Realm) -> Passkey:
+def enroll_with_imported_password(realm: Realm, link: str = "") -> Passkey:
     """Imports the user `sam`, who then adds a passkey. The account itself is kept."""
     file = realm.servers.directory / "users.csv"
-    file.write_text(f"username,password\nsam,{PASSWORD}\n")
+    file.write_text(f"username,password,{ALIASES}\nsam,{PASSWORD},{link}\n")
     realm.require_command("import", file, "--plain-passwords", "--realm", realm.name)
     realm.declare()
 
@@ -192,6 +221,48 @@ def test_a_passkey_stays_listed_after_a_reset_and_its_end_requires_another(realm
     headers = {"X-OpenAM-Username": "sam", "X-OpenAM-Password": f"{PASSWORD}-new", "X-Requested-With": "test"}
     status, step = realm.node.request("POST", f"/am/json/{realm.path}/authenticate", headers, {})
     assert (status, "callbacks" in step, "tokenId" in step) == (200, True, False)
+
+
+@pytest.mark.parametrize("removed", ["link", "provider"])
+def test_a_passkey_stays_listed_when_an_administrator_ends_an_imported_link(realm: Realm, removed: str) -> None:
+    enable(realm, "social", managesUsers=False)
+    passkey = enroll_with_imported_password(realm, "social-private")
+    finish(realm, "--only", "passwords", "--keep")
+
+    if removed == "link":
+        realm.send("PUT", "users/sam", {ALIASES: []})
+    else:
+        realm.send("DELETE", f"{PROVIDERS}/social")
+
+    assert [user["factors"] for user in finish(realm, "--end")] == [True]
+    assert not Login("Passkey", name="sam", passkey=passkey).session(realm)
+
+
+@pytest.mark.parametrize("edited", [["north", "east", "south"], ["north"]])
+def test_an_edit_of_an_imported_list_hides_no_value(realm: Realm, edited: list[str]) -> None:
+    entry = "dn: uid=ann,dc=example\nobjectClass: inetOrgPerson\nuid: ann\n"
+    import_file(realm, "users.ldif", f"{entry}departmentNumber: north\ndepartmentNumber: east\n")
+    realm.declare()
+
+    realm.send("PUT", "users/ann", {"departmentNumber": edited})
+    finish(realm, "--only", "attributes", "--end")
+
+    assert realm.access("ann") == {"/wiki"}
+
+
+@pytest.mark.parametrize("decision", ["--keep", "--end"])
+def test_an_address_from_a_later_import_is_listed(realm: Realm, decision: str) -> None:
+    route = {"path": "/{address}", "scopes": ["read"], "when": [{"params": {"address": "user.mail"}}]}
+    realm.send("PUT", "apis/mailboxes", {"scopes": ["read"], "routes": [route]})
+    import_file(realm, "users.csv", "username,mail\nann,ann@example.com\n")
+    finish(realm, decision)
+
+    import_file(realm, "users.csv", "username,mail,title\nann,ann@example.com,lead\n")
+    assert finish(realm) == []
+
+    import_file(realm, "users.csv", "username,mail\nann,boss@example.com\n")
+    assert [user["attributes"] for user in finish(realm, "--end")] == [["mail"]]
+    assert realm.send("GET", "users/ann")["unverifiedMail"] == ["boss@example.com"]
 
 
 def test_a_second_value_does_not_hide_an_imported_one(realm: Realm) -> None:

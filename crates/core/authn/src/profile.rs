@@ -14,7 +14,7 @@ use quorate_base::boxed;
 use quorate_raft::{DocumentKey, Precondition, Rejection, Write};
 use serde_json::{Map, Value};
 
-pub use quorate_app::state::credentials::{BOUND_DEVICES, OATH_DEVICES, WEBAUTHN_DEVICES};
+pub use quorate_app::state::credentials::{BOUND_DEVICES, OATH_DEVICES, WEBAUTHN_DEVICES, device_id};
 
 /// Consecutive failed authentications.
 pub const INVALID_ATTEMPTS: &str = "_invalidAttempts";
@@ -44,11 +44,6 @@ pub enum Amended<T> {
         /// Whether all sessions and tokens of the subject become invalid.
         ends: bool,
     },
-}
-
-/// Returns the id of a stored device.
-pub fn device_id(device: &Value) -> Option<&str> {
-    device.get("id").and_then(Value::as_str)
 }
 
 /// Applies `change` to a document. The write succeeds only if the document still has the revision that `change` saw;

@@ -8,6 +8,7 @@ use super::{
     credentials,
     email::{self, Writer},
     layers::Layers,
+    managers::imported,
     principal::{PRESENT_NAME, PrincipalId},
     sources::{Source, blocks},
     user_profile::{self, Status, WrittenBy},
@@ -108,6 +109,7 @@ pub fn apply(body: &mut Map<String, Value>, attributes: Vec<(String, Value)>, wr
     let verified: Vec<String> = email::verified(body).map(str::to_owned).collect();
     let writes_mail = attributes.iter().any(|(name, _)| name == user_profile::MAIL.name);
     let unverified_attributes = unverified::after_write(body, &attributes, writer);
+    imported::note_attributes(body, &attributes, writer.source());
 
     for (name, value) in attributes {
         if name == user_profile::STATUS.name {

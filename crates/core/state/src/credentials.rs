@@ -1,7 +1,6 @@
 //! A user's password, second factors and linked provider accounts, as the user's document stores them.
 
 use super::{
-    managers::imported,
     members::{PROVIDER_MFA, SELF_LINKED},
     user_profile::{ALIASES, Document, PASSWORD, PASSWORD_RESET},
 };
@@ -74,12 +73,12 @@ pub fn devices<'u>(user: &'u impl Document, field: &str) -> &'u [Value] {
 }
 
 /// The fields with devices that need no password.
-const STANDALONE_DEVICES: [&str; 2] = [WEBAUTHN_DEVICES, BOUND_DEVICES];
+pub const STANDALONE_DEVICES: [&str; 2] = [WEBAUTHN_DEVICES, BOUND_DEVICES];
 
 /// Returns the ids of what the user has added, and can sign in with alone: passkeys, bound phones and provider accounts.
 pub fn standalone_factors(user: &impl Document) -> BTreeSet<String> {
     let devices = STANDALONE_DEVICES.iter().flat_map(|field| devices(user, field));
-    let ids = devices.map(|device| device_id(device).to_owned());
+    let ids = devices.filter_map(device_id).map(str::to_owned);
 
     ids.chain(self_linked(user).into_iter().map(|(account, _)| account)).collect()
 }
@@ -91,7 +90,7 @@ pub fn remove_standalone_factors(user: &mut Map<String, Value>, ids: &BTreeSet<S
 
     for field in STANDALONE_DEVICES {
         if let Some(Value::Array(devices)) = user.get_mut(field) {
-            devices.retain(|device| !ids.contains(device_id(device)));
+            devices.retain(|device| device_id(device).is_none_or(|id| !ids.contains(id)));
         }
     }
 
@@ -104,8 +103,9 @@ pub fn remove_standalone_factors(user: &mut Map<String, Value>, ids: &BTreeSet<S
     }
 }
 
-fn device_id(device: &Value) -> &str {
-    device["id"].as_str().unwrap_or_default()
+/// Returns the id of a stored device.
+pub fn device_id(device: &Value) -> Option<&str> {
+    device.get("id").and_then(Value::as_str)
 }
 
 /// Whether the user has registered a device here. A second factor can also be at a provider.
@@ -157,8 +157,6 @@ pub fn replace_password(user: &mut Map<String, Value>, hash: String) {
 
 /// Like [`replace_password`], but the user then has none.
 pub fn remove_password(user: &mut Map<String, Value>) {
-    imported::remember_factors_of_password(user);
-
     for member in [PASSWORD.name, IMPORTED_PASSWORD, REPLACED_HASH, OWN_PASSWORD, PASSWORD_RESET.name] {
         user.remove(member);
     }

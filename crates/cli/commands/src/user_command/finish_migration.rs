@@ -44,6 +44,9 @@ pub struct FinishMigration {
     /// Only this attribute; may be repeated
     #[arg(long = "attribute", value_name = "NAME")]
     pub attributes: Vec<String>,
+    /// Only the links to this provider; may be repeated
+    #[arg(long = "provider", value_name = "NAME", conflicts_with_all = ["attributes", "groups"])]
+    pub providers: Vec<String>,
     /// Record what is listed as an administrator's decision
     #[arg(long, conflicts_with = "end")]
     pub keep: bool,
@@ -63,9 +66,9 @@ pub enum FactKind {
     Accounts,
     /// Passwords of imported users
     Passwords,
-    /// Passkeys, bound phones and own links that were added with such a password
+    /// Passkeys, bound phones and own links that were added with an imported password or link
     Factors,
-    /// Links to providers that do not manage the user
+    /// Links to accounts at providers
     Links,
     /// Attributes that routes compare
     Attributes,
@@ -116,6 +119,7 @@ impl Run<'_> {
         let kinds = [FactKind::Accounts, FactKind::Passwords, FactKind::Factors, FactKind::Links, FactKind::Attributes];
         let only = Vec::from_iter(kinds.into_iter().filter(|kind| command.selects(*kind)));
         let attributes = Some(&command.attributes).filter(|names| !names.is_empty());
+        let providers = Some(&command.providers).filter(|names| !names.is_empty());
 
         let mut items = Vec::new();
         let mut read = 0;
@@ -123,8 +127,14 @@ impl Run<'_> {
             let mut next = Some(String::new());
 
             while let Some(from) = next {
-                let request =
-                    json!({"from": from, "users": users, "only": only, "attributes": attributes, "decision": decision});
+                let request = json!({
+                    "from": from,
+                    "users": users,
+                    "only": only,
+                    "attributes": attributes,
+                    "providers": providers,
+                    "decision": decision,
+                });
                 let page: Page = serde_json::from_value(self.realm.post_with_retries(OF_USERS, &request)?)?;
 
                 read += page.read;
@@ -201,6 +211,7 @@ impl FinishMigration {
         (self.only.is_empty() || self.only.contains(&kind))
             && (self.groups.is_empty() || is_of_groups)
             && (self.attributes.is_empty() || kind == FactKind::Attributes)
+            && (self.providers.is_empty() || kind == FactKind::Links)
     }
 
     /// Returns the users that the options name; `None` if all are meant.

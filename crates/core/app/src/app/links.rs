@@ -14,6 +14,7 @@ use crate::state::{
     credentials, email,
     groups::unknown::{Reported, UnknownGroups},
     links::{self, PROVIDER_LOGINS},
+    managers::imported,
     providers::StoredProvider,
     records::authentication::NameHistory,
     sources::Source,
@@ -132,6 +133,7 @@ fn amend_users(views: &Views, writes: &mut [Write]) -> Vec<Ended> {
 
         let mut user = proposed.clone();
         amend_user(views, &change.user.realm, change.before(), &mut user, *new_generation);
+        imported::remember_factors(views, &change.user.realm, change.before(), &mut user);
 
         let sources = upstream_groups::ended_sources(&user).into_iter();
         ended.extend(sources.map(|source| Ended { position, user: change.user.clone(), source }));

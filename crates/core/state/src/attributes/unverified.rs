@@ -60,7 +60,7 @@ pub fn values<'u>(user: &'u Map<String, Value>, attribute: &str) -> impl Iterato
     texts(user.get(attribute).or_else(in_other_case))
 }
 
-pub(super) fn texts(list: Option<&Value>) -> impl Iterator<Item = &str> {
+pub(crate) fn texts(list: Option<&Value>) -> impl Iterator<Item = &str> {
     list.and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str)
 }
 

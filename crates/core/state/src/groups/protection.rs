@@ -13,6 +13,8 @@ pub enum Protection {
     Administrator,
     /// A policy restricts the members, who would gain access.
     Restriction,
+    /// Employees could lose their only login.
+    UpstreamLogin,
 }
 
 impl Protection {

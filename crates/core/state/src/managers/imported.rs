@@ -1,5 +1,7 @@
 //! The facts about a user for which only an import vouches. They stay until another system replaces them, or until an
 //! administrator keeps or ends them. No login reads this.
+//!
+//! Whatever an imported user has counts as imported, unless its [`Decisions`] say otherwise.
 
 use super::{
     logins,
@@ -11,29 +13,13 @@ use crate::{
     credentials, email, links,
     members::{DIRECTORY_PASSWORD_TIME, IMPORT_DECISIONS, IMPORTED, IMPORTED_ENTRY, MANAGED_ATTRIBUTES, SCIM},
     sources::{Source, blocks},
-    user_profile::{ALIASES, MAIL},
+    user_profile::{ALIASES, MAIL, PASSWORD},
     views::{DeclaredApi, Object, Views},
 };
-use quorate_base::text::hex;
-use quorate_crypto::secrets::sha256;
 use quorate_raft::RealmPath;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, sync::Arc};
-
-/// Returns the fingerprint by which a later import recognizes a value.
-pub fn fingerprint(source: &Value) -> String {
-    hex::encode(&sha256(source.to_string().as_bytes())[..6])
-}
-
-/// Returns the fingerprints of which the last import has left one, if it has written this value of an attribute.
-pub fn fingerprints_of(name: &str, value: &Value) -> Vec<String> {
-    // An address may have been verified here.
-    match name == MAIL.name {
-        true => vec![fingerprint(&json!([value, null])), fingerprint(&json!([value, value]))],
-        false => vec![fingerprint(&json!([name, value]))],
-    }
-}
 
 impl Decisions {
     /// Reads those of a user. In release 0.6, an administrator kept an account by storing its manager.
@@ -60,6 +46,7 @@ impl Decisions {
 
 /// The facts about one user for which only an import vouches.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct ImportedFacts {
     /// Whether the account is open, and no other system has confirmed it.
     pub account: bool,
@@ -70,8 +57,10 @@ pub struct ImportedFacts {
     /// The ids of such factors, even if they cannot sign in alone at present.
     #[serde(skip)]
     factor_ids: BTreeSet<String>,
-    /// Its accounts at providers that do not speak for its manager, wherever the link comes from.
+    /// Its accounts at providers that do not speak for its manager.
     pub links: Vec<String>,
+    /// Its accounts at providers that do so only because of `managesUsers`, which is a default. [`end`](Self::end) leaves them.
+    pub upstream_links: Vec<String>,
     /// The attributes that routes compare, and that no manager writes.
     pub attributes: Vec<String>,
 }
@@ -98,86 +87,137 @@ fn meets_conditions(user: &Object, name: &str) -> bool {
     }
 }
 
-/// Whether the import has written this value of an attribute, or one of its entries as the only one.
-fn is_imported_value(fingerprints: &str, name: &str, value: &Value) -> bool {
-    let is_known = |value: &Value| fingerprints_of(name, value).iter().any(|own| fingerprints.contains(own));
+/// Records which attributes and links rest on an import once `source` has stored the `written` values.
+pub(crate) fn note_attributes(user: &mut Object, written: &[(String, Value)], source: &Source) {
+    for (name, next) in written {
+        let is_stored = |value: &&str| unverified::values(user, name).any(|own| email::is_same(own, value));
+        let (staying, added): (Vec<&str>, Vec<&str>) = unverified::texts(Some(next)).partition(is_stored);
 
-    is_known(value) || value.as_array().into_iter().flatten().any(|entry| is_known(&json!([entry])))
+        if name == ALIASES.name && *source == Source::Administrator && !added.is_empty() {
+            Decisions::edit(user, |decided| decided.links.extend(added.iter().copied().map(str::to_owned)));
+        }
+        if name != MAIL.name && !unverified::is_assigned(name) {
+            continue;
+        }
+
+        let name = name.to_ascii_lowercase();
+        if *source == Source::Import {
+            Decisions::edit(user, |decided| decided.attributes.retain(|known| *known != name));
+        } else if staying.is_empty() && !added.is_empty() {
+            Decisions::edit(user, |decided| decided.attributes.extend([name]));
+        }
+    }
 }
 
 fn has_open_password(user: &Object, decided: &Decisions) -> bool {
     !decided.password && logins::has_password(user)
 }
 
-/// Returns the factors for which only an imported login vouches. `has_open_login` tells whether one still works.
+/// Returns the links for which only the import vouches, even if their provider does not exist at present.
+fn open_links(views: &Views, realm: &RealmPath, user: &Object, decided: &Decisions) -> Vec<String> {
+    let own = credentials::self_linked(user);
+
+    // An administrator has named the user's SCIM client in that provider.
+    let is_of_scim = |account: &str| {
+        matches!(Manager::of(user), Manager::Scim(_))
+            && logins::is_account_of_manager(views, realm, user, account)
+            && !logins::has_lost_scim_client(views, realm, user)
+    };
+    let is_open = |account: &&str| {
+        !decided.links.contains(*account)
+            && !own.contains_key(*account)
+            && !links::is_directory_entry(account)
+            && !is_of_scim(account)
+    };
+
+    ALIASES.all(user).filter(is_open).map(str::to_owned).collect()
+}
+
+/// Returns the factors for which only an imported login vouches. `has_open_login` tells whether the user still has one.
 fn open_factors(user: &Object, decided: &Decisions, has_open_login: bool) -> BTreeSet<String> {
     let mut factors = credentials::standalone_factors(user);
 
-    factors.retain(|id| !decided.factors && (has_open_login || decided.open_factors.contains(id)));
+    factors.retain(|id| !decided.factors.contains(id) && (has_open_login || decided.open_factors.contains(id)));
     factors
 }
 
-fn remember_factors(user: &mut Object, factors: BTreeSet<String>) {
-    if !factors.is_empty() {
+/// Keeps a user's factors on the list if a write ends an imported password or link by which they may have been added.
+pub fn remember_factors(views: &Views, realm: &RealmPath, before: &Value, user: &mut Object) {
+    let Some(before) = before.as_object().filter(|before| before.contains_key(IMPORTED.name)) else { return };
+
+    let decided = Decisions::of(user);
+    let factors = open_factors(user, &decided, true);
+    if factors.is_empty() {
+        return;
+    }
+
+    let earlier = Decisions::of(before);
+    let is_unlinked = |account: &String| !ALIASES.all(&*user).any(|own| own == account);
+    let ends_link = open_links(views, realm, before, &earlier).iter().any(is_unlinked);
+    let ends_password = has_open_password(before, &earlier)
+        && !has_open_password(user, &decided)
+        && PASSWORD.hash(before) != PASSWORD.hash(&*user);
+
+    if ends_link || ends_password {
         Decisions::edit(user, |decided| decided.open_factors = factors);
     }
-}
-
-/// Keeps a user's factors on the list when the imported password is replaced or removed.
-pub(crate) fn remember_factors_of_password(user: &mut Object) {
-    let decided = Decisions::of(user);
-
-    remember_factors(user, open_factors(user, &decided, has_open_password(user, &decided)));
 }
 
 impl ImportedFacts {
     /// Returns those of a user. `apis` are the APIs of its realm.
     pub fn of(views: &Views, realm: &RealmPath, user: &Object, apis: &[Arc<DeclaredApi>]) -> Self {
-        let Some(fingerprints) = user.get(IMPORTED.name).and_then(Value::as_str) else { return Self::default() };
+        if !user.contains_key(IMPORTED.name) {
+            return Self::default();
+        }
+
         let decided = Decisions::of(user);
         let managed = managed_attributes(user);
 
         let is_managed =
             |name: &str| managed.iter().flat_map(|(_, names)| names).any(|it| it.eq_ignore_ascii_case(name));
-        let is_open = |(name, value): &(&String, &Value)| {
+        let is_open = |name: &&String| {
             apis.iter().any(|api| api.compares(name))
                 && meets_conditions(user, name)
                 && !is_managed(name)
-                && !decided.attributes.contains(*name)
-                && is_imported_value(fingerprints, name, value)
-        };
-
-        let is_open_link = |account: &&str| {
-            !decided.links.contains(*account)
-                && !links::is_directory_entry(account)
-                && logins::is_upstream_account(views, realm, user, account)
-                && !logins::is_account_of_manager(views, realm, user, account)
+                && !decided.attributes.contains(&name.to_ascii_lowercase())
         };
 
         // Any caller can cause a lockout, and it ends by itself.
         let is_blocked = blocks::of(user).iter().any(|source| *source != Source::Lockout);
 
         let password = has_open_password(user, &decided);
-        let links: Vec<String> = ALIASES.all(user).filter(is_open_link).map(str::to_owned).collect();
+        let links = open_links(views, realm, user, &decided);
         let factor_ids = open_factors(user, &decided, password || !links.is_empty());
+
+        let is_upstream = |account: &String| logins::is_account_of_manager(views, realm, user, account);
+        let (upstream_links, links) = links.into_iter().partition(is_upstream);
+
+        // Without a password, the manager decides each login, and they are only second factors.
+        let keeps_password = logins::has_password(user) && !password;
+        let factors = !factor_ids.is_empty() && (keeps_password || !logins::relies_on_upstream(views, realm, user));
 
         Self {
             account: !decided.account && !is_blocked && !is_confirmed(user),
             password,
-            // Where the manager decides each login, they are only second factors.
-            factors: !factor_ids.is_empty() && !logins::relies_on_upstream(views, realm, user),
+            factors,
             factor_ids,
             links,
-            attributes: user.iter().filter(is_open).map(|(name, _)| name.clone()).collect(),
+            upstream_links,
+            attributes: user.keys().filter(is_open).cloned().collect(),
         }
     }
 
     /// Whether there are none.
     pub const fn is_empty(&self) -> bool {
-        !self.affect_logins() && self.attributes.is_empty()
+        !self.can_end() && self.upstream_links.is_empty()
     }
 
-    /// Whether a login depends on one of them.
+    /// Whether [`end`](Self::end) changes anything.
+    pub const fn can_end(&self) -> bool {
+        self.affect_logins() || !self.attributes.is_empty()
+    }
+
+    /// Whether their end takes a login away.
     pub const fn affect_logins(&self) -> bool {
         self.account || self.password || self.factors || !self.links.is_empty()
     }
@@ -187,9 +227,9 @@ impl ImportedFacts {
         Decisions::edit(user, |decided| {
             decided.account |= self.account;
             decided.password |= self.password;
-            decided.factors |= self.factors;
-            decided.links.extend(self.links.iter().cloned());
-            decided.attributes.extend(self.attributes.iter().cloned());
+            decided.factors.extend(self.factor_ids.iter().filter(|_| self.factors).cloned());
+            decided.links.extend(self.links.iter().chain(&self.upstream_links).cloned());
+            decided.attributes.extend(self.attributes.iter().map(|name| name.to_ascii_lowercase()));
         });
     }
 
@@ -203,8 +243,6 @@ impl ImportedFacts {
 
         if self.factors {
             credentials::remove_standalone_factors(user, &self.factor_ids);
-        } else if !self.links.is_empty() {
-            remember_factors(user, self.factor_ids.clone());
         }
 
         if self.password {

@@ -5,7 +5,7 @@ use quorate_app::{
     app::{AppState, site::Finding},
     maintenance::users::Search,
     state::{
-        credentials::{self, BOUND_DEVICES, WEBAUTHN_DEVICES},
+        credentials::{self, STANDALONE_DEVICES},
         directories,
         groups::{SCIM, UPSTREAM},
         links,
@@ -79,8 +79,7 @@ fn provider_accounts(user: &Value) -> impl Iterator<Item = &str> {
 pub(super) async fn changes(app: &AppState, realm: &RealmPath) -> Vec<Finding> {
     let is_open_to_all = has_login_without_credential(app, realm);
     let loses_login = |user: &Value| {
-        let has_key =
-            [WEBAUTHN_DEVICES, BOUND_DEVICES].iter().any(|field| !credentials::devices(user, field).is_empty());
+        let has_key = STANDALONE_DEVICES.iter().any(|field| !credentials::devices(user, field).is_empty());
         let is_foreign = |account: &str| !logins::is_account_of_manager(app.views(), realm, user, account);
         let has_other_login = is_open_to_all || has_key || provider_accounts(user).any(is_foreign);
 

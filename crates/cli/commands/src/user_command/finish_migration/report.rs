@@ -58,6 +58,7 @@ fn row(what: &str, mut names: Vec<&str>, protection: Option<Protection>) -> Opti
     let protection = protection.map(|protection| match protection {
         Protection::Administrator => "administrators",
         Protection::Restriction => "restricts access",
+        Protection::UpstreamLogin => "upstream login",
     });
     Some(json!({"what": what, "count": count, "protection": protection, "names": names}))
 }
@@ -73,6 +74,7 @@ impl Report {
         rows.extend(row("passwords", names(&|facts| facts.password), protection));
         rows.extend(row("factors", names(&|facts| facts.factors), protection));
         rows.extend(row("links", names(&|facts| !facts.links.is_empty()), protection));
+        rows.extend(row("links", names(&|facts| !facts.upstream_links.is_empty()), Some(Protection::UpstreamLogin)));
 
         for name in std::collections::BTreeSet::from_iter(items().flat_map(|item| &item.facts.attributes)) {
             let users = names(&|facts| facts.attributes.contains(name));
@@ -118,6 +120,14 @@ impl Report {
         if has_protected && self.decision != Some(Decision::Keep) {
             text.push_str(
                 "\nTo end protected ones, name their user, or their group with --group. Only another administrator can end your own.",
+            );
+        }
+
+        if self.users.iter().any(|item| !item.facts.upstream_links.is_empty()) && self.decision != Some(Decision::Keep)
+        {
+            text.push_str(
+                "\nLinks for an upstream login end only with --provider. Keep those to your employer's provider with \
+                 --keep --provider NAME.",
             );
         }
 

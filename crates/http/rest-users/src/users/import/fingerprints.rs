@@ -4,15 +4,30 @@ use super::inactive_reasons::{self, InactiveReasons};
 use quorate_app::state::{
     attributes,
     credentials::IMPORTED,
-    managers::imported::{fingerprint, fingerprints_of},
     principal::user_name,
     user_profile::{COMMON_NAME, MAIL, PASSWORD_RESET, STATUS, SURNAME, Status, UID, UNVERIFIED_MAIL},
 };
+use quorate_base::text::hex;
 use quorate_crest::Object;
+use quorate_crypto::secrets::sha256;
 use serde_json::{Value, json};
 
 /// Fingerprints of a user's attributes, and of the reasons for which the user is inactive.
 pub(super) struct Fingerprints(Vec<String>);
+
+/// Returns the fingerprint by which a later import recognizes a value.
+fn fingerprint(source: &Value) -> String {
+    hex::encode(&sha256(source.to_string().as_bytes())[..6])
+}
+
+/// Returns the fingerprints of which the last import has left one, if it has written this value of an attribute.
+fn fingerprints_of(name: &str, value: &Value) -> Vec<String> {
+    // An address may have been verified here.
+    match name == MAIL.name {
+        true => vec![fingerprint(&json!([value, null])), fingerprint(&json!([value, value]))],
+        false => vec![fingerprint(&json!([name, value]))],
+    }
+}
 
 /// Returns the attributes of an item with their fingerprints.
 fn of_attributes(item: &Object) -> impl Iterator<Item = (&String, &Value, String)> {

@@ -11,6 +11,7 @@ use quorate_app::{
         managers::imported::ImportedFacts,
         principal::user_name,
         privileges::{self, Privilege},
+        providers::StoredProvider,
         views::{Row, Views, offload_administrative},
     },
 };
@@ -55,6 +56,8 @@ struct Request {
     only: Option<Vec<FactKind>>,
     /// The only attributes that are meant.
     attributes: Option<Vec<String>>,
+    /// The only providers whose links are meant.
+    providers: Option<Vec<String>>,
     decision: Option<Decision>,
 }
 
@@ -75,16 +78,26 @@ struct Item {
 }
 
 impl Request {
-    fn selected(&self, mut facts: ImportedFacts) -> ImportedFacts {
+    fn selected(&self, views: &Views, realm: &RealmPath, mut facts: ImportedFacts) -> ImportedFacts {
         let has = |kind| self.only.as_ref().is_none_or(|only| only.contains(&kind));
         let is_named = |name: &str| {
             self.attributes.as_ref().is_none_or(|named| named.iter().any(|it| it.eq_ignore_ascii_case(name)))
         };
 
+        if let Some(named) = &self.providers {
+            let is_there = |account: &String| {
+                StoredProvider::of_account(views, realm, account).is_some_and(|provider| named.contains(&provider.name))
+            };
+
+            facts.links.append(&mut facts.upstream_links);
+            facts.links.retain(is_there);
+        }
+
         facts.account &= has(FactKind::Accounts);
         facts.password &= has(FactKind::Passwords);
         facts.factors &= has(FactKind::Factors);
         facts.links.retain(|_| has(FactKind::Links));
+        facts.upstream_links.retain(|_| has(FactKind::Links));
         facts.attributes.retain(|name| has(FactKind::Attributes) && is_named(name));
         facts
     }
@@ -96,7 +109,7 @@ impl Request {
         let item = |row: Row| {
             let body: Object = serde_json::from_slice(&row.entry.document.body).ok()?;
             let all = ImportedFacts::of(views, realm, &body, &apis);
-            let facts = Some(self.selected(all)).filter(|facts| !facts.is_empty())?;
+            let facts = Some(self.selected(views, realm, all)).filter(|facts| !facts.is_empty())?;
             let key = DocumentKey::new(realm, Kind::User, &row.id);
 
             // The caller stays an administrator, and can therefore name the others.
@@ -144,7 +157,8 @@ pub(crate) async fn named_users(call: &Call<'_>, names: &[String]) -> Result<Vec
 }
 
 async fn decide(call: &Call<'_>, items: &[Item], decision: Decision) -> Result<(), Error> {
-    let mut items = items.iter().filter(|item| decision == Decision::Keep || item.protection.is_none()).peekable();
+    let is_changed = |item: &&Item| decision == Decision::Keep || (item.protection.is_none() && item.facts.can_end());
+    let mut items = items.iter().filter(is_changed).peekable();
 
     while items.peek().is_some() {
         let started = Instant::now();
