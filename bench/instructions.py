@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Counts the instructions that one node runs for tokens, introspection, gateway checks and a policy decision.
 
 Give the last release first and today's build second, both built with the same options. Needs valgrind.
@@ -9,7 +8,6 @@ import argparse
 import http.client
 import json
 import os
-import re
 import secrets
 import shutil
 import socket
@@ -20,8 +18,12 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from bench import stages
+
 PASSWORD = secrets.token_hex(16)
 CLIENT = f"client_id=shop&client_secret={PASSWORD}"
+EXCHANGE = "urn:ietf:params:oauth:grant-type:token-exchange"
+GRANTS = ["client_credentials", "password", "refresh_token", EXCHANGE]
 RESOURCE = "https://warehouse.example.com:443/stock"
 
 
@@ -59,6 +61,30 @@ class Connection:
         raise OSError("the node does not start: try `serve` with this binary under valgrind")
 
 
+def user_operations(send: Callable[..., dict[str, str]]) -> dict[str, Callable[[], object]]:
+    """Sets up a user, and an API that the client calls for that user."""
+    send("/json/realm-config/services/oauth-oidc", {"advancedOAuth2Config": {"grantTypes": GRANTS}}, "PUT")
+    send("/json/users/user", {"username": "user", "userpassword": PASSWORD}, "PUT")
+
+    rule = {"client": "shop", "user": "*", "scopes": ["read"]}
+    send("/json/apis/shop", {"scopes": ["read"], "access": [rule], "tokenLifetime": 3600}, "PUT")
+
+    def request(form: str) -> dict[str, str]:
+        return send("/oauth2/access_token", f"{CLIENT}&{form}")
+
+    tokens = request(f"grant_type=password&scope=api://shop/read&username=user&password={PASSWORD}")
+    subject = f"subject_token_type=urn:ietf:params:oauth:token-type:access_token&subject_token={tokens['access_token']}"
+
+    def refresh() -> bool:
+        tokens.update(request(f"grant_type=refresh_token&refresh_token={tokens['refresh_token']}"))
+        return tokens["scope"] == "read"
+
+    return {
+        "refresh": refresh,
+        "exchange": lambda: request(f"grant_type={EXCHANGE}&scope=api://shop/read&{subject}")["scope"] == "read",
+    }
+
+
 def operations(send):
     """Sets up a client and a policy. Returns requests by name; each tells whether its answer was right."""
     send(
@@ -66,7 +92,7 @@ def operations(send):
         {
             "coreOAuth2ClientConfig": {"userpassword": PASSWORD, "scopes": ["read"]},
             "advancedOAuth2ClientConfig": {
-                "grantTypes": ["client_credentials"],
+                "grantTypes": GRANTS,
                 "tokenEndpointAuthMethod": "client_secret_post",
             },
         },
@@ -122,6 +148,7 @@ def operations(send):
     return {
         **of_api("jwt"),
         **of_api("opaque"),
+        **user_operations(send),
         "issue": issue,
         "introspect": lambda: send("/oauth2/introspect", f"{CLIENT}&token={token}")["active"],
         "decide": lambda: send("/json/policies?_action=evaluate", question)[0]["actions"].get("GET"),
@@ -129,7 +156,7 @@ def operations(send):
 
 
 def count(binary, requests):
-    """Returns instructions per request, of all threads, by operation."""
+    """Returns the cost of all requests, on all threads, by operation and stage."""
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     with tempfile.TemporaryDirectory() as directory:
@@ -138,6 +165,7 @@ def count(binary, requests):
                 "valgrind",
                 "--tool=callgrind",
                 "--instr-atstart=no",
+                *stages.CALLGRIND_OPTIONS,
                 f"--callgrind-out-file={directory}/count",
                 binary,
                 "serve",
@@ -164,12 +192,20 @@ def count(binary, requests):
                     if not all(request() for _ in range(times)):
                         raise OSError(f"{name}: a wrong answer")
                     control(then)
-                total = re.search(r"^totals: (\d+)", Path(f"{directory}/count.{dump}").read_text(), re.M)
-                counts[name] = int(total[1]) // requests
+                counts[name] = stages.by_stage(Path(f"{directory}/count.{dump}"))
             return counts
         finally:
             node.kill()
             node.wait()
+
+
+def measure(binary: str, requests: int, prints_stages: bool) -> dict[str, int]:
+    """Returns the instructions of one request, by operation."""
+    counts = count(binary, requests)
+    if prints_stages:
+        stages.print_table(counts, requests)
+
+    return {name: sum(it.instructions for it in costs.values()) // requests for name, costs in counts.items()}
 
 
 def main():
@@ -178,11 +214,13 @@ def main():
     parser.add_argument("after", nargs="?")
     parser.add_argument("--requests", type=int, default=1000)
     parser.add_argument("--tolerance", type=float, default=5, help="percent (default: 5)")
+    parser.add_argument("--stages", action="store_true", help="also print the cost of each stage")
     args = parser.parse_args()
     if not shutil.which("valgrind"):
         sys.exit("valgrind is missing: apt-get install -y valgrind")
     try:
-        before, after = count(args.before, args.requests), args.after and count(args.after, args.requests)
+        before = measure(args.before, args.requests, args.stages)
+        after = args.after and measure(args.after, args.requests, args.stages)
     except OSError as error:
         sys.exit(str(error))
     for name, instructions in before.items():

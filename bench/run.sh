@@ -24,7 +24,7 @@ case "${1-}" in
   upgrade) PYTHONPATH=$here/.. exec python3 -m bench.upgrade "${@:2}" ;;
   regions) PYTHONPATH=$here/.. exec python3 -m bench.regions "${@:2}" ;;
   scim) PYTHONPATH=$here/.. exec python3 -m bench.scim "${@:2}" ;;
-  instructions) exec "$here/instructions.py" "${@:2}" ;;
+  instructions) PYTHONPATH=$here/.. exec python3 -m bench.instructions "${@:2}" ;;
   engine) exec cargo bench --manifest-path "$here/policy/Cargo.toml" "${@:2}" ;;
 esac
 
