@@ -21,6 +21,7 @@ mod expiration;
 pub mod quota;
 pub mod redemption;
 pub mod refresh;
+mod refresh_outcomes;
 mod refresh_tokens;
 
 pub use refresh_tokens::RefreshTokens;
@@ -30,6 +31,7 @@ use self::{
     quota::{AccessTokens, Account, Amount, Charged as _, Usage},
     redemption::Redeem,
     refresh::{DropRefreshTokens, NewRefresh},
+    refresh_outcomes::RefreshOutcomes,
 };
 use crate::{
     actors::{ActorState, Committed},
@@ -339,7 +341,7 @@ pub enum GrantCommand {
     WithinQuota(Amount, Box<GrantCommand>),
 }
 
-/// Items that expire, other than live tokens.
+/// Items that expire, other than live tokens and outcomes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Expiring {
     Ended(TokenHash),
@@ -347,7 +349,6 @@ enum Expiring {
     Grant(GrantId),
 
     Device(TokenHash),
-    Outcome(ProposalId),
 }
 
 /// One shard of the grant sets.
@@ -365,7 +366,7 @@ pub struct GrantSets {
     refresh: RefreshTokens,
     devices: Devices,
     /// First outcomes of refreshes that no access token tells, kept until no copy can have an effect (R-6, ADR 9).
-    outcomes: Buckets<(Outcome, Timestamp), ProposalId>,
+    outcomes: RefreshOutcomes,
     /// Reports of the current task.
     reports: Vec<Report>,
     /// Quota of the current task.
@@ -432,6 +433,7 @@ impl ActorState for GrantSets {
             .into_iter()
             .chain(self.access.next_expiration())
             .chain(self.refresh.next_expiration())
+            .chain(self.outcomes.next_deletion())
             .min()
     }
 
@@ -444,7 +446,7 @@ impl ActorState for GrantSets {
             revoked: self.revoked.clone(),
             refresh: self.refresh.clone(),
             devices: self.devices.frozen(),
-            outcomes: self.outcomes.clone(),
+            outcomes: self.outcomes.frozen(),
             ..Self::default()
         }
     }
@@ -762,8 +764,8 @@ impl GrantSets {
     }
 
     /// Returns the stored outcomes for copies, by proposal id.
-    pub fn outcomes(&self) -> &Buckets<(Outcome, Timestamp), ProposalId> {
-        &self.outcomes
+    pub fn outcomes(&self) -> impl Iterator<Item = (ProposalId, Outcome, Timestamp)> {
+        self.outcomes.iter()
     }
 
     /// Rebuilds a shard from the contents of a snapshot.
@@ -790,8 +792,7 @@ impl GrantSets {
             expirations.push(restored.restore_device(hash, device));
         }
         for (id, outcome, forget) in outcomes {
-            expirations.push((forget, Expiring::Outcome(id)));
-            restored.outcomes.insert(id, (outcome, forget));
+            restored.outcomes.insert(id, outcome, forget);
         }
         restored.expirations = expirations.into_iter().collect();
         refresh.usage().for_each(|used| restored.usage.add(&used));

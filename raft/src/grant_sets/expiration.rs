@@ -19,8 +19,17 @@ impl GrantSets {
             self.expire_access(&hash, changed);
         }
 
-        while let Some(record) = allowance.pop_due(&mut self.expirations, self.now) {
-            self.forget(record, changed);
+        // All releases must remove the same records in each step (G9): by their times, and outcomes last among equal ones.
+        loop {
+            let next_outcome = self.outcomes.next_deletion().filter(|when| *when <= self.now);
+
+            if let Some(record) = allowance.pop_due(&mut self.expirations, next_outcome.unwrap_or(self.now)) {
+                self.forget(record, changed);
+            } else if next_outcome.is_some() && allowance.spend(1) {
+                self.outcomes.remove_first();
+            } else {
+                break;
+            }
         }
     }
 
@@ -84,7 +93,6 @@ impl GrantSets {
             Expiring::Code(hash) => self.codes.get(hash).map(|code| code.forget),
             Expiring::Grant(grant) => self.revoked.get(grant).copied(),
             Expiring::Device(hash) => self.devices.all().get(hash).map(|device| device.forgotten()),
-            Expiring::Outcome(id) => self.outcomes.get(id).map(|(_, until)| *until),
         };
 
         if let Some(until) = kept_until.filter(|until| *until <= self.now) {
@@ -117,7 +125,28 @@ impl GrantSets {
                 }
                 changed.push(GrantChange::Device(hash, None));
             }
-            Expiring::Outcome(id) => drop(self.outcomes.remove(&id)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{GrantId, Outcome, ProposalId, Timestamp, expiry::Expiry, grant_sets::Contents};
+
+    #[test]
+    fn outcomes_and_other_records_expire_in_one_order() {
+        let now = Timestamp(10);
+        let revoked = [2, 3, 4].map(|at| (GrantId([at; 20]), Timestamp(at.into()))).into_iter().collect();
+        let outcomes = [1, 2, 3, 11].map(|at: u64| (ProposalId(at.into()), Outcome::Done, Timestamp(at))).into();
+        let mut shard = GrantSets::restore(Contents { now, revoked, outcomes, ..Contents::default() });
+
+        let mut after_step = || {
+            shard.expire(Expiry::InSteps.allowance(now, now), &mut Vec::new());
+            let revoked = Vec::from_iter(shard.revoked.values().map(|until| until.0));
+            (revoked, Vec::from_iter(shard.outcomes().map(|(.., until)| until.0)))
+        };
+        assert_eq!(after_step(), (vec![4], vec![3, 11]));
+        assert_eq!(after_step(), (vec![], vec![11]));
     }
 }

@@ -10,7 +10,7 @@
 //! seen a token of this grant. So every other secret than the current one is an old one, and old tokens need no records:
 //! the state has one record for each grant, however often it is refreshed (G8).
 
-use super::{Authorization, Expiring, GrantChange, GrantSets, NewToken, quota::Charged as _};
+use super::{Authorization, GrantChange, GrantSets, NewToken, quota::Charged as _};
 use crate::{
     ids::{ClientId, GrantId, ProposalId, RealmPath},
     limits::{MAX_OUTCOMES, PROPOSAL_WINDOW_MS},
@@ -94,8 +94,8 @@ impl GrantSets {
         if let Some(first) = self.issued_before(&refresh.new_token.hash()) {
             return Ok(first);
         }
-        if let Some((first, _)) = self.outcomes.get(&id) {
-            return Ok(first.clone());
+        if let Some(first) = self.outcomes.get(id) {
+            return Ok(first);
         }
         if self.outcomes.len() >= MAX_OUTCOMES {
             return Err(Rejection::Full);
@@ -106,8 +106,7 @@ impl GrantSets {
             return Ok(outcome);
         }
         let forget = self.now + DurationMs(PROPOSAL_WINDOW_MS);
-        self.expirations.insert((forget, Expiring::Outcome(id)));
-        self.outcomes.insert(id, (outcome.clone(), forget));
+        self.outcomes.insert(id, outcome.clone(), forget);
         Ok(outcome)
     }
 

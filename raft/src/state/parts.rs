@@ -236,8 +236,7 @@ impl Frozen {
             pack_encoded(shard.refresh_tokens().encoded(), 8, &Content::Refresh(number, Vec::new()), out)?;
             let devices = shard.devices().iter().map(|(hash, device)| (*hash, (**device).clone()));
             pack(devices, 512, |group| Content::Devices(number, group), out)?;
-            let outcomes = shard.outcomes().iter().map(|(id, (outcome, forget))| (*id, outcome.clone(), *forget));
-            pack(outcomes, 40, |group| Content::GrantOutcomes(number, group), out)?;
+            pack(shard.outcomes(), 40, |group| Content::GrantOutcomes(number, group), out)?;
         }
         let entries = state.blacklist.entries().iter().map(|(&jti, &until)| (jti, until));
         out(Part(codec::encode(&Content::Blacklist(state.blacklist.now(), Vec::new()))?))?;
