@@ -129,7 +129,7 @@ impl ActiveToken {
                 act: claims.act.clone(),
                 cnf: claims.cnf.clone(),
                 api: claims.api.clone(),
-                login: claims.login.clone(),
+                login: claims.login.as_deref().cloned(),
                 fields: claims.fields.clone(),
                 ..Modification::default()
             },
@@ -150,13 +150,13 @@ impl ActiveToken {
         let metadata = self.metadata();
         let (record, api, level) = match self {
             _ if !metadata.is_user => return TokenSubject::Client(metadata.owner),
-            Self::Opaque(_, fields) => (&fields.login, &fields.api, fields.auth_level),
-            Self::ClientBased(claims) => (&claims.login, &claims.api, claims.auth_level),
+            Self::Opaque(_, fields) => (fields.login.as_ref(), &fields.api, fields.auth_level),
+            Self::ClientBased(claims) => (claims.login.as_deref(), &claims.api, claims.auth_level),
         };
         let (address, journey) = api.as_ref().map_or((None, None), |api| (api.ip, api.journey.as_deref()));
         let claims = LoginRecord { level: level.unwrap_or_default(), time: self.auth_time(), ..LoginRecord::default() };
         let login = Login::recorded(claims).with_address(address).with_journey(journey);
-        TokenSubject::User(metadata.owner, record.as_ref().map_or(login, |record| record.over(login)))
+        TokenSubject::User(metadata.owner, record.map_or(login, |record| record.over(login)))
     }
 
     /// Whether the token has a scope that gives a privilege at this server, and its client may still get that scope. The

@@ -114,7 +114,7 @@ impl Caveats {
                 claims.scope = self.scope_for(claims.api.as_ref().map(|api| &*api.name), &claims.scope).into();
                 if !self.audiences.is_empty() {
                     let narrowed = self.audience(&claims.aud)?;
-                    claims.issued_aud = Some(std::mem::replace(&mut claims.aud, narrowed));
+                    claims.issued_aud = Some(Box::new(std::mem::replace(&mut claims.aud, narrowed)));
                 }
                 bind(&mut claims.cnf, self.cnf.as_ref())?;
             }

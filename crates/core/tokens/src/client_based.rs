@@ -12,6 +12,8 @@
 //! releases also have, holds the client to which the token was issued. The token becomes invalid when that client is
 //! disabled.
 
+mod payload;
+
 use crate::{
     apis::claim::ApiClaim,
     audience_claim::Audience,
@@ -38,7 +40,7 @@ use quorate_crypto::{
 use quorate_policy::protected_claims::is_protected_from_scripts;
 use quorate_raft::{GrantId, LogPosition, RealmPath, Timestamp, TokenHash};
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use std::{borrow::Cow, sync::Arc};
 use uuid::Uuid;
 
@@ -47,29 +49,20 @@ pub const CTS: &str = "OAUTH2_STATELESS_GRANT";
 /// Value of `tokenName` in access tokens.
 pub const ACCESS_TOKEN: &str = "access_token";
 
-/// Claims of a client-based access token.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+/// Claims of a client-based access token, without those that are the same in every token. It is serialized in AM's form.
+#[derive(Clone, Debug, Deserialize)]
 pub struct AccessClaims<'a> {
     /// Resource owner, or the client itself.
     pub sub: Cow<'a, str>,
-    /// Always [`CTS`].
-    pub cts: Cow<'a, str>,
     /// Authentication level of the owner's session, if there was one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub auth_level: Option<i32>,
     /// Id that correlates audit records.
     #[serde(rename = "auditTrackingId")]
     pub audit_tracking_id: String,
     /// Name of the owner. Always present if `sub` is not the name.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subname: Option<Cow<'a, str>>,
     /// Issuer of the realm.
     pub iss: Cow<'a, str>,
-    /// Always [`ACCESS_TOKEN`].
-    #[serde(rename = "tokenName")]
-    pub token_name: Cow<'a, str>,
-    /// Always `Bearer`.
-    pub token_type: Cow<'a, str>,
     /// Id of the grant that the token belongs to.
     #[serde(rename = "authGrantId")]
     pub auth_grant_id: String,
@@ -77,7 +70,7 @@ pub struct AccessClaims<'a> {
     pub aud: Audience,
     /// Audiences at the time of issue, if caveats have narrowed them.
     #[serde(skip)]
-    pub issued_aud: Option<Audience>,
+    pub issued_aud: Option<Box<Audience>>,
     /// Whether the JWT has no claim `aud`. For this server, its audience is then the client.
     #[serde(skip)]
     pub omits_aud: bool,
@@ -97,7 +90,7 @@ pub struct AccessClaims<'a> {
     /// End of validity, seconds since the epoch.
     pub exp: u64,
     /// Era of log time in which the token was issued. Tokens of earlier eras are invalid.
-    #[serde(default, skip_serializing_if = "is_first")]
+    #[serde(default)]
     pub era: u64,
     /// Time of issue, seconds since the epoch.
     pub iat: u64,
@@ -108,35 +101,30 @@ pub struct AccessClaims<'a> {
     /// Client to which the token was issued.
     pub client_id: Cow<'a, str>,
     /// Generation of the owner's document; absent if the owner is the client.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(rename = "sub_fence")]
     pub sub_generation: Option<u64>,
     /// Decision of the policy on audience scopes.
-    #[serde(rename = "policyResult", default, skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "policyResult")]
     pub policy_result: Option<bool>,
     /// Reference to the session whose end ends the token. Only this cluster can read it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub session: Option<String>,
     /// User claims that the client requested for userinfo responses.
-    #[serde(default, skip_serializing_if = "Requested::is_empty")]
+    #[serde(default)]
     pub userinfo: Requested,
     /// Who acts for the subject (RFC 8693 §4.1).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub act: Option<Value>,
     /// Key to which the token is bound (RFC 7800 §3.1).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cnf: Option<Confirmation>,
     /// Tokens that were exchanged for this one. Only this cluster can read them.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origins: Option<String>,
     /// Decision of the declared API that the token is for.
-    #[serde(rename = "quorate_api", default, skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "quorate_api")]
     pub api: Option<ApiClaim>,
     /// Record of the user's login.
-    #[serde(rename = "quorate_login", default, skip_serializing_if = "Option::is_none")]
-    pub login: Option<LoginClaim>,
+    #[serde(rename = "quorate_login")]
+    pub login: Option<Box<LoginClaim>>,
     /// Fields that a script has added. [`read`] collects them.
-    #[serde(flatten, skip_deserializing)]
+    #[serde(skip)]
     pub fields: Map<String, Value>,
 }
 
@@ -144,16 +132,6 @@ impl AccessClaims<'_> {
     /// Returns the name of the resource owner, or the id of the client itself.
     pub fn owner(&self) -> &str {
         self.subname.as_deref().unwrap_or(&self.sub)
-    }
-
-    /// Returns the claims in the form of RFC 9068 §2.2.3, in which scopes are words of one string.
-    pub fn standard(&self) -> Value {
-        let mut claims = json!(self);
-        claims["scope"] = self.scope.join(" ").into();
-        if let Some(members) = claims.as_object_mut().filter(|_| self.omits_aud) {
-            members.remove("aud");
-        }
-        claims
     }
 
     /// Returns the grant id, which contains the client's generation.
@@ -191,11 +169,6 @@ impl AccessClaims<'_> {
     }
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]
-const fn is_first(era: &u64) -> bool {
-    *era == 0
-}
-
 /// JWT signed by one of this server's keys.
 pub enum Read {
     /// Access token; it may still be expired or revoked.
@@ -211,7 +184,7 @@ const LABEL: &str = "client-based tokens";
 const DOTS: [usize; 2] = [2, 4];
 
 fn dots(token: &str) -> usize {
-    token.bytes().filter(|byte| *byte == b'.').count()
+    memchr::memchr_iter(b'.', token.as_bytes()).count()
 }
 
 /// Whether `token` looks like a JWT, signed or encrypted, rather than an opaque handle.
@@ -320,10 +293,11 @@ fn parse(app: &AppState, jwt: &str) -> Result<Option<Read>, KeyError> {
 
 /// Returns the claims that are not the server's own, with the record of those that came from groups.
 fn added_fields(claims: Value) -> Map<String, Value> {
-    let Value::Object(mut claims) = claims else { return Map::new() };
+    let Value::Object(claims) = claims else { return Map::new() };
     let is_own = |name: &str| is_protected_from_scripts(name) || name == "aud" || name == "policyResult";
-    claims.retain(|name, _| name == group_claims::RECORD || !is_own(name));
-    claims
+
+    // A new map, because an emptied one would keep memory while the token is cached.
+    claims.into_iter().filter(|(name, _)| name == group_claims::RECORD || !is_own(name)).collect()
 }
 
 /// Formats `auditTrackingId` from its two parts.

@@ -57,7 +57,22 @@ impl Modification {
         if *self == Self::default() {
             return Ok(String::new());
         }
-        stored_json::write(self).ok_or_else(|| UnreadableField(self.unreadable_field().to_owned()))
+
+        let text = serde_json::to_string(self).ok().filter(|_| self.is_readable());
+        text.ok_or_else(|| UnreadableField(self.unreadable_field().to_owned()))
+    }
+
+    /// Whether the fields with arbitrary JSON can be read back. The types of the others ensure that.
+    fn is_readable(&self) -> bool {
+        let arbitrary = Self {
+            userinfo: self.userinfo.clone(),
+            act: self.act.clone(),
+            cnf: self.cnf.clone(),
+            fields: self.fields.clone(),
+            ..Self::default()
+        };
+
+        arbitrary == Self::default() || stored_json::write(&arbitrary).is_some()
     }
 
     /// Parses the result of [`to_text`](Self::to_text). `None` means that the token's restrictions are unknown, so

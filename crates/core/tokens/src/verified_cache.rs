@@ -10,11 +10,11 @@ use quorate_crypto::secrets::sha256;
 use std::sync::{Arc, LazyLock};
 
 /// Memory of the cache, and the number of usual tokens that fit into it (G8).
-const BYTES: u64 = 32 << 20;
+const BYTES: u64 = 20 << 20;
 const TOKENS: usize = 16_000;
 
 /// Estimated memory of parsed claims beside their text, and of each byte of free-form claims.
-const CLAIMS_BYTES: usize = 1024;
+const CLAIMS_BYTES: usize = size_of::<AccessClaims<'static>>();
 const JSON_FACTOR: usize = 16;
 
 type Claims = Arc<AccessClaims<'static>>;

@@ -2,7 +2,7 @@
 //!
 //! | JWS                                       | signed by      | verified by      |
 //! |-------------------------------------------|----------------|------------------|
-//! | of this cluster                           | `encode`       | `decode`         |
+//! | of this cluster                           | `crypto::sign` | `decode`         |
 //! | of this cluster, with AM's header `zip`   | `crypto::sign` | `crypto::verify` |
 //! | of another party                          |                | `crypto::verify` |
 //! | any with `ES512`, which the library lacks | aws-lc-rs      | aws-lc-rs        |
@@ -25,7 +25,7 @@ use serde::{
     Serialize,
     de::{DeserializeOwned, IgnoredAny},
 };
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Maximum length of compressed claims after decompression, in bytes.
 pub const MAX_INFLATED_BYTES: usize = 32 * 1024;
@@ -87,33 +87,42 @@ pub(crate) struct NewHeader<'h> {
     pub(crate) compress: bool,
 }
 
-/// Signs `claims` as a compact JWS.
-pub(crate) fn sign(
-    key: &SignatureKey,
-    header: NewHeader<'_>,
-    claims: &(impl Serialize + ?Sized),
-) -> Result<String, KeyError> {
-    let NewHeader { algorithm, typ, kid, compress } = header;
-    let Some(known) = provider::to_library(algorithm).filter(|_| !compress) else {
-        return sign_extended(key, header, serde_json::to_vec(claims).map_err(|_| KeyError::Crypto)?);
-    };
-    let header = Header { typ: Some(typ.to_owned()), kid: kid.map(str::to_owned), ..Header::new(known) };
-    jsonwebtoken::encode(&header, &claims, key.encoding_key(algorithm)?).map_err(|_| KeyError::Crypto)
+/// The JSON of a [`NewHeader`].
+#[derive(Serialize)]
+struct HeaderFields<'h> {
+    typ: &'h str,
+    alg: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kid: Option<&'h str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    zip: Option<&'static str>,
 }
 
-/// Signs with `ES512` or `zip`, which `jsonwebtoken::encode` does not support.
-fn sign_extended(key: &SignatureKey, header: NewHeader<'_>, mut payload: Vec<u8>) -> Result<String, KeyError> {
-    let mut fields = json!({ "typ": header.typ, "alg": header.algorithm.name() });
-    if let Some(kid) = header.kid {
-        fields["kid"] = kid.into();
-    }
-    if header.compress {
-        fields["zip"] = "DEF".into();
-        payload = compress_to_vec(&payload, 6);
-    }
-    let signing_input = [URL_SAFE_NO_PAD.encode(fields.to_string()), URL_SAFE_NO_PAD.encode(payload)].join(".");
-    let signature = key.sign(header.algorithm, signing_input.as_bytes())?;
-    Ok(format!("{signing_input}.{signature}"))
+/// Signs `claims` as a compact JWS.
+fn sign(key: &SignatureKey, header: NewHeader<'_>, claims: &impl Serialize) -> Result<String, KeyError> {
+    sign_payload(key, header, serde_json::to_vec(claims).map_err(|_| KeyError::Crypto)?)
+}
+
+/// Signs serialized claims as a compact JWS.
+pub(crate) fn sign_payload(key: &SignatureKey, header: NewHeader<'_>, payload: Vec<u8>) -> Result<String, KeyError> {
+    /// Room for the signature of an RSA key with 2048 bits, in base64url.
+    const SIGNATURE_CHARS: usize = 350;
+
+    let NewHeader { algorithm, typ, kid, compress } = header;
+    let fields = HeaderFields { typ, alg: algorithm.name(), kid, zip: compress.then_some("DEF") };
+    let header = serde_json::to_vec(&fields).map_err(|_| KeyError::Crypto)?;
+    let payload = if compress { compress_to_vec(&payload, 6) } else { payload };
+
+    let mut jws = String::with_capacity((header.len() + payload.len()) * 4 / 3 + SIGNATURE_CHARS);
+    URL_SAFE_NO_PAD.encode_string(header, &mut jws);
+    jws.push('.');
+    URL_SAFE_NO_PAD.encode_string(payload, &mut jws);
+
+    let signature = key.sign(algorithm, jws.as_bytes())?;
+    jws.push('.');
+    jws.push_str(&signature);
+
+    Ok(jws)
 }
 
 /// Returns the claims of a compact JWS that this cluster has signed. `find_key` returns the key for the header's `kid`

@@ -158,8 +158,9 @@ impl SigningKey {
         header: NewHeader<'_>,
         claims: &(impl Serialize + ?Sized),
     ) -> Result<String, SignError> {
-        issuer::payload(issuers, claims)?;
-        Ok(jws::sign(&self.material.keys_for(header.algorithm).signature, header, claims)?)
+        let payload = issuer::payload(issuers, claims)?;
+
+        Ok(jws::sign_payload(&self.material.keys_for(header.algorithm).signature, header, payload)?)
     }
 
     /// Compares the key id in constant time.

@@ -226,7 +226,7 @@ pub fn of_access_token<'t>(app: &AppState, provider: &Provider, token: &'t Activ
         active: true,
         scope: scope_list::joined(facts.scope),
         realm: facts.realm,
-        client_id: of_am.map_or(facts.client, |claims| claims.issued_aud.as_ref().unwrap_or(&claims.aud).first()),
+        client_id: of_am.map_or(facts.client, |claims| claims.issued_aud.as_deref().unwrap_or(&claims.aud).first()),
         user_id: facts.owner,
         username: match facts.is_user {
             true => name_of_user(app.views(), &RealmPath::from(facts.realm), facts.owner).into(),

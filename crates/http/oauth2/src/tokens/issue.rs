@@ -382,13 +382,10 @@ impl Grant<'_> {
         AccessClaims {
             subname: (self.provider.subname || sub != name).then(|| name.into()),
             sub,
-            cts: client_based::CTS.into(),
             auth_level: self.auth_level,
             audit_tracking_id: client_based::audit_tracking_id(self.app.next_audit()),
 
             iss: (&*self.issuer).into(),
-            token_name: client_based::ACCESS_TOKEN.into(),
-            token_type: "Bearer".into(),
             auth_grant_id: secrets::grant_text(&self.id),
             aud: self.content.modification.aud.clone().unwrap_or_else(|| Audience::one(self.client.id.0.clone())),
             issued_aud: None,
@@ -416,7 +413,7 @@ impl Grant<'_> {
             cnf: self.admission.confirmation().cloned(),
             origins: None,
             api: self.content.modification.api.clone(),
-            login: self.content.modification.login.clone(),
+            login: self.content.modification.login.clone().map(Box::new),
             fields: self.content.modification.fields.clone(),
         }
     }

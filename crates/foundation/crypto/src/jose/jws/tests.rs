@@ -11,6 +11,7 @@ use aws_lc_rs::{
     },
 };
 use jsonwebtoken::{DecodingKey, EncodingKey, crypto, crypto::aws_lc::DEFAULT_PROVIDER};
+use serde_json::json;
 
 const HMAC: [Algorithm; 3] = [Algorithm::HS256, Algorithm::HS384, Algorithm::HS512];
 
