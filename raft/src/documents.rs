@@ -144,10 +144,17 @@ impl DocumentKey {
     /// Whether the document stays in memory. Those whose number grows with the users, and histories, are read from the
     /// state store when they are needed.
     pub fn is_resident(&self) -> bool {
-        match self.kind {
-            Kind::User | Kind::Group => false,
-            Kind::Settings => {
-                ![DELETED_USER_PREFIX, SUBJECT_PREFIX, HISTORY_PREFIX].iter().any(|prefix| self.id.starts_with(prefix))
+        self.kind.is_resident(&self.id)
+    }
+}
+
+impl Kind {
+    /// Whether the document of this kind with `id` [stays in memory](DocumentKey::is_resident).
+    pub fn is_resident(self, id: &str) -> bool {
+        match self {
+            Self::User | Self::Group => false,
+            Self::Settings => {
+                ![DELETED_USER_PREFIX, SUBJECT_PREFIX, HISTORY_PREFIX].iter().any(|prefix| id.starts_with(prefix))
             }
             _ => true,
         }

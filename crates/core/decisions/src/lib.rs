@@ -14,6 +14,7 @@
 //!
 //! A decision reads the local views. It is as current as the request for which it is made (G2).
 
+pub mod cached;
 mod effects;
 pub mod exchange;
 pub mod for_scripts;
@@ -241,10 +242,24 @@ fn decisions(outcome: &'static str) -> Counter {
     counter!(telemetry::POLICY_DECISIONS, label::OUTCOME => outcome)
 }
 
-/// Counts decisions that were read from a cache.
-pub fn count_cached(allowed: usize, others: usize) {
-    ALLOWED.increment(allowed as u64);
-    SILENT.increment(others as u64);
+/// Returns the time that a decision has taken, and records it in the metrics.
+fn timed(start: Instant) -> Duration {
+    static SECONDS: LazyLock<Histogram> = LazyLock::new(|| histogram!(telemetry::POLICY_SECONDS));
+
+    let duration = start.elapsed();
+    SECONDS.record(duration);
+    duration
+}
+
+/// Returns the policies that an event lists, and the number of the others.
+fn listed(mut policies: Vec<Arc<Policy>>) -> (Vec<Arc<Policy>>, usize) {
+    let omitted = policies.len().saturating_sub(MAX_NAMED);
+    if omitted > 0 {
+        policies.sort_unstable_by(|a, b| a.name.cmp(&b.name));
+        policies.truncate(MAX_NAMED);
+    }
+
+    (policies, omitted)
 }
 
 /// Question to a policy set.
@@ -288,7 +303,7 @@ impl Question<'_> {
         let decide = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let decided = decide::decide_and_tell(self.set, &self.request(resources, asked))?;
-            Ok((decided, self.timed(start)))
+            Ok((decided, timed(start)))
         };
         let (mut decided, duration) = self.settled(decide).await?;
         self.deny_if_restricted(decided.iter_mut().map(|decided| &mut decided.decision));
@@ -327,7 +342,7 @@ impl Question<'_> {
         let decide = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let decided = decide::decide_by_policy(self.set, &self.request(resources, asked))?;
-            Ok((decided, self.timed(start)))
+            Ok((decided, timed(start)))
         };
         let mut asked = RequestServices::new(self, Transactions::Unsupported);
         let (decided, duration) = self.with_scripts(&mut asked, decide).await?;
@@ -365,7 +380,7 @@ impl Question<'_> {
         let decide = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let decided = decide::decide_and_tell(self.set, &self.request(resources, asked))?;
-            Ok((decided, self.timed(start)))
+            Ok((decided, timed(start)))
         };
         let (decided, duration) = self.with_scripts(services, decide).await?;
         self.told(decided, duration)
@@ -389,7 +404,7 @@ impl Question<'_> {
         let decide = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let rows = tree::evaluate_tree(self.set, resource, &self.who.subject, &self.circumstances(asked))?;
-            Ok((rows, self.timed(start)))
+            Ok((rows, timed(start)))
         };
         let (mut rows, duration) = self.settled(decide).await?;
         self.deny_if_restricted(rows.iter_mut());
@@ -428,7 +443,7 @@ impl Question<'_> {
         let explain = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let explanations = explain::explain_showing(self.set, &self.request(resources, asked), shown)?;
-            Ok((explanations, self.timed(start)))
+            Ok((explanations, timed(start)))
         };
         let mut asked = RequestServices::new(self, transactions);
         let (explanations, duration) = self.with_scripts(&mut asked, explain).await?;
@@ -442,13 +457,6 @@ impl Question<'_> {
     /// Returns the policies that were evaluated for a decision.
     fn asked(&self, decision: &Decision) -> Vec<Arc<Policy>> {
         decide::asked(self.set, &decision.resource, &self.who.subject)
-    }
-
-    fn timed(&self, start: Instant) -> Duration {
-        static SECONDS: LazyLock<Histogram> = LazyLock::new(|| histogram!(telemetry::POLICY_SECONDS));
-        let duration = start.elapsed();
-        SECONDS.record(duration);
-        duration
     }
 
     /// Logs that policies could not be evaluated: one line per request, and repeated lines only rarely, so that clients
@@ -487,12 +495,7 @@ impl Question<'_> {
         if !self.app.audit().wants(self.realm, self.name) {
             return Ok(());
         }
-        let mut policies = asked();
-        let omitted = policies.len().saturating_sub(MAX_NAMED);
-        if omitted > 0 {
-            policies.sort_unstable_by(|a, b| a.name.cmp(&b.name));
-            policies.truncate(MAX_NAMED);
-        }
+        let (policies, omitted) = listed(asked());
         self.app.audit().record(Event {
             at: now(self.app),
             purpose: self.purpose,

@@ -10,12 +10,13 @@ use quorate_app::{
 use quorate_policy::{
     circumstances::Environment,
     condition::identity::PRINCIPAL,
-    subject::{Memberships, Qualified, Session, Subject, UniversalId},
+    subject::{Memberships, Profile, Qualified, Session, Subject, UniversalId},
 };
 use quorate_raft::RealmPath;
 
 impl DecisionSubject {
-    /// Creates the subject for the user `name` of `realm`, whom the caller knows to be authenticated.
+    /// Creates the subject for the user `name` of `realm`, whom the caller knows to be authenticated. Its profile is
+    /// empty until [`with_profile`](Self::with_profile).
     pub fn user(app: &AppState, realm: &RealmPath, name: &str, login: Login<'_>) -> Self {
         let key = user_key(app.views(), realm, name);
         let Memberships { groups, unknown_groups, aliases } = memberships(app, &key);
@@ -31,9 +32,18 @@ impl DecisionSubject {
             is_record: true,
             ..Session::new(UniversalId::new(universal_id(realm, &key)), groups)
         };
-        let profile = app.views().entry(&key).map(|entry| profile(entry.json()));
+        let profile = app.views().entry(&key).map(|_| Profile::new());
         let subject = Subject { session: Some(session), profile, ..Subject::default() };
         Self { subject, user: Some(key), ..Self::default() }
+    }
+
+    /// Adds the user's attributes, which policies can return. No subject or condition of a policy compares them.
+    #[must_use]
+    pub fn with_profile(mut self, app: &AppState) -> Self {
+        if let Some(user) = &self.user {
+            self.subject.profile = app.views().entry(user).map(|entry| profile(entry.json()));
+        }
+        self
     }
 
     /// Sets the `username` that scripts of conditions get instead of the universal id.

@@ -6,7 +6,7 @@
 
 use super::{
     principal::{self, AGENT_KINDS, NewName, PrincipalId, original_name, user_id},
-    views::{Entry, Views},
+    views::{Entry, Subjects, Views},
 };
 use crate::{
     clock,
@@ -68,10 +68,20 @@ impl NewIdentity {
     }
 }
 
+/// Returns the subjects in the document of a client. They are read once per revision.
+fn subjects(client: &Entry) -> &Subjects {
+    client.subjects.get_or_init(|| {
+        let of_successor = Successor::of(client).map(|successor| successor.subject);
+
+        Box::new(Subjects { of_successor, stated: stated_subject(client.json()).map(str::to_owned) })
+    })
+}
+
 /// Returns the subject of the client with this id.
 pub fn client_subject<'i>(views: &Views, realm: &RealmPath, id: &'i str) -> Cow<'i, str> {
-    let successor = views.document(realm, Kind::OAuth2Client, id).and_then(|client| Successor::of(&client));
-    successor.map_or(Cow::Borrowed(id), |successor| Cow::Owned(successor.subject))
+    let client = views.document(realm, Kind::OAuth2Client, id);
+
+    client.and_then(|client| subjects(&client).of_successor.clone()).map_or(Cow::Borrowed(id), Cow::Owned)
 }
 
 /// Returns the `serviceAccountSubject` in a client's own document.
@@ -83,10 +93,10 @@ pub fn stated_subject(client: &serde_json::Value) -> Option<&str> {
 /// client with the same id. Rules and policies still see [`client_subject`], so those of the earlier client do not apply.
 pub fn subject_in_tokens<'i>(views: &Views, realm: &RealmPath, id: &'i str) -> Cow<'i, str> {
     let Some(client) = views.document(realm, Kind::OAuth2Client, id) else { return Cow::Borrowed(id) };
-    let kept = stated_subject(client.json()).filter(|subject| original_name(subject) == id);
-    let own = || Successor::of(&client).map(|successor| successor.subject);
+    let Subjects { of_successor, stated } = subjects(&client);
+    let kept = stated.as_ref().filter(|subject| original_name(subject) == id);
 
-    kept.map(str::to_owned).or_else(own).map_or(Cow::Borrowed(id), Cow::Owned)
+    kept.or(of_successor.as_ref()).cloned().map_or(Cow::Borrowed(id), Cow::Owned)
 }
 
 /// Returns the universal id with which a user, client or agent acts in `realm`.

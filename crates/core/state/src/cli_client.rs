@@ -31,12 +31,14 @@ pub fn is_built_in(views: &Views, realm: &RealmPath, id: &str) -> bool {
 impl Views {
     /// Returns the document of a client that can hold tokens: a stored one, or the built-in one.
     pub fn client(&self, realm: &RealmPath, id: &str) -> Option<Arc<Entry>> {
-        self.client_at(&DocumentKey::new(realm, Kind::OAuth2Client, id))
+        let stored = self.document(realm, Kind::OAuth2Client, id);
+
+        stored.or_else(|| is_built_in(self, realm, id).then(|| built_in(self, realm)))
     }
 
     /// Like [`client`](Self::client), by the client's key.
     pub fn client_at(&self, key: &DocumentKey) -> Option<Arc<Entry>> {
-        self.entry(key).or_else(|| is_built_in(self, &key.realm, &key.id).then(|| built_in(self, &key.realm)))
+        self.client(&key.realm, &key.id)
     }
 }
 

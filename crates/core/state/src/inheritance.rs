@@ -148,12 +148,12 @@ pub fn inherits_status(body: &Value) -> bool {
 /// Returns the state of a client or agent, with the attributes it inherits from `group`.
 pub fn account_state(entry: &Entry, group: Option<&Entry>) -> AccountState {
     let own = entry.document.generation;
-    let body = entry.json();
-    let active = body.is_object() && is_active(body, group.map(Entry::json));
-    match group.filter(|_| inherits_status(body)) {
-        Some(group) => AccountState { active, generation: own.max(group.document.generation) },
-        None => AccountState { active, generation: own },
-    }
+    let Some(group) = group.filter(|_| inherits_status(entry.json())) else {
+        let active = *entry.is_active_agent.get_or_init(|| entry.json().is_object() && is_active(entry.json(), None));
+        return AccountState { active, generation: own };
+    };
+
+    AccountState { active: says_active(group.json()), generation: own.max(group.document.generation) }
 }
 
 #[cfg(test)]

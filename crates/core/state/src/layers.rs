@@ -52,12 +52,12 @@ pub struct Layers {
 impl Layers {
     /// Returns the settings `id` of `realm`.
     pub fn of(views: &Views, realm: &RealmPath, id: &str) -> Self {
-        Self { own: views.entry(&realm_key(realm, id)), cluster: views.entry(&cluster_key(id)) }
+        Self { own: views.document(realm, Kind::Service, id), ..Self::of_cluster(views, id) }
     }
 
     /// Returns the settings `id`, which exist only for the cluster.
     pub fn of_cluster(views: &Views, id: &str) -> Self {
-        Self { own: None, cluster: views.entry(&cluster_key(id)) }
+        Self { own: None, cluster: views.document(&RealmPath::root(), Kind::GlobalService, id) }
     }
 
     /// Returns the first value that `say` finds, with the realm's document first.

@@ -11,6 +11,7 @@ mod entry;
 mod forkable;
 mod groups;
 mod invalidated;
+mod lookup;
 mod members;
 mod ordered;
 mod realm_names;
@@ -29,12 +30,13 @@ use crate::{
     restrictions::RealmRestrictions,
 };
 pub use access_tokens::AccessTokens;
-pub use apis::{Apis, DeclaredApi, OwnScopes};
+pub use apis::{Apis, DeclaredApi, OwnGrants};
 pub use by_owner::ByOwner;
 pub use charges::Charges;
 pub use devices::Devices;
 pub use disk_reads::{offload, offload_administrative};
 pub use entry::Entry;
+pub(crate) use entry::Subjects;
 pub use invalidated::InvalidatedSubjects;
 pub use members::{Members, Scalar, Values};
 pub use ordered::{Ordered, Row};
@@ -46,6 +48,7 @@ pub use stored_rows::StoredRows;
 
 use forkable::ForkableMap;
 use groups::GroupView;
+use lookup::{DocumentRef, LookupMap};
 use papaya::HashMap;
 use quorate_crypto::secrets::Presented;
 use quorate_policy::PolicySetIndex;
@@ -140,7 +143,7 @@ pub struct Views {
     /// Authorization codes, valid or used.
     pub codes: HashView<Arc<StoredCode>>,
     /// Revoked grants.
-    pub revoked: HashMap<GrantId, Timestamp>,
+    pub revoked: LookupMap<GrantId, Timestamp>,
     /// Refresh tokens, by the hash of their handle.
     pub refresh: RefreshView,
     /// Access tokens and codes by their user.
@@ -166,12 +169,12 @@ pub struct Views {
     /// Documents that are read from the state store.
     pub stored: StoredView,
     /// Documents that stay in memory. A fork finds them in `collections` instead.
-    pub(super) documents: HashMap<DocumentKey, Arc<Entry>>,
+    pub(super) documents: LookupMap<DocumentKey, Arc<Entry>>,
     is_fork: bool,
     /// Realms by name and alias.
     pub realms: Names,
     /// Documents that stay in memory, by realm and kind, sorted by id.
-    pub collections: HashMap<(RealmPath, Kind), Ordered>,
+    pub collections: LookupMap<(RealmPath, Kind), Ordered>,
     /// Names and privileges of all groups.
     pub(super) groups: GroupView,
     /// Names of the users whose id is not their name.
@@ -429,19 +432,23 @@ impl Views {
         self.feeds.borrow().get(realm).cloned()
     }
 
-    /// Returns a document.
+    /// Returns a document. Blocks on the disk unless it stays in memory or is [loaded](StoredView::load).
     pub fn document(&self, realm: &RealmPath, kind: Kind, id: &str) -> Option<Arc<Entry>> {
-        self.entry(&DocumentKey::new(realm, kind, id))
+        match kind.is_resident(id) {
+            true => self.resident(realm, kind, id),
+            false => self.stored.get(&DocumentKey::new(realm, kind, id)),
+        }
     }
 
-    /// Returns a document by its key. Blocks on the disk unless it stays in memory or is [loaded](StoredView::load).
+    /// Like [`document`](Self::document), by its key.
     pub fn entry(&self, key: &DocumentKey) -> Option<Arc<Entry>> {
-        if !key.is_resident() {
-            self.stored.get(key)
-        } else if self.is_fork {
-            self.rows(&key.realm, key.kind).get(&key.id)
-        } else {
-            self.documents.pin().get(key).cloned()
+        if key.is_resident() { self.resident(&key.realm, key.kind, &key.id) } else { self.stored.get(key) }
+    }
+
+    fn resident(&self, realm: &RealmPath, kind: Kind, id: &str) -> Option<Arc<Entry>> {
+        match self.is_fork {
+            true => self.rows(realm, kind).get(&id.into()),
+            false => self.documents.pin().get(&DocumentRef { realm, kind, id }).cloned(),
         }
     }
 

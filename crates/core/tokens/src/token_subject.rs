@@ -83,6 +83,11 @@ impl<'a> TokenSubject<'a> {
 
     /// Returns the subject for policies, with these claims.
     pub fn for_policies(self, app: &AppState, realm: &RealmPath, claims: Claims) -> DecisionSubject {
+        self.without_profile(app, realm, claims).with_profile(app)
+    }
+
+    /// Like [`for_policies`](Self::for_policies), for a decision whose response attributes are not used.
+    pub(crate) fn without_profile(self, app: &AppState, realm: &RealmPath, claims: Claims) -> DecisionSubject {
         match self {
             Self::Client(_) => DecisionSubject::claims(claims),
             Self::User(name, login) => {

@@ -143,3 +143,30 @@ async fn the_decision_log_names_the_rule() {
     assert_eq!(json!(event.actions), json!({"GRANT": true}));
     assert!(event.policy_names().contains(&"stock/access[0]"), "{:?}", event.policy_names());
 }
+
+#[apply(async_test!)]
+async fn a_cached_decision_has_the_event_of_an_evaluated_one() {
+    let (sender, events) = mpsc::channel();
+    let audit = Audit::to(AuditSettings::default(), move |event| drop(sender.send(event))).expect("a thread");
+    let server = populated(TestServer::with_audit(audit).await).await;
+    let access = json!({"access": [{"client": "orders", "scopes": ["write"]}]});
+    expect(&server, 201, "PUT", "apis/stock", merged(stock(), &access)).await;
+
+    let next_event = || {
+        let mut event = events.recv_timeout(Duration::from_secs(10)).expect("an event");
+        assert!(event.transaction.take().is_some());
+        event.at = 0;
+        event.duration = Duration::ZERO;
+        format!("{event:?}")
+    };
+
+    // The policies are evaluated if a scope is denied.
+    server.token("orders", "api://stock/write api://stock/read").await;
+    let evaluated = next_event();
+    assert!(next_event().contains("api://stock/read"));
+
+    for _ in 0..2 {
+        server.token("orders", "api://stock/write").await;
+        assert_eq!(next_event(), evaluated);
+    }
+}

@@ -1,6 +1,6 @@
 //! View of the declared APIs, each with its compiled policy set.
 
-use super::{Views, forkable::ForkableMap};
+use super::{Views, forkable::ForkableMap, lookup::LookupMap};
 use crate::{
     clock, realm_creation,
     usage::{continuity::Continuity, recorder::UsageRecorder, unmatched::UnmatchedRecorder},
@@ -9,6 +9,7 @@ use papaya::HashMap;
 use quorate_policy::{
     PolicySetIndex,
     api::{Alternative, Api, ApiHost, MAX_BASE_SEGMENTS, Matcher, RuleClient, audience_key, layout::Claim},
+    model::Policy,
 };
 use quorate_raft::{Kind, LogPosition, RealmPath};
 use std::{
@@ -23,8 +24,21 @@ const MAX_CACHED_CLIENTS: usize = 2048;
 /// Number of routes that a worker compiles itself, because a switch of threads would save little.
 const FEW_ROUTES: usize = 100;
 
-/// Scopes that a client has for itself, sorted; `None` if they depend on conditions.
-pub type OwnScopes = Option<Arc<[Arc<str>]>>;
+/// What an API grants a client for itself, where no condition is involved.
+#[derive(Debug)]
+pub struct OwnGrants {
+    /// The granted scopes, sorted.
+    pub scopes: Arc<[Arc<str>]>,
+    /// For each of them, the policies that the audit event of its decision lists.
+    pub policies: Box<[Box<[Arc<Policy>]>]>,
+}
+
+impl OwnGrants {
+    /// Returns the policies behind a scope; `None` if it is not granted.
+    pub fn policies_of(&self, scope: &Arc<str>) -> Option<&[Arc<Policy>]> {
+        Some(self.policies.get(self.scopes.binary_search(scope).ok()?)?)
+    }
+}
 
 /// An API with its policies. Any change of either replaces the whole value, and with it the cache.
 #[derive(Debug)]
@@ -41,7 +55,7 @@ pub struct DeclaredApi {
     pub has_expiring_rules: bool,
     pub(super) ignores_restrictions: bool,
     compared_attributes: OnceLock<BTreeSet<String>>,
-    own_scopes: HashMap<Box<str>, OwnScopes>,
+    own_grants: LookupMap<Box<str>, Option<Arc<OwnGrants>>>,
     matcher: OnceLock<Matcher>,
     /// Lets concurrent checks wait for one compilation.
     compilation: tokio::sync::OnceCell<()>,
@@ -63,7 +77,7 @@ impl DeclaredApi {
             has_expiring_rules,
             ignores_restrictions: false,
             compared_attributes: OnceLock::new(),
-            own_scopes: HashMap::new(),
+            own_grants: LookupMap::default(),
             matcher: OnceLock::new(),
             compilation: tokio::sync::OnceCell::new(),
             wildcards,
@@ -105,11 +119,13 @@ impl DeclaredApi {
     }
 
     /// Returns the cached result of `decide`, which must depend only on the client's subject and the policy set.
-    pub fn own_scopes(&self, client: &str, decide: impl FnOnce() -> OwnScopes) -> OwnScopes {
-        let cache = self.own_scopes.pin();
+    pub fn own_grants(&self, client: &str, decide: impl FnOnce() -> Option<OwnGrants>) -> Option<Arc<OwnGrants>> {
+        let cache = self.own_grants.pin();
         match cache.get(client) {
-            Some(scopes) => scopes.clone(),
-            None if cache.len() < MAX_CACHED_CLIENTS => cache.get_or_insert(client.into(), decide()).clone(),
+            Some(grants) => grants.clone(),
+            None if cache.len() < MAX_CACHED_CLIENTS => {
+                cache.get_or_insert(client.into(), decide().map(Arc::new)).clone()
+            }
             None => None,
         }
     }
@@ -195,9 +211,7 @@ impl Apis {
             // An API that lists the host is not also served there by its wildcard.
             found.filter(|it| it.api.gateway.host(host).is_some_and(|own| *own.name == *name)).last().cloned()
         };
-        let longest = |name: &str| {
-            self.by_host.with(&(realm.clone(), Arc::from(name)), |by_base| longest_in(name, by_base)).flatten()
-        };
+        let longest = |name: &str| self.by_host.with_name(realm, name, |by_base| longest_in(name, by_base)).flatten();
 
         let of_wildcard = ApiHost::wildcard_for(host).and_then(|wildcard| longest(&wildcard));
         let candidates = longest(host).into_iter().chain(of_wildcard);
@@ -208,7 +222,7 @@ impl Apis {
 
     /// Whether another API may be served at a host of `api`. This allocates nothing.
     pub fn may_share_host(&self, realm: &RealmPath, api: &DeclaredApi) -> bool {
-        let count_at = |name: &Arc<str>| self.by_host.with(&(realm.clone(), name.clone()), |it| it.len()).unwrap_or(0);
+        let count_at = |name: &Arc<str>| self.by_host.with_name(realm, name, |it| it.len()).unwrap_or(0);
 
         api.api.gateway.hosts.iter().any(|host| host.is_wildcard() || count_at(&host.name) > 1)
             || api.wildcards.iter().any(|wildcard| count_at(wildcard) > 0)
@@ -283,7 +297,7 @@ impl Apis {
     }
 
     fn get(&self, realm: &RealmPath, key: &str) -> Option<Arc<DeclaredApi>> {
-        self.by_audience.get(&(realm.clone(), Arc::from(key))).map(|found| self.for_reader(realm, found))
+        self.by_audience.with_name(realm, key, Arc::clone).map(|found| self.for_reader(realm, found))
     }
 
     /// Calls `change` with the APIs at each host of `api`, and with its base path. Only the actor writes the view.

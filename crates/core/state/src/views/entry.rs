@@ -21,12 +21,29 @@ pub struct Entry {
     json: OnceLock<Value>,
     typed: OnceLock<Arc<dyn Any + Send + Sync>>,
     is_active_user: OnceLock<bool>,
+    /// Whether a client or agent is active, without its group.
+    pub(crate) is_active_agent: OnceLock<bool>,
+    pub(crate) subjects: OnceLock<Box<Subjects>>,
+}
+
+/// The subjects that a client has in place of its id.
+#[derive(Debug)]
+pub(crate) struct Subjects {
+    pub of_successor: Option<String>,
+    pub stated: Option<String>,
 }
 
 impl Entry {
     /// Creates the entry of a document that was just written.
     pub fn new(document: Arc<Document>) -> Self {
-        Self { document, json: OnceLock::new(), typed: OnceLock::new(), is_active_user: OnceLock::new() }
+        Self {
+            document,
+            json: OnceLock::new(),
+            typed: OnceLock::new(),
+            is_active_user: OnceLock::new(),
+            is_active_agent: OnceLock::new(),
+            subjects: OnceLock::new(),
+        }
     }
 
     /// Returns the document's JSON, or `null` if the stored bytes are not JSON (never written).

@@ -1,9 +1,11 @@
 //! A map of a view that a trial can copy in constant time (ADR 71).
 
+use super::lookup::{LookupMap, NameRef};
 use imbl::OrdMap;
+use quorate_raft::RealmPath;
 use std::{
     hash::Hash,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 /// Map with one writer and many readers.
@@ -11,12 +13,22 @@ pub(crate) struct ForkableMap<K, V> {
     /// Shares its nodes with all forks.
     sorted: Mutex<OrdMap<K, V>>,
     /// The same entries, for lookups without a lock. A fork has none.
-    hashed: Option<papaya::HashMap<K, V>>,
+    hashed: Option<LookupMap<K, V>>,
 }
 
 impl<K, V> Default for ForkableMap<K, V> {
     fn default() -> Self {
-        Self { sorted: Mutex::new(OrdMap::new()), hashed: Some(papaya::HashMap::new()) }
+        Self { sorted: Mutex::new(OrdMap::new()), hashed: Some(LookupMap::default()) }
+    }
+}
+
+impl<V: Clone> ForkableMap<(RealmPath, Arc<str>), V> {
+    /// Like [`with`](Self::with), by the parts of the key.
+    pub fn with_name<T>(&self, realm: &RealmPath, name: &str, read: impl FnOnce(&V) -> T) -> Option<T> {
+        match &self.hashed {
+            Some(hashed) => hashed.pin().get(&NameRef(realm, name)).map(read),
+            None => self.with(&(realm.clone(), name.into()), read),
+        }
     }
 }
 

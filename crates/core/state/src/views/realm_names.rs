@@ -1,6 +1,6 @@
 //! Index of realms by name and alias, so that a request's realm is found without a scan.
 
-use papaya::HashMap;
+use super::lookup::LookupMap;
 use quorate_raft::RealmPath;
 use serde_json::Value;
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
@@ -10,7 +10,7 @@ use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 /// Names and aliases are checked for uniqueness when they are written, but two concurrent writers may still create
 /// duplicates.
 #[derive(Clone, Default)]
-pub struct Names(HashMap<Box<str>, Arc<BTreeSet<RealmPath>>>);
+pub struct Names(LookupMap<Box<str>, Arc<BTreeSet<RealmPath>>>);
 
 fn folded(name: &str) -> Cow<'_, str> {
     if name.bytes().any(|b| b.is_ascii_uppercase() || !b.is_ascii()) { name.to_lowercase().into() } else { name.into() }

@@ -1,6 +1,6 @@
 //! Reads [records](crate::records). A missing record is `None`, and one that cannot be parsed is an error.
 
-use super::{Row, Views};
+use super::{Entry, Row, Views};
 use crate::records::{Key, Record, Unreadable};
 use quorate_raft::{Kind, LogPosition, Precondition, RealmPath};
 use serde::de::DeserializeOwned;
@@ -32,6 +32,11 @@ impl Views {
         let Some(entry) = self.entry(key) else { return Ok(None) };
 
         Ok(Some((entry.document.revision, entry.record(key)?)))
+    }
+
+    /// Returns the document of a type of record that a realm has at most once.
+    pub fn single_record<R: Record>(&self, realm: &RealmPath) -> Option<Arc<Entry>> {
+        self.document(realm, Kind::Settings, R::PREFIX)
     }
 
     /// Returns a realm's records of one type, sorted and not yet parsed. The type must stay in memory.

@@ -11,11 +11,12 @@ use quorate_app::{
     audit::Purpose,
     state::{
         consensus::Unavailable,
-        views::{DeclaredApi, OwnScopes},
+        views::{DeclaredApi, OwnGrants},
     },
 };
 use quorate_decisions::{
-    self as decisions, DecisionSubject, NoDecision, Question,
+    DecisionSubject, NoDecision, Question,
+    cached::CachedDecision,
     repeat::{Repetition, ScriptResults},
 };
 use quorate_policy::{
@@ -26,7 +27,11 @@ use quorate_policy::{
     decide::{Decided, Decision},
 };
 use quorate_raft::RealmPath;
-use std::{net::IpAddr, sync::Arc, time::Duration};
+use std::{
+    net::IpAddr,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 /// Question to the policies of an API.
 #[derive(Clone, Copy)]
@@ -53,15 +58,16 @@ impl ApiQuestion<'_> {
         TokenClients::new(self.client, self.subject).restriction(self.app.views(), self.realm, self.api)
     }
 
-    /// Returns the subject and the environment that policies see.
+    /// Returns the subject and the environment that policies see. The profile is empty, because scopes do not
+    /// depend on it.
     pub fn input(&self) -> (DecisionSubject, Environment) {
         let mut claims = self.subject.claims(self.app, self.realm, self.client);
         claims.extend(self.is_self_registered.then(|| (SELF_REGISTERED.to_owned(), "true".into())));
-        let who = self.subject.for_policies(self.app, self.realm, claims);
+        let who = self.subject.without_profile(self.app, self.realm, claims);
         let mut environment = who.environment();
         environment.insert("clientId".to_owned(), vec![self.client.to_owned()]);
-        for key in [REQUEST_IP, "IP"] {
-            environment.extend(self.address.map(|address| (key.to_owned(), vec![address.to_string()])));
+        if let Some(address) = self.address.map(|address| address.to_string()) {
+            environment.extend([REQUEST_IP, "IP"].map(|key| (key.to_owned(), vec![address.clone()])));
         }
         (who, environment)
     }
@@ -94,21 +100,38 @@ impl ApiQuestion<'_> {
             return Ok(Default::default());
         }
 
-        let (Self { app, realm, api, .. }, declared) = (*self, self.declared(scopes));
-        if purpose == Purpose::Token
-            && !app.audit().wants(realm, &api.api.name)
-            && let Some(allowed) = self.cached(&declared)
-        {
-            decisions::count_cached(allowed.len(), declared.len() - allowed.len());
-            return Ok((allowed, ScriptResults::default()));
-        }
+        let declared = self.declared(scopes);
         if declared.is_empty() {
             return Ok(Default::default());
         }
-        let ((who, environment), resources) = (self.input(), self.resources(&declared));
+
+        let start = Instant::now();
+        let has_all = |grants: &Arc<OwnGrants>| declared.iter().all(|scope| grants.policies_of(scope).is_some());
+        let Some(grants) = self.own_grants().filter(has_all) else {
+            return Box::pin(self.ask_policies(purpose, http, declared)).await;
+        };
+
+        let Self { app, realm, api, .. } = *self;
+        let subject = self.subject.identity(app, realm);
+        let decision = CachedDecision { realm, api, subject: &subject, grants: &grants, purpose, start };
+        decision.record(app, &declared).map_err(|_| Unavailable::Overloaded)?;
+
+        Ok((declared, ScriptResults::default()))
+    }
+
+    async fn ask_policies(
+        &self,
+        purpose: Purpose,
+        http: &HttpRequest,
+        declared: Vec<Arc<str>>,
+    ) -> Result<(Vec<Arc<str>>, ScriptResults)> {
+        let Self { app, realm, api, .. } = *self;
+        let (who, environment) = self.input();
+        let resources = self.resources(&declared);
+
         let (name, set) = (&*api.api.name, &*api.set);
         let question = Question { app, http, realm, name, set, who: &who, environment: &environment, purpose };
-        match Box::pin(question.decide_repeatably(&resources)).await {
+        match question.decide_repeatably(&resources).await {
             Ok((decisions, scripts)) => Ok((granted(declared, &decisions), scripts)),
             Err(NoDecision::Rejected(error)) => {
                 tracing::warn!(%realm, api = name, %error, "the policies of an API cannot be evaluated");
@@ -126,17 +149,20 @@ impl ApiQuestion<'_> {
             return Vec::new();
         }
 
-        let declared = self.declared(scopes);
-        self.cached(&declared).unwrap_or_else(|| {
-            let decided = self.evaluate(&declared, scripts).unwrap_or_default();
-            granted(declared, decided.iter().map(|decided| &decided.decision))
-        })
+        let mut declared = self.declared(scopes);
+        if let Some(grants) = self.own_grants() {
+            declared.retain(|scope| grants.policies_of(scope).is_some());
+            return declared;
+        }
+
+        let decided = self.evaluate(&declared, scripts).unwrap_or_default();
+        granted(declared, decided.iter().map(|decided| &decided.decision))
     }
 
     /// Returns all scopes that a client has with a token of another issuer. Restrictions are not taken into account.
     pub fn foreign_scopes(&self) -> Arc<[Arc<str>]> {
-        if let Some(own) = self.own_scopes() {
-            return own;
+        if let Some(grants) = self.own_grants() {
+            return grants.scopes.clone();
         }
 
         let all: Vec<Arc<str>> = self.api.api.scopes.keys().cloned().collect();
@@ -176,7 +202,7 @@ impl ApiQuestion<'_> {
     /// Returns for how long a client that acts for itself keeps `scopes`, unless something is written.
     /// `None` if that is unknown, because a hand-written policy has a condition.
     pub(super) fn time_without_change(&self, scopes: &[Arc<str>]) -> Option<Duration> {
-        if self.cached(&[]).is_some() {
+        if self.own_grants().is_some() {
             return Some(Duration::MAX);
         }
 
@@ -219,28 +245,30 @@ impl ApiQuestion<'_> {
         repetition.decide(&self.api.set, &self.resources(scopes)).ok()
     }
 
-    /// Returns the allowed ones among `scopes` if the client acts for itself and no policy about it has a condition.
-    /// Then the result is the same for every request until the API or its policies change.
-    fn cached(&self, scopes: &[Arc<str>]) -> Option<Vec<Arc<str>>> {
-        let own = self.own_scopes()?;
-        Some(scopes.iter().filter(|scope| own.binary_search(scope).is_ok()).cloned().collect())
-    }
-
-    fn own_scopes(&self) -> OwnScopes {
+    /// Returns what is granted if the client acts for itself and no policy about it has a condition. Then the result is
+    /// the same for every request until the API or its policies change.
+    fn own_grants(&self) -> Option<Arc<OwnGrants>> {
         if self.is_self_registered || !matches!(self.subject, TokenSubject::Client(id) if id == self.client) {
             return None;
         }
-        self.api.own_scopes(&self.subject.identity(self.app, self.realm), || self.unconditional_scopes())
+        self.api.own_grants(&self.subject.identity(self.app, self.realm), || self.unconditional_grants())
     }
 
-    fn unconditional_scopes(&self) -> OwnScopes {
+    fn unconditional_grants(&self) -> Option<OwnGrants> {
         let all: Vec<Arc<str>> = self.api.api.scopes.keys().cloned().collect();
         let decided = self.evaluate(&all, &ScriptResults::default())?;
         let is_unconditional = |decided: &Decided<'_>| {
             decided.decision.faults.is_empty() && decided.asked.iter().all(|policy| policy.condition.is_none())
         };
-        let decisions = decided.iter().map(|decided| &decided.decision);
-        decided.iter().all(is_unconditional).then(|| granted(all, decisions).into())
+        if !decided.iter().all(is_unconditional) {
+            return None;
+        }
+
+        let allowing = decided.iter().filter(|decided| decided.decision.allows(GRANT));
+        Some(OwnGrants {
+            scopes: granted(all, decided.iter().map(|decided| &decided.decision)).into(),
+            policies: allowing.map(|decided| decided.asked.iter().copied().cloned().collect()).collect(),
+        })
     }
 }
 

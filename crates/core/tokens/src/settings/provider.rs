@@ -54,7 +54,7 @@ pub use quorate_app::state::layers::PROVIDER;
 
 /// Returns whether the realm has a provider, and its generation. The state of the realm itself is not included.
 pub fn state(views: &Views, realm: &RealmPath) -> AccountState {
-    views.entry(&ProviderDeletion::key(realm)).map_or(AccountState::ALWAYS, |deleted| AccountState {
+    views.single_record::<ProviderDeletion>(realm).map_or(AccountState::ALWAYS, |deleted| AccountState {
         active: views.document(realm, Kind::Service, PROVIDER).is_some(),
         generation: deleted.document.generation,
     })

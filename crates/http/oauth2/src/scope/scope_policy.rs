@@ -73,7 +73,7 @@ impl PolicySubject<'_> {
             // Scripts get the universal id as `username`, as they did with the session.
             Self::Consented(name, login, _) => {
                 let claims = TokenSubject::User(name, login).claims(app, realm, client);
-                DecisionSubject::user(app, realm, name, login).and_claims(Some(claims))
+                DecisionSubject::user(app, realm, name, login).with_profile(app).and_claims(Some(claims))
             }
             Self::Client => plain(TokenSubject::Client(client)),
             Self::User(name, login) => plain(TokenSubject::User(name, login)),

@@ -77,6 +77,7 @@ impl<'r> TokenRequester<'r> {
 /// Returns the subject and the environment that policies see, as far as the caller may read them.
 pub fn input(call: &Call<'_>, question: &ApiQuestion<'_>) -> (DecisionSubject, Environment) {
     let (who, environment) = question.input();
+    let who = who.with_profile(call.app);
     (visible(call, who), environment)
 }
 
