@@ -35,6 +35,7 @@ use std::{
     cell::RefCell,
     collections::BTreeMap,
     path::Path,
+    rc::Rc,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -286,26 +287,26 @@ fn count_refusal<B>(route: &'static str, response: &HttpResponse<B>) -> Cause {
 
 /// Settings of [`measure`].
 struct Measuring {
+    app: AppState,
     context_path: String,
     tracer: Option<Arc<Tracer>>,
 }
 
 /// Counts and times responses, and records requests in traces and in the audit.
 async fn measure(
-    measuring: web::Data<Measuring>,
-    app: web::Data<AppState>,
+    measuring: Rc<Measuring>,
     request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
-    let route = route(request.path(), &measuring.context_path);
+    let Measuring { app, context_path, tracer } = &*measuring;
+    let route = route(request.path(), context_path);
     let is_health_check = route == "health";
     let start = Instant::now();
-    let request_trace = match &measuring.tracer {
-        Some(tracer) if !is_health_check => tracer.begin(&app, request.request(), route),
+    let request_trace = match tracer {
+        Some(tracer) if !is_health_check => tracer.begin(app, request.request(), route),
         _ => RequestTrace::none(),
     };
-    let response =
-        request_trace.scope(origin::observe(&app, &measuring.context_path, is_health_check, request, next)).await?;
+    let response = request_trace.scope(origin::observe(app, context_path, is_health_check, request, next)).await?;
     let span = request_trace.span();
     span.record("http.response.status_code", i64::from(response.status().as_u16()));
     let status = match response.status().as_u16() {
@@ -364,14 +365,17 @@ pub fn service_with(
     >,
 > {
     let context = app.site().context_path.clone();
-    let measuring = Measuring { context_path: context.clone(), tracer: status.tracer.clone() };
+    let measuring =
+        Rc::new(Measuring { app: app.clone(), context_path: context.clone(), tracer: status.tracer.clone() });
+    let app = web::Data::new(app);
     let service = App::new()
-        .app_data(web::Data::new(app))
+        .app_data(app.clone())
         .app_data(web::Data::new(status))
-        .app_data(web::Data::new(measuring))
-        .wrap(from_fn(closed::restrict))
-        .wrap(from_fn(settling::hold_back))
-        .wrap(from_fn(measure))
+        // Each further layer, and extractors, would cost every request an allocation.
+        .wrap(from_fn(move |request, next| {
+            settling::hold_back(app.clone(), async |app| closed::restrict(app, request, next).await)
+        }))
+        .wrap(from_fn(move |request, next| measure(measuring.clone(), request, next)))
         .service(gateway::service(&context, ready_for_checks))
         // Before the context path, which may be Keycloak's prefix, too.
         .service(

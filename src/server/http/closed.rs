@@ -6,7 +6,6 @@ use actix_web::{
     dev::{ServiceRequest, ServiceResponse},
     http::header,
     middleware::Next,
-    web,
 };
 use quorate_app::{
     app::{AppState, closed::is_closed},
@@ -17,7 +16,7 @@ use serde_json::json;
 
 /// The middleware.
 pub(super) async fn restrict(
-    app: web::Data<AppState>,
+    app: &AppState,
     request: ServiceRequest,
     next: Next<BoxBody>,
 ) -> Result<ServiceResponse, Error> {

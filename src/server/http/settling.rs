@@ -4,9 +4,8 @@
 use actix_web::{
     Error, HttpResponse,
     body::{BodySize, BodyStream, BoxBody, EitherBody, MessageBody},
-    dev::{ServiceRequest, ServiceResponse},
+    dev::ServiceResponse,
     http::{StatusCode, header},
-    middleware::Next,
     web::{self, Bytes},
 };
 use futures_util::stream;
@@ -20,10 +19,9 @@ use std::{future::poll_fn, pin::Pin};
 /// The middleware. It must be outside of all others that read the views.
 pub(super) async fn hold_back<B: MessageBody + 'static>(
     app: web::Data<AppState>,
-    request: ServiceRequest,
-    next: Next<B>,
+    next: impl AsyncFnOnce(&AppState) -> Result<ServiceResponse<B>, Error>,
 ) -> Result<ServiceResponse<EitherBody<B>>, Error> {
-    let handler = async || permit_reuse::observe(async || next.call(request).await).await;
+    let handler = async || permit_reuse::observe(async || next(&app).await).await;
     let ((response, delay), is_login) = settling::login::observe(handler).await;
     let response = response?;
 

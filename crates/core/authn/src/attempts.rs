@@ -175,7 +175,7 @@ impl Attempt {
 struct SuccessCache {
     /// Epoch of the counters for which the cache is valid.
     epoch: u64,
-    attempts: HashSet<Attempt>,
+    attempts: HashSet<Attempt, foldhash::quality::RandomState>,
 }
 
 impl SuccessCache {
@@ -192,7 +192,7 @@ impl SuccessCache {
     fn note(epoch: u64, attempt: &Attempt) {
         CALM.with_borrow_mut(|calm| {
             if calm.epoch != epoch || calm.attempts.len() >= Self::MOST {
-                *calm = Self { epoch, attempts: HashSet::new() };
+                *calm = Self { epoch, attempts: HashSet::default() };
             }
             calm.attempts.insert(attempt.clone());
         });

@@ -6,7 +6,7 @@
 use crate::{denial::Denial, original::OriginalRequest, routes, upgrade};
 use actix_web::{HttpRequest, http::header};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::{app::AppState, request::single_header, state::views::DeclaredApi};
+use quorate_app::{app::AppState, state::views::DeclaredApi};
 use quorate_tokens::bearer;
 use std::borrow::Cow;
 
@@ -37,8 +37,7 @@ pub(crate) fn in_authorization(http: &HttpRequest) -> Result<&str, Denial> {
     let token = bearer::from_header(http).ok_or(Denial::NoToken)?;
 
     // The API might read another one of several headers.
-    single_header(http.headers(), &header::AUTHORIZATION).ok_or(Denial::InvalidToken)?;
-    Ok(token)
+    if http.headers().get_all(header::AUTHORIZATION).count() == 1 { Ok(token) } else { Err(Denial::InvalidToken) }
 }
 
 fn in_subprotocol(http: &HttpRequest) -> Result<String, Denial> {

@@ -108,15 +108,24 @@ async fn serve(app: web::Data<AppState>, http: HttpRequest, readiness: fn(&HttpR
         return permit;
     }
 
-    let deadline = Deadline::of(&http, arrival);
+    // Boxed, so that a permit by the lease does not copy this large future.
+    Box::pin(respond_after_barrier(&app, &address, &original, Deadline::of(&http, arrival))).await
+}
+
+async fn respond_after_barrier(
+    app: &AppState,
+    address: &Address<'_>,
+    original: &OriginalRequest<'_>,
+    deadline: Deadline,
+) -> HttpResponse {
     let response = tokio::select! {
         biased;
-        response = decide(&app, &address, &original, Some(deadline.of_key())) => response,
+        response = decide(app, address, original, Some(deadline.of_key())) => response,
         response = deadline.of_decision() => return response,
     };
     tokio::select! {
         biased;
-        response = settled(&app, &http, response) => response,
+        response = settled(app, original.check, response) => response,
         response = deadline.of_denial() => response,
     }
 }

@@ -40,7 +40,10 @@ use quorate_base::telemetry::log::LogLimiter;
 use quorate_raft::{ClientId, DocumentKey, Kind, LogPosition, RealmPath, blacklist::Spend};
 use quorate_tokens::{
     error::{Code, Error, Result},
-    settings::client::{AuthMethod, Client},
+    settings::{
+        client::{AuthMethod, Client},
+        client_secret::Secrets,
+    },
     single_use,
 };
 use rejection::RejectionReason;
@@ -107,6 +110,9 @@ pub async fn authenticate_for_token(request: &Request<'_>) -> Result<(Authentica
     context::client(&request.realm, &checked.0.id.0);
     Ok(checked)
 }
+
+/// The secrets of a client that does not exist.
+static NO_SECRETS: Secrets = Secrets { current: None, former: None };
 
 /// `Retry-After` while the keys of a workload issuer cannot be fetched: the default time between two attempts.
 const KEYS_RETRY_SECS: u32 = 10;
@@ -182,7 +188,7 @@ async fn check(
                 },
                 // Checking takes as long if there is no such client.
                 (None, secret) => {
-                    let secrets = known.map(|client| client.secrets.clone()).unwrap_or_default();
+                    let secrets = known.map_or(&NO_SECRETS, |client| &client.secrets);
                     let secret = secret.unwrap_or_default();
 
                     match presented.proof.undecoded_secret() {

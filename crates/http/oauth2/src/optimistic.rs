@@ -66,9 +66,9 @@ impl<'a> Optimistic<'a> {
         context::in_realm(&realm);
         let request = Request { app, http, realm, form, params, reference: None, reads: Reads::Unconfirmed };
         let response = match self {
-            Self::Issue => token::issue_optimistically(&request).await?,
-            Self::Revoke => revoke::handle(&request).await?,
-            Self::Introspect(state) => return introspect::handle_leased(state, &request).await,
+            Self::Issue => Box::pin(token::issue_optimistically(&request)).await?,
+            Self::Revoke => Box::pin(revoke::handle(&request)).await?,
+            Self::Introspect(state) => return Box::pin(introspect::handle_leased(state, &request)).await,
         };
         if app.views().documents_epoch() == epoch { Ok(response) } else { Err(Unconfirmed::NeedsBarrier) }
     }

@@ -10,6 +10,7 @@
 //!
 //! Parsing takes one pass, and copies only values that need decoding.
 
+use memchr::{memchr_iter, memchr2};
 use quorate_base::text::percent;
 use quorate_tokens::error::{Code, Error, Result};
 use std::borrow::Cow;
@@ -35,7 +36,7 @@ impl<'r> Params<'r> {
     /// `invalid_request` for a duplicate name, an invalid encoding or an exceeded limit.
     pub fn parse(sources: &[&'r [u8]]) -> Result<Self> {
         let mut params: Vec<(Cow<'r, str>, Cow<'r, str>)> = Vec::with_capacity(8);
-        let pairs = sources.iter().flat_map(|source| source.split(|byte| *byte == b'&'));
+        let pairs = sources.iter().copied().flat_map(pairs_in);
         for pair in pairs.filter(|pair| !pair.is_empty()) {
             if params.len() >= MAX_PARAMETERS || pair.len() > MAX_PARAMETER_BYTES {
                 return Err(Error::invalid_request(format!(
@@ -84,6 +85,13 @@ impl<'r> Params<'r> {
     }
 }
 
+/// Splits at `&`. Values are often whole tokens, which `split` would compare byte by byte.
+fn pairs_in(source: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let ends = memchr_iter(b'&', source).chain([source.len()]);
+
+    ends.scan(0, |start, end| source.get(std::mem::replace(start, end + 1)..end))
+}
+
 fn duplicate(name: &str) -> Error {
     if name.len() > MAX_ECHO_BYTES {
         return Error::of(Code::InvalidRequest);
@@ -94,7 +102,7 @@ fn duplicate(name: &str) -> Error {
 /// Decodes a name or value: `+` is a space, `%xx` a byte, and the result must be UTF-8. Returns `None` if it is
 /// invalid.
 pub fn decode(text: &[u8]) -> Option<Cow<'_, str>> {
-    if !text.iter().any(|byte| matches!(byte, b'+' | b'%')) {
+    if memchr2(b'+', b'%', text).is_none() {
         return std::str::from_utf8(text).ok().map(Cow::Borrowed);
     }
     let with_spaces: Vec<u8> = text.iter().map(|&byte| if byte == b'+' { b' ' } else { byte }).collect();

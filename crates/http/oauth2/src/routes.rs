@@ -157,7 +157,7 @@ async fn serve_endpoint(
     // The token endpoint echoes `state` in errors.
     let state = if endpoint == Endpoint::AccessToken { params.get("state") } else { None };
     if let Some(attempt) = Optimistic::of(app, endpoint, &params) {
-        match Box::pin(attempt.handle(app, http, (&realm, form), &params)).await {
+        match attempt.handle(app, http, (&realm, form), &params).await {
             Ok(response) => return succeed(endpoint, response),
             Err(Unconfirmed::Unavailable(error)) => return error.response(state),
             Err(Unconfirmed::NeedsBarrier) => {}
@@ -186,7 +186,7 @@ async fn serve_endpoint(
         Endpoint::DeviceCode => Box::pin(device::handle(&request)).await,
         Endpoint::DeviceUser => Box::pin(device_verification::handle(&request)).await,
         Endpoint::Backchannel => Box::pin(backchannel::handle(&request)).await,
-        Endpoint::Introspect => introspect::handle(&request).await,
+        Endpoint::Introspect => Box::pin(introspect::handle(&request)).await,
         Endpoint::Revoke => Box::pin(revoke::handle(&request)).await,
         Endpoint::TokenInfo => Box::pin(tokeninfo::handle(&request)).await,
         Endpoint::UserInfo => Box::pin(userinfo::handle(&request)).await,

@@ -85,6 +85,8 @@ pub struct Context {
     logs_out: bool,
     detailed: bool,
     user: OnceLock<User>,
+    /// A calling client. Most requests cause no event, so its universal id is formatted on demand.
+    client: OnceLock<DocumentKey>,
     realm: OnceLock<RealmPath>,
     asked: OnceLock<Vec<(&'static str, String)>>,
     decision: Mutex<Vec<(&'static str, String)>>,
@@ -103,6 +105,7 @@ impl Context {
             logs_out: request.query_string().split('&').any(|pair| pair == "_action=logout"),
             detailed,
             user: OnceLock::new(),
+            client: OnceLock::new(),
             realm: OnceLock::new(),
             asked: OnceLock::new(),
             decision: Mutex::default(),
@@ -121,7 +124,10 @@ impl Context {
 
     /// Returns the caller, if already known.
     pub fn user(&self) -> Option<&User> {
-        self.user.get()
+        let Some(client) = self.client.get() else { return self.user.get() };
+        let as_user = || User { id: universal_id(&client.realm, client).into(), tracking_id: None, session: None };
+
+        Some(self.user.get_or_init(as_user))
     }
 
     /// Returns the realm, if already known.
@@ -151,14 +157,12 @@ pub fn current() -> Option<Arc<Context>> {
 }
 
 /// Runs `future` as part of a request.
-pub(super) async fn scope<F: Future>(context: Arc<Context>, future: F) -> F::Output {
-    CURRENT.scope(context, future).await
+pub(super) fn scope<F: Future>(context: Arc<Context>, future: F) -> impl Future<Output = F::Output> {
+    CURRENT.scope(context, future)
 }
 
 fn tell(learn: impl FnOnce(&Context)) {
-    if let Some(context) = current() {
-        learn(&context);
-    }
+    CURRENT.try_with(|context| learn(context)).unwrap_or_default();
 }
 
 /// Sets the caller to the owner of a session. Only the first call has an effect.
@@ -168,14 +172,16 @@ pub fn called_by(hash: &TokenHash, session: &SessionData) {
         tracking_id: session.properties.get("AMCtxId").cloned(),
         session: Some(*hash),
     };
-    tell(|context| _ = context.user.get_or_init(user));
+    tell(|context| {
+        if context.client.get().is_none() {
+            context.user.get_or_init(user);
+        }
+    });
 }
 
 /// Sets the caller to an OAuth 2.0 client. Only the first call has an effect.
 pub fn client(realm: &RealmPath, id: &str) {
-    let id = || universal_id(realm, &DocumentKey::new(realm, Kind::OAuth2Client, id)).into();
-    let user = || User { id: id(), tracking_id: None, session: None };
-    tell(|context| _ = context.user.get_or_init(user));
+    tell(|context| _ = context.client.get_or_init(|| DocumentKey::new(realm, Kind::OAuth2Client, id)));
 }
 
 /// Sets the realm.

@@ -233,7 +233,7 @@ impl BaseUrl {
 
     /// Returns the URL of a realm's endpoints below `prefix`, in the forms of an [`issuer`](Self::issuer).
     pub fn of_realm(&self, prefix: &str, realm: &RealmPath, form: RealmForm) -> String {
-        let mut url = format!("{}{prefix}", self.deployment());
+        let mut url = [&self.0.base_url, &self.0.context_path, prefix].concat();
         if *realm == RealmPath::root() {
             return url;
         }

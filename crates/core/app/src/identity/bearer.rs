@@ -17,11 +17,17 @@ pub fn from_header(http: &HttpRequest) -> Option<&str> {
 
 /// Whether the token in the header comes with the proof of a key.
 pub fn is_with_proof(http: &HttpRequest) -> bool {
-    credentials(http).is_some_and(|(scheme, _)| scheme.eq_ignore_ascii_case("dpop"))
+    let value = http.headers().get(header::AUTHORIZATION);
+    let scheme = value.and_then(|value| value.as_bytes().first_chunk::<5>());
+
+    scheme.is_some_and(|scheme| scheme.eq_ignore_ascii_case(b"dpop "))
 }
 
 fn credentials(http: &HttpRequest) -> Option<(&str, &str)> {
-    let value = http.headers().get(header::AUTHORIZATION)?.to_str().ok()?;
+    // `HeaderValue::to_str` has the same result, but checks a long token byte by byte.
+    let bytes = http.headers().get(header::AUTHORIZATION)?.as_bytes();
+    let value = str::from_utf8(bytes).ok().filter(|value| value.is_ascii())?;
+
     let (scheme, token) = value.split_once(' ')?;
     Some((scheme, token.trim()))
 }

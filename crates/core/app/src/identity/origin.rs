@@ -36,7 +36,7 @@ pub async fn observe<B: MessageBody>(
     request: ServiceRequest,
     next: Next<B>,
 ) -> Result<ServiceResponse<EitherBody<B>>, Error> {
-    let visitor = client::arrived(&request);
+    let visitor = client::arrived(app, &request);
     let arrival = Arrival {
         client: match &visitor {
             Some(visitor) => Some(visitor.client()),

@@ -80,9 +80,9 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
         tokens.add_claims_of(&token)?;
         Ok::<_, Error>((parsed, tokens))
     };
-    let in_grace = |(former, at)| former == token.hash() && app.views().now() < at + settings.refresh.grace;
-    let is_replay =
-        request.reads.are_confirmed() && stored.token != token.hash() && !stored.former.is_some_and(in_grace);
+    let presented = token.hash();
+    let in_grace = |(former, at)| former == presented && app.views().now() < at + settings.refresh.grace;
+    let is_replay = request.reads.are_confirmed() && stored.token != presented && !stored.former.is_some_and(in_grace);
     let (authorization, tokens) = match prepared.await {
         Err(_) if is_replay => {
             redeem::revoke_replayed(request, authorization, stored.access_until).await?;
@@ -91,7 +91,6 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
         prepared => prepared?,
     };
 
-    let presented = token.hash();
     let next = match settings.refresh.replaced {
         // The token is its own successor, so only its lifetime starts again.
         true if client.client.reuses_refresh_tokens => Some(token),

@@ -23,8 +23,8 @@ use actix_web::{
     HttpRequest,
     dev::ServiceRequest,
     http::header::{FORWARDED, HeaderMap, USER_AGENT, VIA, X_FORWARDED_FOR},
-    web,
 };
+use futures_util::future::Either;
 use metrics::counter;
 use quorate_base::telemetry::UNNAMED_PROXY_REQUESTS;
 use std::{
@@ -143,17 +143,16 @@ pub fn current() -> Option<Arc<Visitor>> {
 }
 
 /// Runs `future` as part of a request from `visitor`.
-pub async fn scope<F: Future>(visitor: Option<Arc<Visitor>>, future: F) -> F::Output {
+pub fn scope<F: Future>(visitor: Option<Arc<Visitor>>, future: F) -> impl Future<Output = F::Output> {
     match visitor {
-        Some(visitor) => CURRENT.scope(visitor, future).await,
-        None => future.await,
+        Some(visitor) => Either::Left(CURRENT.scope(visitor, future)),
+        None => Either::Right(future),
     }
 }
 
 /// Returns the sender of a new request. Logs unknown proxies.
-pub fn arrived(request: &ServiceRequest) -> Option<Arc<Visitor>> {
+pub fn arrived(app: &AppState, request: &ServiceRequest) -> Option<Arc<Visitor>> {
     let peer = request.request().peer_addr()?;
-    let app = request.app_data::<web::Data<AppState>>()?;
     let guard = app.login_limits();
     let headers = request.headers();
     if [X_FORWARDED_FOR, FORWARDED, VIA].iter().any(|name| headers.contains_key(name)) {
@@ -190,7 +189,10 @@ fn is_news(reported: &mut Vec<IpAddr>, address: IpAddr) -> bool {
 
 /// Returns the client address of a request; `None` without a connection.
 pub fn client(app: &AppState, request: &HttpRequest) -> Option<Client> {
-    Some(Visitor::of(app.login_limits(), request.peer_addr()?, request.headers()).client)
+    let guard = app.login_limits();
+    let peer = Client::from(request.peer_addr()?);
+
+    Some(if guard.trusts(peer.ip) { follow_headers(guard, peer, request.headers()).0 } else { peer })
 }
 
 /// Returns the number of trusted proxies that a request passed; `None` if it does not come from a trusted proxy.
