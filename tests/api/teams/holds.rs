@@ -347,9 +347,9 @@ async fn a_secret_that_an_administrator_replaced_ends_and_does_not_return() {
         fails(&rotate(&company, &company.sam, secret, 0).await, 403, "has replaced this secret");
     }
     assert_eq!(held(&company, APP).await, json!({"replacedSecrets": 4}));
-    fails(&company.send(&company.sam, "DELETE", APP, Value::Null).await, 403, "replacedSecrets");
 
     succeeds(act(&company, &company.server.admin, APP, "release", "replacedSecrets").await);
+    assert_eq!(held(&company, APP).await, json!({}));
     succeeds(company.send(&company.sam, "DELETE", APP, Value::Null).await);
 
     assert!(company.server.app.audit().settle(std::time::Duration::from_secs(60)));
@@ -416,6 +416,19 @@ async fn values_of_unknown_authors_are_held_in_clients_and_at_level_6_in_apis() 
 
     as_admin(&company, APP, &with_secret("second secret", 3600)).await;
     assert!(!authenticates(&company, SECRET).await);
+}
+
+#[apply(async_test!)]
+async fn a_replaced_secret_prevents_a_deletion_only_below_level_8() {
+    let server = TestServer::for_oauth2().await;
+    set_level(&server, 7).await;
+    let company = Company::on(server).await;
+    succeeds(rotate(&company, &company.server.admin, "second secret", 0).await);
+
+    fails(&company.send(&company.sam, "DELETE", APP, Value::Null).await, 403, "replacedSecrets");
+
+    set_level(&company.server, 8).await;
+    succeeds(company.send(&company.sam, "DELETE", APP, Value::Null).await);
 }
 
 #[apply(async_test!)]

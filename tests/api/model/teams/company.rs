@@ -96,8 +96,9 @@ impl Stored {
         self.entries.get(&entry).copied().unwrap_or(Extent::Absent)
     }
 
+    /// Revoked secrets do not count, because they outlast a deletion.
     pub fn has_holds(&self) -> bool {
-        !self.held.is_empty() || !self.revoked_secrets.is_empty() || !self.removed.is_empty()
+        !self.held.is_empty() || !self.removed.is_empty()
     }
 
     /// Whether an administrator has taken requests from the routes.

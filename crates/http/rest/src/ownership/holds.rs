@@ -99,8 +99,17 @@ impl Manager<'_> {
     /// # Errors
     /// 403.
     pub fn check_deletion(&self, stored: &Value) -> Result<(), Error> {
-        let Some(held) = self.binding_holds(stored) else { return Ok(()) };
+        let mut held = self.held_names(stored);
 
+        // The next client with this name inherits them.
+        if self.call.app.format_level() >= FormatLevel::L8 {
+            held.retain(|name| name != holds::REPLACED_SECRETS);
+        }
+        if held.is_empty() {
+            return Ok(());
+        }
+
+        let held = held.join(", ");
         let noun = self.kind.noun();
         Err(Error::new(403, format!("An administrator holds {held} of this {noun}. Ask one to delete it.")))
     }
