@@ -1,5 +1,6 @@
 """After the commands of docs/operations/incident.md, neither a leaked secret nor its tokens work."""
 
+import json
 import re
 from pathlib import Path
 from typing import Any
@@ -9,7 +10,7 @@ import pytest
 from tests.harness.node import run
 
 from .company import Caller, Company, File, api, service
-from .credentials import Secret
+from .credentials import Key, Secret
 from .teams import Teams
 
 RUNBOOK = (Path(__file__).parents[2] / "docs/operations/incident.md").read_text("utf-8")
@@ -172,6 +173,65 @@ def test_an_administrator_releases_the_secrets_of_a_client_without_owners(compan
     for secret in [OTHER, FRESH, OTHER]:
         company.admin.apply(file_with("no version", secret))
         assert company.authenticates(secret)
+
+
+@pytest.mark.parametrize("has_owners", [True, pytest.param(False, marks=pytest.mark.extended)])
+def test_a_revert_restores_no_leaked_key(company: Company, has_owners: bool) -> None:
+    caller = Teams(company).pipeline("shop") if has_owners else company.admin
+    leaked, fresh = Key(CLIENT), Key(CLIENT)
+    reverted = shop_file(service(keys=[fresh.public, leaked.public | {"kid": "renamed"}]))
+
+    # Without an incident, a file can return to a key.
+    for key in [fresh, leaked, fresh]:
+        caller.apply(shop_file(service(keys=[key.public])))
+    follow(company, "End the tokens")
+
+    assert "may have leaked" in caller.apply(reverted, status=1).text
+    assert (company.authenticates(leaked), company.authenticates(fresh)) == (False, True)
+
+    caller.apply({"apis": {}}, "--prune")
+    assert "may have leaked" in caller.apply(reverted, status=1).text
+    caller.apply(shop_file(service(keys=[fresh.public])))
+
+    company.admin.run("holds", "release", "--client", CLIENT, "replacedSecrets")
+    caller.apply(reverted)
+
+
+@pytest.mark.extended
+def test_a_revert_restores_no_url_of_keys(company: Company) -> None:
+    published = shop_file(service(keys="https://127.0.0.1/keys"))
+    company.admin.apply(published)
+    company.admin.apply(shop_file(service(keys=[Key(CLIENT).public])))
+
+    follow(company, "End the tokens")
+
+    assert "may have leaked" in company.admin.apply(published, status=1).text
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("form", ["type", "no version"])
+def test_a_team_prunes_a_client_after_its_suspension(company: Company, form: str) -> None:
+    shop = Teams(company).pipeline("shop")
+    shop.apply(file_with(form, LEAKED))
+    shop.apply(file_with(form, FRESH))
+    follow(company, "End the tokens")
+
+    shop.apply("apis: {}" if form == "no version" else {"apis": {}}, "--prune")
+
+    assert not company.authenticates(FRESH)
+    assert_rejected(shop, file_with(form, LEAKED))
+
+
+@pytest.mark.extended
+def test_the_tests_of_a_file_pass_during_an_incident(company: Company) -> None:
+    tests = [{"client": CLIENT, "path": "/x", "expect": "allow"}]
+    apis = json.dumps({API: api(CLIENT, routes=[{"path": "/*", "scopes": ["read"]}], tests=tests)})
+    company.admin.apply(f"{file_with('no version', LEAKED)}\napis: {apis}")
+
+    follow(company, "1. Stop it")
+    follow(company, "3. Remove the cause")
+
+    company.admin.apply(f"{file_with('no version', FRESH)}\napis: {apis}", "--confirm", CLIENT)
 
 
 @pytest.mark.extended

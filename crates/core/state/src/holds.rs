@@ -25,7 +25,13 @@ pub const REPLACED_VERIFIERS: &str = owned::REPLACED_VERIFIERS.name;
 /// Member of a stored client with the hashes of its other past secrets, oldest first.
 pub const ENDED_VERIFIERS: &str = owned::ENDED_VERIFIERS.name;
 
-/// The name by which the replaced secrets are listed among the holds.
+/// Like [`REPLACED_VERIFIERS`], for keys and certificates.
+pub const REPLACED_KEYS: &str = owned::REPLACED_KEYS.name;
+
+/// Like [`ENDED_VERIFIERS`], for keys and certificates.
+pub const ENDED_KEYS: &str = owned::ENDED_KEYS.name;
+
+/// The name by which the replaced secrets and keys are listed among the holds.
 pub const REPLACED_SECRETS: &str = "replacedSecrets";
 
 #[derive(Default, Serialize, Deserialize)]
@@ -270,7 +276,7 @@ pub fn listed(settings: &'static [Setting], document: &Value, level: FormatLevel
         listed.insert(name, typed.unwrap_or(Value::String(limit)));
     }
 
-    let secrets = replaced_verifiers(document).count();
+    let secrets = replaced_verifiers(document).count() + owned::REPLACED_KEYS.read_or_default(document).len();
     if secrets > 0 {
         listed.insert(REPLACED_SECRETS.to_owned(), secrets.into());
     }

@@ -17,7 +17,7 @@ use quorate_app::{
     app::{Purpose, WriteError, put},
     state::{
         consensus::Unavailable,
-        holds::{self, HELD, Holds, REPLACED_SECRETS, REPLACED_VERIFIERS, Removal, Setting},
+        holds::{self, HELD, Holds, REPLACED_KEYS, REPLACED_SECRETS, REPLACED_VERIFIERS, Removal, Setting},
         inheritance,
         privileges::{Endpoint, Right},
         restrictions::RestrictionSummary,
@@ -161,6 +161,7 @@ impl HoldsOf {
                 }
             } else if change == Change::Release && name == REPLACED_SECRETS {
                 body.remove(REPLACED_VERIFIERS);
+                body.remove(REPLACED_KEYS);
             } else if change == Change::Release && (name == ALL_REMOVALS || Removal::is_name(name)) {
                 release_removals(&mut holds, name)?;
             } else if change == Change::Release {

@@ -19,7 +19,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Members that a write sets by itself.
-const STAMPS: [&str; 14] = [
+const STAMPS: [&str; 16] = [
     "lastModified",
     "lastModifiedBy",
     "lastModifiedDate",
@@ -29,6 +29,8 @@ const STAMPS: [&str; 14] = [
     holds::HELD,
     holds::REPLACED_VERIFIERS,
     holds::ENDED_VERIFIERS,
+    holds::REPLACED_KEYS,
+    holds::ENDED_KEYS,
     WRITTEN_NAMES,
     groups::CREATED,
     groups::MODIFIED,

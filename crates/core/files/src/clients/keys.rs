@@ -7,9 +7,12 @@ use super::table::{
 };
 use crate::section::invalid;
 use quorate_app::identity::party_keys::{KeyLocation, is_public_jwk};
-use quorate_base::text::uri::{https_url, is_loopback, web_url};
+use quorate_base::text::{
+    hex,
+    uri::{https_url, is_loopback, web_url},
+};
 use quorate_crest::{Object, schema::AttributePath};
-use quorate_crypto::jose::PublicKey;
+use quorate_crypto::{jose::PublicKey, secrets::sha256};
 use quorate_policy::api::InvalidApi;
 use quorate_tokens::settings::config::values::{ANY_ALGORITHM, AuthMethod};
 use serde_json::{Value, json};
@@ -39,6 +42,24 @@ pub(super) fn in_set(text: &Value) -> Vec<Value> {
     let set: Value = serde_json::from_str(text.as_str().unwrap_or_default()).unwrap_or_default();
 
     set[FIELD].as_array().cloned().unwrap_or_default()
+}
+
+/// Returns a fingerprint of each key, certificate, certificate subject and URL of keys that a client has. That of a JWK
+/// stays the same if it gets another id.
+pub fn fingerprints(client: &Value) -> Vec<String> {
+    let mut fingerprints = Vec::new();
+
+    for (place, value) in client.as_object().into_iter().flat_map(present) {
+        let text: String = value.as_str().unwrap_or_default().split_whitespace().collect();
+
+        if place == JWK_SET {
+            let keys = in_set(value);
+            fingerprints.extend(keys.iter().filter_map(PublicKey::parse).map(|key| String::from(key.thumbprint)));
+        } else if !text.is_empty() {
+            fingerprints.push(hex::encode(&sha256(text.as_bytes())));
+        }
+    }
+    fingerprints
 }
 
 /// Sets the attributes for a value of the field. Returns whether it has any key.

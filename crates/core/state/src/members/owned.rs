@@ -14,5 +14,9 @@ members! {
         pub REPLACED_VERIFIERS: Vec<String> = "_replacedVerifiers";
         /// The hashes of the other secrets that a client has had, oldest first. Needs format level 8.
         pub ENDED_VERIFIERS: Vec<String> = "_endedVerifiers";
+        /// The fingerprints of a client's keys that had ended before a suspension, oldest first. Needs format level 8.
+        pub REPLACED_KEYS: Vec<String> = "_replacedKeys";
+        /// The fingerprints of the other keys that a client has had, oldest first. Needs format level 8.
+        pub ENDED_KEYS: Vec<String> = "_endedKeys";
     }
 }

@@ -89,11 +89,18 @@ impl AgentTombstone {
 /// The hashes of the secrets that a client has had, oldest first. As a record, it passes them from a deleted client to the
 /// next one with its name. Needs format level 8.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct PastSecrets {
     /// Those that neither an owner nor a file can set again.
     pub replaced: Vec<String>,
     /// The others.
     pub ended: Vec<String>,
+    /// The fingerprints of the keys that neither an owner nor a file can set again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replaced_keys: Vec<String>,
+    /// Those of the other past keys.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ended_keys: Vec<String>,
 }
 
 impl PastSecrets {

@@ -183,10 +183,13 @@ impl Next {
         let is_client = key.kind == Kind::OAuth2Client;
         let is_suspended = !inheritance::says_active(before) || !inheritance::says_active(&whole);
 
-        let past = match is_client && before.is_null() {
+        let mut past = match is_client && before.is_null() {
             true => replaced_secrets::of_name(call, &key.id)?,
             false => replaced_secrets::of_client(before),
         };
+        if is_client {
+            replaced_secrets::note_keys(call, &mut past, before, &whole)?;
+        }
 
         let (hidden, ends) = if self.removes_secret {
             (Object::new(), before.get(VERIFIER).is_some())

@@ -3,15 +3,18 @@
 //! A client remembers the secrets that it has had, also beyond its deletion. An administrator's suspension marks an incident:
 //! all of them then count as replaced, whoever has ended them. At other times, only a client with owners holds a secret
 //! that an administrator replaces. Any other client returns to the secret in its file.
+//!
+//! A suspension likewise bars the keys and certificates that have ended.
 
 use quorate_app::state::{
     holds::{self, FORMER_SECRET_LIFETIME, Holds, OF_CLIENTS},
-    members::owned::{ENDED_VERIFIERS, REPLACED_VERIFIERS},
+    members::owned::{ENDED_KEYS, ENDED_VERIFIERS, REPLACED_KEYS, REPLACED_VERIFIERS},
     privileges::{Endpoint, Right},
     records::identities::PastSecrets,
 };
 use quorate_crest::{Call, Error, files, reused_names, warnings};
 use quorate_crypto::passwords::Queue;
+use quorate_files::clients::keys;
 use quorate_raft::{DurationMs, FormatLevel, Precondition, Write};
 use quorate_tokens::settings::client_secret::{self, Secrets};
 use serde_json::Value;
@@ -21,6 +24,12 @@ const MAX_REPLACED: usize = 20;
 
 /// Maximum number of other past secrets. It is lower, so that they do not displace those of an earlier incident.
 const MAX_ENDED: usize = 5;
+
+/// Like [`MAX_REPLACED`], for keys. A client can have many at once, and they are cheap to compare.
+const MAX_REPLACED_KEYS: usize = 200;
+
+/// Like [`MAX_ENDED`], for keys.
+const MAX_ENDED_KEYS: usize = 50;
 
 fn may_modify_all_clients(call: &Call<'_>) -> bool {
     call.may(Endpoint::Agents, Right::Modify)
@@ -37,6 +46,11 @@ fn overrules_owner(call: &Call<'_>, client: &Value) -> bool {
 /// Whether an administrator writes without a file.
 fn is_by_hand(call: &Call<'_>) -> bool {
     may_modify_all_clients(call) && !files::is_complete(call) && !reused_names::is_of_file(call)
+}
+
+/// Whether the caller can set a replaced secret or key again.
+fn may_restore(call: &Call<'_>) -> bool {
+    may_modify_all_clients(call) && !reused_names::is_of_file(call)
 }
 
 /// Returns the time for which a secret stays valid that an update to `next` replaces.
@@ -66,7 +80,7 @@ pub(super) fn check_overlap(call: &Call<'_>, client: &Value, seconds: u64) -> Re
 /// Checks that the new secret of an owner or a file is none that an administrator has replaced.
 pub(super) async fn check_new(call: &Call<'_>, past: &PastSecrets, secret: &str) -> Result<(), Error> {
     let is_read_only_plan = call.app.isolation().is_some();
-    if is_read_only_plan || (may_modify_all_clients(call) && !reused_names::is_of_file(call)) {
+    if is_read_only_plan || may_restore(call) {
         return Ok(());
     }
 
@@ -76,6 +90,30 @@ pub(super) async fn check_new(call: &Call<'_>, past: &PastSecrets, secret: &str)
             return Err(Error::new(403, message).at("userpassword"));
         }
     }
+    Ok(())
+}
+
+/// Adds the keys that a write ends to `past`. Both documents include inherited values.
+///
+/// # Errors
+/// 403 if an owner or a file restores a replaced key.
+pub(super) fn note_keys(call: &Call<'_>, past: &mut PastSecrets, former: &Value, next: &Value) -> Result<(), Error> {
+    if call.app.format_level() < FormatLevel::L8 {
+        return Ok(());
+    }
+
+    let before = keys::fingerprints(former);
+    let after = keys::fingerprints(next);
+
+    let is_restored = |key: &String| !before.contains(key) && past.replaced_keys.contains(key);
+    if after.iter().any(is_restored) && !may_restore(call) {
+        let message = "Not allowed keys: a key, certificate or URL had ended when an administrator suspended this \
+                       client, so it may have leaked; use a new one, or have the hold replacedSecrets released.";
+        return Err(Error::new(403, message).at("keys"));
+    }
+
+    past.ended_keys.retain(|key| !after.contains(key));
+    append(&mut past.ended_keys, before.into_iter().filter(|key| !after.contains(key)), MAX_ENDED_KEYS);
     Ok(())
 }
 
@@ -89,7 +127,12 @@ pub(super) async fn fits(call: &Call<'_>, verifier: &str, secret: &str) -> Resul
 
 /// Returns the past secrets of a stored client.
 pub(super) fn of_client(client: &Value) -> PastSecrets {
-    PastSecrets { replaced: REPLACED_VERIFIERS.read_or_default(client), ended: ENDED_VERIFIERS.read_or_default(client) }
+    PastSecrets {
+        replaced: REPLACED_VERIFIERS.read_or_default(client),
+        ended: ENDED_VERIFIERS.read_or_default(client),
+        replaced_keys: REPLACED_KEYS.read_or_default(client),
+        ended_keys: ENDED_KEYS.read_or_default(client),
+    }
 }
 
 /// Returns the past secrets with which a new client starts.
@@ -104,6 +147,7 @@ pub(super) fn on_deletion(call: &Call<'_>, name: &str, client: &Value) -> Option
     let key = PastSecrets::key(call.realm, name);
     let mut past = of_client(client);
     append(&mut past.ended, verifiers(&Secrets::compile(client)), MAX_ENDED);
+    append(&mut past.ended_keys, keys::fingerprints(client), MAX_ENDED_KEYS);
 
     let is_needed = past != PastSecrets::default() || call.app.views().entry(&key).is_some();
     (is_needed && call.app.format_level() >= FormatLevel::L8).then(|| key.put(Precondition::Any, &past))
@@ -123,6 +167,7 @@ pub(super) fn record(call: &Call<'_>, mut past: PastSecrets, former: &Value, nex
 
     if is_suspended && is_by_hand(call) {
         append(&mut past.replaced, past.ended.drain(..), MAX_REPLACED);
+        append(&mut past.replaced_keys, past.ended_keys.drain(..), MAX_REPLACED_KEYS);
     }
 
     if overrules_owner(call, next) {
@@ -135,6 +180,8 @@ pub(super) fn record(call: &Call<'_>, mut past: PastSecrets, former: &Value, nex
 
     store(next, REPLACED_VERIFIERS.name, past.replaced);
     store(next, ENDED_VERIFIERS.name, past.ended);
+    store(next, REPLACED_KEYS.name, past.replaced_keys);
+    store(next, ENDED_KEYS.name, past.ended_keys);
 }
 
 /// Returns the hashes of a client's secrets, oldest first.
