@@ -2,6 +2,7 @@
 
 import itertools
 import json
+from functools import partial
 from random import Random
 from typing import Any
 from urllib.parse import parse_qs, urlencode, urlparse
@@ -10,16 +11,27 @@ import pytest
 
 from tests.identity.directory.company import ALIASES
 from tests.identity.directory.realm import PASSWORD
+from tests.identity.directory.servers import PASSWORD as LDAP_PASSWORD
 
 from .browser import Login
 from .passkey import Passkey
 from .people import People
 from .provider import code_for
-from .realm import Realm, Servers
+from .realm import FAILURE, SUCCESS, Journey, Realm, Servers
 from .upstreams import PROVIDER_JOURNEY, Directory
 
 PROVIDERS = "realm-config/services/SocialIdentityProviders/oidcConfig"
 NUMBERS = itertools.count()
+
+# Links an unknown account at a provider to the user whose password follows.
+LINK_JOURNEY: Journey = {
+    "select": ("SelectIdPNode", {"includeLocalAuthentication": False}, {"socialAuthentication": "provider"}),
+    "provider": ("SocialProviderHandlerNode", {}, {"ACCOUNT_EXISTS": SUCCESS, "NO_ACCOUNT": "name"}),
+    "name": ("UsernameCollectorNode", {}, {"outcome": "password"}),
+    "password": ("PasswordCollectorNode", {}, {"outcome": "check"}),
+    "check": ("DataStoreDecisionNode", {}, {"true": "link", "false": FAILURE}),
+    "link": ("PatchObjectNode", {}, {"PATCHED": SUCCESS, "FAILURE": FAILURE}),
+}
 
 
 @pytest.fixture
@@ -58,21 +70,21 @@ def enable(realm: Realm, provider: str, **settings: object) -> None:
     realm.send("PUT", f"{PROVIDERS}/{provider}", {**registration, **endpoints, **settings})
 
 
+def visit(claims: dict[str, str], url: str) -> str:
+    return urlencode({"code": code_for(claims), "state": parse_qs(urlparse(url).query)["state"][0]})
+
+
 def sign_in(realm: Realm, provider: str, **claims: str) -> str | None:
     """Returns the name of the account."""
-
-    def visit(url: str) -> str:
-        return urlencode({"code": code_for(claims), "state": parse_qs(urlparse(url).query)["state"][0]})
-
-    session = Login("Provider", provider=provider, visit_provider=visit).session(realm)
+    session = Login("Provider", provider=provider, visit_provider=partial(visit, claims)).session(realm)
     return session and realm.names()[realm.account_of(session)]
 
 
-def finish(realm: Realm, *arguments: str) -> Any:
+def finish(realm: Realm, *arguments: str, status: int = 0) -> Any:
     """Returns the users that the command lists."""
     done = realm.command("user", "finish-migration", "--realm", realm.name, "--json", *arguments)
 
-    assert done.returncode == 0, done.stderr
+    assert done.returncode == status, done.stderr
     return json.loads(done.stdout)["users"]
 
 
@@ -97,8 +109,12 @@ class ScimUser:
         self.headers = {"Authorization": f"Bearer {token}"}
 
         users = f"/am/scim/v2/{realm.path}/Users"
-        created = self.node.request("POST", users, self.headers, {"userName": name, "externalId": "1", "active": True})
-        self.path = f"{users}/{created[1]['id']}"
+        query = urlencode({"filter": f'userName eq "{name}"'})
+        found = self.node.request("GET", f"{users}?{query}", self.headers)[1]["Resources"]
+
+        method, path = ("PUT", f"{users}/{found[0]['id']}") if found else ("POST", users)
+        stored = self.node.request(method, path, self.headers, {"userName": name, "externalId": "1", "active": True})
+        self.path = f"{users}/{stored[1]['id']}"
 
     def patch(self, **values: object) -> int:
         operations = [{"op": "replace", "path": path, "value": value} for path, value in values.items()]
@@ -143,9 +159,47 @@ def test_links_to_providers_that_manage_users_by_default_need_a_decision(realm: 
 
     assert [user["links"] for user in finish(realm, "--keep", "--provider", "corp")] == [["corp-2"]]
     assert [user["links"] for user in finish(realm, "--end", "--provider", "social")] == [["social-private"]]
+    assert [(user["user"], user["account"]) for user in finish(realm, "--end")] == [("ann", True)]
     assert finish(realm) == []
     assert sign_in(realm, "social", sub="private") != "ann"
     assert sign_in(realm, "corp", sub="2") == "bob"
+
+
+@pytest.mark.parametrize(
+    "lookup", [{"scimAttribute": "userName", "scimClaim": "preferred_username"}, {"scimClaim": "oid"}, {}]
+)
+def test_a_link_that_scim_does_not_confirm_is_not_kept_unseen(realm: Realm, lookup: dict[str, str]) -> None:
+    import_eve(realm, corp="stale")
+    ScimUser(realm, "eve")
+    enable(realm, "corp", scimClient="hr", **lookup)
+
+    for arguments in [("--keep", "--provider", "corp"), ("--keep",), ("--end",)]:
+        assert [user["unconfirmedLinks"] for user in finish(realm, *arguments, status=1)] == [["corp-stale"]]
+    assert "links to corp" in realm.command("user", "finish-migration", "--realm", realm.name).stdout
+
+    finish(realm, "--end", "--provider", "corp")
+    assert sign_in(realm, "corp", sub="stale", oid="2", preferred_username="eve.jones") is None
+    assert sign_in(realm, "corp", sub="pairwise" if lookup else "1", oid="1", preferred_username="eve") == "eve"
+    assert finish(realm) == []
+
+
+@pytest.mark.parametrize(("subject", "kept"), [("1", []), ("pairwise", [["corp-pairwise"]])])
+def test_scim_or_an_administrator_confirms_a_link(realm: Realm, subject: str, kept: list[list[str]]) -> None:
+    import_eve(realm, corp=subject)
+    ScimUser(realm, "eve")
+    enable(realm, "corp", scimClient="hr")
+
+    assert [user["links"] for user in finish(realm, "--keep", "--provider", "corp", "eve")] == kept
+    assert finish(realm) == []
+
+
+@pytest.mark.parametrize("option", ["--provider", "--attribute"])
+def test_a_misspelled_name_is_an_error(realm: Realm, option: str) -> None:
+    import_eve(realm, corp="1")
+
+    done = realm.command("user", "finish-migration", "--realm", realm.name, "--keep", option, "Corp")
+
+    assert done.returncode == 1 and "Corp" in done.stderr
 
 
 def test_what_an_administrator_adds_later_is_not_listed(realm: Realm) -> None:
@@ -189,11 +243,16 @@ def test_a_link_among_the_attributes_of_a_file_is_ended(realm: Realm) -> None:
     assert sign_in(realm, "social", sub="private") != "ann"
 
 
+def import_password(realm: Realm, name: str, link: str = "") -> None:
+    file = realm.servers.directory / "users.csv"
+    file.write_text(f"username,password,{ALIASES}\n{name},{PASSWORD},{link}\n")
+
+    realm.require_command("import", file, "--plain-passwords", "--realm", realm.name)
+
+
 def enroll_with_imported_password(realm: Realm, link: str = "") -> Passkey:
     """Imports the user `sam`, who then adds a passkey. The account itself is kept."""
-    file = realm.servers.directory / "users.csv"
-    file.write_text(f"username,password,{ALIASES}\nsam,{PASSWORD},{link}\n")
-    realm.require_command("import", file, "--plain-passwords", "--realm", realm.name)
+    import_password(realm, "sam", link)
     realm.declare()
 
     passkey = Passkey()
@@ -207,16 +266,73 @@ def test_a_passkey_from_an_imported_password_is_kept_or_ended(realm: Realm, deci
     passkey = enroll_with_imported_password(realm)
     assert finish(realm, "--only", "passwords", "--end")[0]["password"]
 
-    assert [user["factors"] for user in finish(realm, decision)] == [True]
+    assert [user["factors"] for user in finish(realm, "--end", status=1)] == [True]
+    assert Login("Passkey", name="sam", passkey=passkey).session(realm)
+
+    assert [user["factors"] for user in finish(realm, decision, "--only", "factors")] == [True]
     assert finish(realm) == []
     assert bool(Login("Passkey", name="sam", passkey=passkey).session(realm)) == (decision == "--keep")
+
+
+def test_a_password_that_cannot_sign_in_puts_no_passkey_on_the_list(realm: Realm) -> None:
+    people = People(Random(1))
+    person = people.hire()
+    directory = Directory(realm.servers, people, realm.name)
+    directory.update_entries()
+
+    file = realm.servers.directory / "users.ldif"
+    entry = f"dn: {directory.entries[person]}\nobjectClass: inetOrgPerson\nuid: {person.name}\n"
+    identifier = realm.servers.ldap.tool("ldapsearch", "-LLL", "-b", directory.entries[person], "entryUUID").split()[-1]
+    file.write_text(f"{entry}entryUUID: {identifier}\nuserPassword: {PASSWORD}\n")
+    realm.require_command("import", file, "--plain-passwords", "--realm", realm.name)
+
+    realm.declare()
+    directory.connect(realm)
+    directory.synchronize(realm)
+    passkey = Passkey()
+    assert Login(name=person.name, password=LDAP_PASSWORD, passkey=passkey).session(realm, enrol="passkey")
+
+    assert [(user["password"], user["factors"]) for user in finish(realm, "--end")] == [(True, False)]
+    assert finish(realm) == []
+    assert Login("Passkey", name=person.name, passkey=passkey).session(realm)
+
+
+@pytest.mark.parametrize("decision", ["--keep", "--end"])
+def test_the_end_of_a_password_leaves_the_decision_about_an_own_link(realm: Realm, decision: str) -> None:
+    import_password(realm, "sam")
+    enable(realm, "social", managesUsers=False)
+    realm.add_journey("Link", LINK_JOURNEY)
+    own = partial(visit, {"sub": "1"})
+    assert Login("Link", name="sam", password=PASSWORD, provider="social", visit_provider=own).session(realm)
+
+    finish(realm, "--keep", "--only", "accounts,factors" if decision == "--keep" else "accounts")
+    finish(realm, "--end", "--only", "passwords")
+    assert sign_in(realm, "social", sub="1") == "sam"
+
+    finish(realm, "--end", "--only", "factors")
+    assert (sign_in(realm, "social", sub="1") == "sam") == (decision == "--keep")
+
+
+def test_the_first_password_of_a_kept_account_is_listed_only_if_it_is_imported(realm: Realm) -> None:
+    import_file(realm, "users.csv", "username,title\ncarl,lead\nsam,lead\n")
+    finish(realm, "--keep")
+    realm.send("PUT", "users/helper", {"userpassword": PASSWORD})
+    realm.send("PUT", "groups/desk", {"privileges": {"HelpDesk": True}, "members": {"uniqueMember": ["helper"]}})
+
+    session = Login(name="helper", password=PASSWORD).session(realm)
+    headers = {"iPlanetDirectoryPro": str(session), "X-Requested-With": "test"}
+    assert realm.node.request("PUT", f"/am/json/{realm.path}/users/carl", headers, {"userpassword": PASSWORD})[0] == 200
+    import_password(realm, "sam")
+
+    assert [(user["user"], user["password"]) for user in finish(realm)] == [("sam", True)]
 
 
 def test_a_passkey_stays_listed_after_a_reset_and_its_end_requires_another(realm: Realm) -> None:
     enroll_with_imported_password(realm)
     realm.send("PUT", "users/sam", {"userpassword": f"{PASSWORD}-new"})
 
-    assert [(user["password"], user["factors"]) for user in finish(realm, "--end")] == [(False, True)]
+    ended = finish(realm, "--end", "--only", "passwords,factors")
+    assert [(user["password"], user["factors"]) for user in ended] == [(False, True)]
 
     headers = {"X-OpenAM-Username": "sam", "X-OpenAM-Password": f"{PASSWORD}-new", "X-Requested-With": "test"}
     status, step = realm.node.request("POST", f"/am/json/{realm.path}/authenticate", headers, {})
@@ -234,7 +350,7 @@ def test_a_passkey_stays_listed_when_an_administrator_ends_an_imported_link(real
     else:
         realm.send("DELETE", f"{PROVIDERS}/social")
 
-    assert [user["factors"] for user in finish(realm, "--end")] == [True]
+    assert [user["factors"] for user in finish(realm, "--end", "--only", "links,factors")] == [True]
     assert not Login("Passkey", name="sam", passkey=passkey).session(realm)
 
 

@@ -157,10 +157,15 @@ pub fn replace_password(user: &mut Map<String, Value>, hash: String) {
 
 /// Like [`replace_password`], but the user then has none.
 pub fn remove_password(user: &mut Map<String, Value>) {
+    remove_only_password(user);
+    unlink_if(user, |_, _| true);
+}
+
+/// Like [`remove_password`], but leaves the links.
+pub(crate) fn remove_only_password(user: &mut Map<String, Value>) {
     for member in [PASSWORD.name, IMPORTED_PASSWORD, REPLACED_HASH, OWN_PASSWORD, PASSWORD_RESET.name] {
         user.remove(member);
     }
-    unlink_if(user, |_, _| true);
 }
 
 /// Records that the user has linked `account`. `address` is the mailbox that identified the user, if no login did.

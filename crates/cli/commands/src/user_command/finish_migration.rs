@@ -50,7 +50,7 @@ pub struct FinishMigration {
     /// Record what is listed as an administrator's decision
     #[arg(long, conflicts_with = "end")]
     pub keep: bool,
-    /// Block the accounts, remove the passwords, factors, links and memberships, and make the attributes unverified
+    /// Block the accounts, remove the passwords, links and memberships, and make the attributes unverified
     #[arg(long)]
     pub end: bool,
     /// Realm, output and connection.
@@ -66,7 +66,7 @@ pub enum FactKind {
     Accounts,
     /// Passwords of imported users
     Passwords,
-    /// Passkeys, bound phones and own links that were added with an imported password or link
+    /// Passkeys, bound phones and own links that were added with an imported password or link; they end only if named
     Factors,
     /// Links to accounts at providers
     Links,
@@ -118,6 +118,7 @@ impl Run<'_> {
         let command = self.command;
         let kinds = [FactKind::Accounts, FactKind::Passwords, FactKind::Factors, FactKind::Links, FactKind::Attributes];
         let only = Vec::from_iter(kinds.into_iter().filter(|kind| command.selects(*kind)));
+        let is_limited = !command.only.is_empty() || only != kinds;
         let attributes = Some(&command.attributes).filter(|names| !names.is_empty());
         let providers = Some(&command.providers).filter(|names| !names.is_empty());
 
@@ -130,7 +131,7 @@ impl Run<'_> {
                 let request = json!({
                     "from": from,
                     "users": users,
-                    "only": only,
+                    "only": is_limited.then_some(&only),
                     "attributes": attributes,
                     "providers": providers,
                     "decision": decision,

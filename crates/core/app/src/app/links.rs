@@ -32,9 +32,12 @@ fn unlink_former_factors(views: &Views, realm: &RealmPath, before: &Value, user:
     // A rehash starts no generation.
     let has_new_password = new_generation && PASSWORD.hash(before) != PASSWORD.hash(&*user);
 
+    // The end of a migration decides about these links separately.
+    let ends_all = has_new_password && !imported::is_password_ended(user);
+
     for (account, address) in credentials::self_linked(before) {
         let is_verified = |address: &str| email::verified(&*user).any(|own| email::is_same(own, address));
-        let has_ended = has_new_password || address.as_str().is_some_and(|address| !is_verified(address));
+        let has_ended = ends_all || address.as_str().is_some_and(|address| !is_verified(address));
 
         if has_ended && !StoredProvider::of_account(views, realm, &account).is_some_and(|it| it.has_trusted_mfa()) {
             credentials::unlink(user, &account);
@@ -133,6 +136,7 @@ fn amend_users(views: &Views, writes: &mut [Write]) -> Vec<Ended> {
 
         let mut user = proposed.clone();
         amend_user(views, &change.user.realm, change.before(), &mut user, *new_generation);
+        imported::note_first_password(change.before(), &mut user);
         imported::remember_factors(views, &change.user.realm, change.before(), &mut user);
 
         let sources = upstream_groups::ended_sources(&user).into_iter();

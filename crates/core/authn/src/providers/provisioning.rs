@@ -12,6 +12,7 @@ use quorate_app::{
         attributes::stamped,
         consensus::Unavailable,
         credentials, links,
+        managers::imported,
         providers::StoredProvider,
         provisioned::{self, Identifier, Lookup, Provisioned},
         user_profile::{Document, STATUS, Status},
@@ -213,6 +214,7 @@ impl<'p> Provisioning<'p> {
                 credentials::unlink(body, other);
             }
             links::link(views, self.realm, body, self.account);
+            imported::note_provisioned_link(views, body, self.account);
             stamped(body);
             Amended::Changed { value: Ok(()), ends: false }
         });

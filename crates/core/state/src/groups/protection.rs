@@ -15,6 +15,10 @@ pub enum Protection {
     Restriction,
     /// Employees could lose their only login.
     UpstreamLogin,
+    /// SCIM does not confirm the link, so it may be another person's.
+    UnconfirmedLink,
+    /// The rightful user may have added the factor.
+    Factor,
 }
 
 impl Protection {

@@ -10,13 +10,18 @@ use super::{
 pub use crate::import_decisions::Decisions;
 use crate::{
     attributes::unverified,
-    credentials, email, links,
+    credentials, email,
+    groups::protection::Protection,
+    layers::{Layers, MANAGED_USERS},
+    links,
     members::{DIRECTORY_PASSWORD_TIME, IMPORT_DECISIONS, IMPORTED, IMPORTED_ENTRY, MANAGED_ATTRIBUTES, SCIM},
+    providers::StoredProvider,
+    provisioned::EXTERNAL_ID,
     sources::{Source, blocks},
     user_profile::{ALIASES, MAIL, PASSWORD},
     views::{DeclaredApi, Object, Views},
 };
-use quorate_raft::RealmPath;
+use quorate_raft::{FormatLevel, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, sync::Arc};
@@ -54,6 +59,8 @@ pub struct ImportedFacts {
     pub password: bool,
     /// Whether it has a factor that can sign in alone, and that may have been added by means of that password or those links.
     pub factors: bool,
+    /// Why [`end`](Self::end) leaves those factors.
+    pub factor_protection: Option<Protection>,
     /// The ids of such factors, even if they cannot sign in alone at present.
     #[serde(skip)]
     factor_ids: BTreeSet<String>,
@@ -61,20 +68,25 @@ pub struct ImportedFacts {
     pub links: Vec<String>,
     /// Its accounts at providers that do so only because of `managesUsers`, which is a default. [`end`](Self::end) leaves them.
     pub upstream_links: Vec<String>,
+    /// Its accounts at providers with a SCIM client, whose data does not confirm them. [`keep`](Self::keep) and
+    /// [`end`](Self::end) leave them.
+    pub unconfirmed_links: Vec<String>,
     /// The attributes that routes compare, and that no manager writes.
     pub attributes: Vec<String>,
 }
 
 /// Whether the manager of an account has spoken about it. An administrator's choice of that manager is not enough,
 /// because it may never mention the user.
-fn is_confirmed(user: &Object) -> bool {
+fn is_confirmed(views: &Views, realm: &RealmPath, user: &Object) -> bool {
     match Manager::of(user) {
         Manager::Administrator => false,
         Manager::Scim(_) => user.contains_key(SCIM.name),
         Manager::Directory => {
             user.contains_key(DIRECTORY_PASSWORD_TIME.name) || directories_with_record(user).next().is_some()
         }
-        Manager::Provider(_) => user.contains_key(MANAGED_ATTRIBUTES.name),
+        Manager::Provider(name) => {
+            user.contains_key(MANAGED_ATTRIBUTES.name) && !links::accounts_at(views, realm, user, &name).is_empty()
+        }
         Manager::User => true,
     }
 }
@@ -109,6 +121,49 @@ pub(crate) fn note_attributes(user: &mut Object, written: &[(String, Value)], so
     }
 }
 
+/// Records that a login has made a link from the data of SCIM.
+pub fn note_provisioned_link(views: &Views, user: &mut Object, account: &str) {
+    if views.format_level() >= FormatLevel::L8 {
+        Decisions::edit(user, |decided| decided.links.extend([account.to_owned()]));
+    }
+}
+
+/// Records that the first password of a kept account does not rest on the import, unless an import sets it.
+pub fn note_first_password(before: &Value, user: &mut Object) {
+    let is_first = before.is_object() && !logins::has_password(before) && logins::has_password(&*user);
+    if !is_first || !user.contains_key(IMPORT_DECISIONS.name) {
+        return;
+    }
+
+    let is_imported = credentials::has_imported_password(&*user);
+    Decisions::edit(user, |decided| {
+        decided.password |= decided.account && !is_imported;
+        decided.password_ended = false;
+    });
+}
+
+/// Whether a user has no password because of [`ImportedFacts::end`].
+pub fn is_password_ended(user: &Object) -> bool {
+    !logins::has_password(user) && Decisions::of(user).password_ended
+}
+
+/// Whether the passwords that are stored here sign users in.
+fn accepts_stored_passwords(views: &Views, realm: &RealmPath) -> bool {
+    let settings = Layers::of(views, realm, MANAGED_USERS);
+
+    settings.value("", "passwordDirectory").and_then(Value::as_str).is_none_or(str::is_empty)
+}
+
+/// Whether the SCIM client that manages a user has sent the ID of this account as the `externalId`.
+fn is_named_by_scim(views: &Views, realm: &RealmPath, user: &Object, account: &str) -> bool {
+    let Some(id) = user.get(EXTERNAL_ID).and_then(Value::as_str) else { return false };
+    let has_id = |provider: StoredProvider| account == format!("{}-{id}", provider.name);
+
+    matches!(Manager::of(user), Manager::Scim(_))
+        && StoredProvider::of_account(views, realm, account).is_some_and(has_id)
+        && logins::is_account_of_manager(views, realm, user, account)
+}
+
 fn has_open_password(user: &Object, decided: &Decisions) -> bool {
     !decided.password && logins::has_password(user)
 }
@@ -117,17 +172,11 @@ fn has_open_password(user: &Object, decided: &Decisions) -> bool {
 fn open_links(views: &Views, realm: &RealmPath, user: &Object, decided: &Decisions) -> Vec<String> {
     let own = credentials::self_linked(user);
 
-    // An administrator has named the user's SCIM client in that provider.
-    let is_of_scim = |account: &str| {
-        matches!(Manager::of(user), Manager::Scim(_))
-            && logins::is_account_of_manager(views, realm, user, account)
-            && !logins::has_lost_scim_client(views, realm, user)
-    };
     let is_open = |account: &&str| {
         !decided.links.contains(*account)
             && !own.contains_key(*account)
             && !links::is_directory_entry(account)
-            && !is_of_scim(account)
+            && !is_named_by_scim(views, realm, user, account)
     };
 
     ALIASES.all(user).filter(is_open).map(str::to_owned).collect()
@@ -155,6 +204,7 @@ pub fn remember_factors(views: &Views, realm: &RealmPath, before: &Value, user: 
     let is_unlinked = |account: &String| !ALIASES.all(&*user).any(|own| own == account);
     let ends_link = open_links(views, realm, before, &earlier).iter().any(is_unlinked);
     let ends_password = has_open_password(before, &earlier)
+        && accepts_stored_passwords(views, realm)
         && !has_open_password(user, &decided)
         && PASSWORD.hash(before) != PASSWORD.hash(&*user);
 
@@ -187,7 +237,12 @@ impl ImportedFacts {
 
         let password = has_open_password(user, &decided);
         let links = open_links(views, realm, user, &decided);
-        let factor_ids = open_factors(user, &decided, password || !links.is_empty());
+        let has_open_login = !links.is_empty() || (password && accepts_stored_passwords(views, realm));
+        let factor_ids = open_factors(user, &decided, has_open_login);
+
+        let has_scim_client =
+            |account: &String| StoredProvider::of_account(views, realm, account).is_some_and(|it| it.has_scim_client());
+        let (unconfirmed_links, links): (Vec<_>, Vec<_>) = links.into_iter().partition(has_scim_client);
 
         let is_upstream = |account: &String| logins::is_account_of_manager(views, realm, user, account);
         let (upstream_links, links) = links.into_iter().partition(is_upstream);
@@ -197,19 +252,25 @@ impl ImportedFacts {
         let factors = !factor_ids.is_empty() && (keeps_password || !logins::relies_on_upstream(views, realm, user));
 
         Self {
-            account: !decided.account && !is_blocked && !is_confirmed(user),
+            account: !decided.account && !is_blocked && !is_confirmed(views, realm, user),
             password,
             factors,
+            factor_protection: factors.then_some(Protection::Factor),
             factor_ids,
             links,
             upstream_links,
+            unconfirmed_links,
             attributes: user.keys().filter(is_open).cloned().collect(),
         }
     }
 
     /// Whether there are none.
     pub const fn is_empty(&self) -> bool {
-        !self.can_end() && self.upstream_links.is_empty()
+        !self.can_end() && !self.factors && self.upstream_links.is_empty() && self.unconfirmed_links.is_empty()
+    }
+
+    const fn ends_factors(&self) -> bool {
+        self.factors && self.factor_protection.is_none()
     }
 
     /// Whether [`end`](Self::end) changes anything.
@@ -219,7 +280,7 @@ impl ImportedFacts {
 
     /// Whether their end takes a login away.
     pub const fn affect_logins(&self) -> bool {
-        self.account || self.password || self.factors || !self.links.is_empty()
+        self.account || self.password || self.ends_factors() || !self.links.is_empty()
     }
 
     /// Records that an administrator vouches for them.
@@ -241,12 +302,13 @@ impl ImportedFacts {
             blocks::add(user, &Source::Administrator);
         }
 
-        if self.factors {
+        if self.ends_factors() {
             credentials::remove_standalone_factors(user, &self.factor_ids);
         }
 
         if self.password {
-            credentials::remove_password(user);
+            credentials::remove_only_password(user);
+            Decisions::edit(user, |decided| decided.password_ended = true);
         }
         for account in &self.links {
             credentials::unlink(user, account);

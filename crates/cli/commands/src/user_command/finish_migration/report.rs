@@ -6,6 +6,7 @@ use quorate_app::state::{groups::protection::Protection, managers::imported::Imp
 use quorate_base::exit::Exit;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Number of names in a row of the table.
 const MAX_SHOWN: usize = 10;
@@ -15,6 +16,8 @@ pub(super) struct UserItem {
     user: String,
     #[serde(flatten)]
     facts: ImportedFacts,
+    /// The provider of each link, if it exists.
+    providers: BTreeMap<String, String>,
     protection: Option<Protection>,
 }
 
@@ -59,11 +62,68 @@ fn row(what: &str, mut names: Vec<&str>, protection: Option<Protection>) -> Opti
         Protection::Administrator => "administrators",
         Protection::Restriction => "restricts access",
         Protection::UpstreamLogin => "upstream login",
+        Protection::UnconfirmedLink => "not confirmed by SCIM",
+        Protection::Factor => "added by the user",
     });
     Some(json!({"what": what, "count": count, "protection": protection, "names": names}))
 }
 
+/// Returns a row for each provider at which these users have `links`.
+fn rows_of_links<'i>(
+    items: impl Iterator<Item = &'i UserItem>,
+    links: fn(&ImportedFacts) -> &[String],
+    protection: Option<Protection>,
+) -> Vec<Value> {
+    let mut by_provider: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+
+    for item in items {
+        for account in links(&item.facts) {
+            let provider = item.providers.get(account).map_or("an unknown provider", String::as_str);
+            by_provider.entry(provider).or_default().push(&item.user);
+        }
+    }
+
+    let to_row = |(provider, names)| row(&format!("links to {provider}"), names, protection);
+    by_provider.into_iter().filter_map(to_row).collect()
+}
+
 impl Report {
+    fn any_user(&self, has: impl Fn(&ImportedFacts) -> bool) -> bool {
+        self.users.iter().any(|item| has(&item.facts))
+    }
+
+    /// Returns how to decide about the protected facts that are left.
+    fn hints(&self) -> Vec<&'static str> {
+        let mut hints = Vec::new();
+
+        if self.any_user(|facts| !facts.unconfirmed_links.is_empty()) {
+            hints.push(
+                "A link that SCIM does not confirm may be another person's. End those with --end --provider NAME, and \
+                 the next login links the account again. To keep one, name its provider and its user.",
+            );
+        }
+        if self.decision == Some(Decision::Keep) {
+            return hints;
+        }
+
+        if self.users.iter().any(|it| it.protection.is_some()) || self.groups.iter().any(|it| it.protection.is_some()) {
+            hints.push(
+                "To end protected ones, name their user, or their group with --group. Only another administrator can \
+                 end your own.",
+            );
+        }
+        if self.any_user(|facts| !facts.upstream_links.is_empty()) {
+            hints.push(
+                "Links for an upstream login end only with --provider. Keep those to your employer's provider with \
+                 --keep --provider NAME.",
+            );
+        }
+        if self.any_user(|facts| facts.factor_protection.is_some()) {
+            hints.push("Factors end only with --only factors. Keep them with --keep --only factors.");
+        }
+        hints
+    }
+
     fn rows_of_users(&self, protection: Option<Protection>) -> Vec<Value> {
         let items = || self.users.iter().filter(|item| item.protection == protection);
         let names = |has: &dyn Fn(&ImportedFacts) -> bool| {
@@ -72,11 +132,15 @@ impl Report {
 
         let mut rows = Vec::from_iter(row("accounts", names(&|facts| facts.account), protection));
         rows.extend(row("passwords", names(&|facts| facts.password), protection));
-        rows.extend(row("factors", names(&|facts| facts.factors), protection));
-        rows.extend(row("links", names(&|facts| !facts.links.is_empty()), protection));
-        rows.extend(row("links", names(&|facts| !facts.upstream_links.is_empty()), Some(Protection::UpstreamLogin)));
 
-        for name in std::collections::BTreeSet::from_iter(items().flat_map(|item| &item.facts.attributes)) {
+        let of_factors = items().find_map(|item| item.facts.factor_protection);
+        rows.extend(row("factors", names(&|facts| facts.factors), of_factors.or(protection)));
+
+        rows.extend(rows_of_links(items(), |facts| &facts.links, protection));
+        rows.extend(rows_of_links(items(), |facts| &facts.upstream_links, Some(Protection::UpstreamLogin)));
+        rows.extend(rows_of_links(items(), |facts| &facts.unconfirmed_links, Some(Protection::UnconfirmedLink)));
+
+        for name in BTreeSet::from_iter(items().flat_map(|item| &item.facts.attributes)) {
             let users = names(&|facts| facts.attributes.contains(name));
             rows.extend(row(&format!("attribute {name}"), users, protection));
         }
@@ -104,34 +168,29 @@ impl Report {
             return Output::new(json!(self), "Nothing is left to keep or end.".to_owned());
         }
 
-        let has_protected = rows.iter().any(|row| !row["protection"].is_null());
+        let hints = self.hints();
+        let is_unfinished = self.decision.is_some() && !hints.is_empty();
+
         let columns = [("IMPORTED", "what"), ("COUNT", "count"), ("PROTECTED", "protection"), ("NAMES", "names")];
         let mut text = table(&rows.into(), &columns);
 
         text.push_str(match self.decision {
             None => {
                 "\nNothing was changed. --keep records these as your decision. --end blocks the accounts, removes the \
-                 passwords, factors, links and memberships, and lets the attributes meet no condition."
+                 passwords, links and memberships, and lets the attributes meet no condition."
+            }
+            Some(Decision::Keep) if is_unfinished => {
+                "\nThese are kept, except for the links that SCIM does not confirm."
             }
             Some(Decision::Keep) => "\nThese are kept.",
-            Some(Decision::End) if has_protected => "\nThese have ended, except for the protected ones.",
+            Some(Decision::End) if is_unfinished => "\nThese have ended, except for the protected ones.",
             Some(Decision::End) => "\nThese have ended.",
         });
-        if has_protected && self.decision != Some(Decision::Keep) {
-            text.push_str(
-                "\nTo end protected ones, name their user, or their group with --group. Only another administrator can end your own.",
-            );
+        for hint in hints {
+            text.push('\n');
+            text.push_str(hint);
         }
 
-        if self.users.iter().any(|item| !item.facts.upstream_links.is_empty()) && self.decision != Some(Decision::Keep)
-        {
-            text.push_str(
-                "\nLinks for an upstream login end only with --provider. Keep those to your employer's provider with \
-                 --keep --provider NAME.",
-            );
-        }
-
-        let is_unfinished = has_protected && self.decision == Some(Decision::End);
         Output { json: json!(self), text, exit: if is_unfinished { Exit::Failed } else { Exit::Done } }
     }
 }

@@ -20,6 +20,7 @@ use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Writ
 use quorate_rest::batch;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use tokio::time::Instant;
 
 /// Number of users that a request reads, or can name.
@@ -53,6 +54,7 @@ struct Request {
     from: String,
     /// Names of users, in place of a page.
     users: Option<Vec<String>>,
+    /// The only kinds that are meant. Factors end only if they are named here.
     only: Option<Vec<FactKind>>,
     /// The only attributes that are meant.
     attributes: Option<Vec<String>>,
@@ -67,6 +69,8 @@ struct Item {
     user: String,
     #[serde(flatten)]
     facts: ImportedFacts,
+    /// The provider of each link, if it exists.
+    providers: BTreeMap<String, String>,
     /// Why `end` leaves them as they are.
     protection: Option<Protection>,
     #[serde(skip)]
@@ -77,7 +81,42 @@ struct Item {
     body: Object,
 }
 
+fn providers_of(views: &Views, realm: &RealmPath, facts: &ImportedFacts) -> BTreeMap<String, String> {
+    let accounts = facts.links.iter().chain(&facts.upstream_links).chain(&facts.unconfirmed_links);
+    let with_provider =
+        |account: &String| Some((account.clone(), StoredProvider::of_account(views, realm, account)?.name));
+
+    accounts.filter_map(with_provider).collect()
+}
+
 impl Request {
+    /// Rejects a misspelled name. It would keep nothing, and the next `end` would remove what was meant.
+    fn check_names(&self, views: &Views, realm: &RealmPath) -> Result<(), Error> {
+        let providers = StoredProvider::all(views, realm);
+        for name in self.providers.iter().flatten() {
+            if !providers.iter().any(|provider| provider.name == *name) {
+                return Err(Error::new(404, format!("There is no provider {name:.255}.")));
+            }
+        }
+
+        let apis = views.apis.in_realm(realm);
+        for name in self.attributes.iter().flatten() {
+            if !apis.iter().any(|api| api.compares(name)) {
+                return Err(Error::new(404, format!("No route compares the attribute {name:.255}.")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the decision also covers the links that SCIM does not confirm.
+    const fn decides_unconfirmed_links(&self) -> bool {
+        match self.decision {
+            Some(Decision::Keep) => self.users.is_some() && self.providers.is_some(),
+            Some(Decision::End) => self.providers.is_some(),
+            None => false,
+        }
+    }
+
     fn selected(&self, views: &Views, realm: &RealmPath, mut facts: ImportedFacts) -> ImportedFacts {
         let has = |kind| self.only.as_ref().is_none_or(|only| only.contains(&kind));
         let is_named = |name: &str| {
@@ -91,6 +130,13 @@ impl Request {
 
             facts.links.append(&mut facts.upstream_links);
             facts.links.retain(is_there);
+            facts.unconfirmed_links.retain(is_there);
+        }
+        if self.decides_unconfirmed_links() {
+            facts.links.append(&mut facts.unconfirmed_links);
+        }
+        if self.only.is_some() || self.decision == Some(Decision::Keep) {
+            facts.factor_protection = None;
         }
 
         facts.account &= has(FactKind::Accounts);
@@ -98,6 +144,7 @@ impl Request {
         facts.factors &= has(FactKind::Factors);
         facts.links.retain(|_| has(FactKind::Links));
         facts.upstream_links.retain(|_| has(FactKind::Links));
+        facts.unconfirmed_links.retain(|_| has(FactKind::Links));
         facts.attributes.retain(|name| has(FactKind::Attributes) && is_named(name));
         facts
     }
@@ -119,7 +166,8 @@ impl Request {
 
             let user = user_name(&body).to_owned();
             let protection = is_protected.then_some(Protection::Administrator);
-            Some(Item { user, facts, protection, key, revision: row.entry.document.revision, body })
+            let providers = providers_of(views, realm, &facts);
+            Some(Item { user, facts, providers, protection, key, revision: row.entry.document.revision, body })
         };
         rows.into_iter().filter_map(item).collect()
     }
@@ -184,6 +232,7 @@ pub(in crate::users) async fn run(call: &Call<'_>, content: &Object) -> Result<V
     check_level(call)?;
     let request = Request::deserialize(content).map_err(|error| Error::bad_request(error.to_string()))?;
     let decision = request.decision;
+    request.check_names(call.app.views(), call.realm)?;
 
     let named = match &request.users {
         Some(names) => Some(named_users(call, names).await?),
