@@ -298,7 +298,7 @@ def test_a_password_that_cannot_sign_in_puts_no_passkey_on_the_list(realm: Realm
 
 
 @pytest.mark.parametrize("decision", ["--keep", "--end"])
-def test_the_end_of_a_password_leaves_the_decision_about_an_own_link(realm: Realm, decision: str) -> None:
+def test_the_end_of_a_password_leaves_an_own_link_only_if_it_is_kept(realm: Realm, decision: str) -> None:
     import_password(realm, "sam")
     enable(realm, "social", managesUsers=False)
     realm.add_journey("Link", LINK_JOURNEY)
@@ -307,10 +307,21 @@ def test_the_end_of_a_password_leaves_the_decision_about_an_own_link(realm: Real
 
     finish(realm, "--keep", "--only", "accounts,factors" if decision == "--keep" else "accounts")
     finish(realm, "--end", "--only", "passwords")
-    assert sign_in(realm, "social", sub="1") == "sam"
-
-    finish(realm, "--end", "--only", "factors")
     assert (sign_in(realm, "social", sub="1") == "sam") == (decision == "--keep")
+
+
+def test_an_employee_with_an_own_link_signs_in_at_the_provider_after_the_end(realm: Realm) -> None:
+    import_password(realm, "sam")
+    enable(realm, "corp")
+    realm.add_journey("Link", LINK_JOURNEY)
+    own = partial(visit, {"sub": "pairwise"})
+    assert Login("Link", name="sam", password=PASSWORD, provider="corp", visit_provider=own).session(realm)
+
+    ScimUser(realm, "sam")
+    enable(realm, "corp", scimClient="hr", scimClaim="oid")
+    finish(realm, "--end")
+
+    assert sign_in(realm, "corp", sub="pairwise", oid="1") == "sam"
 
 
 def test_the_first_password_of_a_kept_account_is_listed_only_if_it_is_imported(realm: Realm) -> None:

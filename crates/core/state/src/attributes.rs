@@ -128,7 +128,7 @@ pub fn apply(body: &mut Map<String, Value>, attributes: Vec<(String, Value)>, wr
     unverified::store(body, unverified_attributes);
     email::after_write(body, &verified, writer);
     email::sources::after_write(body, &verified, writer.source(), writes_mail);
-    credentials::unlink_if(body, |user, address| {
+    credentials::unlink_if(body, |user, _, address| {
         address.is_some_and(|address| !email::verified(user).any(|own| email::is_same(own, address)))
     });
     size(body) <= MAX_PROFILE_BYTES.max(former_size)

@@ -157,15 +157,15 @@ pub fn replace_password(user: &mut Map<String, Value>, hash: String) {
 
 /// Like [`replace_password`], but the user then has none.
 pub fn remove_password(user: &mut Map<String, Value>) {
-    remove_only_password(user);
-    unlink_if(user, |_, _| true);
+    remove_password_keeping(user, &BTreeSet::new());
 }
 
-/// Like [`remove_password`], but leaves the links.
-pub(crate) fn remove_only_password(user: &mut Map<String, Value>) {
+/// Like [`remove_password`], but leaves the links to the accounts that are `kept`.
+pub(crate) fn remove_password_keeping(user: &mut Map<String, Value>, kept: &BTreeSet<String>) {
     for member in [PASSWORD.name, IMPORTED_PASSWORD, REPLACED_HASH, OWN_PASSWORD, PASSWORD_RESET.name] {
         user.remove(member);
     }
+    unlink_if(user, |_, account, _| !kept.contains(account));
 }
 
 /// Records that the user has linked `account`. `address` is the mailbox that identified the user, if no login did.
@@ -202,12 +202,15 @@ pub fn self_linked(user: &impl Document) -> Map<String, Value> {
     user.field(SELF_LINKED.name).and_then(Value::as_object).cloned().unwrap_or_default()
 }
 
-/// Removes the user's own links for which `has_ended` holds. It gets the profile and the address behind the link. A
+/// Removes the user's own links for which `has_ended` holds. It gets the profile, the account and the address behind the link. A
 /// second factor stays, as a device does: without it, the password would be enough to enrol another. If the realm no
 /// longer trusts that provider's MFA, `quorate_app::app::links` removes it when the user is written.
-pub(super) fn unlink_if(user: &mut Map<String, Value>, has_ended: impl Fn(&Map<String, Value>, Option<&str>) -> bool) {
+pub(super) fn unlink_if(
+    user: &mut Map<String, Value>,
+    has_ended: impl Fn(&Map<String, Value>, &str, Option<&str>) -> bool,
+) {
     for (account, address) in self_linked(user) {
-        if has_ended(user, address.as_str()) && LinkMfa::of(user, &account) != LinkMfa::Verified {
+        if has_ended(user, &account, address.as_str()) && LinkMfa::of(user, &account) != LinkMfa::Verified {
             unlink(user, &account);
         }
     }

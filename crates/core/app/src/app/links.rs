@@ -32,12 +32,10 @@ fn unlink_former_factors(views: &Views, realm: &RealmPath, before: &Value, user:
     // A rehash starts no generation.
     let has_new_password = new_generation && PASSWORD.hash(before) != PASSWORD.hash(&*user);
 
-    // The end of a migration decides about these links separately.
-    let ends_all = has_new_password && !imported::is_password_ended(user);
-
     for (account, address) in credentials::self_linked(before) {
         let is_verified = |address: &str| email::verified(&*user).any(|own| email::is_same(own, address));
-        let has_ended = ends_all || address.as_str().is_some_and(|address| !is_verified(address));
+        let ends_with_password = has_new_password && !imported::outlasts_password(user, &account);
+        let has_ended = ends_with_password || address.as_str().is_some_and(|address| !is_verified(address));
 
         if has_ended && !StoredProvider::of_account(views, realm, &account).is_some_and(|it| it.has_trusted_mfa()) {
             credentials::unlink(user, &account);

@@ -142,9 +142,11 @@ pub fn note_first_password(before: &Value, user: &mut Object) {
     });
 }
 
-/// Whether a user has no password because of [`ImportedFacts::end`].
-pub fn is_password_ended(user: &Object) -> bool {
-    !logins::has_password(user) && Decisions::of(user).password_ended
+/// Whether a link that the user has added outlasts the [end](ImportedFacts::end) of the password, because it was kept.
+pub fn outlasts_password(user: &Object, account: &str) -> bool {
+    let decided = Decisions::of(user);
+
+    !logins::has_password(user) && decided.password_ended && decided.factors.contains(account)
 }
 
 /// Whether the passwords that are stored here sign users in.
@@ -307,7 +309,7 @@ impl ImportedFacts {
         }
 
         if self.password {
-            credentials::remove_only_password(user);
+            credentials::remove_password_keeping(user, &Decisions::of(user).factors);
             Decisions::edit(user, |decided| decided.password_ended = true);
         }
         for account in &self.links {
