@@ -1,16 +1,15 @@
 //! Counts and records the decisions that are read from an API's [`OwnGrants`], exactly as if they were evaluated again.
 
-use super::{ALLOWED, listed, now, timed};
+use super::{count, listed, now, timed};
 use quorate_app::{
     app::AppState,
     audit::{DecisionEvent, Full, Principal, Purpose, context},
-    state::views::{DeclaredApi, OwnGrants},
+    state::views::{DeclaredApi, OwnDecision, OwnGrants},
 };
-use quorate_policy::{audience::GRANT, model::Actions};
 use quorate_raft::RealmPath;
 use std::{sync::Arc, time::Instant};
 
-/// A client's request for scopes that it is known to have.
+/// A client's request for scopes whose decisions are known.
 pub struct CachedDecision<'d> {
     /// Realm of the API.
     pub realm: &'d RealmPath,
@@ -27,18 +26,22 @@ pub struct CachedDecision<'d> {
 }
 
 impl CachedDecision<'_> {
-    /// Records that each of `scopes` is granted.
+    /// Records the decision on each of `scopes`.
     ///
     /// # Errors
     /// If an event cannot be recorded, and must not be lost.
     pub fn record(&self, app: &AppState, scopes: &[Arc<str>]) -> Result<(), Full> {
         let DeclaredApi { api, set, .. } = self.api;
         let duration = timed(self.start);
-        ALLOWED.increment(scopes.len() as u64);
 
-        for scope in scopes.iter().filter(|_| app.audit().wants(self.realm, &api.name)) {
-            let (policies, omitted) = listed(self.grants.policies_of(scope).unwrap_or_default().to_vec());
+        for scope in scopes {
+            let OwnDecision { actions, policies } = self.grants.decision(scope);
+            count(actions);
+            if !app.audit().wants(self.realm, &api.name) {
+                continue;
+            }
 
+            let (policies, omitted) = listed(policies.clone());
             app.audit().record(DecisionEvent {
                 at: now(app),
                 purpose: self.purpose,
@@ -46,7 +49,7 @@ impl CachedDecision<'_> {
                 set: (*api.name).to_owned(),
                 version: set.version(),
                 resource: api.resource(scope),
-                actions: Actions::from([(GRANT.to_owned(), true)]),
+                actions: actions.clone(),
                 advices: Vec::new(),
                 policies,
                 omitted,

@@ -49,7 +49,7 @@ use quorate_policy::{
     decide::{self, AttributesByPolicy, Decided, Decision, Request},
     explain::{self, Explanation},
     fault::Fault,
-    model::Policy,
+    model::{Actions, Policy},
     subject::{Claims, Memberships, Profile, Qualified, Session, Subject, UniversalId},
     tree,
 };
@@ -240,6 +240,16 @@ static ALLOWED: LazyLock<Counter> = LazyLock::new(|| decisions("allow"));
 
 fn decisions(outcome: &'static str) -> Counter {
     counter!(telemetry::POLICY_DECISIONS, label::OUTCOME => outcome)
+}
+
+/// Counts a decision with these actions.
+fn count(actions: &Actions) {
+    let outcome = match actions.values().any(|&allowed| !allowed) {
+        true => &DENIED,
+        false if actions.is_empty() => &SILENT,
+        false => &ALLOWED,
+    };
+    outcome.increment(1);
 }
 
 /// Returns the time that a decision has taken, and records it in the metrics.
@@ -486,12 +496,7 @@ impl Question<'_> {
         duration: Duration,
         asked: impl FnOnce() -> Vec<Arc<Policy>>,
     ) -> Result<(), Full> {
-        let outcome = match decision.actions.values().any(|&allowed| !allowed) {
-            true => &DENIED,
-            false if decision.actions.is_empty() => &SILENT,
-            false => &ALLOWED,
-        };
-        outcome.increment(1);
+        count(&decision.actions);
         if !self.app.audit().wants(self.realm, self.name) {
             return Ok(());
         }

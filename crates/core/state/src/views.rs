@@ -14,6 +14,7 @@ mod invalidated;
 mod lookup;
 mod members;
 mod ordered;
+mod own_grants;
 mod realm_names;
 mod records;
 mod refresh;
@@ -30,7 +31,7 @@ use crate::{
     restrictions::RealmRestrictions,
 };
 pub use access_tokens::AccessTokens;
-pub use apis::{Apis, DeclaredApi, OwnGrants};
+pub use apis::{Apis, DeclaredApi};
 pub use by_owner::ByOwner;
 pub use charges::Charges;
 pub use devices::Devices;
@@ -40,6 +41,7 @@ pub(crate) use entry::Subjects;
 pub use invalidated::InvalidatedSubjects;
 pub use members::{Members, Scalar, Values};
 pub use ordered::{Ordered, Row};
+pub use own_grants::{OwnDecision, OwnGrants};
 pub use realm_names::Names;
 pub use refresh::RefreshView;
 pub use remembered::Remembered;

@@ -149,24 +149,29 @@ async fn a_cached_decision_has_the_event_of_an_evaluated_one() {
     let (sender, events) = mpsc::channel();
     let audit = Audit::to(AuditSettings::default(), move |event| drop(sender.send(event))).expect("a thread");
     let server = populated(TestServer::with_audit(audit).await).await;
-    let access = json!({"access": [{"client": "orders", "scopes": ["write"]}]});
-    expect(&server, 201, "PUT", "apis/stock", merged(stock(), &access)).await;
 
-    let next_event = || {
-        let mut event = events.recv_timeout(Duration::from_secs(10)).expect("an event");
-        assert!(event.transaction.take().is_some());
-        event.at = 0;
-        event.duration = Duration::ZERO;
-        format!("{event:?}")
+    let events_with = async |status: u16, rule: Value| {
+        expect(&server, status, "PUT", "apis/stock", merged(stock(), &json!({"access": [rule]}))).await;
+        server.token("orders", "api://stock/write api://stock/read").await;
+
+        [(); 2].map(|()| {
+            let event = events.recv_timeout(Duration::from_secs(10)).expect("an event");
+            assert!(event.transaction.is_some());
+            json!([
+                event.purpose.name(),
+                event.set,
+                event.resource,
+                event.actions,
+                event.policy_names(),
+                event.subject()
+            ])
+        })
     };
 
-    // The policies are evaluated if a scope is denied.
-    server.token("orders", "api://stock/write api://stock/read").await;
-    let evaluated = next_event();
-    assert!(next_event().contains("api://stock/read"));
+    // A rule that expires is evaluated for each request.
+    let rule = json!({"client": "orders", "scopes": ["write"]});
+    let evaluated = events_with(201, merged(rule.clone(), &json!({"expires": "2099-01-01T00:00:00Z"}))).await;
 
-    for _ in 0..2 {
-        server.token("orders", "api://stock/write").await;
-        assert_eq!(next_event(), evaluated);
-    }
+    assert_eq!([&evaluated[0][3], &evaluated[1][3]], [&json!({"GRANT": true}), &json!({})]);
+    assert_eq!(events_with(200, rule).await, evaluated);
 }

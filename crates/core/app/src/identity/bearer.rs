@@ -20,7 +20,8 @@ pub fn is_with_proof(http: &HttpRequest) -> bool {
     let value = http.headers().get(header::AUTHORIZATION);
     let scheme = value.and_then(|value| value.as_bytes().first_chunk::<5>());
 
-    scheme.is_some_and(|scheme| scheme.eq_ignore_ascii_case(b"dpop "))
+    // The scheme comes first, so that a bearer token is not read once more.
+    scheme.is_some_and(|scheme| scheme.eq_ignore_ascii_case(b"dpop ")) && credentials(http).is_some()
 }
 
 fn credentials(http: &HttpRequest) -> Option<(&str, &str)> {

@@ -1,6 +1,6 @@
 //! View of the declared APIs, each with its compiled policy set.
 
-use super::{Views, forkable::ForkableMap, lookup::LookupMap};
+use super::{Views, forkable::ForkableMap, lookup::LookupMap, own_grants::OwnGrants};
 use crate::{
     clock, realm_creation,
     usage::{continuity::Continuity, recorder::UsageRecorder, unmatched::UnmatchedRecorder},
@@ -9,7 +9,6 @@ use papaya::HashMap;
 use quorate_policy::{
     PolicySetIndex,
     api::{Alternative, Api, ApiHost, MAX_BASE_SEGMENTS, Matcher, RuleClient, audience_key, layout::Claim},
-    model::Policy,
 };
 use quorate_raft::{Kind, LogPosition, RealmPath};
 use std::{
@@ -23,22 +22,6 @@ const MAX_CACHED_CLIENTS: usize = 2048;
 
 /// Number of routes that a worker compiles itself, because a switch of threads would save little.
 const FEW_ROUTES: usize = 100;
-
-/// What an API grants a client for itself, where no condition is involved.
-#[derive(Debug)]
-pub struct OwnGrants {
-    /// The granted scopes, sorted.
-    pub scopes: Arc<[Arc<str>]>,
-    /// For each of them, the policies that the audit event of its decision lists.
-    pub policies: Box<[Box<[Arc<Policy>]>]>,
-}
-
-impl OwnGrants {
-    /// Returns the policies behind a scope; `None` if it is not granted.
-    pub fn policies_of(&self, scope: &Arc<str>) -> Option<&[Arc<Policy>]> {
-        Some(self.policies.get(self.scopes.binary_search(scope).ok()?)?)
-    }
-}
 
 /// An API with its policies. Any change of either replaces the whole value, and with it the cache.
 #[derive(Debug)]

@@ -106,8 +106,7 @@ impl ApiQuestion<'_> {
         }
 
         let start = Instant::now();
-        let has_all = |grants: &Arc<OwnGrants>| declared.iter().all(|scope| grants.policies_of(scope).is_some());
-        let Some(grants) = self.own_grants().filter(has_all) else {
+        let Some(grants) = self.own_grants() else {
             return Box::pin(self.ask_policies(purpose, http, declared)).await;
         };
 
@@ -116,7 +115,7 @@ impl ApiQuestion<'_> {
         let decision = CachedDecision { realm, api, subject: &subject, grants: &grants, purpose, start };
         decision.record(app, &declared).map_err(|_| Unavailable::Overloaded)?;
 
-        Ok((declared, ScriptResults::default()))
+        Ok((grants.among(declared), ScriptResults::default()))
     }
 
     async fn ask_policies(
@@ -149,10 +148,9 @@ impl ApiQuestion<'_> {
             return Vec::new();
         }
 
-        let mut declared = self.declared(scopes);
+        let declared = self.declared(scopes);
         if let Some(grants) = self.own_grants() {
-            declared.retain(|scope| grants.policies_of(scope).is_some());
-            return declared;
+            return grants.among(declared);
         }
 
         let decided = self.evaluate(&declared, scripts).unwrap_or_default();
@@ -260,15 +258,8 @@ impl ApiQuestion<'_> {
         let is_unconditional = |decided: &Decided<'_>| {
             decided.decision.faults.is_empty() && decided.asked.iter().all(|policy| policy.condition.is_none())
         };
-        if !decided.iter().all(is_unconditional) {
-            return None;
-        }
 
-        let allowing = decided.iter().filter(|decided| decided.decision.allows(GRANT));
-        Some(OwnGrants {
-            scopes: granted(all, decided.iter().map(|decided| &decided.decision)).into(),
-            policies: allowing.map(|decided| decided.asked.iter().copied().cloned().collect()).collect(),
-        })
+        decided.iter().all(is_unconditional).then(|| OwnGrants::new(all.into_iter().zip(decided)))
     }
 }
 
