@@ -65,8 +65,8 @@ class Floor:
 
 def print_stages(binary: Path, token: str, directory: Path) -> None:
     profile = directory / "profile"
-    callgrind = ["valgrind", "--quiet", "--tool=callgrind", f"--callgrind-out-file={profile}", *stages.CALLGRIND_OPTIONS]
-    floor = Floor([*callgrind, binary], token, count=1)
+    callgrind = ["valgrind", "--quiet", "--tool=callgrind", f"--callgrind-out-file={profile}"]
+    floor = Floor([*callgrind, *stages.CALLGRIND_OPTIONS, binary], token, count=1)
 
     try:
         floor.start()
