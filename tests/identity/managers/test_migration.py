@@ -310,15 +310,21 @@ def test_the_end_of_a_password_leaves_an_own_link_only_if_it_is_kept(realm: Real
     assert (sign_in(realm, "social", sub="1") == "sam") == (decision == "--keep")
 
 
-def test_an_employee_with_an_own_link_signs_in_at_the_provider_after_the_end(realm: Realm) -> None:
+@pytest.mark.parametrize("decision", ["--keep", "--end"])
+def test_an_own_link_that_scim_does_not_confirm_is_listed(realm: Realm, decision: str) -> None:
     import_password(realm, "sam")
     enable(realm, "corp")
     realm.add_journey("Link", LINK_JOURNEY)
     own = partial(visit, {"sub": "pairwise"})
     assert Login("Link", name="sam", password=PASSWORD, provider="corp", visit_provider=own).session(realm)
 
+    # The link now outlasts the password, as one with the provider's MFA does.
+    finish(realm, "--keep", "--only", "factors")
     ScimUser(realm, "sam")
     enable(realm, "corp", scimClient="hr", scimClaim="oid")
+    assert [user["unconfirmedLinks"] for user in finish(realm)] == [["corp-pairwise"]]
+
+    finish(realm, decision, "--provider", "corp", "sam")
     finish(realm, "--end")
 
     assert sign_in(realm, "corp", sub="pairwise", oid="1") == "sam"

@@ -166,6 +166,10 @@ fn is_named_by_scim(views: &Views, realm: &RealmPath, user: &Object, account: &s
         && logins::is_account_of_manager(views, realm, user, account)
 }
 
+fn has_scim_client(views: &Views, realm: &RealmPath, account: &str) -> bool {
+    StoredProvider::of_account(views, realm, account).is_some_and(|provider| provider.has_scim_client())
+}
+
 fn has_open_password(user: &Object, decided: &Decisions) -> bool {
     !decided.password && logins::has_password(user)
 }
@@ -174,9 +178,14 @@ fn has_open_password(user: &Object, decided: &Decisions) -> bool {
 fn open_links(views: &Views, realm: &RealmPath, user: &Object, decided: &Decisions) -> Vec<String> {
     let own = credentials::self_linked(user);
 
+    // A user's own link is a factor, unless it takes the place of the one that SCIM's data would give.
+    let is_provisioned = matches!(Manager::of(user), Manager::Scim(_));
+    let is_factor =
+        |account: &str| own.contains_key(account) && !(is_provisioned && has_scim_client(views, realm, account));
+
     let is_open = |account: &&str| {
         !decided.links.contains(*account)
-            && !own.contains_key(*account)
+            && !is_factor(account)
             && !links::is_directory_entry(account)
             && !is_named_by_scim(views, realm, user, account)
     };
@@ -242,9 +251,8 @@ impl ImportedFacts {
         let has_open_login = !links.is_empty() || (password && accepts_stored_passwords(views, realm));
         let factor_ids = open_factors(user, &decided, has_open_login);
 
-        let has_scim_client =
-            |account: &String| StoredProvider::of_account(views, realm, account).is_some_and(|it| it.has_scim_client());
-        let (unconfirmed_links, links): (Vec<_>, Vec<_>) = links.into_iter().partition(has_scim_client);
+        let (unconfirmed_links, links): (Vec<_>, Vec<_>) =
+            links.into_iter().partition(|account| has_scim_client(views, realm, account));
 
         let is_upstream = |account: &String| logins::is_account_of_manager(views, realm, user, account);
         let (upstream_links, links) = links.into_iter().partition(is_upstream);
@@ -294,6 +302,10 @@ impl ImportedFacts {
             decided.links.extend(self.links.iter().chain(&self.upstream_links).cloned());
             decided.attributes.extend(self.attributes.iter().map(|name| name.to_ascii_lowercase()));
         });
+
+        for account in &self.links {
+            credentials::confirm_link(user, account);
+        }
     }
 
     /// Blocks the account, removes the password, factors and links, and lets the attributes meet no condition. Returns whether

@@ -119,7 +119,8 @@ impl Report {
             );
         }
         if self.any_user(|facts| facts.factor_protection.is_some()) {
-            hints.push("Factors end only with --only factors. Keep them with --keep --only factors.");
+            hints.push("Keep factors with --keep --only factors, or end them with --end --only factors. A link that a user has \
+                 added also ends with the password, unless you keep it first.");
         }
         hints
     }
