@@ -117,7 +117,8 @@ async fn changes_are_recorded_once_they_are_acknowledged() {
     assert_eq!(event["changedFields"], json!(["coreOAuth2ClientConfig/status"]));
     let status = |state: &str| event[state]["coreOAuth2ClientConfig"]["status"].clone();
     assert_eq!((status("before"), status("after")), (json!("Active"), json!("Inactive")));
-    let mut other = body("Inactive");
+    assert_eq!(put("Active").send().await.status, 200);
+    let mut other = body("Active");
     other["coreOAuth2ClientConfig"]["userpassword"] = json!("planted as well");
     assert_eq!(admin_request(&server, "PUT", client).json(other).send().await.status, 200);
     let event = server.audit_events().pop().expect("an event");

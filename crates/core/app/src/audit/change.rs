@@ -26,6 +26,7 @@ use crate::{
     state::{
         change_counts::CHANGE_COUNTS,
         groups::group_id,
+        holds::{ENDED_KEYS, ENDED_VERIFIERS},
         principal::universal_id,
         records::{
             Record,
@@ -140,7 +141,7 @@ pub fn changed(before: Option<&Value>, after: Option<&Value>) -> Vec<String> {
     keys.dedup();
     for key in keys {
         match (before.get(key), after.get(key)) {
-            (one, other) if one == other || key == CHANGE_COUNTS => {}
+            (one, other) if one == other || [CHANGE_COUNTS, ENDED_KEYS, ENDED_VERIFIERS].contains(&key.as_str()) => {}
             (one, other) if key.ends_with("Config") => {
                 names.extend(changed(one, other).into_iter().map(|name| format!("{key}/{name}")));
             }
