@@ -128,6 +128,13 @@ async fn served() -> Served {
     let path = "/json/realms/root/realm-config/authentication/modules/ldap/directory";
     cluster.administer(leader, &admin, Method::PUT, path, module).await;
 
+    let measured = async {
+        while !cluster.metrics(leader).await.contains("quorate_member_round_trip_seconds{") {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), measured).await.expect("the leader measures its round trips");
+
     let mut served = Served::default();
     served.add(&cluster.metrics(leader).await);
     for other in (0..3).filter(|node| *node != leader) {

@@ -133,6 +133,9 @@ fn generations(views: &Views) -> Generations {
 
 /// Follows the changes of users and clients.
 async fn follow_changes(app: &AppState, leads: &impl Fn() -> bool, is_pass_due: &Cell<bool>) {
+    // The first complete pass covers earlier changes. Later ones should not wait for it.
+    drop(app.views().ended_grants.take());
+
     let mut swept = Generations::new();
     loop {
         sleep(INTERVAL).await;
