@@ -317,6 +317,10 @@ def test_an_image_with_a_tag_is_rejected(binary: Path, tmp_path: Path) -> None:
     assert "without a tag" in refusal(tmp_path, "--image", f"{IMAGE}:latest", binary)
 
 
+def test_a_reordered_build_must_name_the_glibc_of_its_machine(tmp_path: Path) -> None:
+    assert "add --glibc 2." in refusal(tmp_path, "--reorder", "--glibc", "2.1")
+
+
 def test_files_in_the_output_directory_are_kept(binary: Path, tmp_path: Path) -> None:
     (tmp_path / "out").mkdir()
     (tmp_path / "out/earlier").touch()
