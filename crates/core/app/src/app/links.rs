@@ -134,8 +134,7 @@ fn amend_users(views: &Views, writes: &mut [Write]) -> Vec<Ended> {
 
         let mut user = proposed.clone();
         amend_user(views, &change.user.realm, change.before(), &mut user, *new_generation);
-        imported::note_first_password(change.before(), &mut user);
-        imported::remember_factors(views, &change.user.realm, change.before(), &mut user);
+        imported::note_credentials(views, &change.user.realm, change.before(), &mut user, *new_generation);
 
         let sources = upstream_groups::ended_sources(&user).into_iter();
         ended.extend(sources.map(|source| Ended { position, user: change.user.clone(), source }));

@@ -162,6 +162,13 @@ impl<'p> Provisioning<'p> {
             {
                 self.confirm_link(&user).await?;
             }
+            Some((_, entry))
+                if self.by == Identifier::ExternalId
+                    && !is_named_by_scim
+                    && imported::awaits_confirmation(self.app.views(), entry.json(), self.account) =>
+            {
+                self.note_match(&user).await?;
+            }
             Some(_) => {}
         }
         for (former, _) in holders.iter().filter(|(holder, _)| *holder != user) {
@@ -197,6 +204,15 @@ impl<'p> Provisioning<'p> {
             Amended::Changed { value: (), ends: false }
         });
         confirmed.await.map(drop)
+    }
+
+    /// Records that the imported link has led to the user whom SCIM's data means.
+    async fn note_match(&self, user: &DocumentKey) -> Result<(), WriteError> {
+        let noted = amend_as(self.app, Writer::ProviderLink, user, Purpose::SignIn, |body| {
+            imported::note_provisioned_link(self.app.views(), body, self.account);
+            Amended::Changed { value: (), ends: false }
+        });
+        noted.await.map(drop)
     }
 
     /// Links the account. It replaces another one at the provider only if SCIM has named this very account.

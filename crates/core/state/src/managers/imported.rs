@@ -18,7 +18,7 @@ use crate::{
     providers::StoredProvider,
     provisioned::EXTERNAL_ID,
     sources::{Source, blocks},
-    user_profile::{ALIASES, MAIL, PASSWORD},
+    user_profile::{ALIASES, MAIL},
     views::{DeclaredApi, Object, Views},
 };
 use quorate_raft::{FormatLevel, RealmPath};
@@ -121,25 +121,18 @@ pub(crate) fn note_attributes(user: &mut Object, written: &[(String, Value)], so
     }
 }
 
-/// Records that a login has made a link from the data of SCIM.
+/// Records that a login has made or confirmed a link by the data of SCIM.
 pub fn note_provisioned_link(views: &Views, user: &mut Object, account: &str) {
     if views.format_level() >= FormatLevel::L8 {
         Decisions::edit(user, |decided| decided.links.extend([account.to_owned()]));
     }
 }
 
-/// Records that the first password of a kept account does not rest on the import, unless an import sets it.
-pub fn note_first_password(before: &Value, user: &mut Object) {
-    let is_first = before.is_object() && !logins::has_password(before) && logins::has_password(&*user);
-    if !is_first || !user.contains_key(IMPORT_DECISIONS.name) {
-        return;
-    }
+/// Whether a login that matches the data of SCIM would confirm a link for the first time.
+pub fn awaits_confirmation(views: &Views, user: &Value, account: &str) -> bool {
+    let is_open = |user: &Object| user.contains_key(IMPORTED.name) && !Decisions::of(user).links.contains(account);
 
-    let is_imported = credentials::has_imported_password(&*user);
-    Decisions::edit(user, |decided| {
-        decided.password |= decided.account && !is_imported;
-        decided.password_ended = false;
-    });
+    views.format_level() >= FormatLevel::L8 && user.as_object().is_some_and(is_open)
 }
 
 /// Whether a link that the user has added outlasts the [end](ImportedFacts::end) of the password, because it was kept.
@@ -183,44 +176,71 @@ fn open_links(views: &Views, realm: &RealmPath, user: &Object, decided: &Decisio
     let is_factor =
         |account: &str| own.contains_key(account) && !(is_provisioned && has_scim_client(views, realm, account));
 
+    // The ID of an account at a provider can be a DN, too.
+    let is_in_directory = |account: &str| {
+        links::is_directory_entry(account) && StoredProvider::of_account(views, realm, account).is_none()
+    };
+
     let is_open = |account: &&str| {
         !decided.links.contains(*account)
             && !is_factor(account)
-            && !links::is_directory_entry(account)
+            && !is_in_directory(account)
             && !is_named_by_scim(views, realm, user, account)
     };
 
     ALIASES.all(user).filter(is_open).map(str::to_owned).collect()
 }
 
-/// Returns the factors for which only an imported login vouches. `has_open_login` tells whether the user still has one.
-fn open_factors(user: &Object, decided: &Decisions, has_open_login: bool) -> BTreeSet<String> {
-    let mut factors = credentials::standalone_factors(user);
-
-    factors.retain(|id| !decided.factors.contains(id) && (has_open_login || decided.open_factors.contains(id)));
-    factors
+/// Returns the factors for which only an imported login vouches.
+fn open_factors(user: &Object, decided: &Decisions) -> BTreeSet<String> {
+    &credentials::standalone_factors(user) - &decided.factors
 }
 
-/// Keeps a user's factors on the list if a write ends an imported password or link by which they may have been added.
-pub fn remember_factors(views: &Views, realm: &RealmPath, before: &Value, user: &mut Object) {
-    let Some(before) = before.as_object().filter(|before| before.contains_key(IMPORTED.name)) else { return };
+/// A way to sign in.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Login {
+    Password,
+    Link(String),
+    Factor(String),
+}
 
-    let decided = Decisions::of(user);
-    let factors = open_factors(user, &decided, true);
-    if factors.is_empty() {
+/// Returns the ways to sign in for which only the import vouches.
+fn open_logins(views: &Views, realm: &RealmPath, user: &Object, decided: &Decisions) -> BTreeSet<Login> {
+    let has_password = has_open_password(user, decided) && accepts_stored_passwords(views, realm);
+    let links = open_links(views, realm, user, decided).into_iter().map(Login::Link);
+    let factors = open_factors(user, decided).into_iter().map(Login::Factor);
+
+    links.chain(factors).chain(has_password.then_some(Login::Password)).collect()
+}
+
+/// Records whether the factors and the first password that a write adds rest on the import. They do if their writer may
+/// have signed in by something that does.
+pub fn note_credentials(views: &Views, realm: &RealmPath, before: &Value, user: &mut Object, new_generation: bool) {
+    let Some(before) = before.as_object().filter(|before| before.contains_key(IMPORTED.name)) else { return };
+    if views.format_level() < FormatLevel::L8 && !user.contains_key(IMPORT_DECISIONS.name) {
         return;
     }
 
-    let earlier = Decisions::of(before);
-    let is_unlinked = |account: &String| !ALIASES.all(&*user).any(|own| own == account);
-    let ends_link = open_links(views, realm, before, &earlier).iter().any(is_unlinked);
-    let ends_password = has_open_password(before, &earlier)
-        && accepts_stored_passwords(views, realm)
-        && !has_open_password(user, &decided)
-        && PASSWORD.hash(before) != PASSWORD.hash(&*user);
+    let mut decided = Decisions::of(user);
+    let earlier_logins = open_logins(views, realm, before, &decided);
+    let is_writer_known = earlier_logins.is_empty() && !decided.open_sessions;
 
-    if ends_link || ends_password {
-        Decisions::edit(user, |decided| decided.open_factors = factors);
+    let factors = credentials::standalone_factors(&*user);
+    decided.factors.retain(|id| factors.contains(id));
+    if is_writer_known {
+        decided.factors.extend(factors);
+    }
+
+    if !logins::has_password(before) && logins::has_password(&*user) {
+        decided.password |= is_writer_known && decided.account && !credentials::has_imported_password(&*user);
+        decided.password_ended = false;
+    }
+
+    let removes_login = !earlier_logins.is_subset(&open_logins(views, realm, user, &decided));
+    decided.open_sessions = !new_generation && (decided.open_sessions || removes_login);
+
+    if decided != Decisions::of(user) {
+        Decisions::edit(user, |stored| *stored = decided);
     }
 }
 
@@ -248,8 +268,7 @@ impl ImportedFacts {
 
         let password = has_open_password(user, &decided);
         let links = open_links(views, realm, user, &decided);
-        let has_open_login = !links.is_empty() || (password && accepts_stored_passwords(views, realm));
-        let factor_ids = open_factors(user, &decided, has_open_login);
+        let factor_ids = open_factors(user, &decided);
 
         let (unconfirmed_links, links): (Vec<_>, Vec<_>) =
             links.into_iter().partition(|account| has_scim_client(views, realm, account));
@@ -299,6 +318,7 @@ impl ImportedFacts {
             decided.account |= self.account;
             decided.password |= self.password;
             decided.factors.extend(self.factor_ids.iter().filter(|_| self.factors).cloned());
+            decided.open_sessions &= !self.factors;
             decided.links.extend(self.links.iter().chain(&self.upstream_links).cloned());
             decided.attributes.extend(self.attributes.iter().map(|name| name.to_ascii_lowercase()));
         });
