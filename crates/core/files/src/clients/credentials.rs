@@ -16,10 +16,7 @@ use quorate_policy::api::{
     wire::{Credential, CredentialKind},
 };
 use quorate_raft::{DocumentKey, Kind};
-use quorate_tokens::settings::{
-    client::{AuthMethod, Client},
-    client_secret::{NO_EXPIRY, Secrets},
-};
+use quorate_tokens::settings::client_secret::{NO_EXPIRY, Secrets};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use x509_parser::{certificate::X509Certificate, prelude::FromDer};
@@ -40,10 +37,7 @@ pub fn of(app: &AppState, key: &DocumentKey, entry: &Entry) -> Vec<Credential> {
         }
     }
 
-    // Without a name of its own, the certificate must have the client's ID as its common name.
-    let needs_certificate = client.as_object().and_then(keys::method) == Some(AuthMethod::Certificate);
-    let names = needs_certificate.then(|| Client::compile(&client).certificate);
-    if names.is_some_and(|names| names.subject.is_none() && names.alternatives.is_empty()) {
+    if keys::has_default_subject(&client) {
         credentials.push(named(CredentialKind::Certificate, &format!("CN={}", key.id).into()));
     }
 

@@ -14,10 +14,16 @@ use quorate_base::text::{
 use quorate_crest::{Object, schema::AttributePath};
 use quorate_crypto::{jose::PublicKey, secrets::sha256};
 use quorate_policy::api::InvalidApi;
-use quorate_tokens::settings::config::values::{ANY_ALGORITHM, AuthMethod};
+use quorate_tokens::settings::{
+    client::Client,
+    config::values::{ANY_ALGORITHM, AuthMethod},
+};
 use serde_json::{Value, json};
 
 const FIELD: &str = "keys";
+
+/// The fingerprint of the [default subject](has_default_subject).
+const DEFAULT_SUBJECT: &str = "default subject";
 
 /// Returns the attributes with keys or certificates that a client has, with their values.
 pub(super) fn present(client: &Object) -> impl Iterator<Item = (AttributePath, &Value)> {
@@ -35,6 +41,14 @@ pub(super) fn method(client: &Object) -> Option<AuthMethod> {
 /// Whether a client authenticates with a key or a certificate, so that its secret does not work.
 pub fn are_required(client: &Object) -> bool {
     method(client).is_some()
+}
+
+/// Whether a client needs a certificate, and states no name for it. The common name must then be the client's ID.
+pub(super) fn has_default_subject(client: &Value) -> bool {
+    let needs_certificate = client.as_object().and_then(method) == Some(AuthMethod::Certificate);
+    let names = needs_certificate.then(|| Client::compile(client).certificate);
+
+    names.is_some_and(|names| names.subject.is_none() && names.alternatives.is_empty())
 }
 
 /// Returns the keys in the text of a JWK set.
@@ -58,6 +72,10 @@ pub fn fingerprints(client: &Value) -> Vec<String> {
         } else if !text.is_empty() {
             fingerprints.push(hex::encode(&sha256(text.as_bytes())));
         }
+    }
+
+    if has_default_subject(client) {
+        fingerprints.push(DEFAULT_SUBJECT.to_owned());
     }
     fingerprints
 }

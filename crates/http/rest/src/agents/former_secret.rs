@@ -7,7 +7,7 @@ use quorate_app::{
     state::{inheritance, records::identities::PastSecrets, views::Row},
 };
 use quorate_crest::{Call, Error, warnings};
-use quorate_crypto::passwords::{Queue, is_secret};
+use quorate_crypto::passwords::is_secret;
 use quorate_raft::{DocumentKey, DurationMs, Kind, Precondition, Write};
 use quorate_tokens::settings::client_secret::{self, FormerSecret, MAX_LIFETIME, NO_EXPIRY, Secrets};
 use serde_json::Value;
@@ -137,9 +137,7 @@ impl Change<'_> {
     }
 
     async fn of_new_client(&self, call: &Call<'_>, second: &str) -> Result<FormerSecret, Error> {
-        replaced_secrets::check_new(call, self.past, second).await?;
-
-        let verifier = call.app.passwords().hash_in(Queue::Administrators, second).await?;
+        let verifier = replaced_secrets::hash_new(call, self.past, self.before, second).await?;
 
         let sealed = client_secret::is_key(self.after).then(|| agent_secret::seal(call.app.keys(), &verifier, second));
         let sealed = sealed.transpose().map_err(|_| Error::plain(500))?;

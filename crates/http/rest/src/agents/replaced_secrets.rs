@@ -77,8 +77,33 @@ pub(super) fn check_overlap(call: &Call<'_>, client: &Value, seconds: u64) -> Re
     })
 }
 
+/// Returns the hash of a secret that a client gets. One that it has had keeps its hash, so that it no longer counts as ended.
+///
+/// # Errors
+/// 403 if an owner or a file restores a replaced secret; 503 if too many secrets wait to be hashed.
+pub(super) async fn hash_new(
+    call: &Call<'_>,
+    past: &PastSecrets,
+    client: &Value,
+    secret: &str,
+) -> Result<String, Error> {
+    check_new(call, past, secret).await?;
+
+    if call.app.isolation().is_none() {
+        let second = Secrets::compile(client).former.map(|former| former.secret.verifier.to_string());
+
+        for verifier in second.iter().chain(&past.ended) {
+            if fits(call, verifier, secret).await? {
+                return Ok(verifier.clone());
+            }
+        }
+    }
+
+    Ok(call.app.passwords().hash_in(Queue::Administrators, secret).await?)
+}
+
 /// Checks that the new secret of an owner or a file is none that an administrator has replaced.
-pub(super) async fn check_new(call: &Call<'_>, past: &PastSecrets, secret: &str) -> Result<(), Error> {
+async fn check_new(call: &Call<'_>, past: &PastSecrets, secret: &str) -> Result<(), Error> {
     let is_read_only_plan = call.app.isolation().is_some();
     if is_read_only_plan || may_restore(call) {
         return Ok(());
@@ -162,6 +187,8 @@ pub(super) fn record(call: &Call<'_>, mut past: PastSecrets, former: &Value, nex
     if call.app.format_level() >= FormatLevel::L8 {
         let remaining = verifiers(&after);
         let ended = verifiers(&before).into_iter().filter(|verifier| !remaining.contains(verifier));
+
+        past.ended.retain(|verifier| !remaining.contains(verifier));
         append(&mut past.ended, ended, MAX_ENDED);
     }
 

@@ -19,7 +19,6 @@ use quorate_app::{
     state::{consensus::Unavailable, records::identities::PastSecrets},
 };
 use quorate_crest::{Call, Error, Object, warnings};
-use quorate_crypto::passwords::Queue;
 use quorate_files::clients::table::REMOVE_SECRET;
 use quorate_raft::FormatLevel;
 use quorate_tokens::settings::client_secret::{self, FORMER, Secrets};
@@ -56,7 +55,7 @@ pub async fn written(
     wanted: &Former,
     past: &PastSecrets,
 ) -> Result<(Object, bool), Error> {
-    let (passwords, now) = (call.app.passwords(), call.app.views().now());
+    let now = call.app.views().now();
     let former = Secrets::compile(before).current;
     let is_same = match (&former, sent) {
         (_, None) => true,
@@ -68,9 +67,8 @@ pub async fn written(
     let verifier = match (&former, sent) {
         (_, Some(sent)) if !is_same => {
             typed::check_secret(document)?;
-            replaced_secrets::check_new(call, past, sent).await?;
 
-            let verifier = passwords.hash_in(Queue::Administrators, sent).await?;
+            let verifier = replaced_secrets::hash_new(call, past, before, sent).await?;
             secret_digests::remember(call.app, &verifier, sent);
             verifier
         }
