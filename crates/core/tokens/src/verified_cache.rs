@@ -10,7 +10,7 @@ use quorate_crypto::secrets::sha256;
 use std::sync::{Arc, LazyLock};
 
 /// Memory of the cache, and the number of usual tokens that fit into it (G8).
-const BYTES: u64 = 20 << 20;
+const BYTES: u64 = 24 << 20;
 const TOKENS: usize = 16_000;
 
 /// Estimated memory of parsed claims beside their text, and of each byte of free-form claims.
