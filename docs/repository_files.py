@@ -37,6 +37,10 @@ Json = dict[str, Any]
 
 def page_of(file: Path) -> str:
     """Returns the path of a file or directory in the book."""
+    # mdBook makes no chapter of the summary, but renders it as this page.
+    if file == DOCS / "SUMMARY.md":
+        return "toc.html"
+
     if file.is_relative_to(DOCS):
         path = file.relative_to(DOCS)
     else:

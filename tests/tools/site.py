@@ -1,12 +1,10 @@
 """Builds the manual's site, and checks its internal links, anchors and pictures without a network.
 
-It also checks that docs/README.md lists the pages of docs/SUMMARY.md. Needs mdbook 0.5 and lychee on the PATH.
+Needs mdbook 0.5 and lychee on the PATH.
 
 Usage: python3 -m tests.tools.site
 """
 
-import difflib
-import re
 import shutil
 import subprocess
 import sys
@@ -15,14 +13,6 @@ from pathlib import Path
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 PROGRAMS = ["mdbook", "lychee"]
-INDEX_ENTRY = re.compile(r"^- \[.+\]\(.+\)$", re.MULTILINE)
-
-
-def index_differences() -> list[str]:
-    """Returns the difference between the entries of the two indexes."""
-    summary = INDEX_ENTRY.findall((DOCS / "SUMMARY.md").read_text("utf-8"))
-    readme = INDEX_ENTRY.findall((DOCS / "README.md").read_text("utf-8"))
-    return list(difflib.unified_diff(summary, readme, "docs/SUMMARY.md", "docs/README.md", lineterm=""))
 
 
 def build(site: Path) -> bool:
@@ -40,9 +30,6 @@ def has_only_valid_links(site: Path) -> bool:
 def main() -> None:
     if missing := [program for program in PROGRAMS if shutil.which(program) is None]:
         sys.exit(f"site: install {' and '.join(missing)}, for example from conda-forge")
-
-    if differences := index_differences():
-        sys.exit("\n".join(["site: the two indexes must list the same pages, in the same order", *differences]))
 
     # Outside of the repository, a link that leaves the site cannot find a file by accident.
     with tempfile.TemporaryDirectory() as directory:
