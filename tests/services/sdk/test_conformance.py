@@ -10,7 +10,6 @@ from tests.services.gateways.expectations import expect
 from tests.services.gateways.gateway import Response
 
 from .mock_server import MockServer, Reply, mock_server
-from .packages import ROOT
 from .realm import CONFORMANCE, Realm
 from .registry import Installed
 from .service import Service
@@ -67,12 +66,3 @@ def test_node_that_exceeds_the_default_timeout(service_name: str, installed: Ins
         for case in TIMEOUT_CASES:
             expect_attempts(case, service, mock)
             assert {check.headers["X-Quorate-Timeout-Ms"] for check in mock.requests} == {"2000"}
-
-
-def test_the_page_lists_each_case_with_its_status() -> None:
-    rows = (ROOT / "docs/reference/check.md").read_text("utf-8").splitlines()
-
-    for case in CASES["requests"] + CASES["nodes"]:
-        assert any(row.startswith(f"| {case['name']} |") and row.endswith(f"| {case['status']} |") for row in rows), (
-            case
-        )

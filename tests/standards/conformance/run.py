@@ -1,4 +1,9 @@
-"""Starts a node, and runs plans of the OpenID conformance suite against it. The suite must run on this machine."""
+"""Starts a node, and runs plans of the OpenID conformance suite against it.
+
+Start the suite on this machine with its profile `dev`, behind its nginx and with a certificate for `localhost`. It must
+share the loopback interface with this command, which needs OpenSSL 3 and the packages of .ci/requirements.txt. All
+plans take about ten minutes. The command fails if a result differs from docs/reference/conformance.md.
+"""
 
 import argparse
 import json
