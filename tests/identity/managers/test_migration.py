@@ -2,6 +2,7 @@
 
 import itertools
 import json
+from collections.abc import Mapping
 from functools import partial
 from random import Random
 from typing import Any
@@ -193,6 +194,21 @@ def test_scim_or_an_administrator_confirms_a_link(realm: Realm, subject: str, ke
     assert finish(realm) == []
 
 
+def test_a_login_that_matches_scim_confirms_a_link(realm: Realm) -> None:
+    import_eve(realm, corp="pairwise")
+    ScimUser(realm, "eve")
+    enable(realm, "corp", scimClient="hr", scimClaim="oid")
+
+    assert sign_in(realm, "corp", sub="pairwise", oid="1") == "eve"
+    assert finish(realm) == []
+
+
+def test_a_link_whose_id_is_a_dn_is_listed(realm: Realm) -> None:
+    import_eve(realm, social="uid=eve,dc=example")
+
+    assert [user["links"] for user in finish(realm)] == [["social-uid=eve,dc=example"]]
+
+
 @pytest.mark.parametrize("option", ["--provider", "--attribute"])
 def test_a_misspelled_name_is_an_error(realm: Realm, option: str) -> None:
     import_eve(realm, corp="1")
@@ -243,9 +259,9 @@ def test_a_link_among_the_attributes_of_a_file_is_ended(realm: Realm) -> None:
     assert sign_in(realm, "social", sub="private") != "ann"
 
 
-def import_password(realm: Realm, name: str, link: str = "") -> None:
+def import_password(realm: Realm, name: str, link: str = "", password: str = PASSWORD) -> None:
     file = realm.servers.directory / "users.csv"
-    file.write_text(f"username,password,{ALIASES}\n{name},{PASSWORD},{link}\n")
+    file.write_text(f"username,password,{ALIASES}\n{name},{password},{link}\n")
 
     realm.require_command("import", file, "--plain-passwords", "--realm", realm.name)
 
@@ -272,6 +288,56 @@ def test_a_passkey_from_an_imported_password_is_kept_or_ended(realm: Realm, deci
     assert [user["factors"] for user in finish(realm, decision, "--only", "factors")] == [True]
     assert finish(realm) == []
     assert bool(Login("Passkey", name="sam", passkey=passkey).session(realm)) == (decision == "--keep")
+
+
+class SecondPasskey(Passkey):
+    """Is registered during a login with the first one."""
+
+    def __init__(self, first: Passkey):
+        super().__init__()
+        self.first: Passkey | None = first
+
+    def respond(self, options: Mapping[str, str], origin: str) -> str:
+        if self.first and options["_action"] != "webauthn_registration":
+            return self.first.respond(options, origin)
+
+        self.first = None
+        return super().respond(options, origin)
+
+
+def test_a_passkey_from_a_listed_passkey_ends_with_it(realm: Realm) -> None:
+    second = SecondPasskey(enroll_with_imported_password(realm))
+    finish(realm, "--only", "passwords", "--end")
+    assert Login("Passkey", name="sam", passkey=second).session(realm, enrol="passkey")
+    assert Login("Passkey", name="sam", passkey=second).session(realm)
+
+    finish(realm, "--only", "factors", "--end")
+
+    assert not Login("Passkey", name="sam", passkey=second).session(realm)
+
+
+def test_a_kept_password_does_not_cover_that_of_a_later_import(realm: Realm) -> None:
+    import_password(realm, "sam")
+    finish(realm, "--keep")
+    import_password(realm, "sam")
+    assert finish(realm) == []
+
+    import_password(realm, "sam", password=f"{PASSWORD}-other")
+
+    assert [user["password"] for user in finish(realm)] == [True]
+
+
+def test_an_earlier_export_restores_no_ended_link(realm: Realm) -> None:
+    enable(realm, "social", managesUsers=False)
+    import_password(realm, "sam", "social-private")
+    export = realm.servers.directory / f"{realm.name}.json"
+    realm.require_command("export", "--users", "--realm", realm.name, "--out", export)
+
+    finish(realm, "--keep", "--only", "accounts")
+    finish(realm, "--end")
+    realm.require_command("import", export)
+
+    assert sign_in(realm, "social", sub="private") != "sam"
 
 
 def test_a_password_that_cannot_sign_in_puts_no_passkey_on_the_list(realm: Realm) -> None:
@@ -322,6 +388,7 @@ def test_an_own_link_that_scim_does_not_confirm_is_listed(realm: Realm, decision
     finish(realm, "--keep", "--only", "factors")
     ScimUser(realm, "sam")
     enable(realm, "corp", scimClient="hr", scimClaim="oid")
+    assert sign_in(realm, "corp", sub="pairwise", oid="1") == "sam"
     assert [user["unconfirmedLinks"] for user in finish(realm)] == [["corp-pairwise"]]
 
     finish(realm, decision, "--provider", "corp", "sam")

@@ -10,7 +10,7 @@ use quorate_app::state::{
     },
     managers::{
         MANAGED_BY, Manager,
-        exported::{BLOCKED_BY, SOURCES, attributes_of_manager, has_own_links, has_second_factor},
+        exported::{BLOCKED_BY, SOURCES, attributes_of_manager, has_foreign_links, has_second_factor},
     },
     principal::user_id,
     provisioned::profile::MAPPED,
@@ -58,7 +58,7 @@ pub fn limit_to_administrators_facts(item: &mut Item, current: &Object) -> Optio
 
     let mut foreign = [managed_attributes(&item.body), managed_attributes(current)].concat();
     foreign.extend([SOURCES, MANAGED_BY, BLOCKED_BY].map(str::to_owned));
-    if item.body.get(SOURCES).into_iter().chain(current.get(SOURCES)).any(has_own_links) {
+    if item.body.get(SOURCES).into_iter().chain(current.get(SOURCES)).any(has_foreign_links) {
         foreign.push(ALIASES.name.to_owned());
     }
 

@@ -95,9 +95,10 @@ pub fn has_second_factor(sources: &Value) -> bool {
     sources[HAS_SECOND_FACTOR] == true
 }
 
-/// Whether the user with this value of [`SOURCES`] has linked an account.
-pub fn has_own_links(sources: &Value) -> bool {
-    stored_members(sources).is_ok_and(|stored| !credentials::self_linked(&stored).is_empty())
+/// Whether the user with this value of [`SOURCES`] can have links that no administrator has made: its own, or imported ones.
+pub fn has_foreign_links(sources: &Value) -> bool {
+    sources.get(IMPORTED).is_some()
+        || stored_members(sources).is_ok_and(|stored| !credentials::self_linked(&stored).is_empty())
 }
 
 /// Returns the attributes that the manager has written, according to a value of [`SOURCES`]; `None` if that is unknown.

@@ -18,7 +18,7 @@ use crate::{
     providers::StoredProvider,
     provisioned::EXTERNAL_ID,
     sources::{Source, blocks},
-    user_profile::{ALIASES, MAIL},
+    user_profile::{ALIASES, MAIL, PASSWORD},
     views::{DeclaredApi, Object, Views},
 };
 use quorate_raft::{FormatLevel, RealmPath};
@@ -128,11 +128,14 @@ pub fn note_provisioned_link(views: &Views, user: &mut Object, account: &str) {
     }
 }
 
-/// Whether a login that matches the data of SCIM would confirm a link for the first time.
+/// Whether a login that matches the data of SCIM would confirm a link for the first time. One that the user has added needs
+/// an administrator's decision, which also makes it an upstream login.
 pub fn awaits_confirmation(views: &Views, user: &Value, account: &str) -> bool {
     let is_open = |user: &Object| user.contains_key(IMPORTED.name) && !Decisions::of(user).links.contains(account);
 
-    views.format_level() >= FormatLevel::L8 && user.as_object().is_some_and(is_open)
+    views.format_level() >= FormatLevel::L8
+        && user.as_object().is_some_and(is_open)
+        && !credentials::self_linked(user).contains_key(account)
 }
 
 /// Whether a link that the user has added outlasts the [end](ImportedFacts::end) of the password, because it was kept.
@@ -213,8 +216,8 @@ fn open_logins(views: &Views, realm: &RealmPath, user: &Object, decided: &Decisi
     links.chain(factors).chain(has_password.then_some(Login::Password)).collect()
 }
 
-/// Records whether the factors and the first password that a write adds rest on the import. They do if their writer may
-/// have signed in by something that does.
+/// Records whether the factors and the password that a write adds rest on the import. They do if an import has set them, or
+/// if their writer may have signed in by something that rests on it.
 pub fn note_credentials(views: &Views, realm: &RealmPath, before: &Value, user: &mut Object, new_generation: bool) {
     let Some(before) = before.as_object().filter(|before| before.contains_key(IMPORTED.name)) else { return };
     if views.format_level() < FormatLevel::L8 && !user.contains_key(IMPORT_DECISIONS.name) {
@@ -235,6 +238,9 @@ pub fn note_credentials(views: &Views, realm: &RealmPath, before: &Value, user: 
         decided.password |= is_writer_known && decided.account && !credentials::has_imported_password(&*user);
         decided.password_ended = false;
     }
+
+    let has_new_password = new_generation && PASSWORD.hash(before) != PASSWORD.hash(&*user);
+    decided.password &= !(has_new_password && credentials::has_imported_password(&*user));
 
     let removes_login = !earlier_logins.is_subset(&open_logins(views, realm, user, &decided));
     decided.open_sessions = !new_generation && (decided.open_sessions || removes_login);
