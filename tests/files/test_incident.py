@@ -161,6 +161,34 @@ def test_without_an_incident_a_file_can_return_to_an_earlier_secret(company: Com
 
 
 @pytest.mark.extended
+@pytest.mark.parametrize("between", [service(secret=FRESH.value), service(secrets=[FRESH.value, OTHER.value])])
+def test_a_suspension_does_not_bar_the_secret_in_use(company: Company, between: dict[str, Any]) -> None:
+    for file in [file_with("type", OTHER), shop_file(between), file_with("type", OTHER)]:
+        company.admin.apply(file)
+    follow(company, "End the tokens")
+
+    company.admin.apply(WITHOUT_CLIENT, "--prune", "--confirm", CLIENT)
+    company.admin.apply(file_with("type", OTHER))
+
+    assert company.authenticates(OTHER)
+
+
+@pytest.mark.extended
+def test_a_secret_that_an_administrator_restores_is_no_longer_replaced(company: Company) -> None:
+    shop = Teams(company).pipeline("shop")
+    shop.apply(file_with("type", FRESH))
+    for secret in [OTHER, FRESH]:
+        company.admin.run("client", "update", CLIENT, "--secret-file", "-", stdin=secret.value)
+
+    shop.apply(file_with("type", FRESH), "--confirm", CLIENT)
+    shop.apply({"apis": {}}, "--prune")
+    shop.apply(file_with("type", FRESH))
+
+    assert_rejected(shop, file_with("type", OTHER))
+    assert company.authenticates(FRESH)
+
+
+@pytest.mark.extended
 def test_an_administrator_releases_the_secrets_of_a_client_without_owners(company: Company) -> None:
     company.admin.apply(file_with("no version", OTHER))
     follow(company, "3. Remove the cause")

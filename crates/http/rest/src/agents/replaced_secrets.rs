@@ -77,7 +77,7 @@ pub(super) fn check_overlap(call: &Call<'_>, client: &Value, seconds: u64) -> Re
     })
 }
 
-/// Returns the hash of a secret that a client gets. One that it has had keeps its hash, so that it no longer counts as ended.
+/// Returns the hash of a secret that a client gets. One that it has had keeps its hash, so that it no longer counts as past.
 ///
 /// # Errors
 /// 403 if an owner or a file restores a replaced secret; 503 if too many secrets wait to be hashed.
@@ -91,8 +91,9 @@ pub(super) async fn hash_new(
 
     if call.app.isolation().is_none() {
         let second = Secrets::compile(client).former.map(|former| former.secret.verifier.to_string());
+        let replaced = past.replaced.iter().filter(|_| may_restore(call));
 
-        for verifier in second.iter().chain(&past.ended) {
+        for verifier in second.iter().chain(&past.ended).chain(replaced) {
             if fits(call, verifier, secret).await? {
                 return Ok(verifier.clone());
             }
@@ -204,6 +205,9 @@ pub(super) fn record(call: &Call<'_>, mut past: PastSecrets, former: &Value, nex
 
         append(&mut past.replaced, verifiers(&Secrets { current, former }), MAX_REPLACED);
     }
+
+    // Only an administrator can have made a replaced secret the current one again.
+    past.replaced.retain(|verifier| after.current.as_ref().is_none_or(|current| *current.verifier != **verifier));
 
     store(next, REPLACED_VERIFIERS.name, past.replaced);
     store(next, ENDED_VERIFIERS.name, past.ended);
