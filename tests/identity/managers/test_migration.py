@@ -397,6 +397,36 @@ def test_an_own_link_that_scim_does_not_confirm_is_listed(realm: Realm, decision
     assert sign_in(realm, "corp", sub="pairwise", oid="1") == "sam"
 
 
+@pytest.mark.parametrize("is_chosen_first", [False, True])
+def test_an_own_link_stays_when_its_provider_is_chosen_as_manager(realm: Realm, is_chosen_first: bool) -> None:
+    import_password(realm, "sam")
+    enable(realm, "corp", managesUsers=True)
+    realm.add_journey("Link", LINK_JOURNEY)
+    own = partial(visit, {"sub": "1"})
+    assert Login("Link", name="sam", password=PASSWORD, provider="corp", visit_provider=own).session(realm)
+
+    if not is_chosen_first:
+        finish(realm, "--keep", "--provider", "corp")
+    realm.require_command("user", "set-manager", "provider:corp", "sam", "--realm", realm.name)
+    finish(realm, "--keep", "--only", "accounts")
+    finish(realm, "--end", "--provider", "corp")
+    finish(realm, "--end")
+
+    assert sign_in(realm, "corp", sub="1") == "sam"
+
+
+def test_a_passkey_that_is_added_after_everything_was_kept_is_not_listed(realm: Realm) -> None:
+    import_password(realm, "sam", "corp-1")
+    realm.declare()
+    ScimUser(realm, "sam")
+    enable(realm, "corp", scimClient="hr")
+    finish(realm, "--keep")
+
+    assert Login(name="sam", password=PASSWORD, passkey=Passkey()).session(realm, enrol="passkey")
+
+    assert finish(realm) == []
+
+
 def test_the_first_password_of_a_kept_account_is_listed_only_if_it_is_imported(realm: Realm) -> None:
     import_file(realm, "users.csv", "username,title\ncarl,lead\nsam,lead\n")
     finish(realm, "--keep")

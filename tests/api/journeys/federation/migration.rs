@@ -61,6 +61,18 @@ async fn scim_finds_an_imported_user_by_address_and_confirms_only_what_it_sends(
 }
 
 #[apply(async_test!)]
+async fn before_finalization_the_facts_are_only_listed() {
+    let company = Company::new(json!({})).await;
+    company.server.set_format_level(7).await;
+    company.import("lea").await;
+
+    let ended = company.server.admin_send("POST", &format!("/alpha/{REVIEW}"), json!({"decision": "end"})).await;
+
+    assert_eq!(ended.status, 409);
+    assert_eq!(company.facts().await, json!([true, true, []]));
+}
+
+#[apply(async_test!)]
 async fn what_has_ended_stays_ended_for_a_repeated_import_and_a_namesake() {
     let company = Company::new(json!({"scimClient": "hr"})).await;
     company.compare_attributes().await;

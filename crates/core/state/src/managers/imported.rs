@@ -200,15 +200,28 @@ fn open_factors(user: &Object, decided: &Decisions) -> BTreeSet<String> {
 }
 
 /// A way to sign in.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Login {
     Password,
     Link(String),
     Factor(String),
 }
 
+impl Login {
+    fn is_of(&self, user: &Object) -> bool {
+        match self {
+            Self::Password => logins::has_password(user),
+            Self::Link(account) => has_alias(user, account),
+            Self::Factor(id) => has_alias(user, id) || credentials::standalone_factors(user).contains(id),
+        }
+    }
+}
+
+fn has_alias(user: &Object, account: &str) -> bool {
+    ALIASES.all(user).any(|alias| alias == account)
+}
+
 /// Returns the ways to sign in for which only the import vouches.
-fn open_logins(views: &Views, realm: &RealmPath, user: &Object, decided: &Decisions) -> BTreeSet<Login> {
+fn open_logins(views: &Views, realm: &RealmPath, user: &Object, decided: &Decisions) -> Vec<Login> {
     let has_password = has_open_password(user, decided) && accepts_stored_passwords(views, realm);
     let links = open_links(views, realm, user, decided).into_iter().map(Login::Link);
     let factors = open_factors(user, decided).into_iter().map(Login::Factor);
@@ -220,7 +233,7 @@ fn open_logins(views: &Views, realm: &RealmPath, user: &Object, decided: &Decisi
 /// if their writer may have signed in by something that rests on it.
 pub fn note_credentials(views: &Views, realm: &RealmPath, before: &Value, user: &mut Object, new_generation: bool) {
     let Some(before) = before.as_object().filter(|before| before.contains_key(IMPORTED.name)) else { return };
-    if views.format_level() < FormatLevel::L8 && !user.contains_key(IMPORT_DECISIONS.name) {
+    if views.format_level() < FormatLevel::L8 {
         return;
     }
 
@@ -228,7 +241,11 @@ pub fn note_credentials(views: &Views, realm: &RealmPath, before: &Value, user: 
     let earlier_logins = open_logins(views, realm, before, &decided);
     let is_writer_known = earlier_logins.is_empty() && !decided.open_sessions;
 
+    // An own link stays without being a factor only if an administrator or SCIM has confirmed it.
     let factors = credentials::standalone_factors(&*user);
+    let confirmed = credentials::self_linked(before).into_iter().map(|(account, _)| account);
+    decided.links.extend(confirmed.filter(|account| !factors.contains(account) && has_alias(user, account)));
+
     decided.factors.retain(|id| factors.contains(id));
     if is_writer_known {
         decided.factors.extend(factors);
@@ -242,7 +259,7 @@ pub fn note_credentials(views: &Views, realm: &RealmPath, before: &Value, user: 
     let has_new_password = new_generation && PASSWORD.hash(before) != PASSWORD.hash(&*user);
     decided.password &= !(has_new_password && credentials::has_imported_password(&*user));
 
-    let removes_login = !earlier_logins.is_subset(&open_logins(views, realm, user, &decided));
+    let removes_login = earlier_logins.iter().any(|login| !login.is_of(user));
     decided.open_sessions = !new_generation && (decided.open_sessions || removes_login);
 
     if decided != Decisions::of(user) {

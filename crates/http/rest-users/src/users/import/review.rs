@@ -16,7 +16,7 @@ use quorate_app::{
     },
 };
 use quorate_crest::{Call, Error, Object};
-use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Write};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write};
 use quorate_rest::batch;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -233,6 +233,11 @@ pub(in crate::users) async fn run(call: &Call<'_>, content: &Object) -> Result<V
     let request = Request::deserialize(content).map_err(|error| Error::bad_request(error.to_string()))?;
     let decision = request.decision;
     request.check_names(call.app.views(), call.realm)?;
+
+    // Nodes of release 0.6 do not record what logins and imports change afterwards.
+    if decision.is_some() && call.app.format_level() < FormatLevel::L8 {
+        return Err(Error::new(409, "Finishing a migration needs format level 8: run `quorate cluster upgrade`"));
+    }
 
     let named = match &request.users {
         Some(names) => Some(named_users(call, names).await?),
