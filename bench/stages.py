@@ -21,7 +21,7 @@ STAGES = {
     "policies and their audit": r"quorate_decisions|quorate_tokens::apis::decision|quorate_app::audit::decisions",
     "validation of a token": r"quorate_tokens::(active::|client_based::read|apis::withdrawal)",
     "claims and encoding": r"quorate_oauth2::tokens::issue",
-    "rest of the endpoint": r"quorate_oauth2::(routes|optimistic|endpoints|grants)|quorate_gateway|quorate_floor::issue",
+    "rest of the endpoint": r"quorate_oauth2::(routes|optimistic|endpoints|grants)|quorate_(gateway|floor::issue)",
 }
 OTHER = "HTTP, middleware and runtime"
 
